@@ -14,6 +14,7 @@ mod rows;
 mod run;
 mod signal;
 
+pub use crate::terms::archive::WriteOnce;
 pub use crate::terms::execution::{Completion, Ended, Fulfilled, Usage};
 pub use crate::terms::request_id::{RequestId, RequestIdError};
 pub use crate::terms::role::Role;

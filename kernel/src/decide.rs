@@ -54,7 +54,7 @@ pub use evaluate::{fault, request_hash};
 pub use keys::recorded_keyring;
 pub(crate) use policy::environments;
 pub use signals::signals_of;
-pub use spans::SealIntent;
+pub use spans::{SealIntent, awaiting_anchor, retention_days};
 
 /// What a command comes to.
 #[derive(Debug, Clone, PartialEq, Eq)]

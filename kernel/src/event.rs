@@ -1,6 +1,7 @@
 //! Events: what a decision records. Each has a typed body with one JSON form, and whose event it is, in whose run.
 
 mod approval;
+mod archive;
 mod bodies;
 mod control;
 mod decision;
@@ -24,6 +25,7 @@ pub use crate::terms::execution::{Obligation, Reservation};
 pub use crate::terms::memory::MemoryOp;
 pub use crate::terms::run::{ModeTrigger, RunCloseReason, StepKind};
 pub use approval::{ApprovalExpired, ApprovalRequested, ApprovalVoid, HitlDecision};
+pub use archive::{RetentionSet, StorageChecked};
 pub use assent_ledger::seal::BodyError;
 pub use bodies::{
     BundleActivated, BundleOffered, CredentialRegistered, CredentialRevoked, NamedTenant, ParentRun, PrincipalDisabled,
@@ -172,6 +174,8 @@ event_bodies! {
         AgentKeyRegistered(AgentKeyRegistered),
         AgentKeyRotated(AgentKeyRotated),
         SignalReported(SignalReported),
+        RetentionSet(RetentionSet),
+        StorageChecked(StorageChecked),
     }
     others {
         LedgerCreated(LedgerCreated),

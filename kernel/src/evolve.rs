@@ -82,7 +82,7 @@ pub fn evolve(state: &mut impl StateWrite, at: &EntryFacts, event: &Event) {
         EventBody::RunStep(body) => run::step(state, at, event, body),
         EventBody::OrchestrationAdjusted(body) => orchestration::adjusted(state, at, event, body),
         EventBody::ExpirySwept(body) => expiry::swept(state, at, body),
-        // What these change is all in the progress.
+        // `advance` has done what these change.
         EventBody::SpanSealed(_) | EventBody::SpanCosigned(_) | EventBody::SpanAnchored(_) => {}
     }
 }
@@ -115,6 +115,6 @@ fn advance(state: &mut impl StateWrite, at: &EntryFacts, event: &Event) {
         }
         progress.span_entries += 1;
     }
-    ledger::advance_span(&mut progress, at, &event.body);
+    ledger::advance_span(state, &mut progress, at, &event.body);
     state.put(StateKey::Progress, Record::Progress(progress));
 }

@@ -32,7 +32,7 @@ use crate::limits::FIRST_VERSION;
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
 use crate::rules::{Rules, version_in_force};
-use crate::state::{Overlay, Record, StateRead};
+use crate::state::{Overlay, Record, StateKey, StateRead};
 
 /// Entries that stay free in a span for the seal itself and for what belongs to the seal before it.
 const SPAN_RESERVE: u64 = 4 * crate::limits::ENTRIES_PER_COMMAND_MAX as u64;
@@ -190,7 +190,7 @@ impl Machine {
     fn check_room<S: StateRead>(&self, overlay: &Overlay<'_, S>, command: &Command) -> Result<(), Refusal> {
         let span_start = decide::progress(overlay).span_start;
         let left = (span_start.0 + SPAN_ENTRIES_MAX).saturating_sub(self.head.size.0);
-        let reserve = reserve(Rules::of(version_in_force(overlay)), &command.body);
+        let reserve = reserve(overlay, &command.body);
         if left <= reserve { Err(Refusal::SpanFull) } else { Ok(()) }
     }
 
@@ -251,11 +251,14 @@ fn check_members(events: &[Event], at: &LogPosition) -> Result<(), Refusal> {
 }
 
 /// How many entries a command leaves free in its span.
-fn reserve(rules: Rules, body: &CommandBody) -> u64 {
+fn reserve(state: &impl StateRead, body: &CommandBody) -> u64 {
+    let rules = Rules::of(version_in_force(state));
     match body {
         CommandBody::Seal { .. } => 0,
         // Nothing may refuse the way out of a version that cannot close a full span.
         CommandBody::Control(asked) if closes_full_spans(asked) => 1,
+        // A long backlog must not take the room that cosignatures need.
+        CommandBody::Anchored(span) if state.get(&StateKey::Backlog(span.size.0)).is_some() => SPAN_RESERVE,
         CommandBody::Cosigned(_) | CommandBody::Anchored(_) if rules.full_span_takes_what_closes_it => 1,
         CommandBody::EndorseKey(_) | CommandBody::RetireKey(_) if rules.full_span_takes_what_closes_it => {
             CLOSING_RESERVE

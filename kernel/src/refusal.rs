@@ -190,7 +190,7 @@ refusals! {
         sealed: TreeSize,
     } = 81, "STALE_COSIGNED", "only size {sealed} can be cosigned, and only once; nothing was recorded";
     /// The anchor is not for the last cosigned checkpoint, or it was anchored already.
-    StaleAnchored = 82, "STALE_ANCHORED", "only the last cosigned checkpoint can be anchored, and only once; nothing was recorded";
+    StaleAnchored = 82, "STALE_ANCHORED", "a span is anchored as it was cosigned, in order and only once; nothing was recorded";
     /// The span holds as many entries as one may; it has to be sealed first.
     SpanFull = 83, "SPAN_FULL", "the open span is full; wait for the seal; nothing was recorded";
     /// The last seal is not cosigned yet.

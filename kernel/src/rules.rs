@@ -29,6 +29,8 @@ pub struct Rules {
     pub outcomes_are_honest: bool,
     /// A call whose request is forgotten cannot be redeemed by the request's id. Under version 6 it still could within the batch that forgot it.
     pub forgotten_calls_are_gone: bool,
+    /// Each span of a backlog gets its own record of its anchor, with its versions and its lock. Before version 8 only the newest did.
+    pub every_anchor_is_recorded: bool,
 }
 
 impl Rules {
@@ -43,6 +45,7 @@ impl Rules {
             approvals_stand: fifth,
             outcomes_are_honest: fifth,
             forgotten_calls_are_gone: seventh,
+            every_anchor_is_recorded: version >= 8,
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Words that commands, events, the state and policy share. They lie below all of these and use none of them.
 
 pub mod approval;
+pub mod archive;
 pub mod counters;
 pub mod execution;
 pub mod memory;

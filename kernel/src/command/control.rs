@@ -3,10 +3,12 @@
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{NodeId, Seq, TenantId};
 
-use super::field::{Name, Payload, Subject};
+use super::field::{Days, Name, Payload, Subject};
 use super::rows::commands;
 use crate::codec::{List, Plain};
 use crate::limits::MEMBERS_MAX;
+use crate::terms::ByName;
+use crate::terms::archive::WriteOnce;
 use crate::terms::target::KillTarget;
 use crate::terms::tenant::TenantSettings;
 
@@ -72,6 +74,22 @@ commands! {
             tenant: TenantId,
             /// The subject.
             subject: String as Subject,
+        };
+        /// Sets how long storage locks a tenant's part of the open span and of later ones.
+        47 "set-retention" since 8 [Operator] SetRetention {
+            /// The tenant.
+            tenant: TenantId,
+            /// The retention class; 0 is the nodes' default.
+            days: u32 as Days,
+        };
+        /// Records what a trial of the archive's storage came to.
+        48 "record-storage-check" since 8 [Operator] RecordStorageCheck {
+            /// The storage, without credentials.
+            storage: String as Subject,
+            /// The result.
+            write_once: WriteOnce as ByName,
+            /// Why, in a word.
+            reason: String as Name,
         };
     }
 }

@@ -9,12 +9,13 @@ use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated, SealReason, Sp
 
 use crate::codec::{Bytes, CodecError, Form, List, Pair, Plain, Reader, Text, Writer};
 use crate::limits::{
-    BUNDLE_BYTES_MAX, INPUTS_BYTES_MAX, JUSTIFICATION_BYTES_MAX, NAME_BYTES_MAX, PAYLOAD_BYTES_MAX, SUBJECT_BYTES_MAX,
-    TEXT_BYTES_MAX,
+    BUNDLE_BYTES_MAX, INPUTS_BYTES_MAX, JUSTIFICATION_BYTES_MAX, NAME_BYTES_MAX, PAYLOAD_BYTES_MAX, RETENTION_DAYS_MAX,
+    SUBJECT_BYTES_MAX, TEXT_BYTES_MAX,
 };
 use crate::refusal::Refusal;
 use crate::taint::TaintLabel;
 use crate::terms::ByName;
+use crate::terms::archive::WriteOnce;
 use crate::terms::execution::{Completion, Ended, Fulfilled, Usage};
 use crate::terms::memory::Sensitivity;
 use crate::terms::request_id::RequestId;
@@ -62,6 +63,8 @@ pub struct Inputs;
 pub struct Source;
 /// The share of something, in thousandths.
 pub struct Milli;
+/// A retention class.
+pub struct Days;
 
 /// Forms of texts and bytes: how each is written, and its check.
 macro_rules! forms {
@@ -98,6 +101,7 @@ forms! {
     Inputs(Vec<u8>) as Bytes<INPUTS_BYTES_MAX>: |bytes| bytes.len() <= INPUTS_BYTES_MAX, "at most 256 KiB";
     Source(Vec<u8>) as Bytes<BUNDLE_BYTES_MAX>: |bytes| (1..=BUNDLE_BYTES_MAX).contains(&bytes.len()), "1 byte to 1 MiB";
     Milli(u32) as Plain: |share| *share <= 1_000, "0 to 1000";
+    Days(u32) as Plain: |days| *days <= RETENTION_DAYS_MAX, "0 to 36500";
 }
 
 /// Whether a text is 1 to `max` letters, digits or some signs.
@@ -208,7 +212,7 @@ any_value! {
     Plain: bool, u32, u64, Hash, NodeId, Seq, Time, TreeSize, [u8; 32], [u8; 64];
     Plain: LedgerCreated, KeyEndorsed, KeyRetired, SealReason, SpanCosigned, SpanAnchored;
     Plain: Completion, Ended, RequestId, Role, RunMode, Sensitivity, Signals, TenantSettings, Usage;
-    ByName: StepKind;
+    ByName: StepKind, WriteOnce;
 }
 
 impl FieldRule<Fulfilled> for Plain {

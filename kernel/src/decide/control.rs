@@ -3,12 +3,13 @@
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{NodeId, Seq, TenantId};
 
-use super::context::{Context, ledger};
+use super::context::{Context, ledger, progress};
 use super::policy;
+use super::spans::retention_days;
 use crate::command::{ControlCommand, KillTarget, TenantSettings};
 use crate::event::{
     Event, EventBody, JUSTIFICATION_ROLE, KernelActivated, KillSwitchSet, PayloadErased, PayloadIntent,
-    PrincipalEnabled, TenantConfigured, TenantDisabled,
+    PrincipalEnabled, RetentionSet, StorageChecked, TenantConfigured, TenantDisabled,
 };
 use crate::limits::{KERNEL_VERSION, KERNEL_VERSIONS};
 use crate::reason::ReasonCode;
@@ -48,6 +49,27 @@ pub(super) fn control<S: StateRead>(ctx: &Context<'_, S>, asked: &ControlCommand
         ControlCommand::EnablePrincipal { tenant, subject } => enable(ctx, tenant, subject),
         ControlCommand::SetRuntimeRules { tenant, environment, source } => {
             policy::set_runtime(ctx, tenant, environment, source)
+        }
+        ControlCommand::SetRetention { tenant, days } => {
+            // Every tenant needs the system's entries, which therefore have no class of their own.
+            if tenant.is_system() {
+                return Err(Refusal::TenantUnknown);
+            }
+            known_tenant(ctx, tenant)?;
+            if retention_days(ctx.state, tenant, progress(ctx.state).span_start) == *days {
+                return Err(Refusal::Unchanged);
+            }
+            Ok(vec![ctx.event(tenant, RetentionSet { days: *days })])
+        }
+        ControlCommand::RecordStorageCheck { storage, write_once, reason } => {
+            if let Some(Record::StorageCheck(last)) = ctx.state.get(&StateKey::StorageCheck).as_deref()
+                && (&last.storage, last.write_once, &last.reason, last.checked)
+                    == (storage, *write_once, reason, ctx.now)
+            {
+                return Err(Refusal::Unchanged);
+            }
+            let body = StorageChecked { reason: reason.clone(), storage: storage.clone(), write_once: *write_once };
+            Ok(vec![ctx.event(&TenantId::system(), body)])
         }
     }
 }

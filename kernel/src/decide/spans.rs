@@ -6,7 +6,8 @@ use assent_ledger::seal::{SealReason, SpanAnchored, SpanCosigned};
 use super::context::{Context, progress};
 use crate::event::Event;
 use crate::refusal::Refusal;
-use crate::state::StateRead;
+use crate::state::keys::{CosignedRecord, RetentionRecord};
+use crate::state::{Record, StateKey, StateRead};
 
 /// A seal that is to be made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -45,14 +46,35 @@ pub(super) fn cosigned<S: StateRead>(ctx: &Context<'_, S>, body: &SpanCosigned) 
     Ok(vec![ctx.event(&TenantId::system(), body.clone())])
 }
 
-/// Records that the last cosigned checkpoint's span is in WORM storage.
+/// Records that a cosigned span is in WORM storage.
 pub(super) fn anchored<S: StateRead>(ctx: &Context<'_, S>, body: &SpanAnchored) -> Result<Vec<Event>, Refusal> {
-    let progress = progress(ctx.state);
-    let fits = progress.cosigned.as_ref().is_some_and(|last| {
-        last.size == body.size && last.checkpoint == body.checkpoint && last.manifest == body.manifest
-    });
-    if !fits || body.size <= progress.anchored {
+    let span = awaiting_anchor(ctx.state, body.size);
+    if span.is_none_or(|span| span.checkpoint != body.checkpoint || span.manifest != body.manifest) {
         return Err(Refusal::StaleAnchored);
     }
     Ok(vec![ctx.event(&TenantId::system(), body.clone())])
+}
+
+/// The cosigned span of a size, if its anchor can be recorded now.
+pub fn awaiting_anchor(state: &impl StateRead, size: TreeSize) -> Option<CosignedRecord> {
+    let progress = progress(state);
+    if size <= progress.anchored {
+        return None;
+    }
+    match state.get(&StateKey::Backlog(size.0)).as_deref() {
+        Some(Record::Backlog(span)) => Some(span.clone()),
+        _ => progress.cosigned.filter(|last| last.size == size),
+    }
+}
+
+/// A tenant's retention class in the span that begins at `span_start`; 0 where nobody set one. It never changes once the span is sealed.
+pub fn retention_days(state: &impl StateRead, tenant: &TenantId, span_start: Seq) -> u32 {
+    let mut before = RetentionRecord::OPEN;
+    while let Some(Record::Retention(class)) = state.get(&StateKey::Retention(tenant.clone(), before)).as_deref() {
+        if class.since <= span_start {
+            return class.days;
+        }
+        before = class.since.0;
+    }
+    0
 }

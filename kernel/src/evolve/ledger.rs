@@ -5,6 +5,7 @@ use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated};
 
 use super::entry::EntryFacts;
 use crate::event::EventBody;
+use crate::rules::{Rules, version_in_force};
 use crate::state::keys::{CosignedRecord, KeyEvent, KeyringRecord, LedgerRecord, ProgressRecord};
 use crate::state::{Record, StateKey, StateWrite};
 
@@ -41,7 +42,12 @@ fn add(state: &mut impl StateWrite, event: KeyEvent) {
     state.put(StateKey::Keyring, Record::Keyring(record));
 }
 
-pub(super) fn advance_span(progress: &mut ProgressRecord, at: &EntryFacts, body: &EventBody) {
+pub(super) fn advance_span(
+    state: &mut impl StateWrite,
+    progress: &mut ProgressRecord,
+    at: &EntryFacts,
+    body: &EventBody,
+) {
     match body {
         EventBody::SpanSealed(_) => {
             progress.sealed = at.seq.size_after();
@@ -51,9 +57,19 @@ pub(super) fn advance_span(progress: &mut ProgressRecord, at: &EntryFacts, body:
         }
         EventBody::SpanCosigned(body) => {
             let (size, checkpoint, manifest) = (body.size, body.checkpoint, body.manifest);
-            progress.cosigned = Some(CosignedRecord { size, checkpoint, manifest });
+            if let Some(before) = progress.cosigned.replace(CosignedRecord { size, checkpoint, manifest })
+                && before.size > progress.anchored
+                && Rules::of(version_in_force(state)).every_anchor_is_recorded
+            {
+                state.put(StateKey::Backlog(before.size.0), Record::Backlog(before));
+            }
         }
-        EventBody::SpanAnchored(body) => progress.anchored = body.size,
+        EventBody::SpanAnchored(body) => {
+            progress.anchored = body.size;
+            if progress.cosigned.as_ref().is_some_and(|last| body.size < last.size) {
+                state.delete(StateKey::Backlog(body.size.0));
+            }
+        }
         _ => {}
     }
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod accumulator;
 pub(crate) mod approval;
+pub(crate) mod archive;
 pub(crate) mod budget;
 pub(crate) mod bundle;
 pub(crate) mod credential;
@@ -32,6 +33,7 @@ pub use crate::terms::counters::RunCounters;
 pub use crate::terms::run::RunMode;
 pub use accumulator::AccumulatorRecord;
 pub use approval::{ApprovalRecord, ApprovedDecisionRecord, StandingApprovalRecord, Vote};
+pub use archive::{RetentionRecord, StorageCheckRecord};
 pub use budget::{BudgetRecord, RateRecord};
 pub use bundle::{ActiveBundleRecord, BundleRecord, EnvironmentsRecord, OfferedBundleRecord, RuntimeRulesRecord};
 pub use credential::{CredentialNameRecord, CredentialRecord};

@@ -9,6 +9,7 @@ use assent_ledger::ids::TenantId;
 
 use super::keys::accumulator::AccumulatorRecord;
 use super::keys::approval::{ApprovalRecord, ApprovedDecisionRecord, StandingApprovalRecord};
+use super::keys::archive::{RetentionRecord, StorageCheckRecord};
 use super::keys::budget::{BudgetRecord, RateRecord};
 use super::keys::bundle::{
     ActiveBundleRecord, BundleRecord, EnvironmentsRecord, OfferedBundleRecord, RuntimeRulesRecord,
@@ -24,7 +25,7 @@ use super::keys::message::{AgentKeyRecord, MessageNonceRecord};
 use super::keys::nesting::NestingRecord;
 use super::keys::outstanding::{EffectKeyRecord, OutstandingRecord};
 use super::keys::pending_call::PendingCall;
-use super::keys::progress::ProgressRecord;
+use super::keys::progress::{CosignedRecord, ProgressRecord};
 use super::keys::request::{RequestBucketRecord, RequestRecord, RequestWindowRecord};
 use super::keys::run::{ImplicitRunRecord, RunRecord};
 use super::keys::run_counts::RunCountsRecord;
@@ -225,6 +226,12 @@ state! {
     44 Adjustment(tenant: TenantId, run_id: String) => AdjustmentRecord 1;
     /// The executions of a run that are under way.
     45 Nesting(tenant: TenantId, run_id: String) => NestingRecord 1;
+    /// A tenant's retention class for spans that begin before a position.
+    50 Retention(tenant: TenantId, before: u64) => RetentionRecord 1;
+    /// The last trial of the archive's storage.
+    51 StorageCheck => StorageCheckRecord 1;
+    /// A cosigned span that waits for its anchor and is not the newest, by its size.
+    52 Backlog(size: u64) => CosignedRecord 1;
 }
 
 impl StateKey {

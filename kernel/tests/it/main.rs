@@ -102,5 +102,6 @@ mod version_4;
 mod version_5;
 mod version_6;
 mod version_7;
+mod version_8;
 mod waiting;
 mod waiting_sums;

@@ -89,7 +89,7 @@ fn edit(recorded: &mut Recorded, change: impl FnOnce(&mut assent_kernel::event::
 #[test]
 fn a_ledger_of_mixed_commands_replays_without_a_difference() {
     for seed in [1, 2] {
-        let (entries, book) = record(&random_world(seed, 500));
+        let (entries, book) = record(&random_world(seed, 600));
         let (summary, found) = run(&entries, &book);
         assert_eq!(found, [], "seed {seed}");
         assert_eq!((summary.entries, summary.elsewhere), (entries.len() as u64, 0));

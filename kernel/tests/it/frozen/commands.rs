@@ -7,6 +7,7 @@ use assent_kernel::command::{
     Fulfilled, Genesis, GrantCommand, GrantTerms, KillTarget, MemoryAct, MemoryCommand, MemoryQuarantine, MemoryRead,
     MemoryRelease, MemoryTarget, MemoryWrite, MessageCommand, NewAgentKey, NewCredential, NewTenant, OfferedSource,
     Redeem, ReportSignal, RequestId, RetrievedItem, Role, RunCommand, RunRequest, SignalScope, Signals, TenantSettings,
+    WriteOnce,
 };
 use assent_kernel::event::StepKind;
 use assent_kernel::stamp::Stamp;
@@ -135,6 +136,12 @@ fn control() -> Vec<CommandBody> {
             source: b"source".to_vec(),
         },
         ControlCommand::EnablePrincipal { tenant: tenant(), subject: "subject".into() },
+        ControlCommand::SetRetention { tenant: tenant(), days: 14 },
+        ControlCommand::RecordStorageCheck {
+            storage: "storage".into(),
+            write_once: WriteOnce::Proven,
+            reason: "reason".into(),
+        },
     ];
     commands.into_iter().map(|command| CommandBody::Control(Box::new(command))).collect()
 }

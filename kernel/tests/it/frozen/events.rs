@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use assent_kernel::command::{KillTarget, Role, TenantSettings};
+use assent_kernel::command::{KillTarget, Role, TenantSettings, WriteOnce};
 use assent_kernel::event::{
     BundleActivated, BundleOffered, CredentialRegistered, CredentialRevoked, EventBody, ExpirySwept, KernelActivated,
-    KillSwitchSet, NamedTenant, PayloadErased, PrincipalDisabled, PrincipalEnabled, PrincipalRegistered,
-    RuntimeRulesSet, TenantConfigured, TenantCreated, TenantDisabled,
+    KillSwitchSet, NamedTenant, PayloadErased, PrincipalDisabled, PrincipalEnabled, PrincipalRegistered, RetentionSet,
+    RuntimeRulesSet, StorageChecked, TenantConfigured, TenantCreated, TenantDisabled,
 };
 use assent_ledger::ids::{NodeId, Seq, TreeSize};
 use assent_ledger::json::Value;
@@ -102,5 +102,7 @@ fn tenants() -> Vec<EventBody> {
         KillSwitchSet { engaged: true, target: KillTarget::Agent("subject".into()) }.into(),
         KillSwitchSet { engaged: false, target: KillTarget::Tool("name".into()) }.into(),
         PayloadErased { commitment: hash(19), entry: Seq(20) }.into(),
+        RetentionSet { days: 21 }.into(),
+        StorageChecked { reason: "reason".into(), storage: "storage".into(), write_once: WriteOnce::Failed }.into(),
     ]
 }

@@ -1,11 +1,12 @@
 //! Examples of the state's records about the ledger, its tenants, their policies and switches, and what ends when.
 
-use assent_kernel::command::{KillTarget, Role, TenantSettings};
+use assent_kernel::command::{KillTarget, Role, TenantSettings, WriteOnce};
 use assent_kernel::state::keys::{
     ActiveBundleRecord, AgentKeyRecord, BundleRecord, CosignedRecord, CredentialNameRecord, CredentialRecord,
     EnvironmentsRecord, ErasedPayloadRecord, ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord, KeyEvent,
     KeyringRecord, KillSwitchRecord, LedgerRecord, OfferedBundleRecord, PrincipalRecord, ProgressRecord,
-    RequestBucketRecord, RequestWindowRecord, RuntimeRulesRecord, TenantRecord, TenantSettingsRecord, pair_text,
+    RequestBucketRecord, RequestWindowRecord, RetentionRecord, RuntimeRulesRecord, StorageCheckRecord, TenantRecord,
+    TenantSettingsRecord, pair_text,
 };
 use assent_kernel::state::{Record, StateKey};
 use assent_ledger::ids::{Seq, Time, TreeSize};
@@ -13,7 +14,7 @@ use assent_ledger::ids::{Seq, Time, TreeSize};
 use super::parts::*;
 
 pub fn all() -> Vec<(StateKey, Record)> {
-    [ledger(), tenants(), policies(), switches(), ends()].concat()
+    [ledger(), tenants(), policies(), switches(), ends(), archive()].concat()
 }
 
 fn ledger() -> Vec<(StateKey, Record)> {
@@ -128,5 +129,16 @@ fn ends() -> Vec<(StateKey, Record)> {
         (StateKey::ExpiryBucket(12), Record::ExpiryBucket(ExpiryBucketRecord { rows: 13 })),
         (StateKey::Expiry(12, 13), Record::Expiry(ExpiryRecord { item })),
         (StateKey::ExpiryCursor, Record::ExpiryCursor(cursor)),
+    ]
+}
+
+fn archive() -> Vec<(StateKey, Record)> {
+    let (storage, reason) = ("storage".into(), "reason".into());
+    let check = StorageCheckRecord { storage, write_once: WriteOnce::Configured, reason, checked: Time(15) };
+    let span = CosignedRecord { size: TreeSize(17), checkpoint: hash(18), manifest: hash(19) };
+    vec![
+        (StateKey::Retention(tenant(), 12), Record::Retention(RetentionRecord { days: 13, since: Seq(14) })),
+        (StateKey::StorageCheck, Record::StorageCheck(check)),
+        (StateKey::Backlog(16), Record::Backlog(span)),
     ]
 }

@@ -92,4 +92,7 @@ kinds! {
     StateKey::Signal(..) => "signal",
     StateKey::Adjustment(..) => "adjustment",
     StateKey::Nesting(..) => "nesting",
+    StateKey::Retention(..) => "retention",
+    StateKey::StorageCheck => "storage-check",
+    StateKey::Backlog(_) => "backlog",
 }

@@ -1,6 +1,6 @@
 //! Switches, settings, erasure and versions; and what takes back whatever stands in the way, so that a long sequence goes on deciding.
 
-use assent_kernel::command::{Caller, CommandBody, ControlCommand, KillTarget, RunCommand, TenantSettings};
+use assent_kernel::command::{Caller, CommandBody, ControlCommand, KillTarget, RunCommand, TenantSettings, WriteOnce};
 use assent_kernel::state::keys::RunMode;
 use assent_kernel::state::{Record, StateKey};
 use assent_ledger::hash::Hash;
@@ -19,7 +19,7 @@ pub fn control(world: &World, dice: &mut Dice) -> (Caller, CommandBody) {
     let of = of(dice);
     let tenant = tenant(of);
     let by = dice.pick(&[operator(), admin(of)]);
-    let command = match dice.below(14) {
+    let command = match dice.below(16) {
         0 => {
             let (of, disabled) = (dice.pick(&["acme", "zeta", "zeta", "newco"]), once_in(dice, 2));
             return (
@@ -29,7 +29,7 @@ pub fn control(world: &World, dice: &mut Dice) -> (Caller, CommandBody) {
         }
         1 => {
             // Not 6, under which a call can be redeemed in the very batch that forgets it: there it matters how batches are cut.
-            let (version, supports) = (dice.pick(&[0, 1, 2, 3, 4, 5, 7]), vec![NodeId(1), NodeId(2), NodeId(3)]);
+            let (version, supports) = (dice.pick(&[0, 1, 2, 3, 4, 5, 7, 8, 8]), vec![NodeId(1), NodeId(2), NodeId(3)]);
             return (operator(), body(ControlCommand::ActivateKernelVersion { version, supports }));
         }
         2 => {
@@ -50,6 +50,12 @@ pub fn control(world: &World, dice: &mut Dice) -> (Caller, CommandBody) {
         6..=8 => {
             let source = dice.pick(&[RUNTIME, "rules: []", "rules: ["]).as_bytes().to_vec();
             ControlCommand::SetRuntimeRules { tenant, environment: "prod".into(), source }
+        }
+        9 => ControlCommand::SetRetention { tenant, days: dice.pick(&[0, 30, 2555]) },
+        10 => {
+            let (storage, reason) = ("s3://bucket".into(), "tried".into());
+            let write_once = dice.pick(&WriteOnce::ALL);
+            return (operator(), body(ControlCommand::RecordStorageCheck { storage, write_once, reason }));
         }
         _ => {
             let agent = KillTarget::Agent(dice.pick(&SUBJECTS[1..]).into());

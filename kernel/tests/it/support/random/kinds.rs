@@ -86,6 +86,8 @@ kinds! {
         ControlCommand::ActivateKernelVersion { .. } => "activate-kernel-version",
         ControlCommand::SetRuntimeRules { .. } => "set-runtime-rules",
         ControlCommand::EnablePrincipal { .. } => "enable-principal",
+        ControlCommand::SetRetention { .. } => "set-retention",
+        ControlCommand::RecordStorageCheck { .. } => "record-storage-check",
     };
     grant(GRANT) of GrantCommand {
         GrantCommand::Request { .. } => "request-capability",
