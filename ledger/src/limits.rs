@@ -42,6 +42,8 @@ pub const RECEIPT_BATCH_MAX: u64 = 1 << 16;
 pub const LINEAGE_BYTES_MAX: usize = 64 << 10;
 /// Most founders of a lineage.
 pub const LINEAGE_FOUNDERS_MAX: usize = 64;
+/// Longest timestamp or witnessed checkpoint, and longest request to a witness, in bytes.
+pub const ATTESTATION_BYTES_MAX: usize = 64 << 10;
 
 const _: () = assert!(LEAF_BYTES_MAX <= u16::MAX as usize);
 const _: () = assert!(RECEIPT_BATCH_MAX <= SPAN_ENTRIES_MAX);

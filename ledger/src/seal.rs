@@ -294,7 +294,8 @@ fn version_ids(items: &[Value]) -> Result<Vec<String>, BodyError> {
     ids.filter(|i| !i.is_empty()).ok_or(BodyError::Invalid { field: "version_ids", expected })
 }
 
-fn is_sink_text(text: &str) -> bool {
+/// Whether the record of an anchor can hold this URI or version id.
+pub fn is_sink_text(text: &str) -> bool {
     (1..=SINK_TEXT_BYTES_MAX).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_graphic())
 }
 

@@ -9,9 +9,27 @@ use crate::files::Files;
 const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ("assent-kernel", &["assent-ledger"], &[]),
     ("assent-requests", &["assent-kernel", "assent-ledger", "assent-proto"], &[]),
-    ("assent-node", &["assent-kernel", "assent-ledger", "assent-proto", "assent-requests", "assent-telemetry"], &[]),
-    ("assent-client", &["assent-ledger", "assent-proto"], &["assent-kernel", "assent-requests"]),
-    ("assent-verifier", &["assent-ledger"], &["assent-kernel"]),
+    ("assent-storage", &["assent-ledger"], &[]),
+    ("assent-timestamp", &["assent-ledger"], &[]),
+    (
+        "assent-node",
+        &[
+            "assent-kernel",
+            "assent-ledger",
+            "assent-proto",
+            "assent-requests",
+            "assent-storage",
+            "assent-telemetry",
+            "assent-timestamp",
+        ],
+        &[],
+    ),
+    (
+        "assent-client",
+        &["assent-ledger", "assent-proto", "assent-storage", "assent-timestamp"],
+        &["assent-kernel", "assent-requests"],
+    ),
+    ("assent-verifier", &["assent-ledger"], &["assent-kernel", "assent-timestamp"]),
     (
         "assent-gateway",
         &["assent-client", "assent-ledger", "assent-requests", "assent-telemetry"],
@@ -40,6 +58,8 @@ const SHELL: &str = "\
     native-tls openssl aws-lc rocksdb librocksdb-sys raft openraft sled redb fjall rusqlite libsqlite3-sys heed lmdb \
     object_store opendal etcd-client opentelemetry memmap2";
 const CLOCKS_AND_CHANCE: &str = "rand getrandom fastrand oorandom uuid time chrono jiff humantime ahash";
+/// Of those families, what only checks certificates and signatures. The verifier needs it for timestamps.
+const CERTIFICATES: [&str; 4] = ["aws-lc-rs", "aws-lc-sys", "rustls-pki-types", "rustls-webpki"];
 
 /// Crates that must not link such a family, at any depth.
 pub const GUARDED: &[(&str, &[&str])] = &[
@@ -73,12 +93,13 @@ pub fn linked(package: &str, families: &[&str], tree: &str) -> Vec<String> {
     };
     let names: BTreeSet<&str> = tree.lines().filter_map(|line| line.split(' ').next()).collect();
     let forbidden = names.into_iter().filter(is_forbidden);
+    let forbidden = forbidden.filter(|name| package != "assent-verifier" || !CERTIFICATES.contains(name));
     forbidden.map(|name| format!("{package} must not link {name}; see cargo tree -p {package} -i {name}")).collect()
 }
 
 /// Files of the guarded crates that wait: `async` is nothing that clippy could refuse.
 pub fn waiting(files: &Files) -> Vec<String> {
-    let folders = ["ledger/src/", "kernel/src/", "verifier/src/"];
+    let folders = ["ledger/src/", "kernel/src/", "timestamp/src/", "verifier/src/"];
     let guarded = files.iter().filter(|(path, _)| folders.iter().any(|folder| path.starts_with(folder)));
     let waiting = guarded.filter(|(_, text)| text.contains("async ") || text.contains(".await"));
     waiting.map(|(path, _)| format!("{path}:1: async code in a crate that must not wait")).collect()

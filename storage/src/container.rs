@@ -1,0 +1,142 @@
+//! Azure Blob Storage and Google Cloud Storage. The operator sets one retention policy for the whole container, which is checked here.
+
+use bytes::Bytes;
+use futures::stream::{BoxStream, StreamExt, TryStreamExt};
+use http::Method;
+use object_store::azure::{AzureAuthorizer, AzureConfigKey, AzureCredentialProvider, MicrosoftAzureBuilder};
+use object_store::client::HttpClient;
+use object_store::gcp::{GcpCredentialProvider, GoogleCloudStorageBuilder, GoogleConfigKey};
+use object_store::path::Path;
+use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
+
+use crate::location::endpoint;
+use crate::transport::{self, Answer};
+use crate::{Bucket, Result, StorageError, Stored, join, key, time_of};
+
+pub struct Container {
+    pub store: Box<dyn ObjectStore>,
+    pub prefix: String,
+    client: HttpClient,
+    policy_url: String,
+    credentials: Credentials,
+}
+
+enum Credentials {
+    Azure { account: String, provider: AzureCredentialProvider },
+    Google(GcpCredentialProvider),
+}
+
+impl Container {
+    pub fn azure(bucket: &Bucket) -> Result<Container> {
+        let builder = MicrosoftAzureBuilder::from_env();
+        let account = bucket.option("account").or_else(|| builder.get_config_value(&AzureConfigKey::AccountName));
+        let account =
+            account.ok_or_else(|| StorageError::Failed("name the storage account with ?account=".to_owned()))?;
+        let server = bucket.option("endpoint").or_else(|| builder.get_config_value(&AzureConfigKey::Endpoint));
+        let server = server.unwrap_or_else(|| format!("https://{account}.blob.core.windows.net"));
+        let server = endpoint(&server).map_err(StorageError::Failed)?;
+        let builder = builder.with_account(&account).with_container_name(&bucket.name).with_endpoint(server.clone());
+        let store =
+            builder.with_client_options(transport::options(&server)).with_retry(transport::retries()).build()?;
+        Ok(Container {
+            credentials: Credentials::Azure { account, provider: store.credentials().clone() },
+            policy_url: format!("{server}/{}?restype=container", bucket.name),
+            store: Box::new(store),
+            prefix: bucket.prefix.clone(),
+            client: transport::client(&server)?,
+        })
+    }
+
+    pub fn google(bucket: &Bucket) -> Result<Container> {
+        let server = bucket.option("endpoint").unwrap_or_else(|| "https://storage.googleapis.com".to_owned());
+        let server = endpoint(&server).map_err(StorageError::Failed)?;
+        let builder = GoogleCloudStorageBuilder::from_env().with_bucket_name(&bucket.name);
+        let builder = builder.with_config(GoogleConfigKey::BaseUrl, &server);
+        let store =
+            builder.with_client_options(transport::options(&server)).with_retry(transport::retries()).build()?;
+        Ok(Container {
+            credentials: Credentials::Google(store.credentials().clone()),
+            policy_url: format!("{server}/storage/v1/b/{}?fields=retentionPolicy", bucket.name),
+            store: Box::new(store),
+            prefix: bucket.prefix.clone(),
+            client: transport::client(&server)?,
+        })
+    }
+
+    pub fn list(&self, folder: &str, from: &str) -> BoxStream<'_, Result<Stored>> {
+        let folder = Path::from(join(&self.prefix, folder));
+        let first = folder.clone().join(from);
+        let all = match from {
+            "" => self.store.list(Some(&folder)),
+            // A server that does not know offsets lists everything.
+            _ => {
+                let all = self.store.list_with_offset(Some(&folder), &first);
+                all.try_filter(move |found| std::future::ready(found.location >= first)).boxed()
+            }
+        };
+        all.map_ok(|found| self.stored(found)).err_into().boxed()
+    }
+
+    pub async fn find(&self, path: &str) -> Result<Option<Stored>> {
+        match self.store.head(&key(&self.prefix, path)?).await {
+            Err(object_store::Error::NotFound { .. }) => Ok(None),
+            found => Ok(Some(self.stored(found?))),
+        }
+    }
+
+    fn stored(&self, found: ObjectMeta) -> Stored {
+        let path = found.location.as_ref().strip_prefix(&join(&self.prefix, "")).unwrap_or_default().to_owned();
+        Stored {
+            path,
+            version: found.version,
+            length: found.size,
+            written: time_of(found.last_modified),
+            covered: false,
+        }
+    }
+
+    pub async fn policy(&self) -> Result<String> {
+        let get = |headers: &[(&str, String)]| transport::request(Method::GET, &self.policy_url, headers, Bytes::new());
+        let (request, read): (_, fn(&Answer) -> Result<String>) = match &self.credentials {
+            Credentials::Azure { account, provider } => {
+                let (credential, mut request) = (provider.get_credential().await?, get(&[])?);
+                AzureAuthorizer::new(&credential, account).try_authorize(&mut request)?;
+                (request, azure_policy)
+            }
+            Credentials::Google(provider) => {
+                let token = format!("Bearer {}", provider.get_credential().await?.bearer);
+                (get(&[("authorization", token)])?, google_policy)
+            }
+        };
+        let answer = transport::send(&self.client, request).await?;
+        answer.check_clock()?;
+        read(&answer)
+    }
+}
+
+/// Only Azure's management API tells a policy's length, and whether it is locked.
+fn azure_policy(answer: &Answer) -> Result<String> {
+    let has = |name| answer.header(name).is_some_and(|value| value.eq_ignore_ascii_case("true"));
+    let wrong = |why: &str| Err(StorageError::NotLocked(why.to_owned()));
+    if has("x-ms-immutable-storage-with-versioning-enabled") {
+        return wrong("version-level immutability lets blobs be overwritten; use a container-level policy");
+    }
+    if !has("x-ms-has-immutability-policy") {
+        return wrong("the container has no immutability policy; set a time-based one and lock it");
+    }
+    Ok("the container has an immutability policy".to_owned())
+}
+
+fn google_policy(answer: &Answer) -> Result<String> {
+    let bucket: serde_json::Value = serde_json::from_slice(&answer.body).map_err(StorageError::failed)?;
+    let seconds =
+        bucket.pointer("/retentionPolicy/retentionPeriod").and_then(|text| text.as_str()?.parse::<u64>().ok());
+    let is_locked = bucket.pointer("/retentionPolicy/isLocked").is_some_and(|locked| *locked == true);
+    match seconds {
+        Some(seconds) if is_locked => {
+            Ok(format!("the bucket has a locked retention policy of {} days", seconds / 86_400))
+        }
+        Some(_) => Err(StorageError::NotLocked("the bucket's retention policy can be removed; lock it".to_owned())),
+        None => Err(StorageError::NotLocked("the bucket has no retention policy; set one and lock it".to_owned())),
+    }
+}

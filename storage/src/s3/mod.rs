@@ -1,0 +1,149 @@
+//! S3 and what speaks it. `object_store` reads, signs and finds credentials; versions and locks it does not know, so those requests are made here.
+
+mod credentials;
+mod lock;
+mod proof;
+mod versions;
+
+use std::time::Duration;
+
+use assent_ledger::hash::sha256;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use http::Method;
+use md5::{Digest, Md5};
+use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey, AwsAuthorizer, Checksum};
+use object_store::client::HttpClient;
+use object_store::signer::{SignedUrlOptions, Signer};
+use object_store::{ObjectStoreExt, PutResult};
+
+pub use credentials::has_credentials;
+pub use lock::{Lock, Mode};
+pub use proof::Proof;
+
+use crate::location::endpoint;
+use crate::transport::{self, Answer};
+use crate::{Bucket, Result, StorageError, Stored, join, key};
+
+/// A longer object goes in parts of this size, so that no request takes long and S3's 5 GiB for one are no limit.
+const PART_BYTES: usize = 32 << 20;
+/// How long a signed URL holds.
+const LINK_LIFE: Duration = Duration::from_secs(900);
+
+type Headers = Vec<(&'static str, String)>;
+
+/// A prefix in a bucket.
+pub struct S3 {
+    pub(crate) store: AmazonS3,
+    pub(crate) prefix: String,
+    client: HttpClient,
+    bucket_url: String,
+    region: String,
+}
+
+impl S3 {
+    pub(crate) fn open(bucket: &Bucket) -> Result<S3> {
+        let builder = credentials::with_profile(AmazonS3Builder::from_env(), bucket)?;
+        let set = |key| builder.get_config_value(&key);
+        let region = bucket.option("region").or_else(|| set(AmazonS3ConfigKey::Region));
+        let region = region.unwrap_or_else(|| "us-east-1".to_owned());
+        let server = bucket.option("endpoint").or_else(|| set(AmazonS3ConfigKey::S3Endpoint));
+        let bucket_url = match (server.or_else(|| set(AmazonS3ConfigKey::Endpoint)), &bucket.name) {
+            (Some(server), name) => format!("{}/{name}", server.trim_end_matches('/')),
+            // Amazon's certificate does not cover a bucket's name with dots.
+            (None, name) if name.contains('.') => format!("https://s3.{region}.amazonaws.com/{name}"),
+            (None, name) => format!("https://{name}.s3.{region}.amazonaws.com"),
+        };
+        let bucket_url = endpoint(&bucket_url).map_err(StorageError::Failed)?;
+        let store = builder
+            .with_bucket_name(&bucket.name)
+            .with_region(&region)
+            // In this style the library takes the endpoint for the bucket's whole URL.
+            .with_virtual_hosted_style_request(true)
+            .with_config(AmazonS3ConfigKey::S3Endpoint, &bucket_url)
+            .with_checksum_algorithm(Checksum::SHA256)
+            .with_client_options(transport::options(&bucket_url))
+            .with_retry(transport::retries())
+            .build()?;
+        Ok(S3 { store, prefix: bucket.prefix.clone(), client: transport::client(&bucket_url)?, bucket_url, region })
+    }
+
+    /// A URL that reads this version for a while, and only with this header `Range` if there is one.
+    pub async fn link(&self, object: &Stored, range: Option<&str>) -> Result<String> {
+        let mut options =
+            SignedUrlOptions::new().with_query(object.version.iter().map(|id| ("versionId", id.as_str())));
+        if let Some(range) = range {
+            options = options.with_signed_header(http::header::RANGE, range.parse().map_err(StorageError::failed)?);
+        }
+        let path = key(&self.prefix, &object.path)?;
+        Ok(self.store.signed_url_opts(Method::GET, &path, LINK_LIFE, &options).await?.into())
+    }
+
+    /// `None` when the name is taken.
+    pub(crate) async fn create(&self, path: &str, bytes: &Bytes, lock: Option<Lock>) -> Result<Option<Stored>> {
+        if bytes.len() > PART_BYTES {
+            // Servers drop the lock of such an upload: the caller sets it when it reads the object back.
+            return Ok(Some(Stored::new(path, self.write_parts(path, bytes).await?.version, bytes)));
+        }
+        let mut headers = lock.map(|lock| lock.not_over().headers()).unwrap_or_default();
+        headers.push(("if-none-match", "*".to_owned()));
+        match self.write(path, bytes, headers).await {
+            Err(StorageError::Refused { status: 412, .. }) => Ok(None),
+            made => made.map(Some),
+        }
+    }
+
+    async fn write(&self, path: &str, bytes: &Bytes, mut headers: Headers) -> Result<Stored> {
+        headers.push(("x-amz-checksum-sha256", STANDARD.encode(sha256(&[bytes]).0)));
+        let answer = self.send(Method::PUT, &join(&self.prefix, path), &[], headers, bytes.clone()).await?;
+        Ok(Stored::new(path, answer.header("x-amz-version-id").and_then(versions::id), bytes))
+    }
+
+    async fn write_parts(&self, path: &str, bytes: &Bytes) -> Result<PutResult> {
+        let mut upload = self.store.put_multipart(&key(&self.prefix, path)?).await?;
+        for part in bytes.chunks(PART_BYTES) {
+            if let Err(error) = upload.put_part(bytes.slice_ref(part).into()).await {
+                // Parts that stay cost money, and are no object.
+                let _ = upload.abort().await;
+                return Err(error.into());
+            }
+        }
+        Ok(upload.complete().await?)
+    }
+
+    /// A request about one version, or about a `resource` of it with its XML.
+    async fn send_to(
+        &self,
+        method: Method,
+        object: &Stored,
+        resource: Option<(&str, String)>,
+        headers: Headers,
+    ) -> Result<Answer> {
+        let (resource, body) = resource.unzip();
+        let version = object.version.as_deref().map(|id| ("versionId", id));
+        let query: Vec<_> = resource.map(|name| (name, "")).into_iter().chain(version).collect();
+        self.send(method, &join(&self.prefix, &object.path), &query, headers, body.unwrap_or_default().into()).await
+    }
+
+    async fn send(
+        &self,
+        method: Method,
+        key: &str,
+        query: &[(&str, &str)],
+        mut headers: Headers,
+        body: Bytes,
+    ) -> Result<Answer> {
+        let query =
+            url::form_urlencoded::Serializer::new(String::new()).extend_pairs(query).finish().replace('+', "%20");
+        let url = format!("{}/{key}{}{query}", self.bucket_url, if query.is_empty() { "" } else { "?" });
+        if method == Method::PUT {
+            // Object Lock demands a checksum, and this is the one that every server knows.
+            headers.push(("content-md5", STANDARD.encode(Md5::digest(&body))));
+        }
+        let mut request = transport::request(method, &url, &headers, body)?;
+        let credential = self.store.credentials().get_credential().await?;
+        AwsAuthorizer::new(&credential, "s3", &self.region).try_authorize(&mut request, None)?;
+        transport::send(&self.client, request).await
+    }
+}

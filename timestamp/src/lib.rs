@@ -1,0 +1,172 @@
+//! RFC 3161 timestamps over a SHA-256 digest: the request, and checking a response against certificates that the reader trusts.
+//!
+//! Certificates are judged as of the stamp's own time, so that evidence outlives them. Revocation is not checked: that takes a network.
+
+mod response;
+
+use std::time::Duration;
+
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::Time;
+use assent_ledger::saved;
+use rustls_pki_types::pem::PemObject;
+use rustls_pki_types::{CertificateDer, UnixTime};
+use webpki::{ALL_VERIFICATION_ALGS, EndEntityCert, KeyUsage};
+use yasna::models::ObjectIdentifier;
+
+const SHA_256: &[u64] = &[2, 16, 840, 1, 101, 3, 4, 2, 1];
+/// id-kp-timeStamping, as DER has it.
+const TIME_STAMPING: &[u8] = &[0x2b, 6, 1, 5, 5, 7, 3, 8];
+
+/// Why a timestamp proves nothing.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum TimestampError {
+    /// It cannot be read.
+    #[error("it is no RFC 3161 response over SHA-256 that is signed with SHA-2")]
+    Malformed,
+    /// The authority gave none.
+    #[error("the authority refused, with status {0}")]
+    Refused(u8),
+    /// Its signature does not hold.
+    #[error("its signature does not hold")]
+    Signature,
+    /// The reader does not trust its signer for this.
+    #[error("its signer has no certificate for timestamps under the given ones ({0})")]
+    Untrusted(String),
+}
+
+/// The request for a stamp over a digest, with the signer's certificate. It needs no nonce: no earlier answer can be about a new checkpoint.
+pub fn request(digest: &Hash) -> Vec<u8> {
+    yasna::construct_der_seq(|all| {
+        all.next().write_sequence(|request| {
+            request.next().write_u8(1);
+            request.next().write_sequence(|imprint| {
+                imprint.next().write_sequence(|algorithm| {
+                    algorithm.next().write_oid(&ObjectIdentifier::from_slice(SHA_256));
+                    algorithm.next().write_null();
+                });
+                imprint.next().write_bytes(&digest.0);
+            });
+            request.next().write_bool(true);
+        });
+    })
+}
+
+/// The certificates that a reader trusts for one authority: its root, an intermediate, or the signer's own.
+#[derive(Debug, Clone)]
+pub struct Authority(Vec<CertificateDer<'static>>);
+
+impl Authority {
+    /// Reads a file in PEM or DER; `None` when it holds no certificate.
+    pub fn parse(bytes: &[u8]) -> Option<Authority> {
+        let text = saved::text(bytes);
+        let pem = CertificateDer::pem_slice_iter(text.as_ref().map_or(bytes, String::as_bytes));
+        let mut found: Vec<_> = pem.map_while(Result::ok).collect();
+        found.push(bytes.to_vec().into());
+        found.retain(|certificate| webpki::anchor_from_trusted_cert(certificate).is_ok());
+        (!found.is_empty()).then_some(Authority(found))
+    }
+}
+
+/// A response. What it states counts once [`Timestamp::verify`] has passed.
+#[derive(Debug, Clone)]
+pub struct Timestamp {
+    /// What was stamped.
+    pub digest: Hash,
+    /// When, to the second.
+    pub time: Time,
+    certificates: Vec<CertificateDer<'static>>,
+    /// The signed attributes, which hold the digest of both fields above.
+    signed: Vec<u8>,
+    signature: Vec<u8>,
+}
+
+impl Timestamp {
+    /// Checks the signature, and the signer's way to the authority.
+    pub fn verify(&self, authority: &Authority) -> Result<(), TimestampError> {
+        let signs = |signer: &EndEntityCert<'_>| {
+            ALL_VERIFICATION_ALGS
+                .iter()
+                .any(|with| signer.verify_signature(*with, &self.signed, &self.signature).is_ok())
+        };
+        let candidates = self.certificates.iter().chain(&authority.0);
+        let signer = candidates.filter_map(|der| EndEntityCert::try_from(der).ok()).find(signs);
+        let signer = signer.ok_or(TimestampError::Signature)?;
+        let untrusted = |error: webpki::Error| TimestampError::Untrusted(error.to_string());
+        let time = UnixTime::since_unix_epoch(Duration::from_micros(self.time.0));
+        // The signer must be meant for timestamps, while its issuers need name no purpose. Without issuers only its own faults show.
+        match signer.verify_for_usage(
+            ALL_VERIFICATION_ALGS,
+            &[],
+            &[],
+            time,
+            KeyUsage::required(TIME_STAMPING),
+            None,
+            None,
+        ) {
+            Ok(_) | Err(webpki::Error::UnknownIssuer) => {}
+            Err(error) => return Err(untrusted(error)),
+        }
+        if authority.0.contains(&signer.der()) {
+            return Ok(());
+        }
+        let roots: Vec<_> = authority.0.iter().filter_map(|der| webpki::anchor_from_trusted_cert(der).ok()).collect();
+        let usage = KeyUsage::required_if_present(TIME_STAMPING);
+        let way = signer.verify_for_usage(ALL_VERIFICATION_ALGS, &roots, &self.certificates, time, usage, None, None);
+        way.map(drop).map_err(untrusted)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use assent_ledger::hash::sha256;
+
+    fn file(name: &str) -> Vec<u8> {
+        std::fs::read(format!("{}/../testdata/timestamps/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+    }
+
+    fn check(response: &[u8], authority: &[u8]) -> Result<(Hash, Time), TimestampError> {
+        let stamp = Timestamp::parse(response)?;
+        stamp.verify(&Authority::parse(authority).unwrap()).map(|()| (stamp.digest, stamp.time))
+    }
+
+    #[test]
+    fn the_request_is_that_of_openssl() {
+        assert_eq!(request(&sha256(&[b"stamped\n"])), file("request.tsq"));
+    }
+
+    #[test]
+    fn stamps_hold_under_their_own_authority_only() {
+        for (response, trusted) in [("rsa.tsr", "root.pem"), ("ecdsa.tsr", "root.pem"), ("ecdsa.tsr", "ecdsa.der")] {
+            assert_eq!(check(&file(response), &file(trusted)).unwrap().0, sha256(&[b"stamped\n"]));
+        }
+        for (response, trusted) in [("rsa.tsr", "ecdsa.der"), ("no-purpose.tsr", "root.pem")] {
+            let checked = check(&file(response), &file(trusted));
+            assert!(matches!(checked, Err(TimestampError::Untrusted(_))), "{response}: {checked:?}");
+        }
+        assert_eq!(check(&file("refused.tsr"), &file("root.pem")), Err(TimestampError::Refused(2)));
+    }
+
+    #[test]
+    fn no_changed_byte_makes_a_stamp_state_something_else() {
+        let (response, signer) = (file("ecdsa.tsr"), file("ecdsa.der"));
+        let stated = check(&response, &signer).unwrap();
+        for at in 0..response.len() {
+            let mut altered = response.clone();
+            altered[at] ^= 1;
+            assert_eq!(check(&altered, &signer).unwrap_or(stated), stated, "byte {at}");
+            assert!(Timestamp::parse(&response[..at]).is_err());
+        }
+    }
+
+    #[test]
+    fn a_certificate_is_read_however_it_was_saved() {
+        let text = format!("\u{feff}Our authority\n\n{}", String::from_utf8(file("root.pem")).unwrap());
+        let text = text.trim_end().replace('\n', "\r\n");
+        for saved in [text.encode_utf16().flat_map(u16::to_le_bytes).collect(), text.into_bytes()] {
+            check(&file("rsa.tsr"), &saved).unwrap();
+        }
+        assert!(Authority::parse(b"no certificate").is_none());
+    }
+}
