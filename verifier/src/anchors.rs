@@ -7,11 +7,11 @@ use assent_ledger::endorse::Keyring;
 use assent_ledger::hash::{Hash, empty_root};
 use assent_ledger::limits;
 use assent_ledger::note::Note;
+use assent_ledger::saved;
 
 use crate::VerifyError;
 use crate::finding::{Finding, Kind};
 use crate::layout::read_capped;
-use crate::saved;
 
 /// One known checkpoint, and the archive's root at its size once that was reached.
 #[derive(Debug)]

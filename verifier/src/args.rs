@@ -6,9 +6,10 @@ use std::path::Path;
 use assent_ledger::ids::Time;
 use assent_ledger::keys::{KeyError, PublicKey};
 use assent_ledger::note::NoteKey;
+use assent_ledger::saved;
 
 use crate::words::{Known, Words};
-use crate::{Options, PayloadKeys, parse_payload_keys, saved};
+use crate::{Attesters, Options, PayloadKeys, parse_payload_keys};
 
 /// Shown by `--help`.
 pub const HELP: &str = "\
@@ -22,6 +23,8 @@ DIR holds <ledger>/spans and <ledger>/spans.2, or one of them, as the node wrote
   --known-checkpoint FILE   a checkpoint that was kept outside; may be repeated
   --receipt FILE            receipts that were kept outside, one JSON document a line; may be repeated
   --as-of TIME              a seal must not have been overdue at this time, such as 2026-11-20T18:00:00Z
+  --witness KEY|FILE        the verifier key of a witness that must have cosigned; may be repeated
+  --time-authority FILE     the certificate of an RFC 3161 authority that must have stamped; may be repeated
   --tenant ID               verify only the view of the tenant with this opaque id (64 hex digits)
   --payload-keys FILE       open payloads with the keys that `assent export --payload-keys` wrote: lines of
                             <commitment> <data key>, in hex
@@ -86,7 +89,7 @@ pub enum UsageError {
 
 const KNOWN: Known = Known {
     single: &["--root-key", "--origin", "--as-of", "--tenant", "--payload-keys"],
-    repeated: &["--known-checkpoint", "--receipt"],
+    repeated: &["--known-checkpoint", "--receipt", "--witness", "--time-authority"],
     flags: &["--json", "--quiet"],
 };
 
@@ -99,6 +102,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Command, Usa
         options.tenant = Some(text.parse().map_err(|e| invalid("--tenant", format!("{e}")))?);
     }
     options.known_checkpoints = words.files("--known-checkpoint");
+    options.attesters = Attesters::of(&words)?;
     options.receipts = words.files("--receipt");
     Ok(Command::Verify { options: Box::new(options), json: words.has("--json"), quiet: words.has("--quiet") })
 }

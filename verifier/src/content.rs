@@ -16,6 +16,7 @@ use assent_ledger::tree::Frontier;
 use crate::VerifyError;
 use crate::finding::{Finding, Kind};
 use crate::layout::SpanDir;
+use crate::payloads::Claim;
 use crate::stream::{Bundle, Measured, StreamError, read_leaves};
 
 /// A tenant's name and the end of its chain.
@@ -82,6 +83,8 @@ pub struct Content {
     pub references: Vec<Reference>,
     /// How many entries each tenant has in the span.
     pub counts: BTreeMap<Hash, u64>,
+    /// The payloads that each tenant's entries commit to, in their order.
+    pub claims: BTreeMap<Hash, Vec<Claim>>,
     times: Vec<u64>,
 }
 
@@ -142,7 +145,7 @@ impl Content {
         let failed = |source| VerifyError::Io { path: place.path.clone(), source };
         let mut bundle = Bundle::open(&place, core::mem::take(buffer)).map_err(failed)?;
         let mut tenant = state.tenants.get(&id).cloned();
-        let (mut next, mut count) = (0usize, 0u64);
+        let (mut next, mut count, mut claims, path) = (0usize, 0u64, Vec::new(), span.shown(&object));
         loop {
             let leaf = match bundle.next_leaf() {
                 Ok(Some(leaf)) => leaf,
@@ -160,7 +163,8 @@ impl Content {
             if view.origin != state.origin.as_str() || view.tenant != tenant.name || (view.tenant == "-") != is_system {
                 return Ok(false);
             }
-            self.links(&view, index, state, tenant, span.shown(&object));
+            self.links(&view, index, state, tenant, &path);
+            claims.extend(view.payloads().map(|payload| (payload.commitment, payload.length)));
             if is_system {
                 self.system(&view, index, span, tenant);
             }
@@ -172,6 +176,7 @@ impl Content {
         *buffer = used;
         self.measured.insert(object, measured);
         self.counts.insert(id, count);
+        self.claims.insert(id, claims);
         if let Some(tenant) = tenant {
             self.heads.insert(id, tenant);
         }
@@ -189,7 +194,7 @@ impl Content {
         Some(index)
     }
 
-    fn links(&mut self, view: &EntryView<'_>, index: usize, state: &State, tenant: &TenantState, path: String) {
+    fn links(&mut self, view: &EntryView<'_>, index: usize, state: &State, tenant: &TenantState, path: &str) {
         let before = match index.checked_sub(1) {
             None => Some(&state.head.last),
             Some(before) => self.leaves.get(before),

@@ -14,26 +14,30 @@ use assent_ledger::hash::{Hash, hex32, sha256};
 use assent_ledger::keys::PublicKey;
 use assent_ledger::payload::commit;
 use assent_ledger::tlog_proof::TlogProof;
+use assent_ledger::witness::{self, AttestationName};
 
-use crate::Verdict;
 use crate::args::{self, UsageError};
 use crate::layout::is_debris;
 use crate::words::{Known, Words};
+use crate::{Attesters, Verdict};
 
 /// Shown by `evidence --help`.
 pub const HELP: &str = "\
-assent-verify evidence DIR --root-key FILE|HEX [--signer FILE|HEX]
+assent-verify evidence DIR --root-key FILE|HEX [options]
 
 Verifies a folder that `assent evidence` has written. Opens no socket.
 
   --root-key FILE|HEX       the ledger's root public key
   --signer FILE|HEX         the public key of whoever made the folder, if you know it from elsewhere
+  --witness KEY|FILE        the verifier key of a witness that must have cosigned; may be repeated
+  --time-authority FILE     the certificate of an RFC 3161 authority that must have stamped; may be repeated
   --help                    this text
 
 exit code   0 VALID     2 usage or I/O error     10 INVALID     12 INCOMPLETE     14 UNTRUSTED
 ";
 
-const KNOWN: Known = Known { single: &["--root-key", "--signer"], repeated: &[], flags: &[] };
+const KNOWN: Known =
+    Known { single: &["--root-key", "--signer"], repeated: &["--witness", "--time-authority"], flags: &[] };
 
 /// A folder to verify.
 #[derive(Debug)]
@@ -41,6 +45,7 @@ pub struct Task {
     dir: PathBuf,
     root_key: PublicKey,
     signer: Option<PublicKey>,
+    attesters: Attesters,
 }
 
 /// Parses what follows `evidence`; `None` when help was asked for.
@@ -48,7 +53,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Option<Task>
     let Some(words) = Words::read(&KNOWN, arguments)? else { return Ok(None) };
     let key = |option| args::key_of(&words, option);
     let root_key = key("--root-key")?.ok_or(UsageError::RootKey)?;
-    Ok(Some(Task { dir: words.dir()?.into(), root_key, signer: key("--signer")? }))
+    Ok(Some(Task { dir: words.dir()?.into(), root_key, signer: key("--signer")?, attesters: Attesters::of(&words)? }))
 }
 
 /// Why a folder is not what it says.
@@ -110,6 +115,7 @@ fn check(task: &Task, files: &BTreeMap<String, Vec<u8>>) -> Result<String, Wrong
         let _ = writeln!(text, "  {name:<12} {value}");
     };
     line("proven by", &proven.checkpoint);
+    attested(task, files, &proven)?.iter().for_each(|(word, text)| line(word, text));
     line("payloads", &format!("{opened} are those that the entries commit to"));
     line("signed by", &contents.signer.to_string());
     contents.about.iter().for_each(|(word, value)| line(word, value));
@@ -134,6 +140,8 @@ fn keyring(task: &Task, contents: &Contents, lines: &[u8]) -> Result<Keyring, Wr
 struct Proven {
     count: usize,
     checkpoint: String,
+    /// Digests of the checkpoints that the proofs lead to.
+    digests: BTreeSet<Hash>,
     commitments: BTreeSet<Hash>,
 }
 
@@ -155,6 +163,7 @@ fn entries(files: &BTreeMap<String, Vec<u8>>, keyring: &Keyring) -> Result<Prove
             return Err(wrong(&"the entry is another one than the proof says"));
         }
         proven.count += 1;
+        proven.digests.insert(checkpoint.checkpoint().digest());
         proven.commitments.extend(view.payloads().map(|payload| payload.commitment));
         proven.checkpoint = format!("the signed checkpoint of size {}, root {}", checkpoint.size(), checkpoint.root());
         approved = Some((proof.checkpoint, checkpoint));
@@ -167,6 +176,36 @@ fn signed(note: &[u8], keyring: &Keyring) -> Result<VerifiedCheckpoint, String> 
     let signed = quorum(keyring, &checkpoint, checkpoint.note().signatures()).map_err(|e| e.to_string())?;
     let needed = keyring.created().map_or(u32::MAX, |created| created.quorum);
     if signed.reaches(needed) { Ok(checkpoint) } else { Err(format!("fewer than {needed} nodes have signed")) }
+}
+
+/// Each outsider whom the reader named has attested the one checkpoint of all entries. Gives lines for the report.
+fn attested(
+    task: &Task,
+    files: &BTreeMap<String, Vec<u8>>,
+    proven: &Proven,
+) -> Result<Vec<(&'static str, String)>, Wrong> {
+    let (mut lines, mut silent, mut unknown) = (Vec::new(), task.attesters.names(), 0);
+    for (path, bytes) in files {
+        let Some(name) = path.strip_prefix(&format!("{}/", witness::FOLDER)).and_then(AttestationName::parse) else {
+            continue;
+        };
+        let Some(attestation) = task.attesters.read(&name, bytes).map_err(|why| invalid(format!("{path}: {why}")))?
+        else {
+            unknown += 1;
+            continue;
+        };
+        if proven.digests.iter().any(|digest| *digest != attestation.about) {
+            return Err(invalid(format!("{path} is about another checkpoint than the entries")));
+        }
+        for (name, time) in attestation.by {
+            silent.retain(|other| *other != name);
+            lines.push(("attested", format!("{name}: at {time}")));
+        }
+    }
+    if unknown > 0 {
+        lines.push(("not checked", format!("{unknown} attestations by outsiders (--witness, --time-authority)")));
+    }
+    silent.first().map_or(Ok(lines), |name| Err((Verdict::Untrusted, format!("{name} has attested nothing here"))))
 }
 
 /// Each payload is one that a proven entry commits to.

@@ -175,6 +175,12 @@ kinds! {
     EntriesLost, "entries-lost", Valid, "ask the operator for the report of that day; what was lost and anchored is in the older archive";
     /// A cosigner signed long before or after the seal. The signature counts: a notice, not a verdict.
     CosignedFarOff, "cosigned-far-off", Valid, "ask the operator whether the node's clock was wrong or the quorum was away";
+    /// A witness or time authority that the reader named has attested no checkpoint of the archive.
+    NotAttested, "not-attested", Untrusted, "check the key or certificate with its owner, and demand the archive's folder `witness`";
+    /// An attestation is damaged, or about something else. It does not count: a notice, not a verdict.
+    AttestationVoid, "attestation-void", Valid, "fetch it again from the locked store; if it is the same, find out who put it there";
+    /// An outsider saw a seal before its time, or long after. A notice, not a verdict.
+    AttestedFarOff, "attested-far-off", Valid, "ask the operator about the clock or the outage; only the ledger vouches for these entries' times";
 }
 
 impl fmt::Display for Kind {

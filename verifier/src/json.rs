@@ -1,7 +1,8 @@
 //! The report for machines: canonical JSON in one line. 64-bit numbers are decimal strings, as everywhere in Assent.
 //!
 //! Keys: `@v`, `verdict`, `exit_code`, `headline`, `coverage` {`origin`, `size`, `spans`, `first_time`, `seal_time`, `tenant`,
-//! `tenant_proven`, `tenants` [{`id`, `entries`}], `log_keys` and `cosigners` [{`name`, `spans`}], `references`, `payloads`
+//! `tenant_proven`, `tenants` [{`id`, `name`, `entries`}], `attested` [{`name`, `count`, `size`, `time`, `delay_seconds_max`}],
+//! `log_keys` and `cosigners` [{`name`, `spans`}], `references`, `payloads`
 //! {`ciphertexts`, `opened`, `absent_objects`}, `anchors`, `receipts` {`given`, `confirmed`}, `as_of`, `not_checked`} and
 //! `findings` [{`kind`, `verdict`, `seq`, `before`, `path`, `tenant`, `detail`, `next`}]; what does not apply is left out.
 
@@ -9,6 +10,7 @@ use std::collections::BTreeMap;
 
 use assent_ledger::json::Value;
 
+use crate::attested::Attested;
 use crate::finding::{Finding, Verdict};
 use crate::report::{Coverage, Report};
 
@@ -36,7 +38,8 @@ fn coverage(c: &Coverage) -> Value {
         Value::List(map.iter().map(one).collect())
     };
     let tenant = |(id, count): (&assent_ledger::hash::Hash, &u64)| {
-        Value::map([("id", Value::from(*id)), ("entries", Value::decimal(*count))])
+        let name = Value::str(c.names.get(id).map_or("", String::as_str));
+        Value::map([("id", Value::from(*id)), ("name", name), ("entries", Value::decimal(*count))])
     };
     let payloads = Value::map([
         ("ciphertexts", Value::decimal(c.payloads.ciphertexts)),
@@ -65,10 +68,19 @@ fn coverage(c: &Coverage) -> Value {
     if let Some(tenant) = c.tenant {
         value = value.with("tenant", tenant).with("tenant_proven", Value::decimal(c.tenant_proven));
     }
+    if !c.attested.is_empty() {
+        value = value.with("attested", Value::List(c.attested.iter().map(attested).collect()));
+    }
     match c.as_of {
         Some(time) => value.with("as_of", time.to_string()),
         None => value,
     }
+}
+
+fn attested((name, a): (&String, &Attested)) -> Value {
+    let numbers = [("count", a.count), ("size", a.size), ("delay_seconds_max", a.delay_seconds_max)];
+    let value = Value::map(numbers.map(|(key, number)| (key, Value::decimal(number)))).with("name", name.as_str());
+    if a.count > 0 { value.with("time", a.time.to_string()) } else { value }
 }
 
 fn finding(f: &Finding) -> Value {

@@ -4,6 +4,8 @@
 //! tenant one chain head and per ledger O(log n) hashes; one span's leaf hashes (at most 2^20) are held while it is checked.
 
 mod anchors;
+mod attested;
+mod attesters;
 mod behind;
 mod classify;
 mod content;
@@ -16,7 +18,6 @@ mod packs;
 mod payloads;
 mod receipts;
 mod report;
-mod saved;
 mod seals;
 mod signed;
 mod span;
@@ -38,6 +39,8 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Origin, Time};
 use assent_ledger::keys::PublicKey;
 
+pub use attested::Attested;
+pub use attesters::Attesters;
 pub use finding::{Finding, Kind, Verdict};
 pub use payloads::{Keys as PayloadKeys, Stats as PayloadStats, parse_keys as parse_payload_keys};
 pub use receipts::Checked as ReceiptsChecked;
@@ -63,6 +66,8 @@ pub struct Options {
     pub tenant: Option<Hash>,
     /// Data keys of payloads that are to be opened.
     pub payload_keys: PayloadKeys,
+    /// Witnesses and time authorities that must have attested it.
+    pub attesters: Attesters,
 }
 
 impl Options {
@@ -77,6 +82,7 @@ impl Options {
             as_of: None,
             tenant: None,
             payload_keys: PayloadKeys::new(),
+            attesters: Attesters::default(),
         }
     }
 }

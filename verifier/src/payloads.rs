@@ -16,6 +16,9 @@ use crate::stream::{Bundle, Hashing, Measured, Place};
 /// Data keys by commitment, as the auditor was given them.
 pub type Keys = BTreeMap<Hash, [u8; 32]>;
 
+/// A commitment of an entry, and the length that it states.
+pub type Claim = (Hash, u64);
+
 /// What was done with payloads.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Stats {
@@ -50,6 +53,7 @@ struct Held {
 pub fn check(
     span: &SpanDir,
     id: Hash,
+    claims: Option<&[Claim]>,
     keys: &Keys,
     stats: &mut Stats,
 ) -> Result<(Option<Finding>, Measured), VerifyError> {
@@ -58,10 +62,18 @@ pub fn check(
     let failed = |source| VerifyError::Io { path: place.path.clone(), source };
     let finding = |kind, seq, detail: String| Finding::new(kind, seq, detail).at(span.shown(&object)).of(id);
     let (mut held, measured, error) = read_object(&place, keys, stats).map_err(failed)?;
-    held.sort_by_key(|a| a.commitment);
     if let Some(error) = error {
         return Ok((Some(finding(Kind::ObjectAltered, span.start(), error)), measured));
     }
+    // A node writes the ciphertexts in the order of the entries. Only otherwise is the bundle read again.
+    let fits = |(held, (commitment, length)): (&Held, &Claim)| {
+        held.commitment == *commitment && held.length == length + OVERHEAD_BYTES as u64 && held.error.is_none()
+    };
+    if claims.is_some_and(|claims| claims.len() == held.len() && held.iter().zip(claims).all(fits)) {
+        stats.ciphertexts += held.len() as u64;
+        return Ok((None, measured));
+    }
+    held.sort_by_key(|a| a.commitment);
     let mut found: Option<Finding> = None;
     let bundle = span.place(&SpanObject::TenantBundle(id));
     if span.has(&SpanObject::TenantBundle(id)) {
@@ -78,7 +90,7 @@ pub fn check(
 }
 
 fn read_object(place: &Place, keys: &Keys, stats: &mut Stats) -> io::Result<(Vec<Held>, Measured, Option<String>)> {
-    let mut source = Hashing::new(BufReader::with_capacity(1 << 18, place.open()?));
+    let mut source = BufReader::with_capacity(1 << 16, Hashing::new(place.open()?));
     let mut held = Vec::new();
     let mut reader = PayloadReader::new(&mut source);
     let error = loop {
@@ -95,7 +107,7 @@ fn read_object(place: &Place, keys: &Keys, stats: &mut Stats) -> io::Result<(Vec
         }
     };
     io::copy(&mut source, &mut io::sink())?;
-    Ok((held, source.measured(), error))
+    Ok((held, source.into_inner().measured(), error))
 }
 
 /// Goes through the tenant's entries and marks the ciphertexts that they commit to; returns the first that does not fit.

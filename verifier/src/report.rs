@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Origin, Time};
 
+use crate::attested::Attested;
 use crate::finding::{Finding, Verdict};
 use crate::payloads::Stats;
 use crate::receipts::Checked;
@@ -29,6 +30,10 @@ pub struct Coverage {
     pub tenant_proven: u64,
     /// Verified entries by opaque tenant id.
     pub tenants: BTreeMap<Hash, u64>,
+    /// The names of those tenants, which their entries tell.
+    pub names: BTreeMap<Hash, String>,
+    /// How far each witness and time authority that was named has attested the archive.
+    pub attested: BTreeMap<String, Attested>,
     /// Log keys and how many spans each signed.
     pub log_keys: BTreeMap<String, u64>,
     /// Cosigner keys and how many spans each cosigned.
@@ -116,7 +121,7 @@ impl Report {
         let from = if c.spans > 0 { format!(", {} to {}", c.first_time, c.seal_time) } else { String::new() };
         line("verified", &format!("entries 0 to {} exclusive in {} spans{from}", c.size, c.spans));
         for (id, count) in &c.tenants {
-            line("tenant", &format!("{id}: {count} entries"));
+            line("tenant", &format!("{}: {count} entries", self.tenant(id)));
         }
         for (key, spans) in &c.log_keys {
             line("log key", &format!("{key}: {spans} spans"));
@@ -128,6 +133,16 @@ impl Report {
         if c.payloads.ciphertexts > 0 {
             line("payloads", &format!("{} committed to, {} opened", c.payloads.ciphertexts, c.payloads.opened));
         }
+        for (name, Attested { count, size, time, delay_seconds_max, .. }) in
+            c.attested.iter().filter(|(_, a)| a.count > 0)
+        {
+            line(
+                "attested",
+                &format!(
+                    "{name}: {count} times, up to size {size} at {time}, at most {delay_seconds_max} s after a seal"
+                ),
+            );
+        }
         line("outside", &self.outside());
         for note in &c.not_checked {
             line("not checked", note);
@@ -136,6 +151,15 @@ impl Report {
             self.finding(f, &mut out);
         }
         out
+    }
+
+    /// A tenant's name where the reader has seen an entry of it, otherwise its opaque id.
+    fn tenant(&self, id: &Hash) -> String {
+        match self.coverage.names.get(id).map(String::as_str) {
+            Some("-") => "- (the ledger itself)".to_owned(),
+            Some(name) => name.to_owned(),
+            None => id.to_string(),
+        }
     }
 
     fn outside(&self) -> String {
@@ -151,6 +175,9 @@ impl Report {
         if let Some(time) = c.as_of {
             parts.push(format!("no seal was overdue at {time}"));
         }
+        if c.attested.values().any(|attested| attested.count > 0) {
+            parts.push("the attestations above".to_owned());
+        }
         if parts.is_empty() { "nothing from outside the archive confirms it".to_owned() } else { parts.join("; ") }
     }
 
@@ -161,7 +188,7 @@ impl Report {
             let _ = writeln!(out, "  where        {path}");
         }
         if let Some(tenant) = &f.tenant {
-            let _ = writeln!(out, "  tenant       {tenant}");
+            let _ = writeln!(out, "  tenant       {}", self.tenant(tenant));
         }
         if let Some(before) = f.before {
             let _ = writeln!(out, "  position     at or after {}, before {before}", f.seq);

@@ -23,7 +23,7 @@ use crate::walk::{Previous, RECENT_SPANS_MAX, SpanRecord, Walker, concerns, only
 use crate::{payloads, seals, trust};
 
 /// So many notices are kept; more say nothing more.
-const NOTICES_MAX: usize = 100;
+pub(crate) const NOTICES_MAX: usize = 100;
 
 /// Roots that the entries make.
 struct Roots {
@@ -271,7 +271,8 @@ impl Walker<'_> {
         object: &SpanObject,
     ) -> Result<(Measured, Option<Finding>), VerifyError> {
         if let SpanObject::TenantPayloads(id) = object {
-            let checked = payloads::check(span, *id, &self.options.payload_keys, &mut self.coverage.payloads)?;
+            let claims = content.claims.get(id).map(Vec::as_slice);
+            let checked = payloads::check(span, *id, claims, &self.options.payload_keys, &mut self.coverage.payloads)?;
             return Ok((checked.1, checked.0));
         }
         if let Some(measured) = content.measured.get(object) {
@@ -345,6 +346,7 @@ impl Walker<'_> {
         self.state.head.size = span.name.end;
         (self.state.head.last, self.state.head.time) = (last, content.last_time);
         for (id, tenant) in content.heads {
+            self.coverage.names.entry(id).or_insert_with(|| tenant.name.clone());
             self.state.names.insert(tenant.name.clone(), id);
             self.state.tenants.insert(id, tenant);
         }

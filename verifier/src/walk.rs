@@ -12,6 +12,7 @@ use assent_ledger::map::{TenantMap, opaque_tenant_id};
 use assent_ledger::tree::Frontier;
 
 use crate::anchors::Anchors;
+use crate::attested::Attestations;
 use crate::content::State;
 use crate::finding::{Finding, Kind};
 use crate::layout::{self, LedgerDir, SpanDir};
@@ -55,6 +56,7 @@ pub(crate) struct Walker<'a> {
     pub recent: BTreeMap<u64, SpanRecord>,
     pub anchors: Anchors,
     pub receipts: Receipts,
+    pub attestations: Attestations,
     pub coverage: Coverage,
     pub notices: Vec<Finding>,
     /// Files that do not belong to the archive.
@@ -93,6 +95,7 @@ pub fn verify(options: &Options) -> Result<Report, VerifyError> {
         return Ok(Report::new(Coverage::default(), vec![finding.at(first.shown)]));
     };
     let mut walker = Walker::new(options, &ledger, origin, anchors, receipts);
+    walker.attestations = Attestations::list(&ledger)?;
     walker.notices.extend(ledger.lineage.as_ref().and_then(without_entries));
     walker.coverage.not_checked.extend(unknown.iter().map(|u| format!("{u} lies beside the spans and is none")));
     for (number, folder) in folders.iter().enumerate() {
@@ -108,6 +111,7 @@ pub fn verify(options: &Options) -> Result<Report, VerifyError> {
         if !findings.is_empty() {
             return walker.broken(&ledger, findings, Some(&span), rest.get(1..).unwrap_or_default());
         }
+        walker.attest_span(span.start())?;
     }
     walker.finish()
 }
@@ -154,6 +158,7 @@ impl<'a> Walker<'a> {
             recent: BTreeMap::new(),
             anchors,
             receipts,
+            attestations: Attestations::default(),
             coverage: Coverage { origin: Some(origin.clone()), tenant: options.tenant, ..Coverage::default() },
             notices: Vec::new(),
             debris: Vec::new(),
@@ -197,7 +202,7 @@ impl<'a> Walker<'a> {
     /// The archive holds in itself: compare it with checkpoints, receipts and the time.
     fn finish(mut self) -> Result<Report, VerifyError> {
         let size = self.state.head.size.0;
-        let mut findings = Vec::new();
+        let mut findings = self.attest_end()?;
         if let Some(id) = self.options.tenant
             && !self.coverage.tenants.contains_key(&id)
             && self.coverage.tenant_proven == 0

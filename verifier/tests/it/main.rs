@@ -5,6 +5,7 @@
 mod support;
 
 mod attacks;
+mod attested;
 mod auditors_day;
 mod binary;
 mod genesis;
