@@ -13,4 +13,4 @@ else
         cargo build --manifest-path "$old/Cargo.toml" --workspace --bins --features assent-verifier/replay
     programs="$(cd "$old/target/debug" && pwd)"
 fi
-ASSENT_OLD_PROGRAMS="$programs" cargo test -p assent-chaos-tests --test it mixed_versions -- --ignored --nocapture --test-threads 1
+ASSENT_OLD_PROGRAMS="$programs" cargo test -p assent-chaos-tests --test it -- mixed_versions sigkill_at_each_step --ignored --nocapture --test-threads 1

@@ -9,6 +9,7 @@
 //! what can be asked of a policy without a node; no answer of a node is ever judged with it.
 
 mod admin;
+mod archive;
 mod bundle_source;
 mod call;
 pub mod certificate;

@@ -1,8 +1,10 @@
 //! The node's configuration: one TOML file, every key known, every default documented here.
 
+mod anchor;
 mod check;
 mod environment;
 
+pub use anchor::{Anchor, LockMode, LockSettings, TimeAuthority, Witness};
 pub use check::Checked;
 
 use std::path::{Path, PathBuf};
@@ -109,14 +111,6 @@ pub struct Keys {
     pub log_earlier: Vec<PathBuf>,
     /// The storage key, the same on every node: it wraps tenants' keys and encrypts the Raft log.
     pub storage: PathBuf,
-}
-
-/// The WORM target that all nodes share.
-#[derive(Debug, Clone, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Anchor {
-    /// A local directory.
-    pub directory: PathBuf,
 }
 
 /// Backups: a copy of the store now and then, and every committed entry since, encrypted under the storage key.
@@ -278,7 +272,6 @@ impl Config {
             &mut config.tls.key,
             &mut config.keys.log,
             &mut config.keys.storage,
-            &mut config.anchor.directory,
         ];
         let root_key = config.cluster.iter_mut().filter_map(|cluster| cluster.root_key.as_mut());
         let backups = config.backup.iter_mut().map(|backup| &mut backup.directory);
@@ -287,6 +280,7 @@ impl Config {
                 *file = folder.join(&*file);
             }
         }
+        config.anchor.resolve(folder);
         config.telemetry.resolve(folder);
         config.check(path)?;
         Ok(config)
@@ -339,6 +333,7 @@ impl Config {
         {
             return wrong("name", "must consist of letters, digits and - _ .".to_owned());
         }
+        self.anchor.check().or_else(|(key, message)| wrong(key, message))?;
         self.telemetry.check().or_else(|error| wrong(error.key, error.message))
     }
 

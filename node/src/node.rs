@@ -38,7 +38,7 @@ use crate::seal::anchor::AnchorTarget;
 use crate::seal::cosigner::Cosigner;
 use crate::seal::gate::WriteGate;
 use crate::seal::uploader::{self, ArchiveAccess};
-use crate::seal::{sealer, start};
+use crate::seal::{attester, sealer, start};
 use crate::store::Store;
 use crate::store::secrets::StorageKey;
 use crate::store::state_machine::StateMachine;
@@ -145,7 +145,7 @@ impl Node {
         let fence = Arc::new(Fence::load(&config.data_dir).map_err(failed)?);
         // First of all: what follows writes to the disk, for which this makes room.
         let room = Room::open(&config.data_dir, config.limits.disk_reserve_bytes).map_err(failed)?;
-        let anchor = AnchorTarget::local(&config.anchor.directory, &config.origin);
+        let anchor = AnchorTarget::new(&config.anchor, &config.origin);
         let gate = WriteGate::default();
         let store =
             Store::open(&config.data_dir, config.origin.clone(), storage_key.clone(), fence.clone()).map_err(failed)?;
@@ -213,6 +213,7 @@ impl Node {
         tokio::spawn(start::run(self.clone()));
         tokio::spawn(sealer::run(self.clone()));
         tokio::spawn(uploader::run(self.clone()));
+        tokio::spawn(attester::run(self.clone()));
         tokio::spawn(ticker::run(self.clone()));
         tokio::spawn(watchers::follow_members(self.clone()));
         tokio::spawn(watchers::stop_when_raft_stops(self.clone()));

@@ -1,6 +1,6 @@
 //! Switches, settings, erasure and the kernel's version.
 
-use assent_kernel::command::{CommandBody, ControlCommand, KillTarget, TenantSettings};
+use assent_kernel::command::{CommandBody, ControlCommand, KillTarget, TenantSettings, WriteOnce};
 use assent_ledger::ids::Seq;
 use assent_proto::v1;
 
@@ -78,6 +78,25 @@ impl Ask for v1::EnablePrincipalRequest {
     fn ask(self) -> CommandParts {
         let command =
             ControlCommand::EnablePrincipal { tenant: tenant("tenant", &self.tenant)?, subject: self.subject };
+        asked(&self.request_id, command)
+    }
+}
+
+impl Ask for v1::SetRetentionRequest {
+    fn ask(self) -> CommandParts {
+        asked(
+            &self.request_id,
+            ControlCommand::SetRetention { tenant: tenant("tenant", &self.tenant)?, days: self.days },
+        )
+    }
+}
+
+impl Ask for v1::RecordStorageCheckRequest {
+    fn ask(self) -> CommandParts {
+        let write_once = WriteOnce::from_name(&self.write_once).ok_or_else(|| {
+            wrong("write_once", format_args!("is {}", shown(&self.write_once)), "proven, configured or failed")
+        })?;
+        let command = ControlCommand::RecordStorageCheck { storage: self.storage, write_once, reason: self.reason };
         asked(&self.request_id, command)
     }
 }

@@ -7,7 +7,7 @@ use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, a
 use assent_client::{Deadline, v1};
 use assent_fleet_demo::commands::Program;
 
-fn files(folder: &Path) -> Vec<PathBuf> {
+pub(super) fn files(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
 }

@@ -27,6 +27,7 @@ mod restored_follower;
 mod rotated_log_key;
 mod scenarios_live;
 mod sigkill_all_under_load;
+mod sigkill_at_each_step;
 mod sigterm_hands_over;
 mod silent_connections;
 mod slow_node_catches_up;

@@ -17,7 +17,7 @@ const NODES: [usize; 3] = [0, 1, 2];
 /// Decisions at each stage.
 const DECISIONS: usize = 200;
 
-fn old_programs() -> PathBuf {
+pub(super) fn old_programs() -> PathBuf {
     std::env::var_os("ASSENT_OLD_PROGRAMS").expect("run it by scripts/mixed-versions.sh").into()
 }
 

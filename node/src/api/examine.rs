@@ -23,6 +23,8 @@ const TRY_BYTES: usize = 4096;
 const SYNC_MAX: Duration = Duration::from_millis(5);
 /// Open files with which neither connections nor tables are short.
 const FILES_WANTED: u64 = 18_000;
+/// How long storage may take to tell its policy.
+const BUCKET_WAIT: Duration = Duration::from_secs(2);
 
 fn finding(subject: &str, good: bool, found: String) -> Finding {
     Finding { subject: subject.to_owned(), found, good }
@@ -38,6 +40,7 @@ impl Api {
         let disk = tokio::task::spawn_blocking(move || disk(&data_dir)).await;
         let mut findings = vec![disk.map_err(|error| ApiError::internal(error.to_string()))?, self.room(), files()];
         findings.push(self.certificate());
+        findings.extend(self.bucket().await);
         findings.extend(self.others());
         let (reasons, warnings) = (self.condition().reasons(), self.warnings());
         if reasons.is_empty() && warnings.is_empty() {
@@ -62,6 +65,15 @@ impl Api {
         match tls.trouble() {
             Some(trouble) => finding("certificate", false, trouble),
             None => finding("certificate", true, format!("ends {}", tls.ends().map(date).unwrap_or_default())),
+        }
+    }
+
+    /// What a bucket says of itself to this node.
+    async fn bucket(&self) -> Option<Finding> {
+        match tokio::time::timeout(BUCKET_WAIT, self.node.anchor().policy()).await {
+            Ok(Ok(policy)) => Some(finding("storage", true, policy?)),
+            Ok(Err(error)) => Some(finding("storage", false, error.to_string())),
+            Err(_) => Some(finding("storage", false, self.node.anchor().silent().to_owned())),
         }
     }
 

@@ -4,6 +4,7 @@
 //! any node from what it has applied.
 
 pub mod admin;
+mod archive;
 pub mod auth;
 pub mod bootstrap;
 pub mod check;

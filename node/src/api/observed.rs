@@ -2,12 +2,14 @@
 
 use std::sync::atomic::AtomicU64;
 
+use assent_kernel::command::WriteOnce;
 use assent_ledger::ids::{NodeId, Time, TreeSize};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::{Metric, Registry};
 
+use super::archive::storage_check;
 use super::under_way::UnderWay;
 use crate::node::Node;
 
@@ -40,6 +42,9 @@ pub struct Observed {
     under_way: Number,
     anchor_backlog: Number,
     archive_trouble: Number,
+    storage_proven: Number,
+    storage_failed: Number,
+    unattested: Number,
     held: Number,
     clock_ahead: Seconds,
     certificate_ends: Number,
@@ -70,6 +75,9 @@ impl Observed {
             under_way: add(r, "commands_under_way", "Requests that are queued or being committed"),
             anchor_backlog: add(r, "anchor_backlog", "Entries that are co-signed and not anchored yet"),
             archive_trouble: add(r, "archive_trouble", "1 while this node cannot use the archive"),
+            storage_proven: add(r, "storage_proven", "1 when the last trial proved the storage to be write-once"),
+            storage_failed: add(r, "storage_failed", "1 when the last trial found that it is not"),
+            unattested: add(r, "attesters_failing", "Witnesses and time authorities that failed when last asked"),
             held: add(r, "held", "1 while the ledger waits to be compared with its anchors"),
             clock_ahead: add(
                 r,
@@ -112,6 +120,10 @@ impl Observed {
         self.under_way.set(under_way.len() as u64);
         self.anchor_backlog.set(progress.cosigned.0.saturating_sub(progress.anchored.0));
         self.archive_trouble.set(u64::from(!node.archive().is_good()));
+        let write_once = storage_check(node).map(|check| check.write_once);
+        self.storage_proven.set(u64::from(write_once == Some(WriteOnce::Proven)));
+        self.storage_failed.set(u64::from(write_once == Some(WriteOnce::Failed)));
+        self.unattested.set(node.archive().unattested().len() as u64);
         self.held.set(u64::from(!node.gate().is_open()));
         self.clock_ahead.set(node.clock().ahead_micros(node.is_leader()) as f64 / 1e6);
         self.certificate_ends.set(node.tls().ends().unwrap_or(0));

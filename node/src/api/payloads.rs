@@ -74,12 +74,12 @@ fn is_by(leaf: &[u8], tenant: &TenantId, writer: &str, commitment: &Hash) -> boo
 }
 
 /// Whether a caller reads every payload of the tenants that it may ask about.
-fn reads_all(caller: &Caller) -> bool {
+pub(super) fn reads_all(caller: &Caller) -> bool {
     matches!(caller.role, Role::TenantAdmin | Role::Auditor)
         || (caller.tenant.is_system() && caller.role == Role::Operator)
 }
 
-fn tenant_of(asked: &str, caller: &Caller) -> Result<TenantId, ApiError> {
+pub(super) fn tenant_of(asked: &str, caller: &Caller) -> Result<TenantId, ApiError> {
     if asked.is_empty() || asked == caller.tenant.as_str() {
         return Ok(caller.tenant.clone());
     }

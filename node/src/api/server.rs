@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use assent_proto::v1::admin_server::AdminServer;
 use assent_proto::v1::approvals_server::ApprovalsServer;
+use assent_proto::v1::archive_server::ArchiveServer;
 use assent_proto::v1::capabilities_server::CapabilitiesServer;
 use assent_proto::v1::cluster_server::ClusterServer;
 use assent_proto::v1::control_server::ControlServer;
@@ -28,6 +29,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 
 use super::admin::AdminService;
+use super::archive::ArchiveService;
 use super::cluster::ClusterService;
 use super::control::ControlService;
 use super::execution::ExecutionService;
@@ -200,6 +202,7 @@ fn client_routes(api: &Arc<Api>) -> Router {
         .add_service(served!(MessagesServer, MessagesService, api, MESSAGE_BYTES_MAX))
         .add_service(served!(RunsServer, RunsService, api, MESSAGE_BYTES_MAX))
         .add_service(served!(SignalsServer, SignalsService, api, MESSAGE_BYTES_MAX))
+        .add_service(served!(ArchiveServer, ArchiveService, api, MESSAGE_BYTES_MAX))
         .add_service(served!(StateServer, StateService, api, MESSAGE_BYTES_MAX));
     let tracer = api.node().traces().tracer().clone();
     let routes = routes.into_axum_router().layer(axum::middleware::map_response(errors::undecoded));

@@ -83,7 +83,7 @@ pub async fn restore(config: &Config, from: &Path, out: &Path) -> Result<Restore
     let own = own_member(config);
     take_over(&store, &identity, own.clone(), data_dir, &key).await?;
 
-    let anchor = AnchorTarget::local(&config.anchor.directory, &config.origin);
+    let anchor = AnchorTarget::new(&config.anchor, &config.origin);
     let progress = store.progress().borrow().clone();
     let founder = Founder {
         node: identity.id,
@@ -132,7 +132,7 @@ pub async fn restore(config: &Config, from: &Path, out: &Path) -> Result<Restore
 async fn free_number(anchor: &AnchorTarget, notes: &[LineageNote]) -> Result<u32, RestoreError> {
     let newest = notes.first().map_or(0, |note| note.lineage.number);
     let taken = anchor.lineages().await.map_err(failed)?;
-    let free = (newest..u32::MAX).skip(1).find(|number| !taken.contains(number));
+    let free = (newest..u32::MAX).skip(1).find(|number| !taken.contains_key(number));
     free.ok_or_else(|| failed("the archive has no number left for another lineage"))
 }
 
@@ -205,7 +205,7 @@ pub async fn begin_lineage(config: &Config, file: &Path) -> Result<u32, RestoreE
     if (lineage.size, lineage.root) != (progress.size, progress.root) || !lineage.was_begun_by(identity.id) {
         return Err(wrong(&"it is about another restored copy than the one in data_dir"));
     }
-    let anchor = AnchorTarget::local(&config.anchor.directory, &config.origin);
+    let anchor = AnchorTarget::new(&config.anchor, &config.origin);
     let there = anchor.begin_lineage(&note).await.map_err(failed)?;
     if there != note {
         let text = format!("lineage {} was begun by another node: restore again, or join that one", lineage.number);

@@ -141,6 +141,10 @@ async fn propose(node: &Node, nodes: BTreeMap<NodeId, Member>, expected: usize) 
                     give the new ledger another name"
             .to_owned());
     }
+    if expected > 1 && !node.anchor().puts_only_if_absent().await.map_err(unusable)? {
+        return Err("the storage ignores put-if-absent, so that two clusters could begin: begin this one with assent cluster identities, then bootstrap"
+            .to_owned());
+    }
     let lineage = Lineage {
         origin: node.origin().clone(),
         number: 0,

@@ -4,19 +4,32 @@ use assent_ledger::ids::NodeId;
 use assent_proto::v1::{IntroduceResponse, NodeIdentity};
 use futures::future::join_all;
 
-use super::introduction::{ask, introduction};
+use super::introduction::{ask, introduction, member};
 use crate::node::Node;
 use crate::raft::types::Member;
 
 /// Every member with its keys, or with what keeps it from answering.
 pub async fn identities(node: &Node) -> Vec<NodeIdentity> {
     let endorsed = node.endorsed_nodes().unwrap_or_default();
-    let members = node.members().into_iter().map(|(id, member)| (NodeId(id), member));
-    join_all(members.map(|(id, member)| {
+    let mut members: Vec<_> = node.members().into_iter().map(|(id, member)| (NodeId(id), member)).collect();
+    if members.is_empty() {
+        members = waiting_founders(node).await.unwrap_or_default();
+    }
+    join_all(members.into_iter().map(|(id, member)| {
         let endorsed = endorsed.contains(&id);
         async move { identity(id, told(node, id, &member).await, member, endorsed) }
     }))
     .await
+}
+
+/// All founders, if they wait for a person to begin their cluster because the storage cannot choose between two.
+async fn waiting_founders(node: &Node) -> Option<Vec<(NodeId, Member)>> {
+    let founders = &node.config().cluster.as_ref()?.founders;
+    if node.anchor().puts_only_if_absent().await.ok()? {
+        return None;
+    }
+    let answers = join_all(founders.iter().map(|at| ask(node, at))).await;
+    answers.into_iter().map(|answer| answer.ok().filter(|founder| !founder.member)?.node.map(member)).collect()
 }
 
 async fn told(node: &Node, id: NodeId, member: &Member) -> Result<IntroduceResponse, String> {

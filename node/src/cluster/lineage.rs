@@ -80,7 +80,7 @@ pub async fn number(node: &Node) -> Result<u32, AnchorError> {
 /// The lineages that the root key has signed, the newest first. Whatever else lies there hides nothing, though its number may be higher.
 pub async fn signed(anchor: &AnchorTarget, ledger: &LedgerRecord) -> Result<Vec<LineageNote>, AnchorError> {
     let mut found = Vec::new();
-    for number in anchor.lineages().await?.into_iter().rev().filter(|number| *number > 0) {
+    for number in anchor.lineages().await?.into_keys().rev().filter(|number| *number > 0) {
         let note = match anchor.lineage(number).await {
             Err(AnchorError::Lineage { .. }) => continue,
             read => read?,

@@ -4,6 +4,7 @@ use std::fs;
 use std::net::{IpAddr, SocketAddr};
 
 use assent_ledger::keys::PublicKey;
+use assent_storage::Location;
 use tokio_rustls::rustls::pki_types::ServerName;
 
 use super::Config;
@@ -29,8 +30,12 @@ impl Config {
         if let Some(Err(error)) = self.root_key() {
             checked.errors.push(error);
         }
+        checked.errors.extend(self.anchor.time_authority.iter().filter_map(|authority| authority.trusted().err()));
         let backups = self.backup.iter().map(|backup| ("backup.directory", &backup.directory));
-        let folders = [("data_dir", &self.data_dir), ("anchor.directory", &self.anchor.directory)];
+        let mut folders = vec![("data_dir", &self.data_dir), ("anchor.directory", &self.anchor.directory)];
+        if let Some(Location::Folder(folder)) = &self.anchor.url {
+            folders.push(("anchor.url", folder));
+        }
         for (key, folder) in folders.into_iter().chain(backups) {
             if fs::metadata(folder).is_ok_and(|found| !found.is_dir()) {
                 checked.errors.push(format!("{key}: {} is no folder", folder.display()));

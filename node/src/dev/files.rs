@@ -74,7 +74,7 @@ impl DevFiles {
             advertise: Advertise::default(),
             tls: Tls { ca: self.path("ca.pem"), cert: self.path("node.pem"), key: self.path("node.key") },
             keys: Keys { log: self.path("log.key"), log_earlier: Vec::new(), storage: self.path("storage.key") },
-            anchor: Anchor { directory: self.anchors() },
+            anchor: Anchor { directory: self.anchors(), ..Anchor::default() },
             backup: None,
             cluster: None,
             raft: RaftTiming::default(),

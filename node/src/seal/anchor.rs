@@ -1,49 +1,39 @@
-//! Anchoring: a span's objects into write-once storage, each put only if absent, compared where it is there, and read back.
+//! One ledger's archive in write-once storage: where its spans lie, and how they are written and read.
 //!
-//! The storage is reached through `object_store`; a local directory with fsync is the default. Every step can be repeated: the bytes are
-//! the same each time, because the cosignatures and the manifest's digest were committed before the first upload.
+//! Every write can be repeated: the bytes are the same each time, because the cosignatures and the manifest's digest were committed before the
+//! first upload.
 
-use std::collections::BTreeSet;
-use std::io::{self, Read as _, Seek as _, SeekFrom};
-use std::path::{Path, PathBuf};
+mod attestations;
+mod lineages;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_ledger::archive::{
-    Layout, ObjectName, SpanFolder, SpanMap, SpanName, SpanObject, TenantLine, ledger_prefix,
-};
+use assent_ledger::archive::{Layout, SpanFolder, SpanMap, SpanName, SpanObject, ledger_prefix};
 use assent_ledger::hash::{Hash, sha256};
-use assent_ledger::ids::{Origin, Seq, TreeSize};
-use assent_ledger::limits::{LINEAGE_BYTES_MAX, NOTE_BYTES_MAX, SPAN_TENANTS_MAX};
-use assent_ledger::lineage::{self, LineageError, LineageNote};
+use assent_ledger::ids::{Origin, Seq, Time};
+use assent_ledger::limits::{NOTE_BYTES_MAX, SPAN_TENANTS_MAX};
+use assent_ledger::lineage::LineageError;
+use assent_storage::{Kept, Location, Lock, Storage, StorageError, Stored};
 use bytes::Bytes;
-use futures::{StreamExt, TryStreamExt};
-use object_store::local::LocalFileSystem;
-use object_store::path::Path as ObjectPath;
-use object_store::{ObjectStore, ObjectStoreExt, PutMode, PutOptions, PutPayload};
+use futures::TryStreamExt;
 use tokio::sync::OnceCell;
+
+use crate::config::{Anchor, LockSettings};
 
 /// How long the storage may take for one step before that counts as a failure.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+/// Longest map that is read back, in bytes: that of about a million tenants.
+const MAP_BYTES_MAX: usize = 320 << 20;
 
-/// Why a span could not be anchored.
+/// Why the archive cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum AnchorError {
-    /// The storage cannot be reached or refused.
-    #[error("write-once storage: {0}")]
-    Store(#[from] object_store::Error),
-    /// Something else lies where the object belongs.
-    #[error("{path} exists with other content; it was left alone: find out who wrote it")]
-    Conflict {
-        /// The object.
-        path: String,
-    },
-    /// What was read back is not what was written.
-    #[error("{path} reads back with other content than was written")]
-    ReadBack {
-        /// The object.
-        path: String,
-    },
+    /// The storage.
+    #[error(transparent)]
+    Store(#[from] StorageError),
     /// Something else lies where a lineage's note belongs.
     #[error("{path}: {source}")]
     Lineage {
@@ -52,9 +42,6 @@ pub enum AnchorError {
         /// The cause.
         source: LineageError,
     },
-    /// A path that storage does not take.
-    #[error("malformed object path {0}")]
-    Path(String),
 }
 
 /// Waits for the storage however long it takes, and says once that it is slow: an attempt beside one that hangs would hang as well.
@@ -72,165 +59,142 @@ pub async fn attended<T>(work: impl Future<Output = T>, slow: impl FnOnce()) -> 
 /// The write-once target of one ledger. It is opened when it is first used, and again after a failure: a node starts without it.
 #[derive(Clone)]
 pub struct AnchorTarget {
-    configured: PathBuf,
+    location: Location,
+    locks: Option<LockSettings>,
     /// The ledger's prefix, below which the lineages' notes lie.
     ledger: String,
     /// The prefix of its spans: the same, or the archive that a lineage has begun anew.
     prefix: String,
-    opened: Arc<OnceCell<Opened>>,
+    storage: Arc<OnceCell<Storage>>,
+    puts_only_if_absent: Arc<OnceCell<bool>>,
 }
 
-struct Opened {
-    store: LocalFileSystem,
-    directory: PathBuf,
-    uri: String,
+/// A span on its way into the archive.
+pub struct SpanUpload<'a> {
+    target: &'a AnchorTarget,
+    folder: SpanFolder,
+    sealed: Time,
+    shared: Option<Lock>,
+    /// What an earlier attempt has written.
+    there: BTreeMap<SpanObject, Stored>,
 }
 
-fn unusable(error: io::Error) -> AnchorError {
-    object_store::Error::Generic { store: "directory", source: Box::new(error) }.into()
-}
+impl SpanUpload<'_> {
+    /// Writes one object, or makes sure that the same bytes are there, under its lock.
+    pub async fn put(&mut self, object: SpanObject, bytes: Bytes) -> Result<Kept, AnchorError> {
+        let lock = match (object, &self.target.locks) {
+            // Pack 0 holds the seal and the keys.
+            (SpanObject::Pack(class @ 1..), Some(locks)) => locks.of_class(class, self.sealed),
+            _ => self.shared,
+        };
+        let path = self.target.path(self.folder, object);
+        Ok(self.target.storage().await?.put(&path, self.there.remove(&object), bytes, lock).await?)
+    }
 
-async fn run_blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, AnchorError> + Send + 'static,
-) -> Result<T, AnchorError> {
-    tokio::task::spawn_blocking(work).await.map_err(|e| unusable(io::Error::other(e)))?
-}
-
-fn open(configured: &Path) -> Result<Opened, AnchorError> {
-    std::fs::create_dir_all(configured).map_err(unusable)?;
-    let directory = configured.canonicalize().map_err(unusable)?;
-    let store = LocalFileSystem::new_with_prefix(&directory)?.with_fsync(true);
-    // Only the last folder's name: a leaf lives for ever and should not tell a machine's layout.
-    let name = directory.file_name().map(|n| n.to_string_lossy().into_owned()).unwrap_or_default();
-    let name: String = name.chars().filter(char::is_ascii_graphic).collect();
-    Ok(Opened { store, directory, uri: format!("file:{name}") })
+    /// Makes sure that what was written are the first versions, which readers take. Where conditions are ignored, a leader that has just been
+    /// replaced may have been quicker: the retry then compares its versions.
+    pub async fn finish(self, kept: &[(SpanObject, Kept)]) -> Result<(), AnchorError> {
+        if self.target.storage().await?.s3().is_some() {
+            let first = self.target.objects(self.folder).await?;
+            if kept.iter().any(|(object, kept)| first.get(object).is_none_or(|first| first.version != kept.version)) {
+                return Err(
+                    StorageError::Failed(format!("somebody else wrote to {} at the same time", self.folder)).into()
+                );
+            }
+        }
+        self.target.sweep(self.folder).await
+    }
 }
 
 impl AnchorTarget {
+    /// As it is configured.
+    pub fn new(settings: &Anchor, origin: &Origin) -> Self {
+        let (location, locks, ledger) = (settings.location(), settings.lock.clone(), ledger_prefix(origin));
+        let (storage, puts_only_if_absent) = Default::default();
+        AnchorTarget { location, locks, prefix: ledger.clone(), ledger, storage, puts_only_if_absent }
+    }
+
     /// A local directory; it is created with the first use if it is missing.
     pub fn local(directory: &Path, origin: &Origin) -> Self {
-        let (configured, ledger) = (directory.to_owned(), ledger_prefix(origin));
-        AnchorTarget { configured, prefix: ledger.clone(), ledger, opened: Arc::default() }
+        AnchorTarget::new(&Anchor { directory: directory.to_owned(), ..Anchor::default() }, origin)
     }
 
-    /// The archive that a lineage has begun anew.
-    pub fn of_lineage(&self, number: u32) -> Self {
-        let prefix = format!("{}/{}", self.ledger, lineage::archive_folder(number));
-        AnchorTarget { prefix, ..self.clone() }
+    /// Where the storage is.
+    pub fn location(&self) -> &Location {
+        &self.location
     }
 
-    /// Takes over the spans that another archive has up to a size.
-    ///
-    /// A crash in between leaves some of them; the next try finds these as they are.
-    pub async fn begin_with(&self, before: &AnchorTarget, until: TreeSize) -> Result<(), AnchorError> {
-        for folder in before.spans_from(Seq(0)).await? {
-            if folder.span.end > until {
-                continue;
-            }
-            for object in before.objects(folder).await? {
-                let bytes = before.object(folder, object, usize::MAX).await?.unwrap_or_default();
-                self.put(folder, object, bytes.into()).await?;
-            }
-        }
-        Ok(())
+    /// What an operator is told while the storage is slow.
+    pub fn silent(&self) -> &'static str {
+        if self.location.bucket().is_some() { "anchor.url does not answer" } else { "anchor.directory does not answer" }
     }
 
-    /// The objects of a span.
-    async fn objects(&self, folder: SpanFolder) -> Result<Vec<SpanObject>, AnchorError> {
-        let place = ObjectPath::from(format!("{}/{folder}", self.prefix));
-        let found: Vec<_> = self.opened().await?.store.list(Some(&place)).try_collect().await?;
-        let name = |path: &ObjectPath| -> Option<SpanObject> {
-            let below: Vec<_> = path.prefix_match(&place)?.collect();
-            below.iter().map(AsRef::as_ref).collect::<Vec<&str>>().join("/").parse().ok()
-        };
-        Ok(found.iter().filter_map(|object| name(&object.location)).collect())
-    }
-
-    async fn opened(&self) -> Result<&Opened, AnchorError> {
-        let configured = self.configured.clone();
-        self.opened.get_or_try_init(|| run_blocking(move || open(&configured))).await
+    /// The storage.
+    pub async fn storage(&self) -> Result<&Storage, AnchorError> {
+        Ok(self.storage.get_or_try_init(|| Storage::open(&self.location)).await?)
     }
 
     /// Where spans go, without credentials.
     pub async fn uri(&self) -> Result<String, AnchorError> {
-        Ok(format!("{}/{}", self.opened().await?.uri, self.prefix))
+        Ok(format!("{}/{}", self.storage().await?.name(), self.prefix))
     }
 
-    /// Whether no span of this ledger is there yet: a ledger is never begun over a prefix that it does not know.
-    pub async fn is_empty(&self) -> Result<bool, AnchorError> {
-        let prefix = ObjectPath::from(self.ledger.as_str());
-        let lineages = prefix.clone().join(lineage::NOTES);
-        let mut objects = self.opened().await?.store.list(Some(&prefix));
-        while let Some(object) = objects.next().await.transpose()? {
-            if !object.location.prefix_matches(&lineages) {
-                return Ok(false);
-            }
+    /// Checks a bucket's policy and clock, unless the operator has said that it need not be write-once.
+    pub async fn policy(&self) -> Result<Option<String>, AnchorError> {
+        if self.locks.as_ref().is_some_and(|locks| locks.mode.0.is_none()) {
+            return Ok(None);
         }
-        Ok(true)
+        Ok(self.storage().await?.policy().await?)
     }
 
-    /// Puts down the beginning of a lineage, and says which one is there: the first that was put down under its number.
-    ///
-    /// A crash before the put leaves nothing, one after it the note, which the next try reads.
-    pub async fn begin_lineage(&self, note: &LineageNote) -> Result<LineageNote, AnchorError> {
-        let name = format!("{}/{}/{}", self.ledger, lineage::NOTES, note.lineage.number);
-        let path = ObjectPath::parse(&name).map_err(|_| AnchorError::Path(name.clone()))?;
-        let options = PutOptions { mode: PutMode::Create, ..PutOptions::default() };
-        match self.opened().await?.store.put_opts(&path, note.to_string().into(), options).await {
-            Ok(_) | Err(object_store::Error::AlreadyExists { .. }) => {}
-            Err(error) => return Err(error.into()),
-        }
-        self.lineage(note.lineage.number).await?.ok_or(AnchorError::ReadBack { path: name })
+    /// Begins or continues to write a span that has these objects. Locks count from the seal's time, so that a retry makes the same ones.
+    pub async fn upload(
+        &self,
+        folder: SpanFolder,
+        objects: &[SpanObject],
+        sealed: Time,
+    ) -> Result<SpanUpload<'_>, AnchorError> {
+        let (shared, there) = (self.shared_lock(objects, sealed), self.objects(folder).await?);
+        Ok(SpanUpload { target: self, folder, sealed, shared, there })
     }
 
-    /// The beginning of a lineage, if it is there.
-    pub async fn lineage(&self, number: u32) -> Result<Option<LineageNote>, AnchorError> {
-        let file = self.notes().await?.join(number.to_string());
-        let path = file.display().to_string();
-        let bytes = run_blocking(move || read_capped(&file, LINEAGE_BYTES_MAX).map_err(unusable)).await?;
-        let read = bytes.map(|bytes| LineageNote::parse(&bytes)).transpose();
-        read.map_err(|source| AnchorError::Lineage { path, source })
-    }
-
-    /// The numbers under which notes of lineages lie, whatever they say.
-    pub async fn lineages(&self) -> Result<BTreeSet<u32>, AnchorError> {
-        let folder = self.notes().await?;
-        run_blocking(move || numbers(&folder).map_err(unusable)).await
-    }
-
-    /// Writes one object, or makes sure that the same bytes are there.
-    ///
-    /// A crash before the put leaves nothing, one within it no object (the local store links a finished file and may leave the unlinked
-    /// one, see [`AnchorTarget::sweep`]; object storage shows whole objects only), one after it the object, which the retry compares.
+    /// Writes one object of a span by itself.
     pub async fn put(&self, folder: SpanFolder, object: SpanObject, bytes: Bytes) -> Result<(), AnchorError> {
-        let name = ObjectName { prefix: self.prefix.clone(), folder, object }.to_string();
-        let path = ObjectPath::parse(&name).map_err(|_| AnchorError::Path(name.clone()))?;
-        let options = PutOptions { mode: PutMode::Create, ..PutOptions::default() };
-        match self.opened().await?.store.put_opts(&path, PutPayload::from_bytes(bytes.clone()), options).await {
-            Ok(_) if self.read(&path).await? == bytes => Ok(()),
-            Ok(_) => Err(AnchorError::ReadBack { path: name }),
-            Err(object_store::Error::AlreadyExists { .. }) if self.read(&path).await? == bytes => Ok(()),
-            Err(object_store::Error::AlreadyExists { .. }) => Err(AnchorError::Conflict { path: name }),
-            Err(error) => Err(error.into()),
-        }
+        self.upload(folder, &[object], assent_storage::now()).await?.put(object, bytes).await.map(drop)
     }
 
     /// Deletes what interrupted puts left beside a span's objects, once these are all there.
-    ///
-    /// The local store writes `<object>#<number>` and links it to its name; a process that is killed in between leaves it, and it would stay
-    /// for good. Another node that is just putting the same object loses its unlinked file
-    /// and tries again. A crash before or within this leaves the span to be uploaded, compared and swept again.
     pub async fn sweep(&self, folder: SpanFolder) -> Result<(), AnchorError> {
-        let folder = self.folder().await?.join(folder.to_string());
-        run_blocking(move || remove_leftovers(&folder).map_err(unusable)).await
+        Ok(self.storage().await?.sweep(&format!("{}/{folder}", self.prefix)).await?)
     }
 
-    /// The spans of both layouts that begin at `start` or later, in order. Only names are read, so that a long archive costs one listing.
+    /// The spans of both layouts that begin at `start` or later, in order.
     ///
-    /// Files without a span's name are passed over: they are no evidence, and must not keep a ledger from its archive.
+    /// Objects without a span's name are passed over: they are no evidence, and must not keep a ledger from its archive.
     pub async fn spans_from(&self, start: Seq) -> Result<Vec<SpanFolder>, AnchorError> {
-        let archive = self.folder().await?;
-        run_blocking(move || folders_from(&archive, start).map_err(unusable)).await
+        let mut folders = BTreeSet::new();
+        for layout in Layout::ALL {
+            let place = format!("{}/{}", self.prefix, layout.folder());
+            let mut objects = self.storage().await?.list(&place, &format!("{:020}", start.0));
+            while let Some(object) = objects.try_next().await? {
+                let span = below(&place, &object).split('/').next().and_then(|name| name.parse().ok());
+                folders.extend(span.map(|span| SpanFolder { span, layout }));
+            }
+        }
+        Ok(folders.into_iter().collect())
+    }
+
+    /// The objects of a span that are there.
+    pub async fn objects(&self, folder: SpanFolder) -> Result<BTreeMap<SpanObject, Stored>, AnchorError> {
+        self.named(&format!("{}/{folder}", self.prefix)).await
+    }
+
+    /// The same in whichever layout the span has.
+    pub async fn objects_of(&self, span: SpanName) -> Result<BTreeMap<SpanObject, Stored>, AnchorError> {
+        match self.objects(SpanFolder { span, layout: Layout::Packed }).await? {
+            objects if objects.is_empty() => self.objects(SpanFolder { span, layout: Layout::PerTenant }).await,
+            objects => Ok(objects),
+        }
     }
 
     /// An object's bytes; `None` where there is none, or something that is no file or longer than `bytes_max`.
@@ -240,8 +204,13 @@ impl AnchorTarget {
         object: SpanObject,
         bytes_max: usize,
     ) -> Result<Option<Vec<u8>>, AnchorError> {
-        let file = self.folder().await?.join(folder.to_string()).join(object.to_string());
-        run_blocking(move || read_capped(&file, bytes_max).map_err(unusable)).await
+        self.read(&self.path(folder, object), bytes_max).await
+    }
+
+    /// The map of a packed span, if it has one that can be read.
+    pub async fn map(&self, span: SpanName) -> Result<Option<SpanMap>, AnchorError> {
+        let bytes = self.object(SpanFolder { span, layout: Layout::Packed }, SpanObject::Map, MAP_BYTES_MAX).await?;
+        Ok(bytes.and_then(|bytes| SpanMap::read(bytes.as_slice(), SPAN_TENANTS_MAX).ok()))
     }
 
     /// The leaves of the tenant with this opaque id in a span; `None` where there are none that can be read, or more than `bytes_max`.
@@ -254,13 +223,19 @@ impl AnchorTarget {
         if folder.layout == Layout::PerTenant {
             return self.object(folder, SpanObject::TenantBundle(tenant), bytes_max).await;
         }
-        let span = self.folder().await?.join(folder.to_string());
-        run_blocking(move || packed_bundle(&span, &tenant, bytes_max).map_err(unusable)).await
+        let parts = self.map(folder.span).await?.and_then(|map| map.tenant(&tenant)?.parts);
+        let Some(parts) = parts.filter(|parts| parts.bundle.length <= bytes_max as u64) else { return Ok(None) };
+        let part = parts.bundle.offset..parts.bundle.offset.saturating_add(parts.bundle.length);
+        let storage = self.storage().await?;
+        match storage.find(&self.path(folder, SpanObject::Pack(parts.days))).await? {
+            Some(pack) if part.end <= pack.length => Ok(Some(storage.read(&pack, Some(part)).await?.into())),
+            _ => Ok(None),
+        }
     }
 
     /// Whether the span is there as it was committed: its manifest goes last, so that everything is there that it lists.
     pub async fn holds(&self, span: SpanName, manifest: &Hash) -> Result<bool, AnchorError> {
-        for layout in Layout::ALL {
+        for layout in Layout::ALL.into_iter().rev() {
             let found = self.object(SpanFolder { span, layout }, SpanObject::Manifest, NOTE_BYTES_MAX).await?;
             if found.is_some_and(|bytes| sha256(&[&bytes]) == *manifest) {
                 return Ok(true);
@@ -269,98 +244,39 @@ impl AnchorTarget {
         Ok(false)
     }
 
-    async fn notes(&self) -> Result<PathBuf, AnchorError> {
-        Ok(self.opened().await?.directory.join(&self.ledger).join(lineage::NOTES))
+    fn path(&self, folder: SpanFolder, object: SpanObject) -> String {
+        format!("{}/{folder}/{object}", self.prefix)
     }
 
-    async fn folder(&self) -> Result<PathBuf, AnchorError> {
-        Ok(self.opened().await?.directory.join(&self.prefix))
+    fn shared_lock(&self, objects: &[SpanObject], from: Time) -> Option<Lock> {
+        let class = |object: &SpanObject| if let SpanObject::Pack(class) = object { Some(*class) } else { None };
+        self.locks.as_ref()?.shared(objects.iter().filter_map(class), from)
     }
 
-    async fn read(&self, path: &ObjectPath) -> Result<Bytes, AnchorError> {
-        Ok(self.opened().await?.store.get(path).await?.bytes().await?)
+    /// The objects below a folder whose names are those of a `T`.
+    async fn named<T: Ord + core::str::FromStr>(&self, place: &str) -> Result<BTreeMap<T, Stored>, AnchorError> {
+        let found: Vec<Stored> = self.storage().await?.list(place, "").try_collect().await?;
+        Ok(found.into_iter().filter_map(|object| Some((below(place, &object).parse().ok()?, object))).collect())
     }
-}
 
-fn numbers(folder: &Path) -> io::Result<BTreeSet<u32>> {
-    let entries = match std::fs::read_dir(folder) {
-        Ok(entries) => entries,
-        Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(BTreeSet::new()),
-        Err(e) => return Err(e),
-    };
-    let number = |entry: std::fs::DirEntry| entry.file_name().to_str().and_then(|name| name.parse().ok());
-    entries.filter_map(|entry| entry.map(number).transpose()).collect()
-}
-
-fn folders_from(ledger: &Path, start: Seq) -> io::Result<Vec<SpanFolder>> {
-    let mut folders = Vec::new();
-    for layout in Layout::ALL {
-        let entries = match std::fs::read_dir(ledger.join(layout.folder())) {
-            Ok(entries) => entries,
-            Err(e) if e.kind() == io::ErrorKind::NotFound => continue,
-            Err(e) => return Err(e),
-        };
-        for entry in entries {
-            let name = entry?.file_name();
-            let span = name.to_str().and_then(|n| n.parse::<SpanName>().ok()).filter(|span| span.start >= start);
-            folders.extend(span.map(|span| SpanFolder { span, layout }));
+    async fn read(&self, path: &str, bytes_max: usize) -> Result<Option<Vec<u8>>, AnchorError> {
+        let storage = self.storage().await?;
+        match storage.find(path).await? {
+            Some(object) if object.length <= bytes_max as u64 => Ok(Some(storage.read(&object, None).await?.into())),
+            _ => Ok(None),
         }
     }
-    folders.sort_unstable();
-    Ok(folders)
-}
 
-/// A file's length, or `None` where there is no file. Looked at before it is opened: a pipe in the place of an object would hold the reader
-/// for ever.
-fn length(file: &Path) -> io::Result<Option<u64>> {
-    let absent = |e: &io::Error| matches!(e.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory);
-    match std::fs::metadata(file) {
-        Ok(found) => Ok(found.is_file().then_some(found.len())),
-        Err(e) if absent(&e) => Ok(None),
-        Err(e) => Err(e),
+    async fn write(&self, path: &str, bytes: Bytes, lock: Option<Lock>) -> Result<(), AnchorError> {
+        let storage = self.storage().await?;
+        storage.put(path, storage.find(path).await?, bytes, lock).await?;
+        Ok(())
     }
 }
 
-fn read_capped(file: &Path, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
-    let fits = length(file)?.is_some_and(|length| usize::try_from(length).is_ok_and(|length| length <= bytes_max));
-    if fits { std::fs::read(file).map(Some) } else { Ok(None) }
-}
-
-/// Reads the map of a span and the part of a pack that it leads to; a map that is none leads nowhere.
-fn packed_bundle(span: &Path, tenant: &Hash, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
-    let map = span.join(SpanObject::Map.to_string());
-    if length(&map)?.is_none() {
-        return Ok(None);
-    }
-    let map = SpanMap::read(std::fs::File::open(map)?, SPAN_TENANTS_MAX).ok();
-    let parts = map.as_ref().and_then(|map| map.tenant(tenant)).and_then(|TenantLine { parts, .. }| *parts);
-    let Some((days, bundle)) = parts.map(|parts| (parts.days, parts.bundle)) else { return Ok(None) };
-    let pack = span.join(SpanObject::Pack(days).to_string());
-    let there = length(&pack)?.is_some_and(|length| bundle.offset.saturating_add(bundle.length) <= length);
-    if !there || usize::try_from(bundle.length).is_ok_and(|length| length > bytes_max) {
-        return Ok(None);
-    }
-    let mut pack = std::fs::File::open(pack)?;
-    pack.seek(SeekFrom::Start(bundle.offset))?;
-    let mut bytes = Vec::new();
-    pack.take(bundle.length).read_to_end(&mut bytes)?;
-    Ok(Some(bytes))
-}
-
-/// Removes the local store's unlinked files below a folder; objects' own names have no `#`.
-fn remove_leftovers(folder: &Path) -> io::Result<()> {
-    for entry in std::fs::read_dir(folder)? {
-        let entry = entry?;
-        if entry.file_type()?.is_dir() {
-            remove_leftovers(&entry.path())?;
-        } else if entry.file_name().to_string_lossy().contains('#') {
-            match std::fs::remove_file(entry.path()) {
-                Err(e) if e.kind() != io::ErrorKind::NotFound => return Err(e),
-                _ => {}
-            }
-        }
-    }
-    Ok(())
+/// The path of a listed object within the folder that was listed.
+fn below<'a>(folder: &str, object: &'a Stored) -> &'a str {
+    object.path.get(folder.len() + 1..).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -385,7 +301,7 @@ mod tests {
         target.put(span, SpanObject::Leaves, one.clone()).await.unwrap();
         target.put(span, SpanObject::Leaves, one).await.unwrap();
         let error = target.put(span, SpanObject::Leaves, two).await.unwrap_err();
-        assert!(matches!(error, AnchorError::Conflict { .. }), "{error}");
+        assert!(matches!(error, AnchorError::Store(StorageError::Conflict { .. })), "{error}");
         assert!(!target.is_empty().await.unwrap());
     }
 

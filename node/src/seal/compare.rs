@@ -74,7 +74,7 @@ impl fmt::Display for Finding {
             Finding::Lacks(span) => {
                 write!(
                     f,
-                    "the anchor directory lacks span {span}, which this ledger has anchored; mount the one that all nodes share"
+                    "the anchor storage lacks span {span}, which this ledger has anchored; mount or name the one that all nodes share"
                 )
             }
             Finding::Later { archived, own, .. } => write!(
@@ -98,7 +98,7 @@ impl Finding {
             Finding::Agrees => "",
             Finding::Lacks(_) => "or begin anew in this one: assent cluster resume --because TEXT",
             Finding::Later { .. } | Finding::Other { .. } => {
-                "or set anchor.directory to a new one with the spans up to the last that this ledger anchored"
+                "or set anchor.directory or anchor.url to a new one with the spans up to the last that this ledger anchored"
             }
         }
     }

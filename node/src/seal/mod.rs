@@ -4,10 +4,12 @@
 //! Every stage is driven by what is committed, never by memory: a leader that takes over goes on where the record says.
 
 pub mod anchor;
+pub mod attester;
 pub mod compare;
 pub mod cosigner;
 pub mod gate;
 pub mod sealer;
 pub mod span;
 pub mod start;
+pub mod step;
 pub mod uploader;

@@ -23,6 +23,7 @@ use tokio::time::{Instant, timeout};
 use super::compare::Finding;
 use super::cosigner::CosignRefusal;
 use super::span::{self, SpanObjects};
+use super::step::Step;
 use crate::cluster::lineage;
 use crate::node::Node;
 use crate::raft::types::Member;
@@ -199,6 +200,7 @@ pub(super) async fn submit(node: &Node, body: CommandBody) -> Result<(), SealErr
 ///
 /// The `first` span of a leader may be in the archive all the same: a ledger that was restored can lack the choice that was committed then.
 async fn cosign(node: &Node, size: TreeSize, first: bool) -> Result<(), SealError> {
+    Step::Sealed.done(node);
     let row = seal_row(node, size)?;
     let applied = node.store().progress().borrow().applied_index;
     node.backup().has(applied).await;
@@ -208,6 +210,7 @@ async fn cosign(node: &Node, size: TreeSize, first: bool) -> Result<(), SealErro
         Some(lines) => lines,
         None => gather(node, &row, &objects).await?,
     };
+    Step::Gathered.done(node);
     let body = SpanCosigned {
         checkpoint: objects.checkpoint.text_digest(),
         cosignatures: lines,

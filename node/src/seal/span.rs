@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use assent_kernel::decide::retention_days;
 use assent_ledger::archive::{
     Layout, MapPathFile, SpanFolder, SpanMap, SpanName, SpanObject, Unpacked, append_leaf, append_leaf_hash,
     append_payload,
@@ -23,8 +24,6 @@ use crate::store::seals::SealRow;
 
 /// Entries that are read from the store at once: bounds what is in memory beside the objects themselves.
 const READ_AT_ONCE: usize = 256;
-/// The retention class of every tenant: storage keeps its objects as long as it does by itself.
-const RETENTION_DAYS: u32 = 0;
 
 /// Everything that is written for one span.
 pub struct SpanObjects {
@@ -83,7 +82,11 @@ fn lay_out(
     let span = SpanTree::build(collected.hashes.clone()).map_err(|e| e.to_string())?;
     let objects = match layout {
         Layout::PerTenant => collected.into_objects(&map)?,
-        Layout::Packed => collected.into_packs(&map, names_all(store, seal)?)?,
+        Layout::Packed => {
+            let view = store.view();
+            collected
+                .into_packs(&map, names_all(store, seal)?, |tenant| retention_days(view.as_ref(), tenant, seal.start))?
+        }
     };
     let listed: Vec<ManifestObject> = objects
         .iter()
@@ -217,16 +220,22 @@ impl Collected {
         Ok(objects)
     }
 
-    /// The second layout's objects: what grows with the tenants is one map and one pack.
-    fn into_packs(mut self, map: &TenantMap, names_all: bool) -> Result<Vec<(SpanObject, Vec<u8>)>, String> {
+    /// The second layout's objects: what grows with the tenants is one map, and one pack for each retention class.
+    fn into_packs(
+        mut self,
+        map: &TenantMap,
+        names_all: bool,
+        class: impl Fn(&TenantId) -> u32,
+    ) -> Result<Vec<(SpanObject, Vec<u8>)>, String> {
         let mut ids: BTreeSet<Hash> = self.bundles.keys().copied().collect();
         if names_all {
             ids.extend(map.leaves().map(|leaf| leaf.id));
         }
+        let classes: BTreeMap<Hash, u32> = self.opaque.iter().map(|(tenant, id)| (*id, class(tenant))).collect();
         let unpacked = |id| Unpacked {
             id,
             head: map.get(&id).map(|leaf| TenantHead { count: leaf.count, last: leaf.last }),
-            days: RETENTION_DAYS,
+            days: classes.get(&id).copied().unwrap_or_default(),
             bundle: self.bundles.remove(&id).unwrap_or_default(),
             payloads: self.payloads.remove(&id).unwrap_or_default(),
         };

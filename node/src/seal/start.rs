@@ -53,7 +53,7 @@ async fn compare_here(node: &Node) {
     if node.raft().ensure_linearizable(ReadPolicy::ReadIndex).await.is_err() {
         return;
     }
-    let slow = || node.gate().hold(format!("anchor.directory does not answer; mend it, {OVERRIDE}"));
+    let slow = || node.gate().hold(format!("{}; mend it, {OVERRIDE}", node.anchor().silent()));
     let unreadable = |error: &dyn core::fmt::Display| {
         format!("the ledger cannot be compared with its anchors ({error}); mend it, {OVERRIDE}")
     };

@@ -1,4 +1,4 @@
-//! The uploader: on the leader, brings co-signed spans into write-once storage, in order, and records the newest.
+//! The uploader: on the leader, brings co-signed spans into write-once storage, in order, and records them.
 //!
 //! Sealing does not wait for it: while the storage fails, spans stay in the store and are made anew, one at a time, when it is back. The
 //! other nodes look whether they see the same archive, before one of them has to write to it.
@@ -8,34 +8,43 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use assent_kernel::command::CommandBody;
+use assent_kernel::decide::awaiting_anchor;
 use assent_ledger::archive::{SpanName, SpanObject};
 use assent_ledger::ids::TreeSize;
-use assent_ledger::seal::SpanAnchored;
-use bytes::Bytes;
+use assent_ledger::seal::{SpanAnchored, is_sink_text};
+use assent_storage::Kept;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::anchor::attended;
+use super::anchor::{AnchorTarget, attended};
 use super::compare::{Finding, contradiction, lacking};
 use super::sealer::{SealError, build, other, submit};
 use super::span;
+use super::step::Step;
 use crate::cluster::lineage;
 use crate::node::Node;
-use crate::store::seals::SealRow;
+use crate::store::seals::{CosignedRow, SealRow};
 
 /// How often a leader looks whether there is something to upload.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// How often a node looks whether it sees the archive that the ledger speaks of.
 const COMPARE_EVERY: Duration = Duration::from_secs(2);
+/// The same for a bucket, where each look costs money.
+const COMPARE_BUCKET_EVERY: Duration = Duration::from_secs(30);
 /// How often in a row a span must be missing before a node says so: shared folders show new files a little later elsewhere.
 const MISSES: u32 = 3;
-/// How long to wait after a failure.
+/// How long to wait after a failure. It doubles with each one in a row, so that storage which throttles gets its rest.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
+/// The longest such wait.
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(16);
+/// Bytes of the version ids in one record: room for some hundred objects, well within a leaf.
+const VERSIONS_BYTES_MAX: usize = 16 << 10;
 
 /// What keeps this node from the archive, for health, metrics and the operator.
 #[derive(Default)]
 pub struct ArchiveAccess {
     trouble: watch::Sender<Option<String>>,
+    unattested: watch::Sender<Vec<String>>,
     lacks: AtomicBool,
     lack_accepted: AtomicBool,
 }
@@ -44,6 +53,15 @@ impl ArchiveAccess {
     /// What is wrong and what to do; `None` while the archive can be used.
     pub fn trouble(&self) -> Option<String> {
         self.trouble.borrow().clone()
+    }
+
+    /// Which witnesses and time authorities failed when this node asked last, and why.
+    pub fn unattested(&self) -> Vec<String> {
+        self.unattested.borrow().clone()
+    }
+
+    pub(super) fn set_unattested(&self, troubles: Vec<String>) {
+        self.unattested.send_replace(troubles);
     }
 
     /// Whether the archive can be used.
@@ -88,19 +106,21 @@ struct Position {
 
 /// Runs until the node stops.
 pub async fn run(node: Arc<Node>) {
-    let mut position = Position::default();
+    let (mut position, mut retry_after) = (Position::default(), Duration::ZERO);
     loop {
-        let slow = || node.archive().set(Some("anchor.directory does not answer".to_owned()));
+        let slow = || node.archive().set(Some(node.anchor().silent().to_owned()));
         let worked = tokio::select! {
             worked = attended(step(&node, &mut position), slow) => worked,
             () = node.stopped() => return,
         };
+        retry_after =
+            if worked.is_ok() { Duration::ZERO } else { (2 * retry_after).clamp(RETRY_AFTER, RETRY_AFTER_MAX) };
         let pause = match worked {
             Ok(true) => Duration::ZERO,
             Ok(false) => LOOK_EVERY,
             Err(error) => {
                 node.archive().set(Some(error.to_string()));
-                RETRY_AFTER
+                retry_after
             }
         };
         tokio::select! {
@@ -127,9 +147,11 @@ async fn step(node: &Node, position: &mut Position) -> Result<bool, SealError> {
     // What is uploaded stays for good: a ledger that goes on from its backup must know the cosignatures that were chosen for it.
     let applied = node.store().progress().borrow().applied_index;
     node.backup().has(applied).await;
-    ensure_same_archive(node, position).await?;
-    let newest = row.size == cosigned;
-    advance(node, &row, newest).await?;
+    Step::Cosigned.done(node);
+    let target = lineage::archive(node).await?;
+    target.policy().await?;
+    ensure_same_archive(node, &target, position).await?;
+    advance(node, &target, &row).await?;
     position.uploaded = row.size;
     node.archive().set(None);
     Ok(true)
@@ -137,10 +159,12 @@ async fn step(node: &Node, position: &mut Position) -> Result<bool, SealError> {
 
 /// Looks from time to time whether the newest anchored span is where this node would look for it.
 async fn observe(node: &Node, position: &mut Position) -> Result<(), SealError> {
-    if position.compared.is_some_and(|at| at.elapsed() < COMPARE_EVERY) {
+    let is_calm = node.anchor().location().bucket().is_some() && node.archive().is_good();
+    if position.compared.is_some_and(|at| at.elapsed() < if is_calm { COMPARE_BUCKET_EVERY } else { COMPARE_EVERY }) {
         return Ok(());
     }
     position.compared = Some(Instant::now());
+    node.anchor().policy().await?;
     match lacking(&lineage::archive(node).await?, node.store()).await.map_err(other)? {
         Some(span) => {
             position.misses += 1;
@@ -159,15 +183,15 @@ async fn observe(node: &Node, position: &mut Position) -> Result<(), SealError> 
 }
 
 /// A span is uploaded only to where the ones before it are, and never beside another history: either would spoil the archive for good.
-async fn ensure_same_archive(node: &Node, position: &mut Position) -> Result<(), SealError> {
-    let (archive, place) = (node.archive(), lineage::archive(node).await?);
-    let lack = lacking(&place, node.store()).await.map_err(other)?;
+async fn ensure_same_archive(node: &Node, target: &AnchorTarget, position: &mut Position) -> Result<(), SealError> {
+    let archive = node.archive();
+    let lack = lacking(target, node.store()).await.map_err(other)?;
     archive.lacks.store(lack.is_some(), Ordering::Release);
     if let Some(span) = lack.filter(|_| !archive.lack_accepted.load(Ordering::Acquire)) {
         return Err(SealError::Archive(Finding::Lacks(span)));
     }
     if !position.searched {
-        match contradiction(&place, node.store()).await.map_err(other)? {
+        match contradiction(target, node.store()).await.map_err(other)? {
             Finding::Agrees => position.searched = true,
             finding => return Err(SealError::Archive(finding)),
         }
@@ -175,45 +199,68 @@ async fn ensure_same_archive(node: &Node, position: &mut Position) -> Result<(),
     Ok(())
 }
 
-/// Brings a span into the archive; the newest one is recorded, and with it all before it.
-///
-/// A crash anywhere leaves some objects; the next leader writes the same bytes again and finds them there. The manifest goes last: where
-/// it stands, the span is complete. A crash before the record leaves the spans in the archive, to be found there.
-async fn advance(node: &Node, row: &SealRow, newest: bool) -> Result<(), SealError> {
+/// Brings a span into the archive and records it. Before kernel version 8 only the newest span of a backlog has a record, which covers the others.
+async fn advance(node: &Node, target: &AnchorTarget, row: &SealRow) -> Result<(), SealError> {
+    let awaits_record = || awaiting_anchor(node.store().view().as_ref(), row.size).is_some();
     let chosen = row.cosigned.as_ref().ok_or_else(|| other(format!("size {} is not co-signed", row.size)))?;
-    let span = SpanName { start: row.start, end: row.size };
-    if !newest && lineage::archive(node).await?.holds(span, &chosen.manifest).await? {
+    if !awaits_record() && target.holds(SpanName { start: row.start, end: row.size }, &chosen.manifest).await? {
         return Ok(());
     }
-    let body = upload(node, row).await?;
-    if newest {
+    let body = upload(node, target, row, chosen).await?;
+    if awaits_record() {
         submit(node, CommandBody::Anchored(Box::new(body))).await?;
+        if awaits_record() {
+            return Err(other(format!("the anchor of size {} cannot be recorded before the next seal", row.size)));
+        }
         node.archive().lack_accepted.store(false, Ordering::Release);
+        Step::Recorded.done(node);
     }
     Ok(())
 }
 
-async fn upload(node: &Node, row: &SealRow) -> Result<SpanAnchored, SealError> {
-    let chosen = row.cosigned.as_ref().ok_or_else(|| other(format!("size {} is not co-signed", row.size)))?;
-    let objects = build(node, row).await?;
-    if objects.manifest.digest() != chosen.manifest {
+/// The manifest goes last: where it stands, the span is complete.
+async fn upload(
+    node: &Node,
+    target: &AnchorTarget,
+    row: &SealRow,
+    chosen: &CosignedRow,
+) -> Result<SpanAnchored, SealError> {
+    let made = build(node, row).await?;
+    if made.manifest.digest() != chosen.manifest {
         return Err(other(format!("the manifest of size {} is not the committed one", row.size)));
     }
-    let checkpoint = span::with_cosignatures(objects.checkpoint, &chosen.cosignatures).map_err(other)?;
-    let (target, folder) = (lineage::archive(node).await?, objects.folder);
-    for (object, bytes) in objects.objects {
-        target.put(folder, object, Bytes::from(bytes)).await?;
+    let checkpoint = span::with_cosignatures(made.checkpoint, &chosen.cosignatures).map_err(other)?;
+    let names: Vec<SpanObject> = made.objects.iter().map(|(object, _)| *object).collect();
+    let notes = [(SpanObject::Checkpoint, checkpoint.to_bytes()), (SpanObject::Manifest, made.manifest.to_bytes())];
+    let (mut upload, mut kept) = (target.upload(made.folder, &names, row.time).await?, Vec::new());
+    for (object, bytes) in made.objects.into_iter().chain(notes) {
+        kept.push((object, upload.put(object, bytes.into()).await?));
+        match object {
+            SpanObject::Checkpoint => Step::CheckpointUploaded.done(node),
+            SpanObject::Manifest => Step::ManifestUploaded.done(node),
+            _ => Step::ObjectUploaded.done(node),
+        }
     }
-    target.put(folder, SpanObject::Checkpoint, checkpoint.to_bytes().into()).await?;
-    target.put(folder, SpanObject::Manifest, objects.manifest.to_bytes().into()).await?;
-    target.sweep(folder).await?;
+    upload.finish(&kept).await?;
     Ok(SpanAnchored {
         checkpoint: chosen.checkpoint,
         manifest: chosen.manifest,
-        objects: objects.listed,
-        retain_until: None,
+        objects: made.listed,
+        retain_until: kept.iter().map(|(_, kept)| kept.until).min().flatten(),
         size: row.size,
         sink_uri: target.uri().await?,
-        version_ids: Vec::new(),
+        version_ids: version_ids(kept),
     })
+}
+
+/// `<object>=<version id>` in the order of the paths, as many as fit. The manifest is among the first, and names the others by digest.
+fn version_ids(mut kept: Vec<(SpanObject, Kept)>) -> Vec<String> {
+    kept.sort_by_key(|(object, _)| *object);
+    let ids = kept.into_iter().filter_map(|(object, kept)| Some(format!("{object}={}", kept.version?)));
+    let mut bytes = 0;
+    let fits = |id: &String| {
+        bytes += id.len();
+        bytes <= VERSIONS_BYTES_MAX
+    };
+    ids.filter(|id| is_sink_text(id)).take_while(fits).collect()
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use assent_kernel::bundle::{self, CompiledBundle, RuntimeRules};
-use assent_kernel::state::keys::{CredentialRecord, LedgerRecord, ProgressRecord, TenantRecord};
+use assent_kernel::state::keys::{CredentialRecord, LedgerRecord, ProgressRecord, StorageCheckRecord, TenantRecord};
 use assent_kernel::state::{Compiled, Record, StateKey, StateRead};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{TenantId, TreeSize};
@@ -195,6 +195,10 @@ macro_rules! typed {
 }
 
 impl Generation {
+    typed!(
+        /// The last trial of the archive's storage.
+        storage_check() -> StorageCheckRecord via StorageCheck, StateKey::StorageCheck
+    );
     typed!(
         /// The ledger's parameters; `None` before the genesis.
         ledger() -> LedgerRecord via Ledger, StateKey::Ledger

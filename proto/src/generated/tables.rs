@@ -207,6 +207,80 @@ input: &RESOLVE_APPROVAL_REQUEST, output: &RULING_RESPONSE, streams_in: false, s
 /// `Approvals`.
 pub static APPROVALS: Service = Service {
 name: "Approvals", doc: "Approvals; what waits is listed by `State.Approvals`.", methods: &[&APPROVALS_RESOLVE] };
+/// `ArchiveStatusRequest`.
+pub static ARCHIVE_STATUS_REQUEST: Message = Message {
+name: "ArchiveStatusRequest", doc: "", fields: &[
+] };
+/// `ArchiveStatusResponse`.
+pub static ARCHIVE_STATUS_RESPONSE: Message = Message {
+name: "ArchiveStatusResponse", doc: "", fields: &[
+Field { name: "storage", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The storage, as entries name it." },
+Field { name: "url", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "How the node reaches a bucket, without credentials. For the ledger's operators and auditors." },
+Field { name: "lock_mode", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "compliance or governance: the strictest that the node asks S3 for. Empty where it asks for no lock." },
+Field { name: "cosigned_size", number: 4, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "anchored_size", number: 5, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "backlog_since", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "When the oldest span was sealed that waits for its anchor." },
+Field { name: "retain_until", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "Until when every object of the newest anchored span is locked." },
+Field { name: "write_once", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "The last trial of this storage: proven, configured or failed. Empty when there was none." },
+Field { name: "reason", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "checked", number: 10, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "troubles", number: 11, kind: Kind::String, label: Label::Repeated, choice: None, doc: "What keeps this node from the storage, or from witnesses. For the ledger's operators and auditors." },
+] };
+/// `LinksRequest`.
+pub static LINKS_REQUEST: Message = Message {
+name: "LinksRequest", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty: the caller's own." },
+Field { name: "after_size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Spans that end behind this size." },
+] };
+/// `Link`.
+pub static LINK: Message = Message {
+name: "Link", doc: "", fields: &[
+Field { name: "object", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Of the object, below the archive's root." },
+Field { name: "url", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "For GET, within 15 minutes." },
+Field { name: "offset", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "length", number: 4, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "range", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "The header `Range` that is signed with the URL; empty for a whole object." },
+] };
+/// `LinksResponse`.
+pub static LINKS_RESPONSE: Message = Message {
+name: "LinksResponse", doc: "", fields: &[
+Field { name: "links", number: 1, kind: Kind::Message(&LINK), label: Label::Repeated, choice: None, doc: "Empty when no more spans are anchored." },
+Field { name: "size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Where the last of the spans ends." },
+Field { name: "tenant_id", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The tenant's opaque id, in hexadecimal." },
+] };
+/// `AttestationsRequest`.
+pub static ATTESTATIONS_REQUEST: Message = Message {
+name: "AttestationsRequest", doc: "", fields: &[
+Field { name: "from_size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+] };
+/// `Attestation`.
+pub static ATTESTATION: Message = Message {
+name: "Attestation", doc: "", fields: &[
+Field { name: "name", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Of the object in the archive's folder `witness`." },
+Field { name: "content", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+] };
+/// `AttestationsResponse`.
+pub static ATTESTATIONS_RESPONSE: Message = Message {
+name: "AttestationsResponse", doc: "", fields: &[
+Field { name: "size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Of the checkpoint; 0 when there is none." },
+Field { name: "attestations", number: 2, kind: Kind::Message(&ATTESTATION), label: Label::Repeated, choice: None, doc: "" },
+Field { name: "configured", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether the node asks anybody to attest." },
+] };
+/// `Archive.Status`.
+pub static ARCHIVE_STATUS: Method = Method {
+service: "Archive", name: "Status", path: "/assent.v1.Archive/Status", doc: "How far the archive has come, and what is known of its storage.",
+input: &ARCHIVE_STATUS_REQUEST, output: &ARCHIVE_STATUS_RESPONSE, streams_in: false, streams_out: false };
+/// `Archive.Links`.
+pub static ARCHIVE_LINKS: Method = Method {
+service: "Archive", name: "Links", path: "/assent.v1.Archive/Links", doc: "Signed URLs for what a tenant's auditor may read of some anchored spans. The tenant's admins and auditors, and the ledger's; S3 only.",
+input: &LINKS_REQUEST, output: &LINKS_RESPONSE, streams_in: false, streams_out: false };
+/// `Archive.Attestations`.
+pub static ARCHIVE_ATTESTATIONS: Method = Method {
+service: "Archive", name: "Attestations", path: "/assent.v1.Archive/Attestations", doc: "Timestamps and witnesses' cosignatures of the first checkpoint from a size on that has any.",
+input: &ATTESTATIONS_REQUEST, output: &ATTESTATIONS_RESPONSE, streams_in: false, streams_out: false };
+/// `Archive`.
+pub static ARCHIVE: Service = Service {
+name: "Archive", doc: "What is anchored where, and how auditors get at it. Any node answers.", methods: &[&ARCHIVE_STATUS, &ARCHIVE_LINKS, &ARCHIVE_ATTESTATIONS] };
 /// `GrantTerms`.
 pub static GRANT_TERMS: Message = Message {
 name: "GrantTerms", doc: "What a lease is to allow.", fields: &[
@@ -473,6 +547,21 @@ Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single,
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 ] };
+/// `SetRetentionRequest`.
+pub static SET_RETENTION_REQUEST: Message = Message {
+name: "SetRetentionRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "days", number: 3, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "At most 36500; 0 is the nodes' default." },
+] };
+/// `RecordStorageCheckRequest`.
+pub static RECORD_STORAGE_CHECK_REQUEST: Message = Message {
+name: "RecordStorageCheckRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "storage", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "As `Archive.Status` names it." },
+Field { name: "write_once", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "proven, configured or failed" },
+Field { name: "reason", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Why, in a word." },
+] };
 /// `Control.ErasePayload`.
 pub static CONTROL_ERASE_PAYLOAD: Method = Method {
 service: "Control", name: "ErasePayload", path: "/assent.v1.Control/ErasePayload", doc: "Makes a payload unreadable for good; every proof stays valid.",
@@ -501,9 +590,17 @@ input: &SET_RUNTIME_RULES_REQUEST, output: &COMMAND_RESPONSE, streams_in: false,
 pub static CONTROL_ENABLE_PRINCIPAL: Method = Method {
 service: "Control", name: "EnablePrincipal", path: "/assent.v1.Control/EnablePrincipal", doc: "Lets a disabled principal act again.",
 input: &ENABLE_PRINCIPAL_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.SetRetention`.
+pub static CONTROL_SET_RETENTION: Method = Method {
+service: "Control", name: "SetRetention", path: "/assent.v1.Control/SetRetention", doc: "Sets how long storage locks a tenant's part of the open span and of later ones. Operator; kernel version 8.",
+input: &SET_RETENTION_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.RecordStorageCheck`.
+pub static CONTROL_RECORD_STORAGE_CHECK: Method = Method {
+service: "Control", name: "RecordStorageCheck", path: "/assent.v1.Control/RecordStorageCheck", doc: "Records what a trial of the archive's storage came to. Operator; kernel version 8.",
+input: &RECORD_STORAGE_CHECK_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control`.
 pub static CONTROL: Service = Service {
-name: "Control", doc: "What operators and tenants' administrators do besides registering; each is an entry on the ledger.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL] };
+name: "Control", doc: "What operators and tenants' administrators do besides registering; each is an entry on the ledger.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK] };
 /// `Agent`.
 pub static AGENT: Message = Message {
 name: "Agent", doc: "", fields: &[
@@ -1497,4 +1594,4 @@ input: &LIST_REQUEST, output: &SIGNALS_RESPONSE, streams_in: false, streams_out:
 pub static STATE: Service = Service {
 name: "State", doc: "Lists of what holds now, in the order of names, in pages. A tenant's callers see their own; auditors and operators of the ledger any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS] };
 /// Every service.
-pub static SERVICES: &[&Service] = &[&ADMIN, &APPROVALS, &CAPABILITIES, &CLUSTER, &CONTROL, &LEDGER, &EXECUTION, &MEMORY, &MESSAGES, &PEER, &RUNS, &SIGNALS, &STATE];
+pub static SERVICES: &[&Service] = &[&ADMIN, &APPROVALS, &ARCHIVE, &CAPABILITIES, &CLUSTER, &CONTROL, &LEDGER, &EXECUTION, &MEMORY, &MESSAGES, &PEER, &RUNS, &SIGNALS, &STATE];

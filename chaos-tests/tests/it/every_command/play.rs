@@ -59,7 +59,23 @@ impl<'a> Play<'a> {
     pub async fn everything(&mut self) {
         self.tenant().await;
         self.versions().await;
+        self.archive().await;
         self.cluster().await;
+    }
+
+    async fn archive(&mut self) {
+        let class = json!({"tenant": self.own(), "days": 30});
+        self.refused("Control.SetRetention", "admin", class.clone(), "ROLE_NOT_PERMITTED").await;
+        self.ok("Control.SetRetention", "operator", class).await;
+        // Which fields a status has depends on the moment, so it stays out of the transcript.
+        let storage = self.call("Archive.Status", "auditor", json!({})).await.unwrap()["storage"].take();
+        let check = json!({"storage": storage, "write_once": "configured", "reason": self.own()});
+        self.ok("Control.RecordStorageCheck", "operator", check).await;
+        assert_eq!(self.call("Archive.Status", "auditor", json!({})).await.unwrap()["reason"], self.own());
+        self.refused("Archive.Links", "agents", json!({}), "FORBIDDEN").await;
+        self.refused("Archive.Links", "auditor", json!({"tenant": "another"}), "FORBIDDEN").await;
+        self.refused("Archive.Links", "auditor", json!({}), "CONFLICT").await;
+        assert_eq!(self.ok("Archive.Attestations", "auditor", json!({"from_size": 1})).await["size"], 0);
     }
 
     /// Every command that a tenant's people and agents have.

@@ -1,14 +1,31 @@
 //! `assent doctor`: every node looks at its machine and its surroundings, and says what to do.
 
 use assent_client::v1;
+use assent_storage::Location;
+use clap::Args;
 use serde_json::json;
 
+use crate::anchor::trial;
 use crate::context::Context;
 use crate::output::{CliError, table};
 
-pub async fn run(context: &Context) -> Result<(), CliError> {
+/// Where the bucket is tried.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "With AWS credentials that may delete, in the environment or a profile, it tries the bucket's Object Lock on objects \
+of its own, and puts the result on the ledger."
+)]
+pub struct DoctorArgs {
+    /// The nodes' bucket as it is reached from here; with it, the machine's own role will do as credentials [default: as the nodes reach it]
+    #[arg(long, value_name = "URL")]
+    storage: Option<Location>,
+}
+
+pub async fn run(context: &Context, args: DoctorArgs) -> Result<(), CliError> {
     let client = context.client()?;
     let first = client.cluster_info(context.deadline()).await?;
+    // First, so that the nodes tell the new result.
+    let tried = trial::run(context, &client, first.size > 0, args.storage).await?;
     let mut rows = Vec::new();
     // A node that belongs to no cluster yet has no members to ask.
     if first.members.is_empty() {
@@ -22,6 +39,7 @@ pub async fn run(context: &Context) -> Result<(), CliError> {
         };
         rows.extend(rows_of(&member.name, found.unwrap_or_else(|error| vec![unreachable(member, &error)])));
     }
+    rows.extend(rows_of("-", tried));
     let bad = rows.iter().filter(|(_, finding)| !finding.good).count();
     let value: Vec<_> = rows
         .iter()

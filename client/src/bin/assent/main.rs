@@ -3,6 +3,7 @@
 //! Exit codes: 0 done (for `evaluate`: allowed), 1 error, 2 wrong usage, 3 not allowed (`evaluate` only), 141 the output's reader
 //! has gone.
 
+mod anchor;
 mod approval;
 #[cfg(feature = "policy")]
 mod attack;
@@ -36,6 +37,7 @@ mod run;
 mod seals;
 mod signal;
 mod tenant;
+mod witness;
 
 use std::process::ExitCode;
 
@@ -68,8 +70,8 @@ enum Command {
     /// Creates the ledger and administers its nodes
     #[command(subcommand)]
     Cluster(cluster::Cluster),
-    /// Looks for what commonly troubles nodes: slow disks, wrong clocks, certificates, limits, other nodes out of reach
-    Doctor,
+    /// Looks for what commonly troubles nodes: slow disks, wrong clocks, certificates, limits, other nodes out of reach; tries the bucket's locks
+    Doctor(doctor::DoctorArgs),
     /// Tenants
     #[command(subcommand)]
     Tenant(tenant::Tenant),
@@ -147,6 +149,12 @@ enum Command {
     Seal(seals::SealArgs),
     /// Fetches and verifies the newest co-signed checkpoint
     Checkpoint(seals::CheckpointArgs),
+    /// The archive in write-once storage: its state, a copy of it, legal holds
+    #[command(subcommand)]
+    Anchor(anchor::Anchor),
+    /// Cosigns the checkpoints of others' ledgers, as long as each continues the one before
+    #[command(subcommand)]
+    Witness(witness::Witness),
     /// Copies the ledger's entries, hashes and checkpoint into a folder; goes on where it stopped
     Export(export::ExportArgs),
     /// Puts entries, what they commit to and all that proves them into a signed folder, with a page that people read
@@ -175,7 +183,9 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
     let context = Context::new(cli.global);
     match cli.command {
         Command::Keys(command) => keys::run(&context, command).await,
-        Command::Doctor => doctor::run(&context).await,
+        Command::Doctor(args) => doctor::run(&context, args).await,
+        Command::Anchor(command) => anchor::run(&context, command).await,
+        Command::Witness(command) => witness::run(&context, command).await,
         Command::Cluster(command) => cluster::run(&context, command).await,
         Command::Tenant(command) => tenant::run_tenant(&context, command).await,
         Command::Principal(command) => tenant::run_principal(&context, command).await,

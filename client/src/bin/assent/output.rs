@@ -34,6 +34,12 @@ impl From<SettingsError> for CliError {
     }
 }
 
+impl From<assent_storage::StorageError> for CliError {
+    fn from(error: assent_storage::StorageError) -> CliError {
+        CliError::Failed(plain(&error.to_string()).into_owned())
+    }
+}
+
 /// What a shell reports of a program that SIGPIPE ended.
 const EXIT_OUTPUT_CLOSED: u8 = 141;
 

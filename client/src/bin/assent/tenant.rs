@@ -10,7 +10,7 @@ use serde_json::json;
 use crate::context::Context;
 use crate::files;
 use crate::lists::{self, ListArgs};
-use crate::output::CliError;
+use crate::output::{CliError, warn};
 
 /// Tenant commands.
 #[derive(Debug, Subcommand)]
@@ -35,6 +35,15 @@ pub enum Tenant {
         /// Agents act in opened runs only, so that a mistyped run id does not open another one
         #[arg(long)]
         opened_runs: bool,
+    },
+    /// Sets how long S3 locks its entries from the open span on; a compliance lock cannot be taken back
+    Retain {
+        /// Its name
+        #[arg(value_name = "TENANT")]
+        tenant: String,
+        /// Its retention class; 0 for the nodes' anchor.lock.days
+        #[arg(long)]
+        days: u32,
     },
     /// Switches it off: everything is denied
     Disable {
@@ -163,6 +172,17 @@ pub async fn run_tenant(context: &Context, command: Tenant) -> Result<(), CliErr
             let text = format!("tenant {tenant} configured: policy is {mode}");
             let request = v1::ConfigureTenantRequest { request_id, tenant, observe, require_attested, opened_runs };
             (client.configure_tenant(request, context.deadline()).await?, text)
+        }
+        Tenant::Retain { tenant, days } => {
+            let status = client.archive_status(context.deadline()).await?;
+            if status.lock_mode.is_empty() {
+                warn(&format!("{} locks no single objects: the class only chooses the pack", status.storage));
+            }
+            let text = format!("tenant {tenant} has retention class {days}");
+            (
+                client.set_retention(v1::SetRetentionRequest { request_id, tenant, days }, context.deadline()).await?,
+                text,
+            )
         }
         Tenant::Disable { tenant } => {
             let text = format!("tenant {tenant} disabled");

@@ -2,6 +2,7 @@
 //!
 //! What is in it, file by file: `docs/formats/evidence.md`. `assent-verify evidence` checks it without a node.
 
+mod attested;
 mod page;
 mod words;
 
@@ -14,6 +15,7 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::evidence::{CONTENTS, Contents, ENTRIES, KEYS, Listed, PAYLOADS, SALTS};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, Time};
+use assent_ledger::witness;
 use clap::Args;
 use serde_json::json;
 
@@ -86,7 +88,10 @@ pub async fn run(context: &Context, args: EvidenceArgs) -> Result<(), CliError> 
     };
     entries.extend(erasures(context, &client, &args.tenant, &entries).await?);
     entries.sort_by_key(|entry| entry.seq);
-    let checkpoint = covering(context, &client, &trust, entries.last().map_or(last, |entry| entry.seq)).await?;
+    let last = entries.last().map_or(last, |entry| entry.seq);
+    let newest = covering(context, &client, &trust, last).await?;
+    let (checkpoint, attested) =
+        attested::covering(context, &client, &trust, last).await.unwrap_or((newest, Vec::new()));
     let opened = open(context, &client, &args.tenant, &entries).await?;
     if entries.len() + opened.shown.len() > FILES_MAX {
         let text = format!(
@@ -102,6 +107,7 @@ pub async fn run(context: &Context, args: EvidenceArgs) -> Result<(), CliError> 
         let proof = prove(context, &client, &checkpoint, entry).await?;
         folder.insert(format!("{ENTRIES}/{}.tlog-proof", entry.seq), proof.to_bytes());
     }
+    folder.extend(attested.iter().map(|one| (format!("{}/{}", witness::FOLDER, one.name), one.bytes.clone())));
     let mut salts = String::new();
     for (commitment, (salt, bytes)) in &opened.shown {
         salts.push_str(&format!("{commitment} {}\n", hex::encode(salt)));
@@ -115,7 +121,7 @@ pub async fn run(context: &Context, args: EvidenceArgs) -> Result<(), CliError> 
         about: custody(&args),
         files: folder.iter().map(|(path, bytes)| Listed::new(path.clone(), bytes)).collect(),
     };
-    let page = page::write(&contents(&folder), &checkpoint, &entries, &opened)?;
+    let page = page::write(&contents(&folder), &checkpoint, &attested, &entries, &opened)?;
     folder.insert("index.html".to_owned(), page.into_bytes());
     let signed = contents(&folder).sign(&key);
     folder.insert(CONTENTS.to_owned(), signed.map_err(|e| CliError::Failed(format!("cannot sign the folder: {e}")))?);

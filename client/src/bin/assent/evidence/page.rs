@@ -5,8 +5,10 @@ use std::fmt::Write as _;
 use assent_client::CheckedCheckpoint;
 use assent_ledger::entry::EntryView;
 use assent_ledger::evidence::{Contents, ENTRIES, PAYLOADS};
+use assent_ledger::witness;
 use serde_json::Value;
 
+use super::attested::Attested;
 use super::{Opened, Proven, words};
 use crate::output::CliError;
 
@@ -59,6 +61,7 @@ fn plain(text: &str) -> String {
 pub fn write(
     contents: &Contents,
     checkpoint: &CheckedCheckpoint,
+    attested: &[Attested],
     entries: &[Proven],
     opened: &Opened,
 ) -> Result<String, CliError> {
@@ -95,7 +98,30 @@ pub fn write(
         verified.size(),
         verified.root()
     );
+    outsiders(&mut page, checkpoint, attested);
     Ok(page)
+}
+
+/// Who else has seen the checkpoint, and when.
+fn outsiders(page: &mut String, checkpoint: &CheckedCheckpoint, attested: &[Attested]) {
+    page.push_str("<h2>Who else vouches for the time</h2>\n");
+    if attested.is_empty() {
+        return page
+            .push_str("<p>Nobody in this folder: the times above are those of the ledger's own computers.</p>\n");
+    }
+    page.push_str(
+        "<p>Outsiders have signed that this fingerprint, and so every entry above, existed at these times:</p>\n<dl>\n",
+    );
+    for Attested { name, by, time, .. } in attested {
+        let time = time.to_string().replace('T', " ").replace(".000000Z", " UTC");
+        let _ = writeln!(page, "<dt>{time}<dd><a href=\"{}/{name}\">{}</a>", witness::FOLDER, plain(by));
+    }
+    let _ = writeln!(
+        page,
+        "</dl>\n<p>Get their keys from themselves, and add <code>--witness KEY</code> or <code>--time-authority CERTIFICATE</code> to the \
+         command above. A timestamp by hand:</p>\n<pre>openssl ts -verify -in FILE.tsr -CAfile CERTIFICATE -digest {}</pre>",
+        checkpoint.verified.checkpoint().digest()
+    );
 }
 
 /// One entry.

@@ -1,0 +1,138 @@
+//! `assent anchor`: the archive in write-once storage.
+
+mod fetch;
+mod links;
+pub mod trial;
+
+use assent_client::v1;
+use assent_ledger::archive::{SpanName, ledger_prefix};
+use assent_storage::{Location, Storage};
+use clap::{Args, Subcommand};
+use futures::TryStreamExt;
+use serde_json::json;
+
+use crate::context::Context;
+use crate::output::{CliError, fields};
+
+/// Requests to storage at once.
+const AT_ONCE: usize = 8;
+/// How long the leader may take to tell its own view.
+const LEADER_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
+
+/// Commands about the archive.
+#[derive(Debug, Subcommand)]
+pub enum Anchor {
+    /// Says where spans are anchored, how far, and what is in the way
+    Status,
+    /// Copies the archive, or a tenant's part of it, into a folder for assent-verify; goes on where it stopped
+    Fetch(fetch::FetchArgs),
+    /// Puts a legal hold on spans in S3, or releases it, with your own AWS credentials
+    Hold(HoldArgs),
+}
+
+/// Which spans.
+#[derive(Debug, Args)]
+pub struct HoldArgs {
+    /// The bucket [default: as the nodes reach it]
+    #[arg(long, value_name = "URL")]
+    storage: Option<Location>,
+    /// Only the spans up to the one with this entry; a span is verified with all before it
+    #[arg(long, value_name = "SEQ")]
+    through: Option<u64>,
+    /// Releases the hold
+    #[arg(long)]
+    release: bool,
+}
+
+pub async fn run(context: &Context, command: Anchor) -> Result<(), CliError> {
+    match command {
+        Anchor::Status => status(context).await,
+        Anchor::Fetch(args) => fetch::run(context, args).await,
+        Anchor::Hold(args) => hold(context, args).await,
+    }
+}
+
+async fn status(context: &Context) -> Result<(), CliError> {
+    let mut client = context.client()?;
+    let mut s = client.archive_status(context.deadline()).await?;
+    // Only the leader uploads, and knows what is in the way. It may be out of reach from here.
+    let cluster = client.cluster_info(context.deadline()).await?;
+    if let Some(leader) =
+        cluster.members.iter().find(|member| member.node_id == cluster.leader_id && member.node_id != cluster.node_id)
+    {
+        client = context.client_at(&leader.client_address)?;
+        s = client.archive_status(assent_client::Deadline::after(LEADER_WAIT)).await.unwrap_or(s);
+    }
+    let backlog = s.cosigned_size.saturating_sub(s.anchored_size);
+    let value = json!({
+        "storage": s.storage, "url": s.url, "lock_mode": s.lock_mode, "anchored_size": s.anchored_size.to_string(),
+        "backlog": backlog.to_string(), "backlog_since": s.backlog_since, "retain_until": s.retain_until,
+        "write_once": s.write_once, "reason": s.reason, "checked": s.checked, "troubles": s.troubles,
+    });
+    context.out().emit(&value, || {
+        let backlog =
+            if backlog == 0 { "none".to_owned() } else { format!("{backlog} entries, since {}", s.backlog_since) };
+        let mut shown = vec![
+            ("storage", s.storage.clone()),
+            ("write-once", write_once(&s)),
+            ("anchored", format!("up to size {}", s.anchored_size)),
+            ("backlog", backlog),
+        ];
+        if !s.retain_until.is_empty() {
+            shown.push(("newest span", format!("locked until {} or longer", s.retain_until)));
+        }
+        shown.extend(s.troubles.iter().map(|trouble| ("trouble", trouble.clone())));
+        fields(&shown)
+    })
+}
+
+/// What the ledger knows of its storage, in words.
+fn write_once(status: &v1::ArchiveStatusResponse) -> String {
+    let v1::ArchiveStatusResponse { reason, checked, .. } = status;
+    match status.write_once.as_str() {
+        "failed" => format!("NO ({reason}), tried {checked}"),
+        _ if status.storage.starts_with("s3:") && status.lock_mode.is_empty() => "no lock is asked for".to_owned(),
+        "proven" => format!("proven ({reason}), {checked}"),
+        _ if status.storage.starts_with("file:") => "as far as its file system is".to_owned(),
+        _ if status.storage.starts_with("s3:") => "configured, not proven".to_owned(),
+        _ => "as far as the container's policy goes, not proven".to_owned(),
+    }
+}
+
+/// The storage that was named, or the nodes' bucket.
+async fn open(context: &Context, named: Option<Location>) -> Result<Storage, CliError> {
+    let location = match named {
+        Some(Location::Folder(path)) if !path.is_dir() => {
+            return Err(CliError::Usage(format!("{} is no folder", path.display())));
+        }
+        Some(location) => location,
+        None => context.client()?.archive_status(context.deadline()).await?.url.parse().map_err(|_| {
+            CliError::Failed("the nodes name no bucket to you: give --storage URL, or fetch one --tenant".to_owned())
+        })?,
+    };
+    Ok(Storage::open(&location).await?)
+}
+
+/// The span that an object belongs to, and the path of its folder.
+fn span_of(path: &str) -> Option<(SpanName, &str)> {
+    let folders = path.match_indices('/').filter_map(|(end, _)| path.get(..end));
+    folders.into_iter().find_map(|folder| Some((folder.rsplit('/').next()?.parse().ok()?, folder)))
+}
+
+async fn hold(context: &Context, args: HoldArgs) -> Result<(), CliError> {
+    let ledger = ledger_prefix(&context.pinned()?.0);
+    let storage = open(context, args.storage).await?;
+    let s3 = storage
+        .s3()
+        .ok_or_else(|| CliError::Usage("only S3 holds single objects; hold the whole container".to_owned()))?;
+    let is_meant = |path: &str| span_of(path).zip(args.through).is_none_or(|((span, _), last)| span.start.0 <= last);
+    let objects = storage.list(&ledger, "").try_filter(|object| std::future::ready(is_meant(&object.path)));
+    let done =
+        objects.map_ok(|object| async move { s3.hold(&object, !args.release).await }).try_buffer_unordered(AT_ONCE);
+    let count = done.try_fold(0u64, |count, ()| async move { Ok(count + 1) }).await?;
+    if count == 0 {
+        return Err(CliError::Failed(format!("{} holds nothing of this ledger", storage.name())));
+    }
+    let what = if args.release { "released" } else { "under legal hold; for later spans, set anchor.lock.legal_hold" };
+    context.out().emit(&json!({"objects": count, "held": !args.release}), || format!("{count} objects {what}"))
+}

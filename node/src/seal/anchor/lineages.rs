@@ -1,0 +1,78 @@
+//! The notes of lineages beside the spans, and the archive that a lineage begins anew.
+
+use std::collections::BTreeMap;
+
+use assent_ledger::archive::SpanObject;
+use assent_ledger::ids::{Seq, TreeSize};
+use assent_ledger::limits::LINEAGE_BYTES_MAX;
+use assent_ledger::lineage::{self, LineageNote};
+use assent_storage::{StorageError, Stored};
+use futures::TryStreamExt;
+
+use super::{AnchorError, AnchorTarget};
+
+impl AnchorTarget {
+    /// The archive that a lineage has begun anew.
+    pub fn of_lineage(&self, number: u32) -> Self {
+        let prefix = format!("{}/{}", self.ledger, lineage::archive_folder(number));
+        AnchorTarget { prefix, ..self.clone() }
+    }
+
+    /// Takes over the spans that another archive has up to a size. Their locks count from when they were first written.
+    ///
+    /// A crash in between leaves some of them; the next try finds these as they are.
+    pub async fn begin_with(&self, before: &AnchorTarget, until: TreeSize) -> Result<(), AnchorError> {
+        for folder in before.spans_from(Seq(0)).await?.into_iter().filter(|folder| folder.span.end <= until) {
+            let objects = before.objects(folder).await?;
+            let names: Vec<SpanObject> = objects.keys().copied().collect();
+            let written = objects.values().map(|object| object.written).max().unwrap_or_default();
+            let mut upload = self.upload(folder, &names, written).await?;
+            for (name, object) in objects {
+                upload.put(name, before.storage().await?.read(&object, None).await?).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether no span of this ledger is there yet: a ledger is never begun over a prefix that it does not know.
+    pub async fn is_empty(&self) -> Result<bool, AnchorError> {
+        let notes = format!("{}/", self.notes());
+        let objects = self.storage().await?.list(&self.ledger, "");
+        Ok(objects.try_all(|object| std::future::ready(object.path.starts_with(&notes))).await?)
+    }
+
+    /// Whether the storage lets only one of two notes in that come at the same moment.
+    pub async fn puts_only_if_absent(&self) -> Result<bool, AnchorError> {
+        let storage = self.storage().await?;
+        Ok(*self.puts_only_if_absent.get_or_try_init(|| storage.puts_only_if_absent()).await?)
+    }
+
+    /// Puts down the beginning of a lineage, and says which one is there: the first that was put down under its number.
+    ///
+    /// A crash before the put leaves nothing, one after it the note, which the next try reads.
+    pub async fn begin_lineage(&self, note: &LineageNote) -> Result<LineageNote, AnchorError> {
+        let path = format!("{}/{}", self.notes(), note.lineage.number);
+        self.policy().await?;
+        match self.write(&path, note.to_string().into(), self.shared_lock(&[], assent_storage::now())).await {
+            Ok(()) | Err(AnchorError::Store(StorageError::Conflict { .. })) => {}
+            Err(error) => return Err(error),
+        }
+        Ok(self.lineage(note.lineage.number).await?.ok_or(StorageError::ReadBack { path })?)
+    }
+
+    /// The beginning of a lineage, if it is there.
+    pub async fn lineage(&self, number: u32) -> Result<Option<LineageNote>, AnchorError> {
+        let path = format!("{}/{number}", self.notes());
+        let read = self.read(&path, LINEAGE_BYTES_MAX).await?.map(|bytes| LineageNote::parse(&bytes));
+        read.transpose().map_err(|source| AnchorError::Lineage { path, source })
+    }
+
+    /// The notes of lineages by their numbers, whatever they say.
+    pub async fn lineages(&self) -> Result<BTreeMap<u32, Stored>, AnchorError> {
+        self.named(&self.notes()).await
+    }
+
+    fn notes(&self) -> String {
+        format!("{}/{}", self.ledger, lineage::NOTES)
+    }
+}

@@ -1,0 +1,178 @@
+//! The attester: on the leader, has witnesses cosign the newest anchored checkpoint and authorities stamp it, and keeps their answers in the archive.
+//!
+//! Nothing waits for it, and a crash loses nothing: an attestation covers all entries before its checkpoint, so the next one makes up for a missed one.
+
+use std::error::Error;
+use std::sync::Arc;
+use std::time::Duration;
+
+use assent_ledger::archive::SpanName;
+use assent_ledger::checkpoint::Checkpoint;
+use assent_ledger::ids::TreeSize;
+use assent_ledger::limits::ATTESTATION_BYTES_MAX;
+use assent_ledger::tree::consistency_path;
+use assent_ledger::witness::{AddCheckpoint, AttestationKind, cosignature_in};
+use assent_timestamp::Timestamp;
+use reqwest::{StatusCode, Url};
+
+use super::compare::last_anchored;
+use crate::cluster::lineage;
+use crate::config::{TimeAuthority, Witness};
+use crate::node::Node;
+use crate::store::seals::SealRow;
+
+/// How often a node looks whether there is a new checkpoint.
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+/// How long an outsider may take.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+
+type Attempt<T> = Result<T, Box<dyn Error + Send + Sync>>;
+
+enum Party<'a> {
+    Witness(&'a Witness),
+    Authority(&'a TimeAuthority),
+}
+
+struct Outsider<'a> {
+    party: Party<'a>,
+    /// The size of its last attestation that this node has kept.
+    attested: TreeSize,
+}
+
+/// Runs until the node stops.
+pub async fn run(node: Arc<Node>) {
+    if node.config().anchor.is_attested() {
+        tokio::select! {
+            () = rounds(&node) => {}
+            () = node.stopped() => {}
+        }
+    }
+}
+
+async fn rounds(node: &Node) {
+    let settings = &node.config().anchor;
+    let client =
+        match reqwest::Client::builder().timeout(ANSWERS_WITHIN).redirect(reqwest::redirect::Policy::none()).build() {
+            Ok(client) => client,
+            Err(error) => {
+                return node
+                    .archive()
+                    .set_unattested(vec![format!("nobody can be asked to attest: {}", cause(&error))]);
+            }
+        };
+    let mut outsiders: Vec<Outsider<'_>> = (settings.witness.iter().map(Party::Witness))
+        .chain(settings.time_authority.iter().map(Party::Authority))
+        .map(|party| Outsider { party, attested: TreeSize(0) })
+        .collect();
+    loop {
+        let newest = last_anchored(node.store()).ok().flatten().filter(|_| node.may_write());
+        let Some(row) = newest.filter(|row| outsiders.iter().any(|outsider| outsider.attested < row.size)) else {
+            node.archive().set_unattested(Vec::new());
+            tokio::time::sleep(LOOK_EVERY).await;
+            continue;
+        };
+        let asked: Vec<_> = outsiders.iter_mut().map(|outsider| outsider.catch_up(node, &client, &row)).collect();
+        node.archive().set_unattested(futures::future::join_all(asked).await.into_iter().flatten().collect());
+        tokio::time::sleep(Duration::from_secs(settings.attest_seconds.into())).await;
+    }
+}
+
+impl Outsider<'_> {
+    /// Says what went wrong, if anything did.
+    async fn catch_up(&mut self, node: &Node, client: &reqwest::Client, row: &SealRow) -> Option<String> {
+        if self.attested >= row.size {
+            return None;
+        }
+        let error = self.attest(node, client, row).await.err()?;
+        // A URL may hold a password.
+        let who = match self.party {
+            Party::Witness(witness) => format!("witness {}", witness.key.name()),
+            Party::Authority(authority) => format!("time authority {}", authority.url.host_str().unwrap_or_default()),
+        };
+        let trouble = format!("{who} has not attested size {}: {error}", row.size);
+        tracing::warn!(trouble, "it is asked again");
+        Some(trouble)
+    }
+
+    async fn attest(&mut self, node: &Node, client: &reqwest::Client, row: &SealRow) -> Attempt<()> {
+        let checkpoint = Checkpoint { origin: node.origin().clone(), size: row.size, root: row.root };
+        let (kind, bytes) = match self.party {
+            Party::Witness(witness) => {
+                (AttestationKind::Cosigned, cosigned(node, client, witness, self.attested, &checkpoint).await?)
+            }
+            Party::Authority(authority) => (AttestationKind::Timestamp, stamped(client, authority, &checkpoint).await?),
+        };
+        lineage::archive(node)
+            .await?
+            .attest(SpanName { start: row.start, end: row.size }, row.time, kind, bytes)
+            .await?;
+        self.attested = row.size;
+        Ok(())
+    }
+}
+
+async fn cosigned(
+    node: &Node,
+    client: &reqwest::Client,
+    witness: &Witness,
+    mut old: TreeSize,
+    checkpoint: &Checkpoint,
+) -> Attempt<Vec<u8>> {
+    let key = node.log_key_at(checkpoint.size)?;
+    let mut note = checkpoint.sign(&key)?;
+    let mut url = witness.url.clone();
+    url.set_path(&format!("{}/add-checkpoint", witness.url.path().trim_end_matches('/')));
+    // Another leader may have been there since: then the witness says which size it has.
+    for _ in 0..2 {
+        if old > checkpoint.size {
+            return Err(format!("it has cosigned size {old} already").into());
+        }
+        let proof = consistency_path(node.store().nodes().as_ref(), old, checkpoint.size).map_err(|e| e.to_string())?;
+        let request = AddCheckpoint { old, proof, note: note.clone() }.to_bytes();
+        let (status, answer) = post(client, url.clone(), "text/plain; charset=utf-8", request).await?;
+        let answer = String::from_utf8_lossy(&answer);
+        match status {
+            StatusCode::OK => {
+                let found = cosignature_in(&answer, note.text(), &witness.key);
+                note.append(found.ok_or("its answer has no cosignature by the configured key")?.0)?;
+                return Ok(note.to_bytes());
+            }
+            StatusCode::CONFLICT => old = answer.trim().parse().map_or(old, TreeSize),
+            StatusCode::UNPROCESSABLE_ENTITY => break,
+            StatusCode::FORBIDDEN | StatusCode::NOT_FOUND => {
+                return Err(format!("it answers {status}; give it what `assent witness log-key` prints").into());
+            }
+            _ => return Err(format!("it answers {status}").into()),
+        }
+    }
+    Err(format!("it has cosigned another history of this ledger, of size {old}").into())
+}
+
+async fn stamped(client: &reqwest::Client, authority: &TimeAuthority, checkpoint: &Checkpoint) -> Attempt<Vec<u8>> {
+    let (trusted, request) = (authority.trusted()?, assent_timestamp::request(&checkpoint.digest()));
+    let (status, answer) = post(client, authority.url.clone(), "application/timestamp-query", request).await?;
+    if !status.is_success() {
+        return Err(format!("it answers {status}").into());
+    }
+    let stamp = Timestamp::parse(&answer)?;
+    stamp.verify(&trusted)?;
+    if stamp.digest == checkpoint.digest() { Ok(answer) } else { Err("it has stamped something else".into()) }
+}
+
+async fn post(client: &reqwest::Client, url: Url, media_type: &str, body: Vec<u8>) -> Attempt<(StatusCode, Vec<u8>)> {
+    let failed = |error: reqwest::Error| cause(&error.without_url());
+    let mut response = client.post(url).header("content-type", media_type).body(body).send().await.map_err(failed)?;
+    let mut answer = Vec::new();
+    while let Some(bytes) = response.chunk().await.map_err(failed)? {
+        answer.extend_from_slice(&bytes);
+        if answer.len() > ATTESTATION_BYTES_MAX {
+            return Err(format!("its answer is longer than {ATTESTATION_BYTES_MAX} bytes").into());
+        }
+    }
+    Ok((response.status(), answer))
+}
+
+/// The innermost error: those around it only say that a request failed.
+fn cause(error: &dyn Error) -> String {
+    error.source().map_or_else(|| error.to_string(), cause)
+}
