@@ -22,6 +22,8 @@ from pathlib import Path
 from typing import Any
 
 PROGRAMS = ("assentd", "assent", "assent-verify", "assent-gateway")
+# The public certificate authorities, for buckets, witnesses and tools behind HTTPS.
+AUTHORITIES = "/etc/ssl/certs/ca-certificates.crt"
 USER = 65532
 ROOT = Path(__file__).resolve().parents[1]
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
@@ -96,9 +98,10 @@ def layer(programs: Path, version: str) -> bytes:
         files.file(path.lstrip("/"), Path(path).read_bytes(), 0o755)
     files.file("etc/passwd", f"assent:x:{USER}:{USER}::/data:/nowhere\n".encode())
     files.file("etc/group", f"assent:x:{USER}:\n".encode())
+    files.file(AUTHORITIES.lstrip("/"), Path(AUTHORITIES).read_bytes())
     files.folder("data", USER)
     files.file("usr/share/doc/assent/LICENSE", (ROOT / "LICENSE").read_bytes())
-    materials = json.dumps(bill_of_materials(version, shared), indent=1).encode()
+    materials = json.dumps(bill_of_materials(version, [*shared, AUTHORITIES]), indent=1).encode()
     files.file("usr/share/doc/assent/sbom.cdx.json", materials)
     return files.finished()
 

@@ -62,6 +62,26 @@ ALL: Values = {
     "monitoring": {"serviceMonitor": True, "rules": True, "dashboards": True, "labels": {"release": "prometheus"}},
 }
 
+CERTIFICATE = (ROOT / "testdata/timestamps/root.pem").read_text()
+# The same with a bucket, and outsiders who attest.
+BUCKET: Values = {
+    **ALL,
+    "serviceAccount": "ledger",
+    "anchor": {
+        "url": "s3://books/fleet?region=eu-central-1&endpoint=https://s3.example",
+        "lock": {"mode": "compliance", "days": 365, "governance_classes": [30], "legal_hold": True},
+        "credentialsSecret": "bucket",
+        "ca": CERTIFICATE,
+        "witnesses": [
+            {
+                "url": "https://witness.example",
+                "key": "witness.example+82bca4dd+BNdamAGCsQq31Uv+08lkBzoO4XLz2qYjJa8CGmj3B1Ea",
+            }
+        ],
+        "timeAuthorities": [{"url": "https://time.example", "certificate": CERTIFICATE}],
+    },
+}
+
 
 def merged(values: Values, changes: Values) -> Values:
     """The values with others over them, as a second `--values` does it."""

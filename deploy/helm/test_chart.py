@@ -11,7 +11,7 @@ from helm_python import Chart
 from helm_python.chart import lint
 from helm_python.errors import HelmError
 
-from chart import ALL, FOLDER, NAME, NEEDED, ROOT, Values, merged, notes, one, render
+from chart import ALL, BUCKET, FOLDER, NAME, NEEDED, ROOT, Values, merged, notes, one, render
 
 # The oldest Kubernetes that Chart.yaml names, and the newest whose schemas are known here.
 VERSIONS = ("1.30", "1.37")
@@ -33,7 +33,7 @@ class Renders(unittest.TestCase):
 
     def test_kubernetes_knows_every_field(self) -> None:
         least = merged(NEEDED, {"certificates": OWN_CERTIFICATE, "networkPolicy": {"enabled": False}})
-        for values in (NEEDED, ALL, least):
+        for values in (NEEDED, ALL, BUCKET, least):
             for manifest in render(values):
                 if manifest["kind"] in FOREIGN:
                     continue
@@ -62,6 +62,10 @@ class Renders(unittest.TestCase):
         [keys] = [v["secret"] for v in pod(ALL)["spec"]["volumes"] if v["name"] == "keys"]
         self.assertEqual([item["key"] for item in keys["items"]], ["log.key", "storage.key", "log-1.key", "log-2.key"])
         self.assertEqual(keys["defaultMode"], 0o440)
+
+    def test_a_bucket_needs_no_shared_volume(self) -> None:
+        self.assertNotIn("anchors", str(pod(BUCKET)))
+        self.assertEqual(pod(BUCKET)["spec"]["containers"][0]["envFrom"], [{"secretRef": {"name": "bucket"}}])
 
     def test_certificates_name_every_pod(self) -> None:
         certificate = one(render(ALL), "Certificate", f"{NAME}-tls")["spec"]
@@ -123,6 +127,9 @@ class Refusals(unittest.TestCase):
             ({"replicas": 4}, "replicas is 4", "set 3 or 5"),
             ({"certificates": {"secret": "mine"}}, "both set", "unset one"),
             ({"anchor": {"claim": "worm"}}, "both set", "keep the claim"),
+            ({"anchor": {"url": "gs://books"}}, "both set", "one place"),
+            ({"anchor": {"url": "s3://books", "storageClass": ""}}, "anchor.lock", "mode: compliance"),
+            ({"anchor": {"url": "gs://books", "storageClass": ""}}, "network policy", "networkPolicy.egress"),
         ):
             self.refused(merged(NEEDED, changes), *words)
 

@@ -12,7 +12,7 @@ from cluster import HERE, Cluster, Failure, run, until
 ROOT = HERE.parents[1]
 CHART = ROOT / "deploy/helm/assent"
 FLEET = ROOT / "examples/fleet"
-NODES = 3
+NODES, NODES_MAX = 3, 5
 
 
 class Ledger:
@@ -64,7 +64,8 @@ class Ledger:
         """One certificate for all nodes, with the names that the chart asks cert-manager for."""
         short = f"{self.name}.{self.name}"
         hosts = [f"*.{self._peers}", self._peers, self.service, f"{short}.svc", short, self.name, "localhost"]
-        names = [f"URI:spiffe://assent/node/{pod}" for pod in self.pods] + [f"DNS:{host}" for host in hosts]
+        names = [f"URI:spiffe://assent/node/{self.name}-{number}" for number in range(NODES_MAX)]
+        names += [f"DNS:{host}" for host in hosts]
         (keys / "tls.ext").write_text(
             f"subjectAltName = {', '.join(names)}\nextendedKeyUsage = serverAuth, clientAuth\n"
         )
@@ -166,11 +167,15 @@ class Ledger:
                 self.assent("credential", "issue", *of, "--name", name, "--role", "agent", "--out", token)
             self.assent("bundle", "activate", FLEET / tenant["bundle"], *of, "--environment", tenant["environment"])
 
-    def endorse(self) -> None:
-        """Has the root key endorse nodes that came later, when all of them vote."""
-        voters = f"{NODES} voters"
-        until(voters, lambda: len([node for node in self.nodes() if node["role"] != "learner"]) == NODES)
-        self.assent("cluster", "endorse", "--root", self.folder / "keys/root.key")
+    def endorse(self, nodes: int = NODES) -> None:
+        """Has the root key endorse nodes that came later, until all of them vote."""
+
+        def all_vote() -> bool:
+            voters = [node for node in self.nodes() if node["role"] != "learner"]
+            self.assent("cluster", "endorse", "--root", self.folder / "keys/root.key")
+            return len(voters) == nodes
+
+        until(f"{nodes} voters", all_vote)
 
     def nodes(self) -> list[dict[str, Any]]:
         """What each node says of itself, when all of them answer."""

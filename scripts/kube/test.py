@@ -22,7 +22,7 @@ from itertools import pairwise
 from pathlib import Path
 
 from cluster import HERE, Cluster, Failure, until
-from ledger import Ledger
+from ledger import NODES_MAX, Ledger
 
 
 def name_of(image: Path) -> str:
@@ -161,6 +161,17 @@ class Scenario:
             self.ledger.rolled_out()
             self.ledger.cluster.kubectl("uncordon", host)
 
+    def scale(self) -> None:
+        with self.step("scale to five nodes"):
+            self.ledger.helm("upgrade", self.image, replicas=NODES_MAX)
+            self.ledger.endorse(NODES_MAX)
+            self.ledger.rolled_out()
+        with self.step("scale back to three"):
+            staying = [node["node"] for node in self.ledger.nodes() if node["name"] in self.ledger.pods]
+            self.ledger.assent("cluster", "voters", *staying)
+            self.ledger.helm("upgrade", self.image)
+            self.ledger.rolled_out()
+
     def reinstall(self) -> None:
         with self.step("uninstall"):
             self.ledger.uninstall()
@@ -186,6 +197,7 @@ def run(cluster: Cluster, image: Path, programs: Path, first: Path, first_progra
     fleet.lose_the_leader()
     fleet.lose_a_volume()
     fleet.drain()
+    fleet.scale()
     fleet.rest()
     fleet.reinstall()
     fleet.go_on()

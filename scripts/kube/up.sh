@@ -6,7 +6,7 @@
 # FOLDER gets all of its state, and `FOLDER/run`, which runs a command where the cluster's names and addresses hold: `FOLDER/run kubectl get
 # nodes`. Its network leads nowhere else, so images come from archives such as `make image` writes; for a cluster that runs, this only loads
 # them. `down.sh FOLDER` ends it all. HOSTS says how many nodes there are, 4 unless it is set. Needs root, and Go when the programs have to
-# be built first.
+# be built first. KUBE_PROGRAMS names a folder that has them already: the tools of go.mod, with etcd as `server`, and coredns.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -14,7 +14,7 @@ mkdir -p "$1/volumes"
 folder=$(cd "$1" && pwd)
 shift
 hosts=${HOSTS:-4}
-programs=${XDG_CACHE_HOME:-$HOME/.cache}/assent-kube
+programs=${KUBE_PROGRAMS:-${XDG_CACHE_HOME:-$HOME/.cache}/assent-kube}
 fail() { echo "up.sh: $*" >&2; exit 1; }
 
 build() {
@@ -91,7 +91,7 @@ for program in containerd runc iptables busybox openssl /usr/lib/cni/ptp; do
     command -v "$program" >/dev/null || fail "$program is missing; run this and start again:
     apt-get install containerd runc iptables busybox-static openssl containernetworking-plugins"
 done
-build
+[[ -n ${KUBE_PROGRAMS:-} ]] || build
 if ! [[ -e $folder/pid ]]; then
     start
     until "$folder/run" kubectl get --raw /readyz >/dev/null 2>&1; do

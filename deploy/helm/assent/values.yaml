@@ -50,11 +50,27 @@ data:
   # Fast local or block storage: each decision waits for an fsync on two nodes. Default: the cluster's default class.
   storageClass: ""
 
-# The folder that all nodes share, for the sealed record: an existing claim, or a storage class that can do ReadWriteMany.
+# Where the sealed record goes: a bucket, or a folder that all nodes share. docs/guides/storage.md says more.
 anchor:
+  # Such as s3://bucket/prefix?region=eu-central-1, az://container/prefix?account=name or gs://bucket/prefix.
+  url: ""
+  # How S3 locks, such as {mode: compliance, days: 365}. Nobody can take a compliance lock back.
+  lock: {}
+  # An existing secret with variables such as AWS_ACCESS_KEY_ID. Default: the identity of serviceAccount.
+  credentialsSecret: ""
+  # Certificates in PEM to trust besides the public ones, for storage and witnesses under an authority of your own.
+  ca: ""
+  # Instead of a bucket: an existing claim, or a storage class that can do ReadWriteMany.
   claim: ""
   storageClass: ""
   size: 20Gi
+  # Outsiders who attest checkpoints, at most every so many seconds: [{url: …, key: …}] and [{url: …, certificate: PEM}].
+  witnesses: []
+  timeAuthorities: []
+  attestSeconds: 60
+
+# An existing service account for the pods, which your cloud ties to a role for the bucket.
+serviceAccount: ""
 
 # An existing claim with ReadWriteMany for backups. Default: no backups.
 backup:

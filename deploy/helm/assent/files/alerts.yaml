@@ -95,8 +95,29 @@ groups:
         annotations:
           summary: The node {{ $labels.instance }} cannot use the archive.
           description: >-
-            Sealed spans wait on the nodes' disks until the shared folder of `anchor.directory` is there and can be written. The warnings under
-            /health/ready say what is wrong with it.
+            Sealed spans wait on the nodes' disks until the bucket or the shared folder can be written. `assent anchor status` says what is
+            wrong with it, and how much waits.
+
+      - alert: AssentStorageNotWriteOnce
+        expr: max by (cluster, namespace, job) (assent_storage_failed) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The storage of {{ $labels.job }} does not keep its locks.
+          description: >-
+            `assent doctor` has tried it: whoever may delete there can remove sealed spans. Mend the bucket or move to another one, and
+            run `assent doctor` again.
+
+      - alert: AssentNotAttested
+        expr: max by (cluster, namespace, job) (assent_attesters_failing) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A witness or time authority does not attest {{ $labels.job }}.
+          description: >-
+            Until it does, it vouches for none of the newer entries. `assent anchor status` says who it is and what it answers.
 
       - alert: AssentBackupLate
         expr: assent_backup_behind_seconds > 60

@@ -28,7 +28,16 @@
 {{- if and $v.anchor.claim $v.anchor.storageClass }}
 {{- fail "anchor.claim and anchor.storageClass are both set: keep the claim to use what is there, or the class to have a new one made" }}
 {{- end }}
-{{- if not (or $v.anchor.claim $v.anchor.storageClass) }}
-{{- fail "the nodes share no storage for the sealed record: name a claim with ReadWriteMany in anchor.claim, or a storage class that can do it in anchor.storageClass" }}
+{{- if not (or $v.anchor.url $v.anchor.claim $v.anchor.storageClass) }}
+{{- fail "the nodes share no storage for the sealed record: name a bucket in anchor.url, a claim with ReadWriteMany in anchor.claim, or a storage class that can do it in anchor.storageClass" }}
+{{- end }}
+{{- if and $v.anchor.url (or $v.anchor.claim $v.anchor.storageClass) }}
+{{- fail "anchor.url and a volume are both set: the sealed record has one place, so unset anchor.claim and anchor.storageClass" }}
+{{- end }}
+{{- if and (hasPrefix "s3:" $v.anchor.url) (ne ($v.anchor.lock.mode | default "") "none") (not (and $v.anchor.lock.mode $v.anchor.lock.days)) }}
+{{- fail "anchor.lock needs a mode and days: say how S3 locks the sealed record, such as {mode: compliance, days: 365}" }}
+{{- end }}
+{{- if and (or $v.anchor.url $v.anchor.witnesses $v.anchor.timeAuthorities) $v.networkPolicy.enabled (not $v.networkPolicy.egress) }}
+{{- fail "the network policy keeps the nodes from their bucket or witnesses: allow it in networkPolicy.egress, such as [{ports: [{port: 443}]}]" }}
 {{- end }}
 {{- end }}

@@ -36,7 +36,31 @@ log_earlier = [{{ range $index, $file := .Values.keys.earlier }}{{ if $index }},
 storage = "/keys/storage.key"
 
 [anchor]
+{{- with .Values.anchor }}
+{{- if .url }}
+url = {{ toJson .url }}
+{{- else }}
 directory = "/anchors"
+{{- end }}
+{{- range $key, $value := .lock }}
+lock.{{ $key }} = {{ include "assent.toml" $value }}
+{{- end }}
+{{- if or .witnesses .timeAuthorities }}
+attest_seconds = {{ int .attestSeconds }}
+{{- end }}
+{{- range .witnesses }}
+
+[[anchor.witness]]
+url = {{ toJson .url }}
+key = {{ toJson .key }}
+{{- end }}
+{{- range $index, $authority := .timeAuthorities }}
+
+[[anchor.time_authority]]
+url = {{ toJson $authority.url }}
+certificate = "time-authority-{{ $index }}.pem"
+{{- end }}
+{{- end }}
 {{- if .Values.backup.claim }}
 
 [backup]

@@ -10,3 +10,9 @@ data:
     {{- include "assent.config" . | nindent 4 }}
   root.pub: |
     {{ .Values.rootKey }}
+  {{- with .Values.anchor.ca }}
+  anchor-ca.pem: {{ toJson . }}
+  {{- end }}
+  {{- range $index, $authority := .Values.anchor.timeAuthorities }}
+  time-authority-{{ $index }}.pem: {{ toJson $authority.certificate }}
+  {{- end }}

@@ -29,11 +29,14 @@ spec:
         {{- include "assent.selector" . | nindent 8 }}
       annotations:
         # The configuration is read at the start only.
-        checksum/config: {{ printf "%s%s" (include "assent.config" .) .Values.rootKey | sha256sum }}
+        checksum/config: {{ printf "%s%s%s" (include "assent.config" .) .Values.rootKey .Values.anchor.ca | sha256sum }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
+      {{- with .Values.serviceAccount }}
+      serviceAccountName: {{ . | quote }}
+      {{- end }}
       automountServiceAccountToken: false
       # The variables that it would add are named after services, and the node reads variables that begin with ASSENT_.
       enableServiceLinks: false
@@ -81,6 +84,17 @@ spec:
             - name: ASSENT_LOG
               value: {{ . | quote }}
             {{- end }}
+            {{- if .Values.anchor.ca }}
+            - name: SSL_CERT_FILE
+              value: /etc/assent/anchor-ca.pem
+            - name: SSL_CERT_DIR
+              value: /etc/ssl/certs
+            {{- end }}
+          {{- with .Values.anchor.credentialsSecret }}
+          envFrom:
+            - secretRef:
+                name: {{ . | quote }}
+          {{- end }}
           ports:
             - name: grpc
               containerPort: 7410
@@ -123,8 +137,10 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /data
+            {{- if not .Values.anchor.url }}
             - name: anchors
               mountPath: /anchors
+            {{- end }}
             {{- if .Values.backup.claim }}
             - name: backups
               mountPath: /backups
@@ -139,9 +155,11 @@ spec:
               mountPath: /certificates
               readOnly: true
       volumes:
+        {{- if not .Values.anchor.url }}
         - name: anchors
           persistentVolumeClaim:
             claimName: {{ .Values.anchor.claim | default (printf "%s-anchors" $name) }}
+        {{- end }}
         {{- with .Values.backup.claim }}
         - name: backups
           persistentVolumeClaim:
