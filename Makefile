@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup build programs release packages image demo test test-kernel test-programs kube-test up down lint bench bench-kernel
+.PHONY: help setup build programs release packages image demo test test-kernel test-programs test-s3 kube-test up down lint bench bench-kernel
 
 # A toolchain that rustup installed a moment ago is found without a new shell.
 export PATH := $(PATH):$(HOME)/.cargo/bin
@@ -13,14 +13,14 @@ BIN := $(CARGO_TARGET_DIR)/debug
 RELEASE := $(CARGO_TARGET_DIR)/release
 STEP := scripts/step.sh
 
-# `assent-verify replay` and `what-if`, which the short audit build of the verifier leaves out (cargo build -p assent-verifier).
+# `assent-verify replay` and `what-if`, which the short audit build of the verifier leaves out (cargo build -p assent-verifier --no-default-features).
 FEATURES := --features assent-verifier/replay
 PROGRAMS := -p assent-node -p assent-client -p assent-verifier
 # The programs that the demo runs, and nothing else.
 DEMO := $(PROGRAMS) -p assent-fleet-demo $(FEATURES)
 
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
 
 setup: ## Check what a build needs; install what is missing when allowed
 	@scripts/setup.sh
@@ -62,6 +62,10 @@ test: ## Run all tests
 	@$(STEP) "TypeScript library" sdk/typescript/check.sh "$(CARGO_TARGET_DIR)/sdk/typescript" "$(BIN)"
 	@$(STEP) "example: a second verifier agrees" examples/verifier/check.sh "$(CARGO_TARGET_DIR)/verifier" "$(BIN)"
 	@$(STEP) "Helm chart, alerts and dashboards" deploy/helm/check.sh "$(CARGO_TARGET_DIR)/helm" "$(BIN)"
+	@$(STEP) "storage, timestamps and witnesses" scripts/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)" --quick
+
+test-s3: setup test-programs ## Anchor to MinIO, Ceph and others on this machine, which it installs; needs Go
+	@$(STEP) "real storage" scripts/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)"
 
 kube-test: image ## Run the chart on a real Kubernetes on this machine; needs root
 	@$(STEP) "the first image" scripts/kube/first.sh "$(CARGO_TARGET_DIR)/first-image"

@@ -108,6 +108,7 @@ check_packages() {
     if [[ $wanted == --test ]]; then
         compgen -G "/usr/lib/postgresql/*/bin/initdb" >/dev/null ||
             need postgresql "the gateway's statements are tried on a server that the tests start"
+        has openssl || need openssl "certificates and timestamps for the tests"
     fi
     # The TLS library brings ready-made bindings for these two; elsewhere it is configured with cmake.
     case $(uname -m) in

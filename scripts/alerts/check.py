@@ -1,4 +1,4 @@
-"""Causes each alert in turn, on real nodes and under a real Prometheus: check.py FOLDER PROGRAMS"""
+"""Causes each alert in turn, on real nodes and under a real Prometheus: check.py FOLDER PROGRAMS [OLDER]"""
 
 from __future__ import annotations
 
@@ -6,13 +6,13 @@ import json
 import shutil
 import sys
 import time
+import uuid
 from pathlib import Path
 from typing import Any
 
 import yaml
+from local_cluster import Cluster, Process, free_port, get, until
 from rocksdict import AccessType, DBCompressionType, Options, Rdict
-
-from cluster import Cluster, Process, free_port, get, until
 
 RULES = Path(__file__).resolve().parents[2] / "deploy/helm/assent/files/alerts.yaml"
 # The backup may be a minute behind.
@@ -108,6 +108,43 @@ def storage(cluster: Cluster, alerts: Alerts) -> None:
         alerts.resolves(alert)
 
 
+def outsiders(cluster: Cluster, alerts: Alerts) -> None:
+    """A witness does not answer, and then is asked no more."""
+    key = cluster.assent("witness", "log-key", cluster.keys / "log.pub").strip()
+    silent = f'witness = [{{ url = "http://127.0.0.1:{free_port()}", key = "{key}" }}]'
+    for anchor, watch in ((f"{cluster.anchor}\n{silent}", alerts.fires), (cluster.anchor, alerts.resolves)):
+        cluster.anchor = anchor
+        cluster.restart()
+        watch("AssentNotAttested")
+
+
+def outdated(cluster: Cluster, alerts: Alerts) -> None:
+    """A node runs an older release again, and the ledger records what that does not know."""
+    if len(sys.argv) < 4:
+        return
+    node = cluster.nodes[2]
+    node.stop()
+    cluster.assent("tenant", "retain", "acme", "--days", "30")
+    node.start(Path(sys.argv[3]))
+    alerts.fires("AssentOutdated")
+    node.stop()
+    node.start()
+    alerts.resolves("AssentOutdated")
+
+
+def pretence(cluster: Cluster, alerts: Alerts) -> None:
+    """A trial of the storage has failed, and a later one has not. `make test-s3` has a server that fails it."""
+    for result, watch in (("failed", alerts.fires), ("proven", alerts.resolves)):
+        check = {"storage": "file:anchors", "write_once": result, "reason": "tried", "request_id": request_id()}
+        cluster.ask("/v1/archive/checks", cluster.keys / "operator.token", check)
+        watch("AssentStorageNotWriteOnce")
+
+
+def request_id() -> str:
+    """A UUID of version 7."""
+    return str(uuid.UUID(f"{time.time_ns() // 1_000_000:012x}7{uuid.uuid4().hex[13:]}"))
+
+
 def disk(cluster: Cluster, alerts: Alerts) -> None:
     """A reserve that no disk has."""
     node = cluster.nodes[2]
@@ -200,14 +237,27 @@ def contradiction(cluster: Cluster, alerts: Alerts) -> None:
     alerts.resolves("AssentVoterUnendorsed")
 
 
-CASES = (overload, certificate, clock, storage, disk, log_key, losses, restored, contradiction)
-# Nothing here makes a ledger that is newer than the programs.
-NOT_CAUSED = {"AssentOutdated"}
+CASES = (
+    overload,
+    outdated,
+    certificate,
+    clock,
+    storage,
+    pretence,
+    outsiders,
+    disk,
+    log_key,
+    losses,
+    restored,
+    contradiction,
+)
 
 
 def main() -> None:
     folder, programs = Path(sys.argv[1]), Path(sys.argv[2])
     cluster = Cluster(folder / "cluster", programs)
+    # A queue with room for one command, so that a few callers are too many.
+    cluster.queue_commands, cluster.has_own_clocks = 1, True
     alerts = None
     try:
         cluster.create()
@@ -219,7 +269,7 @@ def main() -> None:
         for case in CASES:
             case(cluster, alerts)
         alerts.resolves("AssentOverloaded")
-        print(f"not caused: {', '.join(sorted(alerts.names - alerts.seen))}")
+        print(f"not caused: {', '.join(sorted(alerts.names - alerts.seen)) or 'none'}")
         if alerts.firing():
             raise SystemExit(f"still fires at the end: {alerts.firing()}")
     finally:

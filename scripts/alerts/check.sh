@@ -1,21 +1,22 @@
 #!/usr/bin/env bash
-# Shows that each alert fires when what it speaks of happens, and resolves when that is mended: check.sh FOLDER PROGRAMS
+# Shows that each alert fires when what it speaks of happens, and resolves when that is mended: check.sh FOLDER PROGRAMS [OLDER]
 #
 # Starts three nodes and Prometheus on 127.0.0.1 with the rules of the Helm chart, of which only `for` is shortened, and breaks one thing after
 # the other. FOLDER is for everything that is made here; PROGRAMS has `assentd` and `assent`. Takes about eight minutes.
+# OLDER has the programs of an earlier release, as scripts/kube/first.sh builds them; without it AssentOutdated is not caused.
 set -euo pipefail
-if [ $# -ne 2 ]; then
-    echo "usage: $0 FOLDER PROGRAMS" >&2
+if [ $# -lt 2 ] || [ $# -gt 3 ]; then
+    echo "usage: $0 FOLDER PROGRAMS [OLDER]" >&2
     exit 2
 fi
 for program in prometheus faketime openssl; do
     command -v "$program" > /dev/null || { echo "$program is missing: apt-get install prometheus faketime openssl" >&2; exit 1; }
 done
 mkdir -p "$1"
-work=$(cd "$1" && pwd) programs=$(cd "$2" && pwd)
+work=$(cd "$1" && pwd) programs=$(cd "$2" && pwd) older=${3:+$(cd "$3" && pwd)}
 export PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1
 cd "$(dirname "${BASH_SOURCE[0]}")"
 
 [ -x "$work/venv/bin/pip" ] || "${PYTHON:-python3}" -m venv "$work/venv"
 "$work/venv/bin/pip" install --quiet PyYAML==6.0.5 rocksdict==0.3.29
-exec "$work/venv/bin/python" check.py "$work" "$programs"
+PYTHONPATH=.. exec "$work/venv/bin/python" check.py "$work" "$programs" ${older:+"$older"}

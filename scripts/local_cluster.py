@@ -6,15 +6,17 @@ import json
 import os
 import shutil
 import socket
+import ssl
 import subprocess
 import time
 import urllib.error
 import urllib.request
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-ORIGIN = "ledger.example/alerts"
+ORIGIN = "ledger.example/local"
 START_SECONDS = 60
 COMMAND_SECONDS = 60
 FAKETIME = "/usr/lib/*/faketime/libfaketimeMT.so.1"
@@ -29,11 +31,16 @@ def until(what: str, is_so: Callable[[], bool], seconds: float = START_SECONDS) 
         time.sleep(0.2)
 
 
+# Below the ports that the system gives to outgoing connections, which could take one before its server starts.
+PORTS = iter(range(10_000 + os.getpid() % 16 * 500, 32_000))
+
+
 def free_port() -> int:
-    with socket.socket() as found:
-        found.bind(("127.0.0.1", 0))
-        port: int = found.getsockname()[1]
-        return port
+    for port in PORTS:
+        with socket.socket() as found, suppress(OSError):
+            found.bind(("127.0.0.1", port))
+            return port
+    raise SystemExit("no port is free")
 
 
 def get(port: int, path: str) -> str:
@@ -57,6 +64,10 @@ class Process:
         self._running.terminate()
         self._running.wait(START_SECONDS)
 
+    def kill(self) -> None:
+        self._running.kill()
+        self._running.wait(START_SECONDS)
+
 
 class Node:
     """One node, its folder and its configuration."""
@@ -65,24 +76,28 @@ class Node:
         self.name, self._cluster = name, cluster
         self.folder = cluster.folder / name
         self.data = self.folder / "data"
-        self.client, self.peer, self.http = free_port(), free_port(), free_port()
+        self.client, self.peer, self.http, self.http_api = (free_port() for _ in range(4))
         self._process: Process | None = None
         self.folder.mkdir()
         self.set_clock(0)
 
     def configure(self, log_key: str = "log.key", reserve_bytes: int = 1 << 20) -> None:
-        """Writes the configuration. The queue has room for one command, so that a few callers are too many."""
-        keys = self._cluster.keys
+        """Writes the configuration."""
+        keys, queue = self._cluster.keys, self._cluster.queue_commands
         (self.folder / "assentd.toml").write_text(f"""
 name = "{self.name}"
 origin = "{ORIGIN}"
 data_dir = "{self.data}"
-listen = {{ client = "127.0.0.1:{self.client}", peer = "127.0.0.1:{self.peer}", http = "127.0.0.1:{self.http}" }}
+listen.client = "127.0.0.1:{self.client}"
+listen.peer = "127.0.0.1:{self.peer}"
+listen.http = "127.0.0.1:{self.http}"
+listen.http_api = "127.0.0.1:{self.http_api}"
 tls = {{ ca = "{keys}/ca.pem", cert = "{keys}/node-{self.name}.pem", key = "{keys}/node-{self.name}.key" }}
 keys = {{ log = "{keys}/{log_key}", storage = "{keys}/storage.key" }}
-anchor = {{ directory = "{self._cluster.anchors}" }}
 backup = {{ directory = "{self._cluster.backups}" }}
-limits = {{ queue_commands_max = 1, batch_commands_max = 1, disk_reserve_bytes = {reserve_bytes} }}
+limits = {{ queue_commands_max = {queue}, batch_commands_max = {queue}, disk_reserve_bytes = {reserve_bytes} }}
+[anchor]
+{self._cluster.anchor}
 """)
 
     def identify(self) -> Path:
@@ -96,12 +111,14 @@ limits = {{ queue_commands_max = 1, batch_commands_max = 1, disk_reserve_bytes =
         """Moves the clock that the node sees, and no other."""
         (self.folder / "clock").write_text(f"{ahead_seconds:+d}\n")
 
-    def start(self) -> None:
-        [library] = Path("/").glob(FAKETIME.lstrip("/"))
-        clock = {"FAKETIME_TIMESTAMP_FILE": str(self.folder / "clock"), "FAKETIME_NO_CACHE": "1"}
-        environment = {"LD_PRELOAD": str(library), "FAKETIME_DONT_FAKE_MONOTONIC": "1", **clock}
+    def start(self, programs: Path | None = None) -> None:
+        environment = dict(self._cluster.environment)
+        if self._cluster.has_own_clocks:
+            [library] = Path("/").glob(FAKETIME.lstrip("/"))
+            environment |= {"FAKETIME_TIMESTAMP_FILE": str(self.folder / "clock"), "FAKETIME_NO_CACHE": "1"}
+            environment |= {"LD_PRELOAD": str(library), "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
         command: list[str | Path] = [
-            self._cluster.programs / "assentd",
+            (programs or self._cluster.programs) / "assentd",
             "run",
             "--config",
             self.folder / "assentd.toml",
@@ -155,6 +172,10 @@ class Cluster:
     def __init__(self, folder: Path, programs: Path) -> None:
         self.folder, self.programs = folder, programs
         self.keys, self.anchors, self.backups = folder / "keys", folder / "anchors", folder / "backups"
+        self.anchor = f'directory = "{self.anchors}"'
+        self.environment: dict[str, str] = {}
+        self.queue_commands, self.has_own_clocks = 1024, False
+        self.seal_seconds, self.interval_seconds = 1, 4
         shutil.rmtree(folder, ignore_errors=True)
         folder.mkdir(parents=True)
         names = ("n1", "n2", "n3")
@@ -171,8 +192,17 @@ class Cluster:
             raise SystemExit(f"{' '.join(map(str, command))}: {done.stdout}{done.stderr}")
         return done.stdout
 
-    def create(self) -> None:
-        """Starts the nodes and creates their ledger."""
+    def ask(self, path: str, token: Path, body: dict[str, Any] | None = None) -> Any:
+        """The answer of HTTP/JSON."""
+        tls = ssl.create_default_context(cafile=self.keys / "ca.pem")
+        tls.load_cert_chain(self.keys / "client.pem", self.keys / "client.key")
+        headers = {"authorization": f"Bearer {token.read_text().strip()}", "content-type": "application/json"}
+        url, data = f"https://127.0.0.1:{self.nodes[0].http_api}{path}", json.dumps(body).encode() if body else None
+        with urllib.request.urlopen(urllib.request.Request(url, data, headers), context=tls, timeout=30) as answer:
+            return json.load(answer)
+
+    def create(self, are_running: bool = False) -> None:
+        """Starts the nodes and creates their ledger. Nodes that run already have made their own identities."""
         (self.folder / "client.toml").write_text(f"""
 endpoints = {json.dumps([f"127.0.0.1:{node.client}" for node in self.nodes])}
 ca = "keys/ca.pem"
@@ -182,15 +212,19 @@ token_file = "keys/operator.token"
 root_key = "keys/root.pub"
 origin = "{ORIGIN}"
 """)
-        for node in self.nodes:
-            node.configure()
-        self.identities = [node.identify() for node in self.nodes]
+        if are_running:
+            self.assent("cluster", "identities", "--out", self.folder / "identities")
+            self.identities = sorted(self.folder.glob("identities/*"))
+        else:
+            for node in self.nodes:
+                node.configure()
+            self.identities = [node.identify() for node in self.nodes]
+            self.start()
         self.endorse(self.identities, "0", "--log", self.keys / "log.pub")
         genesis = self.folder / "genesis.json"
-        terms = ["--seal-entries", "1000", "--seal-seconds", "1", "--interval-max", "4", "--quorum", "2"]
+        terms = ["--seal-entries", "1000", "--quorum", "2", "--seal-seconds", str(self.seal_seconds)]
+        terms += ["--interval-max", str(self.interval_seconds)]
         self.assent("keys", "genesis", "--root", self.keys / "root.key", "--origin", ORIGIN, *terms, "--out", genesis)
-        for node in self.nodes:
-            node.start()
         files: list[str | Path] = ["--endorsements", self.folder / "endorsed.json", "--genesis", genesis]
         self.assent("cluster", "bootstrap", "--identities", *self.identities, *files)
         self.settle()
@@ -221,3 +255,11 @@ origin = "{ORIGIN}"
     def stop(self) -> None:
         for node in self.nodes:
             node.stop()
+
+    def restart(self) -> None:
+        """Has the nodes take changed settings, one after the other."""
+        for node in self.nodes:
+            node.stop()
+            node.configure()
+            node.start()
+            self.settle()

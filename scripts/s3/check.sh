@@ -1,0 +1,39 @@
+#!/usr/bin/env bash
+# Anchors real nodes to real servers on 127.0.0.1: check.sh FOLDER PROGRAMS [--quick | TEST...]
+#
+# FOLDER is for everything that is installed and kept here. Installs MinIO with Go, Azurite with npm,
+# moto with pip, and Ceph with apt-get. `--quick` needs pip only: moto, OpenSSL as time authority, and our own witness.
+set -euo pipefail
+if [ $# -lt 2 ]; then
+    echo "usage: $0 FOLDER PROGRAMS [--quick | TEST...]" >&2
+    exit 2
+fi
+mkdir -p "$1"
+work=$(cd "$1" && pwd) programs=$(cd "$2" && pwd)
+shift 2
+cd "$(dirname "${BASH_SOURCE[0]}")"
+export PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1
+
+servers() {
+    local ceph=(apt-get install --yes --no-install-recommends radosgw ceph-mon ceph-osd)
+    if ! type radosgw ceph-mon ceph-osd >/dev/null 2>&1; then
+        [ "$(id -u)" = 0 ] || { echo "Ceph is missing: sudo ${ceph[*]}" >&2; exit 1; }
+        apt-get update && DEBIAN_FRONTEND=noninteractive "${ceph[@]}"
+    fi
+    export GOBIN=$work/bin
+    [ -x "$GOBIN/minio" ] || go install github.com/minio/minio@v0.0.0-20260212201848-7aac2a2c5b7c
+    [ -x "$work/node_modules/.bin/azurite-blob" ] || npm install --silent --prefix "$work" azurite@3.35.0
+}
+
+[ -x "$work/venv/bin/pip" ] || "${PYTHON:-python3}" -m venv "$work/venv"
+export PATH=$work/venv/bin:$work/bin:$work/node_modules/.bin:$PATH
+pip install --quiet --no-compile -r requirements.txt
+ruff format --no-cache --config ../../sdk/python/pyproject.toml --check . ../local_cluster.py
+ruff check --no-cache --config ../../sdk/python/pyproject.toml .
+if [ "${1:-}" = --quick ]; then set -- test_buckets.OnMoto test_outsiders; else servers; fi
+
+# No credential or setting of whoever runs this reaches a test, and nothing asks a cloud's metadata service.
+unset "${!AWS_@}" "${!AZURE_@}" "${!GOOGLE_@}"
+export AWS_EC2_METADATA_DISABLED=true AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null NO_PROXY=127.0.0.1 no_proxy=127.0.0.1
+rm -rf "$work/runs"
+ASSENT_PROGRAMS=$programs ASSENT_RUNS=$work/runs PYTHONPATH=.. exec python -m unittest --verbose "$@"
