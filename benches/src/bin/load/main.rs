@@ -36,10 +36,14 @@ async fn main() -> std::process::ExitCode {
 
 async fn run(options: &Options) -> Result<()> {
     let wrap = |e: std::io::Error| DemoError::new(format!("a folder for the cluster: {e}"));
-    let folder = match &options.dir {
+    let mut folder = match &options.dir {
         Some(dir) => tempfile::tempdir_in(dir).map_err(wrap)?,
         None => tempfile::tempdir().map_err(wrap)?,
     };
+    if options.keep {
+        folder.disable_cleanup(true);
+        println!("the cluster stays in {}", folder.path().display());
+    }
     let binaries = match &options.binaries {
         Some(dir) => Binaries::in_folder(dir)?,
         None => Binaries::find()?,

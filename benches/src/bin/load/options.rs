@@ -42,6 +42,9 @@ pub struct Options {
     /// A folder on the disk to be measured; by default the system's folder for temporary files.
     #[arg(long)]
     pub dir: Option<PathBuf>,
+    /// Leave the cluster's folder there afterwards, with its archive.
+    #[arg(long)]
+    pub keep: bool,
     /// The file that gets the report; by default it is printed.
     #[arg(long)]
     pub out: Option<PathBuf>,

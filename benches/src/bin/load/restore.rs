@@ -4,11 +4,13 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use assent_client::v1::ClusterInfoResponse;
 use assent_fleet_demo::binaries::Binaries;
 use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
 use assent_fleet_demo::commands::Program;
 use assent_fleet_demo::error::{DemoError, Result};
 use assent_fleet_demo::fleet::Fleet;
+use assent_ledger::hash::Hash;
 
 use crate::drive::{self, Phase};
 use crate::options::Options;
@@ -23,6 +25,8 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options, entries: 
         origin: "assent.example/restore".to_owned(),
         environment: options.node_env.iter().cloned().collect(),
         forms_itself: true,
+        // A large ledger takes minutes to reach another node.
+        patience: Duration::from_secs(900),
         ..ClusterSpec::new(folder.join("cluster"))
     };
     let mut cluster = Cluster::prepare(&spec, binaries).await?;
@@ -70,14 +74,20 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options, entries: 
     cluster.take_identities().await?;
     cluster.wait_converged(before.size).await?;
     step("two more nodes have everything");
+    let went_on = drive::run(&mut cluster, phase, options).await?;
+    cluster.wait_anchored(went_on.size).await?;
     cluster.stop_all().await?;
-    if !said.contains(&format!("{} entries", before.size)) {
-        return Err(DemoError::new(format!(
-            "{} entries were on the ledger, and the backup gives: {said}",
-            before.size
-        )));
+    is_the_same(&before, &said)?;
+    Ok(format!("{report}\n{said}clients went on to size {}\n", went_on.size))
+}
+
+/// Whether what was restored has the size and the root of the ledger that was lost.
+fn is_the_same(before: &ClusterInfoResponse, said: &str) -> Result<()> {
+    let (size, root) = (before.size, Hash(before.root.as_ref().try_into().unwrap_or_default()));
+    if said.contains(&format!("{size} entries")) && said.contains(&root.to_string()) {
+        return Ok(());
     }
-    Ok(format!("{report}\n{said}"))
+    Err(DemoError::new(format!("the ledger had {size} entries and root {root}, and the backup gives: {said}")))
 }
 
 /// Restores a node, however long that takes. Nothing else is to be done meanwhile.
