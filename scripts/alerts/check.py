@@ -125,9 +125,13 @@ def outdated(cluster: Cluster, alerts: Alerts) -> None:
     node = cluster.nodes[2]
     node.stop()
     cluster.assent("tenant", "retain", "acme", "--days", "30")
+    # The first release knows no backups.
+    config = node.folder / "assentd.toml"
+    config.write_text(config.read_text().replace("backup =", "# backup ="))
     node.start(Path(sys.argv[3]))
     alerts.fires("AssentOutdated")
     node.stop()
+    node.configure()
     node.start()
     alerts.resolves("AssentOutdated")
 

@@ -97,7 +97,9 @@ class Ledger:
 
     def uninstall(self) -> None:
         self.cluster.run("helm", "uninstall", self.name, "--namespace", self.name, "--wait")
-        until("end of the pods", lambda: not self.get("pods")["items"])
+        # The pod of `helm test` stays, for its log.
+        nodes = ("pods", "--selector", "app.kubernetes.io/component=node")
+        until("end of the pods", lambda: not self.get(*nodes)["items"])
 
     def kubectl(self, *arguments: str | Path) -> str:
         return self.cluster.kubectl("--namespace", self.name, *arguments)
