@@ -45,7 +45,8 @@ async fn run(options: &Options) -> Result<()> {
         println!("the cluster stays in {}", folder.path().display());
     }
     let binaries = match &options.binaries {
-        Some(dir) => Binaries::in_folder(dir)?,
+        // The programs run in the cluster's folder.
+        Some(dir) => Binaries::in_folder(&dir.canonicalize().map_err(|e| DemoError::at(dir, e))?)?,
         None => Binaries::find()?,
     };
     if options.activation {
