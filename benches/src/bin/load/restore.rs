@@ -4,13 +4,13 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use assent_client::Deadline;
 use assent_client::v1::ClusterInfoResponse;
 use assent_fleet_demo::binaries::Binaries;
 use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
 use assent_fleet_demo::commands::Program;
 use assent_fleet_demo::error::{DemoError, Result};
 use assent_fleet_demo::fleet::Fleet;
-use assent_ledger::hash::Hash;
 
 use crate::drive::{self, Phase};
 use crate::options::Options;
@@ -44,9 +44,10 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options, entries: 
         decisions = measured.decisions / measured.elapsed.as_secs().max(1);
         println!("{} entries, {decisions} decisions/s", measured.size);
     }
-    tokio::time::sleep(SHIPPED_AFTER).await;
     let before = cluster.leader_info().await?;
-    NODES.into_iter().try_for_each(|node| cluster.kill(node).and_then(|()| cluster.wipe(node)))?;
+    tokio::time::sleep(SHIPPED_AFTER).await;
+    NODES.into_iter().try_for_each(|node| cluster.kill(node))?;
+    NODES.into_iter().try_for_each(|node| cluster.wipe(node))?;
 
     let mut report =
         format!("A ledger of {} entries, {decisions} decisions/s while it was backed up:\n\n", before.size);
@@ -76,18 +77,18 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options, entries: 
     step("two more nodes have everything");
     let went_on = drive::run(&mut cluster, phase, options).await?;
     cluster.wait_anchored(went_on.size).await?;
+    begins_with(&cluster, &before).await?;
     cluster.stop_all().await?;
-    is_the_same(&before, &said)?;
     Ok(format!("{report}\n{said}clients went on to size {}\n", went_on.size))
 }
 
-/// Whether what was restored has the size and the root of the ledger that was lost.
-fn is_the_same(before: &ClusterInfoResponse, said: &str) -> Result<()> {
-    let (size, root) = (before.size, Hash(before.root.as_ref().try_into().unwrap_or_default()));
-    if said.contains(&format!("{size} entries")) && said.contains(&root.to_string()) {
+/// Whether the ledger has the lost one's root at its size. The backup may hold more: tokens expire on the record until the nodes die.
+async fn begins_with(cluster: &Cluster, before: &ClusterInfoResponse) -> Result<()> {
+    let proof = cluster.client()?.inclusion_proof(0, before.size, Deadline::after(Duration::from_secs(30))).await;
+    if proof.map_err(|error| DemoError::new(error.to_string()))?.root == before.root {
         return Ok(());
     }
-    Err(DemoError::new(format!("the ledger had {size} entries and root {root}, and the backup gives: {said}")))
+    Err(DemoError::new(format!("the restored ledger has another root at size {}", before.size)))
 }
 
 /// Restores a node, however long that takes. Nothing else is to be done meanwhile.
