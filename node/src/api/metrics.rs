@@ -15,6 +15,7 @@ use super::Api;
 use super::observed::Observed;
 use super::process::Process;
 use crate::batcher::Settled;
+use crate::store::Store;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct VerdictLabels {
@@ -69,6 +70,13 @@ impl Metrics {
             observed,
             spans_dropped,
         }
+    }
+
+    /// The same with what a store counts.
+    pub fn of(mut self, store: &Store) -> Self {
+        let r = self.registry.sub_registry_with_prefix("assent");
+        r.register("deciding_cpu_seconds", "Processor time of the serial part of applying", store.deciding.0.clone());
+        self
     }
 
     /// A decision is about to be answered.

@@ -75,7 +75,7 @@ impl Api {
     /// For one node; `tls` is for calls that are passed on to the leader.
     pub fn new(node: Arc<Node>, tls: TlsMaterial) -> Arc<Self> {
         let forwarder = Forwarder::new(tls, node.config().limits.request_timeout());
-        let metrics = Arc::new(Metrics::new(node.raft_log().sync_seconds().clone()));
+        let metrics = Arc::new(Metrics::new(node.raft_log().sync_seconds().clone()).of(node.store()));
         Arc::new(Api { node, forwarder, metrics, under_way: UnderWay::default() })
     }
 

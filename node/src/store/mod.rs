@@ -10,6 +10,7 @@ mod read;
 pub mod seals;
 pub mod secrets;
 pub mod snapshot;
+pub mod spent;
 pub mod state_machine;
 
 use std::fs;
@@ -89,6 +90,8 @@ pub struct Store {
     progress: watch::Sender<Progress>,
     fence: Arc<Fence>,
     outdated: Outdated,
+    /// What the serial part of applying took.
+    pub deciding: spent::Spent,
 }
 
 const ACTIVE_FILE: &str = "active";
@@ -128,6 +131,7 @@ impl Store {
             progress: watch::Sender::new(Progress::default()),
             fence,
             outdated: Outdated::default(),
+            deciding: spent::Spent::default(),
         };
         store.announce(&store.applier());
         Ok(Arc::new(store))

@@ -142,7 +142,7 @@ impl Store {
 
     /// As `apply`, with a panic ending the process: the state may be half changed in memory, and what is on disk is whole.
     pub(crate) fn apply_or_stop(&self, entry: Entry) -> io::Result<BatchAnswer> {
-        match catch_unwind(AssertUnwindSafe(|| self.apply(entry))) {
+        match catch_unwind(AssertUnwindSafe(|| self.deciding.on(|| self.apply(entry)))) {
             Ok(Ok(answer)) => Ok(answer),
             Ok(Err(error)) => {
                 tracing::error!(%error, "a committed entry cannot be applied; stopping");
