@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::alphabet::Alphabet;
 use crate::limits;
 
 /// What is wrong with a name, a number or a time that was offered.
@@ -86,10 +87,15 @@ impl Seq {
 }
 
 /// Parses a canonical decimal: digits only, no leading zero (except "0"), below 2^64.
+#[inline]
 pub fn parse_decimal(text: &[u8]) -> Option<u64> {
     let (first, rest) = text.split_first()?;
     if *first == b'0' && !rest.is_empty() {
         return None;
+    }
+    // Nineteen digits cannot overflow.
+    if text.len() < 20 {
+        return digits(text);
     }
     text.iter().try_fold(0u64, |n, b| {
         let digit = b.is_ascii_digit().then(|| u64::from(b - b'0'))?;
@@ -124,7 +130,7 @@ impl FromStr for NodeId {
 }
 
 macro_rules! text_newtype {
-    ($(#[$doc:meta])* $name:ident, $what:literal, $max:expr, $alphabet:literal, $ok:expr) => {
+    ($(#[$doc:meta])* $name:ident, $what:literal, $max:expr, $alphabet:literal, $ranges:expr) => {
         $(#[$doc])*
         #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(try_from = "String", into = "String")]
@@ -143,8 +149,7 @@ macro_rules! text_newtype {
                 if text.is_empty() || text.len() > $max {
                     return Err(IdError::Length { what: $what, max: $max, got: text.len() });
                 }
-                let ok = $ok;
-                if !text.bytes().all(ok) {
+                if !const { Alphabet::of($ranges) }.spells(text) {
                     return Err(IdError::Alphabet { what: $what, alphabet: $alphabet });
                 }
                 Ok(())
@@ -201,12 +206,12 @@ macro_rules! text_newtype {
 text_newtype!(
     /// A ledger's name: the origin line of its checkpoints and the name of its log key. Neither spaces nor `+` (C2SP key names).
     Origin, "ledger origin", limits::ORIGIN_BYTES_MAX, "letters, digits and . _ - / :",
-    |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-' | b'/' | b':')
+    [*b"az", *b"AZ", *b"09", *b"-/", *b"::", *b"__"]
 );
 text_newtype!(
     /// A tenant's name; `-` is the system tenant.
     TenantId, "tenant", limits::TENANT_BYTES_MAX, "lower-case letters, digits and . _ -",
-    |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || matches!(b, b'.' | b'_' | b'-')
+    [*b"az", *b"09", *b"-.", *b"__"]
 );
 
 impl TenantId {
@@ -324,8 +329,10 @@ impl FromStr for Time {
     }
 }
 
+/// At most nineteen of them.
+#[inline(always)]
 fn digits(text: &[u8]) -> Option<u64> {
-    text.iter().try_fold(0u64, |n, b| b.is_ascii_digit().then(|| n * 10 + u64::from(b - b'0')))
+    text.iter().try_fold(0u64, |n, b| b.is_ascii_digit().then(|| n.wrapping_mul(10).wrapping_add(u64::from(b - b'0'))))
 }
 
 const fn is_leap(year: u64) -> bool {

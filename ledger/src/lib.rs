@@ -2,6 +2,7 @@
 //!
 //! Architecture Invariant: this crate is pure. It reads no clock, no randomness, no file and no environment, and it never awaits.
 
+pub mod alphabet;
 pub mod archive;
 pub mod chain;
 pub mod checkpoint;

@@ -1,6 +1,7 @@
 //! Payloads: salted commitments, single-use encryption, and data keys wrapped under a tenant's key.
 
-use chacha20poly1305::aead::{Aead, Payload};
+use chacha20::{R20, hchacha};
+use chacha20poly1305::aead::{Aead, AeadInOut, Payload};
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit, XChaCha20Poly1305};
 use zeroize::Zeroizing;
 
@@ -20,6 +21,18 @@ pub const WRAPPED_KEY_BYTES: usize = 32 + TAG_BYTES;
 
 /// A 32-byte key that is wiped when dropped.
 pub type DataKey = Zeroizing<[u8; 32]>;
+
+/// Length of the cipher's nonce.
+pub const NONCE_BYTES: usize = 12;
+
+/// ChaCha20-Poly1305 (RFC 8439) in place: key, nonce, associated data and text give the tag. A caller may bring a quicker one than
+/// [`portable`].
+pub type Encrypt = fn(&[u8; 32], [u8; NONCE_BYTES], &[u8], &mut [u8]) -> Option<[u8; TAG_BYTES]>;
+
+/// The cipher in Rust alone.
+pub fn portable(key: &[u8; 32], nonce: [u8; NONCE_BYTES], beside: &[u8], bytes: &mut [u8]) -> Option<[u8; TAG_BYTES]> {
+    ChaCha20Poly1305::new(key.into()).encrypt_inout_detached(&nonce.into(), beside, bytes.into()).ok().map(Into::into)
+}
 
 /// Why a payload cannot be sealed or opened.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -88,14 +101,24 @@ pub fn encrypt(data_key: &[u8; 32], salt: &[u8; SALT_BYTES], bytes: &[u8]) -> Re
         return Err(PayloadError::TooLong { max: limits::PAYLOAD_BYTES_MAX, got: bytes.len() });
     }
     let commitment = commit(salt, bytes);
-    let mut plaintext = Zeroizing::new(Vec::with_capacity(SALT_BYTES + bytes.len()));
-    plaintext.extend_from_slice(salt);
-    plaintext.extend_from_slice(bytes);
-    let aad = payload_aad(&commitment);
-    let ciphertext = ChaCha20Poly1305::new(&(*data_key).into())
-        .encrypt(&[0u8; 12].into(), Payload { msg: &plaintext, aad: &aad })
-        .map_err(|_| PayloadError::Cipher)?;
-    Ok(SealedPayload { commitment, ciphertext })
+    Ok(SealedPayload { commitment, ciphertext: encrypt_committed(portable, data_key, salt, bytes, &commitment) })
+}
+
+/// The ciphertext of [`encrypt`], for a caller that has checked the payload's length and made its commitment.
+pub fn encrypt_committed(
+    cipher: Encrypt,
+    data_key: &[u8; 32],
+    salt: &[u8; SALT_BYTES],
+    bytes: &[u8],
+    commitment: &Hash,
+) -> Vec<u8> {
+    let mut sealed = Vec::with_capacity(bytes.len() + OVERHEAD_BYTES);
+    sealed.extend_from_slice(salt);
+    sealed.extend_from_slice(bytes);
+    let tag = cipher(data_key, [0; NONCE_BYTES], &payload_aad(commitment), &mut sealed);
+    assert!(tag.is_some(), "the cipher refuses only hundreds of gigabytes");
+    sealed.extend(tag.iter().flatten());
+    sealed
 }
 
 /// Decrypts and checks the commitment, so that what is returned is what the leaf committed to.
@@ -121,12 +144,25 @@ pub fn wrap_key(
     data_key: &[u8; 32],
     commitment: &Hash,
 ) -> Result<[u8; WRAPPED_KEY_BYTES], PayloadError> {
-    let (nonce, aad) = (wrap_nonce(commitment), wrap_aad(commitment));
-    XChaCha20Poly1305::new(&(*tenant_key).into())
-        .encrypt(&nonce.into(), Payload { msg: data_key, aad: &aad })
-        .map_err(|_| PayloadError::Cipher)?
-        .try_into()
-        .map_err(|_| PayloadError::Cipher)
+    wrap_key_with(portable, tenant_key, data_key, commitment)
+}
+
+/// The same with the caller's cipher.
+pub fn wrap_key_with(
+    cipher: Encrypt,
+    tenant_key: &[u8; 32],
+    data_key: &[u8; 32],
+    commitment: &Hash,
+) -> Result<[u8; WRAPPED_KEY_BYTES], PayloadError> {
+    // XChaCha20-Poly1305: sixteen bytes of the nonce go into the key, and the last eight stay.
+    let [into_key @ .., a, b, c, d, e, f, g, h] = wrap_nonce(commitment);
+    let key: DataKey = Zeroizing::new(hchacha::<R20>(tenant_key.into(), &into_key.into()).into());
+    let mut wrapped = [0; WRAPPED_KEY_BYTES];
+    let (text, tag) = wrapped.split_at_mut(data_key.len());
+    text.copy_from_slice(data_key);
+    let nonce = [0, 0, 0, 0, a, b, c, d, e, f, g, h];
+    tag.copy_from_slice(&cipher(&key, nonce, &wrap_aad(commitment), text).ok_or(PayloadError::Cipher)?);
+    Ok(wrapped)
 }
 
 /// Opens a wrapped data key.

@@ -129,7 +129,7 @@ pub fn signed_text(origin: &Origin, first_seq: Seq, count: u64, root: &Hash) -> 
 impl Receipt {
     /// The document: canonical JSON.
     pub fn to_json(&self) -> Result<Vec<u8>, ReceiptError> {
-        Ok(document::to_value(self).to_bytes()?)
+        Ok(document::to_bytes(self))
     }
 
     /// Parses a document strictly: canonical JSON with exactly the fields of a receipt.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use assent_ledger::archive::SpanObject;
 use assent_ledger::chain::{Head, TenantHead};
 use assent_ledger::entry::EntryView;
-use assent_ledger::hash::{Hash, leaf_hash, sha256};
+use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::{Origin, TenantId, Time};
 use assent_ledger::seal::{SpanAnchored, SpanCosigned, SpanSealed};
 use assent_ledger::tree::Frontier;
@@ -16,8 +16,7 @@ use assent_ledger::tree::Frontier;
 use crate::VerifyError;
 use crate::finding::{Finding, Kind};
 use crate::layout::SpanDir;
-use crate::payloads::Claim;
-use crate::stream::{Bundle, Measured, StreamError, read_leaves};
+use crate::stream::{Bundle, InStep, Measured, StreamError, read_leaves};
 
 /// A tenant's name and the end of its chain.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -83,8 +82,8 @@ pub struct Content {
     pub references: Vec<Reference>,
     /// How many entries each tenant has in the span.
     pub counts: BTreeMap<Hash, u64>,
-    /// The payloads that each tenant's entries commit to, in their order.
-    pub claims: BTreeMap<Hash, Vec<Claim>>,
+    /// By tenant, the payload objects that hold just what the entries commit to: how many ciphertexts, and the object's digest.
+    pub payloads: BTreeMap<Hash, (u64, Measured)>,
     times: Vec<u64>,
 }
 
@@ -145,16 +144,17 @@ impl Content {
         let failed = |source| VerifyError::Io { path: place.path.clone(), source };
         let mut bundle = Bundle::open(&place, core::mem::take(buffer)).map_err(failed)?;
         let mut tenant = state.tenants.get(&id).cloned();
-        let (mut next, mut count, mut claims, path) = (0usize, 0u64, Vec::new(), span.shown(&object));
+        let (mut next, mut count, path) = (0usize, 0u64, span.shown(&object));
+        let payloads = Some(SpanObject::TenantPayloads(id)).filter(|object| span.has(object));
+        let mut payloads = payloads.map(|object| InStep::open(&span.place(&object))).unwrap_or_default();
         loop {
-            let leaf = match bundle.next_leaf() {
+            let (leaf, hash) = match bundle.next_hashed(&mut payloads) {
                 Ok(Some(leaf)) => leaf,
                 Ok(None) => break,
                 Err(StreamError::Io(source)) => return Err(failed(source)),
                 Err(_) => return Ok(false),
             };
             let Ok(view) = EntryView::parse(leaf) else { return Ok(false) };
-            let hash = leaf_hash(leaf);
             let Some(index) = self.place(&view, &hash, span.start(), next) else { return Ok(false) };
             if tenant.is_none() {
                 tenant = first_of(&view, state, id);
@@ -164,7 +164,7 @@ impl Content {
                 return Ok(false);
             }
             self.links(&view, index, state, tenant, &path);
-            claims.extend(view.payloads().map(|payload| (payload.commitment, payload.length)));
+            payloads.pass(view.payloads());
             if is_system {
                 self.system(&view, index, span, tenant);
             }
@@ -176,7 +176,7 @@ impl Content {
         *buffer = used;
         self.measured.insert(object, measured);
         self.counts.insert(id, count);
-        self.claims.insert(id, claims);
+        self.payloads.extend(payloads.finish().map(|found| (id, found)));
         if let Some(tenant) = tenant {
             self.heads.insert(id, tenant);
         }

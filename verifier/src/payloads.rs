@@ -16,9 +16,6 @@ use crate::stream::{Bundle, Hashing, Measured, Place};
 /// Data keys by commitment, as the auditor was given them.
 pub type Keys = BTreeMap<Hash, [u8; 32]>;
 
-/// A commitment of an entry, and the length that it states.
-pub type Claim = (Hash, u64);
-
 /// What was done with payloads.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Stats {
@@ -49,14 +46,18 @@ struct Held {
     claimed: bool,
 }
 
-/// Checks one tenant's payload object. Its bundle has been verified.
+/// Checks one tenant's payload object. Its bundle has been verified; `in_step` is what was found of the object meanwhile.
 pub fn check(
     span: &SpanDir,
     id: Hash,
-    claims: Option<&[Claim]>,
+    in_step: Option<(u64, Measured)>,
     keys: &Keys,
     stats: &mut Stats,
 ) -> Result<(Option<Finding>, Measured), VerifyError> {
+    if let Some((count, measured)) = in_step.filter(|_| keys.is_empty()) {
+        stats.ciphertexts += count;
+        return Ok((None, measured));
+    }
     let object = SpanObject::TenantPayloads(id);
     let place = span.place(&object);
     let failed = |source| VerifyError::Io { path: place.path.clone(), source };
@@ -65,11 +66,7 @@ pub fn check(
     if let Some(error) = error {
         return Ok((Some(finding(Kind::ObjectAltered, span.start(), error)), measured));
     }
-    // A node writes the ciphertexts in the order of the entries. Only otherwise is the bundle read again.
-    let fits = |(held, (commitment, length)): (&Held, &Claim)| {
-        held.commitment == *commitment && held.length == length + OVERHEAD_BYTES as u64 && held.error.is_none()
-    };
-    if claims.is_some_and(|claims| claims.len() == held.len() && held.iter().zip(claims).all(fits)) {
+    if in_step == Some((held.len() as u64, measured)) && held.iter().all(|held| held.error.is_none()) {
         stats.ciphertexts += held.len() as u64;
         return Ok((None, measured));
     }

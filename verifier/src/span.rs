@@ -1,6 +1,8 @@
 //! One span: signatures, entries, roots, objects, seal and references, in the order in which the first true statement is the
 //! most specific one.
 
+use std::collections::BTreeSet;
+
 use assent_ledger::archive::{Layout, SpanObject};
 use assent_ledger::checkpoint::VerifiedCheckpoint;
 use assent_ledger::cosignature::Cosigner;
@@ -119,19 +121,24 @@ impl Walker<'_> {
         let mut frontier = self.state.frontier.clone();
         let mut own = Frontier::new();
         let mut before_seal = frontier.root();
-        let mut sizes = self.anchors.wanted(frontier.size().0).into_iter().peekable();
-        let mut wanted = Vec::new();
-        for leaf in &content.leaves {
-            let size = frontier.size().0 + 1;
-            if size == span.end() {
+        own.append_all(&content.leaves);
+        let sizes = self.anchors.wanted(frontier.size().0);
+        let (mut rest, mut wanted) = (content.leaves.as_slice(), Vec::new());
+        // The tree grows from one size whose root is needed to the next.
+        let stops: BTreeSet<u64> = sizes.iter().copied().chain(span.end().checked_sub(1)).collect();
+        for size in stops.range(frontier.size().0 + 1..) {
+            let count = usize::try_from(size - frontier.size().0).ok();
+            let Some((leaves, behind)) = count.and_then(|count| rest.split_at_checked(count)) else { break };
+            frontier.append_all(leaves);
+            rest = behind;
+            if size + 1 == span.end() {
                 before_seal = frontier.root();
             }
-            frontier.append(*leaf);
-            own.append(*leaf);
-            if sizes.next_if_eq(&size).is_some() {
-                wanted.push((size, frontier.root()));
+            if sizes.contains(size) {
+                wanted.push((*size, frontier.root()));
             }
         }
+        frontier.append_all(rest);
         Roots { before_seal, tree: frontier.root(), span: own.root(), frontier, wanted }
     }
 
@@ -271,8 +278,8 @@ impl Walker<'_> {
         object: &SpanObject,
     ) -> Result<(Measured, Option<Finding>), VerifyError> {
         if let SpanObject::TenantPayloads(id) = object {
-            let claims = content.claims.get(id).map(Vec::as_slice);
-            let checked = payloads::check(span, *id, claims, &self.options.payload_keys, &mut self.coverage.payloads)?;
+            let in_step = content.payloads.get(id).copied();
+            let checked = payloads::check(span, *id, in_step, &self.options.payload_keys, &mut self.coverage.payloads)?;
             return Ok((checked.1, checked.0));
         }
         if let Some(measured) = content.measured.get(object) {

@@ -1,19 +1,72 @@
 //! Writing an entry: the fields in their sorted order, after the checks that the reader makes too.
 
+use std::borrow::Cow;
+
 use super::{
     ACTOR, CONTENT_TYPE, ENTRY_VERSION, EVENT_ID, Entry, EntryError, KIND, PayloadCommitment, ROLE, RUN_ID, TRACE_ID,
     TextRule, check_payload_length,
 };
+use crate::hash::{Hash, hex_into};
 use crate::ids::Time;
-use crate::json::{Value, write_decimal, write_hex, write_key, write_string};
+use crate::json::field::{decimal, hex, next_key, optional, quoted_hex, text};
+use crate::json::{Value, write_key, write_object, write_string};
 use crate::limits::{LEAF_BYTES_MAX, PAYLOADS_PER_ENTRY_MAX};
 
 /// What most leaves fit into, in bytes.
-const USUAL_LEAF_BYTES: usize = 1024;
+const USUAL_LEAF_BYTES: usize = 1536;
+/// A digest's digits and the quote behind them.
+const DIGEST_BYTES: usize = 65;
+
+/// A leaf of its final length. Digests that are not known yet are filled in later, which cannot fail.
+#[derive(Debug, Clone)]
+pub struct DraftLeaf {
+    bytes: Vec<u8>,
+    prev_at: usize,
+    tprev_at: usize,
+}
+
+impl DraftLeaf {
+    /// Sets the first field of this name that holds a digest of zeros.
+    pub fn fill(&mut self, field: &str, digest: &Hash) {
+        let blank = format!("\"{field}\":\"{}\"", Hash::default());
+        if let Some(at) = self.bytes.windows(blank.len()).position(|bytes| bytes == blank.as_bytes()) {
+            self.set(at + blank.len() - DIGEST_BYTES, digest);
+        }
+    }
+
+    /// The leaf behind these entries of the ledger and of its tenant.
+    pub fn link(mut self, prev: &Hash, tprev: &Hash) -> Vec<u8> {
+        self.set(self.prev_at, prev);
+        self.set(self.tprev_at, tprev);
+        self.bytes
+    }
+
+    fn set(&mut self, at: usize, digest: &Hash) {
+        hex_into(&digest.0, self.bytes.split_at_mut(at).1);
+    }
+}
 
 impl Entry {
     /// The leaf's bytes. Whatever this returns, [`Entry::parse`] reads back as the same entry.
     pub fn encode(&self) -> Result<Vec<u8>, EntryError> {
+        let fields = self.body.as_map().ok_or(EntryError::BadBody)?;
+        Ok(self.write(fields.iter().map(|(key, value)| (key.as_str(), value)))?.bytes)
+    }
+}
+
+impl Entry<Vec<(Cow<'static, str>, Value)>> {
+    /// The leaf of an entry whose body is a list of fields in any order; of two with the same key the later one wins.
+    pub fn draft(&self) -> Result<DraftLeaf, EntryError> {
+        let mut fields: Vec<_> = self.body.iter().rev().map(|(key, value)| (key.as_ref(), value)).collect();
+        // Most keys differ in their first byte.
+        fields.sort_by(|a, b| a.0.bytes().cmp(b.0.bytes()));
+        fields.dedup_by_key(|(key, _)| *key);
+        self.write(fields.into_iter())
+    }
+}
+
+impl<B> Entry<B> {
+    fn write<'a>(&self, body: impl Iterator<Item = (&'a str, &'a Value)>) -> Result<DraftLeaf, EntryError> {
         self.check()?;
         let mut out = Vec::with_capacity(USUAL_LEAF_BYTES);
         out.push(b'{');
@@ -21,17 +74,19 @@ impl Entry {
         write_string(ENTRY_VERSION, &mut out);
         optional("actor", self.actor.as_deref(), &mut out);
         next_key("body", &mut out);
-        self.body.write_nested(&mut out, 1)?;
+        write_object(body, &mut out, 1)?;
         text("event_id", &self.event_id, &mut out);
         hex("nonce", &self.nonce, &mut out);
         text("origin", self.origin.as_str(), &mut out);
         self.write_payloads(&mut out);
         hex("prev", &self.prev.0, &mut out);
+        let prev_at = out.len() - DIGEST_BYTES;
         optional("run_id", self.run_id.as_deref(), &mut out);
         decimal("seq", self.seq.0, &mut out);
         text("tenant", self.tenant.as_str(), &mut out);
         text("time", &self.time.to_string(), &mut out);
         hex("tprev", &self.tprev.0, &mut out);
+        let tprev_at = out.len() - DIGEST_BYTES;
         optional("trace_id", self.trace_id.as_deref(), &mut out);
         decimal("tseq", self.tseq.0, &mut out);
         text("type", &self.kind, &mut out);
@@ -39,15 +94,12 @@ impl Entry {
         if out.len() > LEAF_BYTES_MAX {
             return Err(EntryError::TooLong { got: out.len() });
         }
-        Ok(out)
+        Ok(DraftLeaf { bytes: out, prev_at, tprev_at })
     }
 
     fn check(&self) -> Result<(), EntryError> {
         if self.time > Time::MAX {
             return Err(EntryError::BadTime);
-        }
-        if !matches!(self.body, Value::Map(_)) {
-            return Err(EntryError::BadBody);
         }
         KIND.check(&self.kind)?;
         EVENT_ID.check(&self.event_id)?;
@@ -95,39 +147,4 @@ impl PayloadCommitment {
 
 fn check_optional(rule: &TextRule, text: Option<&str>) -> Result<(), EntryError> {
     text.map_or(Ok(()), |text| rule.check(text))
-}
-
-/// Writes the key of a field that is not the first of its object.
-fn next_key(key: &str, out: &mut Vec<u8>) {
-    out.push(b',');
-    write_key(key, out);
-}
-
-fn text(key: &str, value: &str, out: &mut Vec<u8>) {
-    next_key(key, out);
-    write_string(value, out);
-}
-
-fn optional(key: &str, value: Option<&str>, out: &mut Vec<u8>) {
-    if let Some(value) = value {
-        text(key, value, out);
-    }
-}
-
-fn decimal(key: &str, value: u64, out: &mut Vec<u8>) {
-    next_key(key, out);
-    out.push(b'"');
-    write_decimal(value, out);
-    out.push(b'"');
-}
-
-fn hex(key: &str, value: &[u8], out: &mut Vec<u8>) {
-    next_key(key, out);
-    quoted_hex(value, out);
-}
-
-fn quoted_hex(value: &[u8], out: &mut Vec<u8>) {
-    out.push(b'"');
-    write_hex(value, out);
-    out.push(b'"');
 }

@@ -6,8 +6,10 @@
 mod encode;
 mod view;
 
+pub use encode::DraftLeaf;
 pub use view::{EntryView, PayloadView, Payloads};
 
+use crate::alphabet::Alphabet;
 use crate::hash::Hash;
 use crate::ids::{IdError, Origin, Seq, TenantId, TenantSeq, Time};
 use crate::json::{JsonError, Value};
@@ -18,7 +20,7 @@ pub const ENTRY_VERSION: &str = "assent/entry/1";
 
 /// One entry of the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Entry {
+pub struct Entry<B = Value> {
     /// The ledger that it belongs to.
     pub origin: Origin,
     /// Its position, which is also its leaf index.
@@ -46,7 +48,7 @@ pub struct Entry {
     /// Who acted, if anybody: printable ASCII, as a rule a SPIFFE id.
     pub actor: Option<String>,
     /// The typed body: an object.
-    pub body: Value,
+    pub body: B,
     /// Commitments to the payloads, in the order of their roles in the event.
     pub payloads: Vec<PayloadCommitment>,
 }
@@ -170,16 +172,17 @@ struct TextRule {
     field: &'static str,
     max: usize,
     alphabet: &'static str,
-    ok: fn(u8) -> bool,
+    ok: fn(&str) -> bool,
 }
 
 impl TextRule {
     const fn printable(field: &'static str, max: usize) -> Self {
-        TextRule { field, max, alphabet: "printable ASCII", ok: |b| matches!(b, 0x20..=0x7e) }
+        TextRule { field, max, alphabet: "printable ASCII", ok: |text| const { Alphabet::of([*b" ~"]) }.spells(text) }
     }
 
+    #[inline(always)]
     fn check(&self, text: &str) -> Result<(), EntryError> {
-        if !text.is_empty() && text.len() <= self.max && text.bytes().all(self.ok) {
+        if !text.is_empty() && text.len() <= self.max && (self.ok)(text) {
             return Ok(());
         }
         Err(EntryError::BadText { field: self.field, max: self.max, alphabet: self.alphabet })
@@ -190,7 +193,7 @@ const KIND: TextRule = TextRule {
     field: "type",
     max: limits::KIND_BYTES_MAX,
     alphabet: "lower-case letters, digits and . _ -",
-    ok: |b| b.is_ascii_lowercase() || b.is_ascii_digit() || matches!(b, b'.' | b'_' | b'-'),
+    ok: |text| const { Alphabet::of([*b"az", *b"09", *b"-.", *b"__"]) }.spells(text),
 };
 const EVENT_ID: TextRule = TextRule::printable("event_id", limits::ID_BYTES_MAX);
 const RUN_ID: TextRule = TextRule::printable("run_id", limits::ID_BYTES_MAX);

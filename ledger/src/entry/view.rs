@@ -6,13 +6,26 @@ use super::{
     ACTOR, CONTENT_TYPE, ENTRY_VERSION, EVENT_ID, Entry, EntryError, KIND, PayloadCommitment, ROLE, RUN_ID, TRACE_ID,
     TextRule, check_payload_length,
 };
-use crate::hash::{Hash, hex_fixed};
+use crate::alphabet::Alphabet;
+use crate::hash::Hash;
 use crate::ids::{IdError, Origin, Seq, TenantId, TenantSeq, Time, parse_decimal};
-use crate::json::{JsonError, ListCursor, Scanner, Value};
+use crate::json::{JsonError, ListCursor, ObjectCursor, Scanner, Value};
 use crate::limits::{LEAF_BYTES_MAX, PAYLOADS_PER_ENTRY_MAX};
 
 /// Longest part of an unknown field's name that an error repeats, in bytes.
 const SHOWN_NAME_BYTES_MAX: usize = 32;
+
+/// Reads those of an object's fields that are there, in the order of their keys, and the object's end. Any other key is refused.
+macro_rules! fields {
+    ($scanner:ident, $object:ident, { $($key:literal => $read:expr,)* }) => {
+        $(if $scanner.takes_key(&mut $object, $key) {
+            $read;
+        })*
+        if let Some(key) = $scanner.next_key(&mut $object)? {
+            return Err(unknown(key));
+        }
+    };
+}
 
 /// An entry as it stands in its leaf's bytes; texts are borrowed unless they contain escapes.
 #[derive(Debug, Clone)]
@@ -45,8 +58,7 @@ pub struct EntryView<'a> {
     pub actor: Option<Cow<'a, str>>,
     /// The body: a validated canonical JSON object.
     pub body: &'a str,
-    /// The list of payloads as it stands in the leaf, validated, or empty.
-    payloads: &'a str,
+    payloads: Payloads<'a>,
 }
 
 /// One payload's commitment, borrowed.
@@ -70,13 +82,12 @@ impl<'a> EntryView<'a> {
         }
         let mut scanner = Scanner::new(leaf)?;
         let mut object = scanner.begin_object()?;
-        if scanner.next_key(&mut object)? != Some("@v") || scanner.plain_string()? != ENTRY_VERSION {
+        let is_versioned = scanner.takes_key(&mut object, "@v") || scanner.next_key(&mut object)? == Some("@v");
+        if !is_versioned || scanner.plain_string()? != ENTRY_VERSION {
             return Err(EntryError::Version);
         }
         let mut fields = Fields::default();
-        while let Some(key) = scanner.next_key(&mut object)? {
-            fields.read(key, &mut scanner)?;
-        }
+        fields.read(object, &mut scanner)?;
         scanner.end()?;
         fields.finish()
     }
@@ -88,7 +99,7 @@ impl<'a> EntryView<'a> {
 
     /// The payload commitments in their order.
     pub fn payloads(&self) -> Payloads<'a> {
-        Payloads::over(self.payloads)
+        self.payloads.clone()
     }
 
     /// A copy that owns its parts.
@@ -134,7 +145,7 @@ struct Fields<'a> {
     event_id: Option<Cow<'a, str>>,
     nonce: Option<[u8; 16]>,
     origin: Option<&'a str>,
-    payloads: &'a str,
+    payloads: Payloads<'a>,
     prev: Option<Hash>,
     run_id: Option<Cow<'a, str>>,
     seq: Option<u64>,
@@ -147,8 +158,9 @@ struct Fields<'a> {
 }
 
 impl<'a> Fields<'a> {
-    fn read(&mut self, key: &str, scanner: &mut Scanner<'a>) -> Result<(), EntryError> {
-        match key {
+    #[inline(always)]
+    fn read(&mut self, mut object: ObjectCursor<'a>, scanner: &mut Scanner<'a>) -> Result<(), EntryError> {
+        fields!(scanner, object, {
             "actor" => self.actor = Some(text(&ACTOR, scanner)?),
             "body" => self.body = Some(body(scanner)?),
             "event_id" => self.event_id = Some(text(&EVENT_ID, scanner)?),
@@ -164,11 +176,11 @@ impl<'a> Fields<'a> {
             "trace_id" => self.trace_id = Some(text(&TRACE_ID, scanner)?),
             "tseq" => self.tseq = Some(decimal("tseq", scanner)?),
             "type" => self.kind = Some(kind(scanner)?),
-            _ => return Err(unknown(key)),
-        }
+        });
         Ok(())
     }
 
+    #[inline(always)]
     fn finish(self) -> Result<EntryView<'a>, EntryError> {
         let missing = |field: &'static str| EntryError::MissingField { field };
         Ok(EntryView {
@@ -192,18 +204,11 @@ impl<'a> Fields<'a> {
 }
 
 /// The payload commitments of a parsed entry, in order.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Payloads<'a> {
-    scanner: Scanner<'a>,
-    list: Option<ListCursor>,
-}
-
-impl<'a> Payloads<'a> {
-    fn over(list: &'a str) -> Self {
-        let mut scanner = Scanner::nested(list, 1);
-        let list = scanner.begin_list().ok();
-        Payloads { scanner, list }
-    }
+    /// Most entries have one payload, which is then read only once.
+    first: Option<PayloadView<'a>>,
+    others: Option<(Scanner<'a>, ListCursor)>,
 }
 
 impl<'a> Iterator for Payloads<'a> {
@@ -211,20 +216,26 @@ impl<'a> Iterator for Payloads<'a> {
 
     /// The list was validated when the leaf was parsed, so that an error cannot occur here; it would end the iteration.
     fn next(&mut self) -> Option<PayloadView<'a>> {
-        let list = self.list.as_mut()?;
-        if self.scanner.next_item(list).ok()? {
-            return payload(&mut self.scanner).ok();
+        if self.first.is_some() {
+            return self.first.take();
         }
-        self.list = None;
+        let (scanner, list) = self.others.as_mut()?;
+        if scanner.next_item(list).ok()? {
+            return payload(scanner).ok();
+        }
+        self.others = None;
         None
     }
 }
 
-/// Validates the list of payloads and returns the slice that it occupies.
-fn payloads<'a>(scanner: &mut Scanner<'a>) -> Result<&'a str, EntryError> {
-    let start = scanner.at();
+/// Validates the list of payloads.
+fn payloads<'a>(scanner: &mut Scanner<'a>) -> Result<Payloads<'a>, EntryError> {
     let mut list = scanner.begin_list()?;
-    let mut count = 0;
+    if !scanner.next_item(&mut list)? {
+        return Err(EntryError::EmptyPayloads);
+    }
+    let payloads = Payloads { first: Some(payload(scanner)?), others: Some((scanner.clone(), list.clone())) };
+    let mut count = 1;
     while scanner.next_item(&mut list)? {
         count += 1;
         if count > PAYLOADS_PER_ENTRY_MAX {
@@ -232,21 +243,19 @@ fn payloads<'a>(scanner: &mut Scanner<'a>) -> Result<&'a str, EntryError> {
         }
         payload(scanner)?;
     }
-    if count == 0 { Err(EntryError::EmptyPayloads) } else { Ok(scanner.since(start)?) }
+    Ok(payloads)
 }
 
+#[inline(always)]
 fn payload<'a>(scanner: &mut Scanner<'a>) -> Result<PayloadView<'a>, EntryError> {
     let mut object = scanner.begin_object()?;
     let (mut commitment, mut content_type, mut length, mut role) = (None, None, None, None);
-    while let Some(key) = scanner.next_key(&mut object)? {
-        match key {
-            "commitment" => commitment = Some(Hash(hex("commitment", scanner)?)),
-            "content_type" => content_type = Some(text(&CONTENT_TYPE, scanner)?),
-            "length" => length = Some(decimal("length", scanner)?),
-            "role" => role = Some(text(&ROLE, scanner)?),
-            _ => return Err(unknown(key)),
-        }
-    }
+    fields!(scanner, object, {
+        "commitment" => commitment = Some(Hash(hex("commitment", scanner)?)),
+        "content_type" => content_type = Some(text(&CONTENT_TYPE, scanner)?),
+        "length" => length = Some(decimal("length", scanner)?),
+        "role" => role = Some(text(&ROLE, scanner)?),
+    });
     let missing = |field: &'static str| EntryError::MissingField { field };
     let length = length.ok_or(missing("length"))?;
     check_payload_length(length)?;
@@ -263,8 +272,15 @@ fn unknown(key: &str) -> EntryError {
     EntryError::UnknownField { field: key.chars().take(SHOWN_NAME_BYTES_MAX).collect() }
 }
 
+/// A field of printable ASCII.
+#[inline(always)]
 fn text<'a>(rule: &TextRule, scanner: &mut Scanner<'a>) -> Result<Cow<'a, str>, EntryError> {
-    let text = scanner.string()?;
+    const UNESCAPED: Alphabet<3> = Alphabet::of([*b" !", *b"#[", *b"]~"]);
+    let text = match scanner.takes_string(&UNESCAPED) {
+        Some(text) if (1..=rule.max).contains(&text.len()) => return Ok(text.into()),
+        Some(text) => text.into(),
+        None => scanner.string()?,
+    };
     rule.check(&text)?;
     Ok(text)
 }
@@ -277,6 +293,7 @@ fn kind<'a>(scanner: &mut Scanner<'a>) -> Result<&'a str, EntryError> {
     Ok(text)
 }
 
+#[inline(always)]
 fn name<'a>(scanner: &mut Scanner<'a>, check: fn(&str) -> Result<(), IdError>) -> Result<&'a str, EntryError> {
     let text = scanner.plain_string()?;
     check(text)?;
@@ -288,10 +305,16 @@ fn body<'a>(scanner: &mut Scanner<'a>) -> Result<&'a str, EntryError> {
     if raw.starts_with('{') { Ok(raw) } else { Err(EntryError::BadBody) }
 }
 
+#[inline(always)]
 fn hex<const N: usize>(field: &'static str, scanner: &mut Scanner<'_>) -> Result<[u8; N], EntryError> {
-    hex_fixed(scanner.plain_string()?).ok_or(EntryError::BadHex { field })
+    if let Some(bytes) = scanner.takes_hex() {
+        return Ok(bytes);
+    }
+    scanner.plain_string()?;
+    Err(EntryError::BadHex { field })
 }
 
+#[inline(always)]
 fn decimal(field: &'static str, scanner: &mut Scanner<'_>) -> Result<u64, EntryError> {
     parse_decimal(scanner.plain_string()?.as_bytes()).ok_or(EntryError::BadNumber { field })
 }

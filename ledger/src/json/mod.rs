@@ -4,14 +4,18 @@
 //! instead of normalising it: what was hashed is what was meant. Keys keep to `[a-z0-9_@.-]`, so that sorting by bytes is
 //! the same as sorting by UTF-16 code units, which RFC 8785 asks for.
 
+pub(crate) mod field;
 mod scan;
+mod skip;
 mod value;
 mod write;
 
 pub use scan::{ListCursor, ObjectCursor, Scanner, parse};
 pub use value::Value;
 
-pub(crate) use write::{write_decimal, write_hex, write_key, write_string};
+pub(crate) use write::{write_decimal, write_hex, write_key, write_object, write_string};
+
+use crate::alphabet::Alphabet;
 
 /// Why bytes are not narrow canonical JSON, or why a value cannot be written as such. Offsets count bytes from the start.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -109,9 +113,9 @@ impl JsonError {
 
 /// Whether `key` may name a field: not empty, `[a-z0-9_@.-]` only.
 pub fn is_key(key: &str) -> bool {
-    !key.is_empty() && key.bytes().all(is_key_byte)
+    !key.is_empty() && KEY.spells(key)
 }
 
-const fn is_key_byte(b: u8) -> bool {
-    b.is_ascii_lowercase() || b.is_ascii_digit() || matches!(b, b'_' | b'@' | b'.' | b'-')
-}
+const KEY: Alphabet<5> = Alphabet::of([*b"az", *b"__", *b"09", *b"-.", *b"@@"]);
+/// What stands for itself in a string.
+const PLAIN: Alphabet<3> = Alphabet::without([[0, 0x1f], [b'"'; 2], [b'\\'; 2]]);

@@ -3,7 +3,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use super::{JsonError, Value, is_key_byte};
+use super::{JsonError, KEY, PLAIN, Value, skip};
+use crate::alphabet::Alphabet;
+use crate::hash::hex_fixed;
 use crate::limits::{JSON_DEPTH_MAX, JSON_INT_MAX};
 
 /// Parses exactly one value in canonical form.
@@ -37,7 +39,7 @@ pub struct ListCursor {
 impl<'a> Scanner<'a> {
     /// Starts at the first byte, after checking that the whole text is UTF-8.
     pub fn new(bytes: &'a [u8]) -> Result<Self, JsonError> {
-        match core::str::from_utf8(bytes) {
+        match simdutf8::compat::from_utf8(bytes) {
             Ok(text) => Ok(Scanner::over(text)),
             Err(error) => Err(JsonError::Utf8 { at: error.valid_up_to() }),
         }
@@ -67,6 +69,7 @@ impl<'a> Scanner<'a> {
         self.text.as_bytes().get(self.at).copied()
     }
 
+    #[inline(always)]
     fn slice(&self, start: usize, end: usize) -> Result<&'a str, JsonError> {
         self.text.get(start..end).ok_or(JsonError::Truncated { at: self.text.len() })
     }
@@ -139,7 +142,7 @@ impl<'a> Scanner<'a> {
         let start = self.at;
         let key = self.key()?;
         if let Some(last) = object.last
-            && last >= key
+            && last.bytes().ge(key.bytes())
         {
             return Err(if last == key {
                 JsonError::DuplicateKey { at: start }
@@ -152,13 +155,26 @@ impl<'a> Scanner<'a> {
         Ok(Some(key))
     }
 
+    /// Consumes `key` if it is the next one, which is quicker than reading any. The caller asks for keys in rising order.
+    #[inline(always)]
+    pub(crate) fn takes_key(&mut self, object: &mut ObjectCursor<'a>, key: &'a str) -> bool {
+        let rest = self.text.as_bytes().get(self.at..).unwrap_or_default();
+        let rest = if object.last.is_some() { rest.strip_prefix(b",\"") } else { rest.strip_prefix(b"\"") };
+        let Some(rest) = rest.and_then(|rest| rest.strip_prefix(key.as_bytes())?.strip_prefix(b"\":")) else {
+            return false;
+        };
+        self.at = self.text.len() - rest.len();
+        object.last = Some(key);
+        true
+    }
+
     /// A quoted key; its alphabet needs no escapes, so that the slice is the key.
     #[inline]
     fn key(&mut self) -> Result<&'a str, JsonError> {
         let start = self.at;
         self.expect(b'"')?;
         let rest = self.text.as_bytes().get(self.at..).unwrap_or_default();
-        let length = rest.iter().position(|b| !is_key_byte(*b)).unwrap_or(rest.len());
+        let length = KEY.prefix(rest);
         match rest.get(length) {
             Some(b'"') if length > 0 => {}
             Some(_) => return Err(JsonError::Key { at: start }),
@@ -189,20 +205,36 @@ impl<'a> Scanner<'a> {
     }
 
     /// A string: borrowed when it has no escapes.
-    #[inline]
+    #[inline(always)]
     pub fn string(&mut self) -> Result<Cow<'a, str>, JsonError> {
         let (raw, escaped) = self.raw_string()?;
         Ok(if escaped { Cow::Owned(unescape(raw)) } else { Cow::Borrowed(raw) })
     }
 
     /// A string as it stands between its quotes, escapes unresolved: for fields whose alphabet has no backslash.
-    #[inline]
+    #[inline(always)]
     pub fn plain_string(&mut self) -> Result<&'a str, JsonError> {
         Ok(self.raw_string()?.0)
     }
 
+    /// A string of an alphabet that needs no escapes; anything else is left unread.
+    #[inline(always)]
+    pub(crate) fn takes_string<const N: usize>(&mut self, alphabet: &Alphabet<N>) -> Option<&'a str> {
+        let rest = self.text.get(self.at..)?.strip_prefix('"')?;
+        let (text, behind) = rest.split_at_checked(alphabet.prefix(rest.as_bytes()))?;
+        self.at = self.text.len() - behind.strip_prefix('"')?.len();
+        Some(text)
+    }
+
+    /// A string of exactly `N` bytes in hexadecimal; anything else is left unread.
+    #[inline(always)]
+    pub(crate) fn takes_hex<const N: usize>(&mut self) -> Option<[u8; N]> {
+        let digits = self.text.get(self.at..self.at + 2 * N + 2)?.strip_prefix('"')?.strip_suffix('"')?;
+        hex_fixed(digits).inspect(|_| self.at += 2 * N + 2)
+    }
+
     /// The characters between the quotes, validated, and whether there are escapes among them.
-    #[inline]
+    #[inline(always)]
     fn raw_string(&mut self) -> Result<(&'a str, bool), JsonError> {
         if self.peek() != Some(b'"') {
             return Err(self.wrong_type("a string"));
@@ -212,7 +244,7 @@ impl<'a> Scanner<'a> {
         let mut escaped = false;
         loop {
             let rest = self.text.as_bytes().get(self.at..).unwrap_or_default();
-            self.at += plain_prefix(rest);
+            self.at += PLAIN.prefix(rest);
             match self.peek() {
                 Some(b'"') => break,
                 Some(b'\\') => {
@@ -229,6 +261,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// One escape, if RFC 8785 writes it in just this way.
+    #[inline(never)]
     fn escape(&mut self) -> Result<(), JsonError> {
         let at = self.at;
         let rest = self.text.as_bytes().get(at..).unwrap_or_default();
@@ -284,7 +317,10 @@ impl<'a> Scanner<'a> {
     /// Any value, validated and returned as the slice that it occupies.
     pub fn raw_value(&mut self) -> Result<&'a str, JsonError> {
         let start = self.at;
-        self.skip_value()?;
+        match skip::usual(self.text.as_bytes().get(start..).unwrap_or_default(), self.depth) {
+            Some(rest) => self.at = self.text.len() - rest.len(),
+            None => self.skip_value()?,
+        }
         self.since(start)
     }
 
@@ -344,33 +380,6 @@ impl<'a> Scanner<'a> {
             _ => Value::Int(self.integer()?),
         })
     }
-}
-
-const EACH: u64 = 0x0101_0101_0101_0101;
-const HIGH: u64 = 0x8080_8080_8080_8080;
-
-/// Marks the high bit of bytes that are zero; the lowest mark is exact, those above a borrow may not be.
-const fn zero_bytes(word: u64) -> u64 {
-    word.wrapping_sub(EACH) & !word & HIGH
-}
-
-/// Length of the prefix without quotes, backslashes and control characters, looked for eight bytes at a time.
-#[inline]
-fn plain_prefix(bytes: &[u8]) -> usize {
-    let (words, tail) = bytes.as_chunks::<8>();
-    let mut length = 0;
-    for word in words {
-        let word = u64::from_le_bytes(*word);
-        let control = word.wrapping_sub(EACH * 0x20) & !word & HIGH;
-        let quote = zero_bytes(word ^ (EACH * b'"' as u64));
-        let backslash = zero_bytes(word ^ (EACH * b'\\' as u64));
-        let found = control | quote | backslash;
-        if found != 0 {
-            return length + (found.trailing_zeros() / 8) as usize;
-        }
-        length += 8;
-    }
-    length + tail.iter().position(|b| matches!(b, b'"' | b'\\' | 0..=0x1f)).unwrap_or(tail.len())
 }
 
 /// Resolves the escapes of a string that [`Scanner::raw_string`] has validated.

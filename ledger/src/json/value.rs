@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::hash::Hash;
+use crate::hash::{Hash, hex_text};
 use crate::ids::parse_decimal;
 
 /// A narrow JSON value. There is no null, no negative number and no float.
@@ -48,7 +48,7 @@ impl Value {
 
     /// Bytes as lower-case hexadecimal.
     pub fn hex(bytes: &[u8]) -> Value {
-        Value::Str(hex::encode(bytes))
+        Value::Str(hex_text(bytes))
     }
 
     /// The boolean, if it is one.
@@ -127,7 +127,7 @@ impl From<String> for Value {
 
 impl From<Hash> for Value {
     fn from(hash: Hash) -> Value {
-        Value::Str(hash.to_string())
+        Value::hex(&hash.0)
     }
 }
 

@@ -1,9 +1,8 @@
 //! The writer: one value, one byte string (RFC 8785).
 
-use super::{JsonError, Value, is_key};
+use super::{JsonError, PLAIN, Value, is_key};
+use crate::hash::hex_into;
 use crate::limits::{JSON_DEPTH_MAX, JSON_INT_MAX};
-
-const HEX_DIGITS: &[u8; 16] = b"0123456789abcdef";
 
 impl Value {
     /// Appends the canonical form to `out`. On an error `out` holds a part of it and must be thrown away.
@@ -38,24 +37,32 @@ impl Value {
                 }
                 out.push(b']');
             }
-            Value::Map(fields) => {
-                check_depth(out, depth)?;
-                out.push(b'{');
-                for (i, (key, value)) in fields.iter().enumerate() {
-                    if !is_key(key) {
-                        return Err(JsonError::Key { at: out.len() });
-                    }
-                    if i > 0 {
-                        out.push(b',');
-                    }
-                    write_key(key, out);
-                    value.write_nested(out, depth + 1)?;
-                }
-                out.push(b'}');
-            }
+            Value::Map(fields) => write_object(fields.iter().map(|(key, value)| (key.as_str(), value)), out, depth)?,
         }
         Ok(())
     }
+}
+
+/// Writes an object whose fields come in the order of their keys.
+pub(crate) fn write_object<'a>(
+    fields: impl Iterator<Item = (&'a str, &'a Value)>,
+    out: &mut Vec<u8>,
+    depth: usize,
+) -> Result<(), JsonError> {
+    check_depth(out, depth)?;
+    out.push(b'{');
+    for (i, (key, value)) in fields.enumerate() {
+        if !is_key(key) {
+            return Err(JsonError::Key { at: out.len() });
+        }
+        if i > 0 {
+            out.push(b',');
+        }
+        write_key(key, out);
+        value.write_nested(out, depth + 1)?;
+    }
+    out.push(b'}');
+    Ok(())
 }
 
 fn check_depth(out: &[u8], depth: usize) -> Result<(), JsonError> {
@@ -72,7 +79,12 @@ pub(crate) fn write_key(key: &str, out: &mut Vec<u8>) {
 /// Writes a string with the escapes of RFC 8785 and no others.
 pub(crate) fn write_string(text: &str, out: &mut Vec<u8>) {
     out.push(b'"');
-    for b in text.bytes() {
+    let mut rest = text.as_bytes();
+    loop {
+        let (plain, behind) = rest.split_at(PLAIN.prefix(rest));
+        out.extend_from_slice(plain);
+        let Some((&b, behind)) = behind.split_first() else { break };
+        rest = behind;
         match b {
             b'"' => out.extend_from_slice(b"\\\""),
             b'\\' => out.extend_from_slice(b"\\\\"),
@@ -81,11 +93,10 @@ pub(crate) fn write_string(text: &str, out: &mut Vec<u8>) {
             0x0a => out.extend_from_slice(b"\\n"),
             0x0c => out.extend_from_slice(b"\\f"),
             0x0d => out.extend_from_slice(b"\\r"),
-            0x00..=0x1f => {
+            _ => {
                 out.extend_from_slice(b"\\u00");
-                write_hex_byte(b, out);
+                write_hex(&[b], out);
             }
-            _ => out.push(b),
         }
     }
     out.push(b'"');
@@ -108,13 +119,7 @@ pub(crate) fn write_decimal(mut n: u64, out: &mut Vec<u8>) {
 
 /// Writes lower-case hexadecimal without quotes.
 pub(crate) fn write_hex(bytes: &[u8], out: &mut Vec<u8>) {
-    for b in bytes {
-        write_hex_byte(*b, out);
-    }
-}
-
-fn write_hex_byte(b: u8, out: &mut Vec<u8>) {
-    for nibble in [b >> 4, b & 0x0f] {
-        out.extend(HEX_DIGITS.get(usize::from(nibble)));
-    }
+    let start = out.len();
+    out.resize(start + 2 * bytes.len(), 0);
+    hex_into(bytes, out.split_at_mut(start).1);
 }

@@ -2,26 +2,38 @@
 
 use super::{Receipt, ReceiptError};
 use crate::hash::Hash;
-use crate::json::Value;
+use crate::json::{Value, field, write_key, write_string};
 use crate::limits;
 use crate::seal::BodyError;
-use crate::seal::fields::{Fields, object, string};
+use crate::seal::fields::Fields;
 
 const VERSION: &str = "assent/receipt/1";
 
-pub(super) fn to_value(receipt: &Receipt) -> Value {
-    Value::Map(object([
-        ("@v", string(VERSION)),
-        ("count", string(receipt.count)),
-        ("first_seq", string(receipt.first_seq)),
-        ("index", string(receipt.index)),
-        ("key_name", string(&receipt.key_name)),
-        ("leaf", string(&receipt.leaf)),
-        ("origin", string(&receipt.origin)),
-        ("path", Value::List(receipt.path.iter().map(string).collect())),
-        ("root", string(receipt.root)),
-        ("signature", string(hex::encode(receipt.signature))),
-    ]))
+pub(super) fn to_bytes(receipt: &Receipt) -> Vec<u8> {
+    // A leaf's quotes are escaped.
+    let mut out = Vec::with_capacity(receipt.leaf.len() * 5 / 4 + 67 * receipt.path.len() + 512);
+    out.push(b'{');
+    write_key("@v", &mut out);
+    write_string(VERSION, &mut out);
+    field::decimal("count", receipt.count, &mut out);
+    field::decimal("first_seq", receipt.first_seq.0, &mut out);
+    field::decimal("index", receipt.index, &mut out);
+    field::text("key_name", &receipt.key_name, &mut out);
+    field::text("leaf", &receipt.leaf, &mut out);
+    field::text("origin", receipt.origin.as_str(), &mut out);
+    field::next_key("path", &mut out);
+    out.push(b'[');
+    for (i, hash) in receipt.path.iter().enumerate() {
+        if i > 0 {
+            out.push(b',');
+        }
+        field::quoted_hex(&hash.0, &mut out);
+    }
+    out.push(b']');
+    field::hex("root", &receipt.root.0, &mut out);
+    field::hex("signature", &receipt.signature, &mut out);
+    out.push(b'}');
+    out
 }
 
 pub(super) fn from_value(value: &Value) -> Result<Receipt, ReceiptError> {

@@ -1,7 +1,7 @@
 //! The compact range: what is needed to append to a tree and to know its root, at most one hash per level.
 
 use super::NodeAddress;
-use crate::hash::{Hash, empty_root, node_hash};
+use crate::hash::{Hash, empty_root, node_hash, node_hashes};
 use crate::ids::TreeSize;
 use crate::limits::TREE_SIZE_MAX;
 
@@ -74,6 +74,21 @@ impl Frontier {
         self.push_with(leaf, |_, _| ());
     }
 
+    /// Appends many leaf hashes level by level, which is quicker than one by one.
+    pub fn append_all(&mut self, leaves: &[Hash]) {
+        let (mut level, mut index, mut unpaired) = (leaves.to_vec(), self.size, Vec::new());
+        while !level.is_empty() {
+            if index & 1 == 1 {
+                level.splice(..0, self.roots.pop());
+            }
+            let (pairs, last) = level.as_chunks();
+            unpaired.extend_from_slice(last);
+            (level, index) = (node_hashes(pairs), index >> 1);
+        }
+        self.roots.extend(unpaired.iter().rev());
+        self.size += leaves.len() as u64;
+    }
+
     /// Appends a leaf hash and hands each perfect node that it completes to `completed`, from level 0 upwards.
     pub fn push_with(&mut self, leaf: Hash, mut completed: impl FnMut(NodeAddress, Hash)) {
         let mut address = NodeAddress { level: 0, index: self.size };
@@ -115,6 +130,20 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "tests")]
     use super::*;
     use crate::hash::leaf_hash;
+
+    #[test]
+    fn many_leaves_at_once_give_what_they_give_one_by_one() {
+        let (leaves, mut expected) = ((0..70).map(|n| Hash([n; 32])).collect::<Vec<_>>(), Frontier::new());
+        for (size, next) in leaves.iter().enumerate() {
+            for cut in 0..=size {
+                let mut frontier = Frontier::new();
+                frontier.append_all(&leaves[..cut]);
+                frontier.append_all(&leaves[cut..size]);
+                assert_eq!(frontier, expected);
+            }
+            expected.append(*next);
+        }
+    }
 
     #[test]
     fn parts_round_trip_and_are_checked() {

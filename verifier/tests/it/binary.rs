@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::Path;
 use std::process::Command;
-use std::time::Instant;
 
 use crate::support::ledger_builder::*;
 use tempfile::TempDir;
@@ -75,42 +74,21 @@ fn several_ledgers_need_a_choice() {
 }
 
 #[test]
-fn speed_of_leaves_chain_and_tree() {
+fn spans_longer_than_a_buffer_confirm_the_receipts_of_several_files() {
     let dir = TempDir::new().unwrap();
     let mut ledger = Ledger::new(origin());
-    for _ in 0..10 {
-        for number in 0..10_000 {
+    for _ in 0..3 {
+        for number in 0..2_000 {
             ledger.tenant_entry(["acme", "borealis", "cumulus", "delta"][number % 4], None);
         }
         ledger.seal(dir.path());
     }
     let entries = ledger.checkpoints.last().unwrap().0;
-    let bytes: usize = ledger.leaves.iter().map(|l| l.bytes.len()).sum();
-    let (mut best, mut best_cpu) = (f64::MAX, f64::MAX);
-    for _ in 0..5 {
-        let (begun, cpu) = (Instant::now(), cpu_seconds());
-        let options = assent_verifier::Options::new(dir.path(), root_key().public());
-        let report = assent_verifier::verify(&options).unwrap();
-        assert_eq!(report.coverage.size, entries);
-        best = best.min(begun.elapsed().as_secs_f64());
-        best_cpu = best_cpu.min(cpu_seconds() - cpu);
-    }
-    println!("{:.0} entries per second of one core's time", entries as f64 / best_cpu);
-    println!("{:.0} entries/s ({entries} entries of {} bytes)", entries as f64 / best, bytes as u64 / entries);
     let receipts = dir.path().join("receipts");
-    let cut = entries as usize;
-    let lines: Vec<Vec<u8>> = ledger.receipts(cut as u64 - 65_000).into_iter().take(65_000).collect();
+    let lines: Vec<Vec<u8>> = ledger.receipts(entries - 3_000).into_iter().take(3_000).collect();
     fs::write(&receipts, lines.join(&b'\n')).unwrap();
-    let begun = Instant::now();
     let mut options = assent_verifier::Options::new(dir.path(), root_key().public());
     options.receipts = vec![receipts.clone(), receipts];
     let report = assent_verifier::verify(&options).unwrap();
-    assert_eq!(report.coverage.receipts.confirmed, 130_000, "{}", report.to_text());
-    println!("130000 receipts in {:.1} s", begun.elapsed().as_secs_f64());
-}
-
-/// What this thread has used of a core, in seconds; other work on the machine does not count. Zero where the system does not say.
-fn cpu_seconds() -> f64 {
-    let text = fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
-    text.split(' ').next().and_then(|n| n.parse::<f64>().ok()).unwrap_or(0.0) / 1e9
+    assert_eq!((report.coverage.size, report.coverage.receipts.confirmed), (entries, 6_000), "{}", report.to_text());
 }
