@@ -70,7 +70,7 @@ pub struct Writer {
 impl Writer {
     /// An empty writer with room for a usual value.
     pub fn new() -> Self {
-        Writer { out: Vec::with_capacity(256) }
+        Writer { out: Vec::with_capacity(1024) }
     }
 
     /// A writer that starts with a version byte.

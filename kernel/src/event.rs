@@ -56,6 +56,7 @@ use assent_ledger::ids::{TenantId, Time};
 use assent_ledger::json::Value;
 use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated, SpanAnchored, SpanCosigned, SpanSealed};
 
+use crate::codec::json::{Fielded, Object};
 use crate::command::CommandBody;
 use crate::limits::{DECISION_BYTES_MAX, PAYLOAD_BYTES_MAX};
 use crate::reason::ReasonCode;
@@ -233,6 +234,19 @@ fn ruling_details<const N: usize>(details: [(&str, Option<String>); N]) -> Vec<(
 }
 
 impl EventBody {
+    /// The body's fields. The entries of a call are most of a ledger, and need no tree on their way into a leaf.
+    pub(crate) fn fields(&self) -> Object {
+        match self {
+            EventBody::Decision(body) => body.fields(),
+            EventBody::ToolRequest(body) => body.fields(),
+            EventBody::ToolResponse(body) => body.fields(),
+            other => match other.to_value() {
+                Value::Map(fields) => fields.into_iter().map(|(key, value)| (key.into(), value)).collect(),
+                _ => Object::new(),
+            },
+        }
+    }
+
     /// The ruling, if the event rules on what an agent asked for and is not a decided call; the command is answered with it.
     pub fn ruling(&self) -> Option<Ruling> {
         match self {

@@ -1,21 +1,21 @@
 //! The pure replicated state machine: committed batches in; leaves, tree nodes, state changes and answers out.
 //!
-//! A command is recorded wholly or not at all. Its entries are built beside the machine, its state changes behind a savepoint of
-//! the overlay, and both are taken in only when everything has succeeded.
+//! Applying has two stages. The first decides, and is all that the next batch waits for; the second makes the evidence, and may run a
+//! batch behind on another core.
 
 mod applied;
+mod decider;
+mod draft;
+mod record;
 mod restore;
-mod write;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use assent_ledger::chain::{Head, TenantHead};
 use assent_ledger::hash::{Hash, sha256};
-use assent_ledger::ids::{Origin, Seq, TenantId, TreeSize};
-use assent_ledger::limits::SPAN_ENTRIES_MAX;
+use assent_ledger::ids::{Origin, TenantId, TreeSize};
 use assent_ledger::map::{TenantMap, TenantMapLeaf};
-use assent_ledger::seal::SpanSealed;
 use assent_ledger::tree::Frontier;
 use assent_ledger::trie::StateTrie;
 
@@ -23,21 +23,17 @@ pub use applied::{
     AppliedBatch, AppliedEntry, CommandAnswer, HeadRecord, LogPosition, SealFacts, SealedPayload, decode_tenant_head,
     encode_tenant_head,
 };
+pub use decider::{DecidedBatch, Decider};
 pub use restore::RestoreError;
 
-use crate::command::{Batch, Command, CommandBody, ControlCommand};
-use crate::decide::{self, Decision, SealIntent};
-use crate::event::{Event, EventBody};
+use crate::command::{Batch, Command};
+use crate::decide::{self, Decision};
+use crate::event::Event;
 use crate::limits::FIRST_VERSION;
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
-use crate::rules::{Rules, version_in_force};
-use crate::state::{Overlay, Record, StateKey, StateRead};
-
-/// Entries that stay free in a span for the seal itself and for what belongs to the seal before it.
-const SPAN_RESERVE: u64 = 4 * crate::limits::ENTRIES_PER_COMMAND_MAX as u64;
-/// The part of it that keys leave for cosignatures, anchors and new versions, of which a span has one each.
-const CLOSING_RESERVE: u64 = SPAN_RESERVE / 2;
+use crate::state::StateRead;
+use decider::{Chain, Deciding};
 
 /// One ledger's state machine. It holds what every command needs: heads, the tree's frontier, and the digests of the state. The
 /// state's records are the caller's.
@@ -59,10 +55,10 @@ struct Tenant {
     opaque: Hash,
 }
 
-/// What a batch has come to so far.
-struct Progress {
-    batch: AppliedBatch,
-    touched: BTreeSet<TenantId>,
+impl Tenant {
+    const fn chain(&self) -> Chain {
+        Chain { count: self.head.count, opaque: self.opaque }
+    }
 }
 
 impl Machine {
@@ -105,7 +101,7 @@ impl Machine {
             let TenantHead { count, last } = tenant.head;
             // Opaque ids are digests that differ, and a tenant is known from its first entry on: nothing is left out.
             let inserted = map.insert(TenantMapLeaf { id: tenant.opaque, count, last });
-            debug_assert!(inserted.is_ok(), "every known tenant has an entry and an id of its own");
+            assert!(inserted.is_ok(), "every known tenant has an entry and an id of its own");
         }
         map
     }
@@ -115,160 +111,19 @@ impl Machine {
         export_digest(&mut self.trie, self.version)
     }
 
-    /// Applies a committed batch. `base` is the state as the batch before left it; the caller stores what this returns, in one
+    /// Both stages for a committed batch. `base` is the state as the batch before left it; the caller stores what this returns, in one
     /// write, before it applies the next batch or answers anybody.
     pub fn apply(&mut self, base: &impl StateRead, batch: &Batch, at: &LogPosition) -> AppliedBatch {
-        let mut overlay = Overlay::new(base);
-        let mut progress = Progress { batch: self.nothing_yet(), touched: BTreeSet::new() };
-        for command in &batch.commands {
-            overlay.savepoint();
-            let answer = match self.step(&mut overlay, command, at, &mut progress) {
-                Ok(answer) => answer,
-                Err(refusal) => {
-                    overlay.rollback();
-                    CommandAnswer::Refused(refusal)
-                }
-            };
-            progress.batch.answers.push(answer);
-        }
-        self.hash_changes(&mut overlay);
-        let Progress { batch: mut applied, touched } = progress;
-        applied.head = self.head();
-        let head_of = |name: TenantId| self.tenants.get(&name).map(|tenant| (name, tenant.head));
-        applied.tenant_heads = touched.into_iter().filter_map(head_of).collect();
-        (applied.state, applied.dropped_buckets) = overlay.into_changes();
-        applied
+        let chain = |tenant: &TenantId| self.tenants.get(tenant).map(Tenant::chain);
+        let decided = Deciding::new(&self.origin, self.head.size, &chain, base).batch(batch, at);
+        self.record(decided, assent_ledger::payload::portable)
     }
 
-    fn nothing_yet(&self) -> AppliedBatch {
-        AppliedBatch {
-            entries: Vec::new(),
-            bodies: Vec::new(),
-            nodes: Vec::new(),
-            state: Vec::new(),
-            dropped_buckets: Vec::new(),
-            head: self.head(),
-            tenant_heads: Vec::new(),
-            tenant_keys: Vec::new(),
-            answers: Vec::new(),
-            sealed: Vec::new(),
-            erased: Vec::new(),
-        }
+    /// The first stage by itself, from here on. Each batch that it decides goes to [`Machine::record`], in order.
+    pub fn decider(&self) -> Decider {
+        let tenants = self.tenants.iter().map(|(name, tenant)| (name.clone(), tenant.chain())).collect();
+        Decider { origin: self.origin.clone(), size: self.head.size, tenants }
     }
-
-    /// One command: decided, written, remembered. On an error the machine is untouched and the caller rolls the overlay back.
-    fn step<S: StateRead>(
-        &mut self,
-        overlay: &mut Overlay<'_, S>,
-        command: &Command,
-        at: &LogPosition,
-        progress: &mut Progress,
-    ) -> Result<CommandAnswer, Refusal> {
-        self.check_room(overlay, command)?;
-        if let CommandBody::Genesis(genesis) = &command.body
-            && genesis.created.origin != self.origin
-        {
-            return Err(Refusal::OtherOrigin);
-        }
-        match decide_guarded(overlay, command)? {
-            Decision::Repeat(row) => {
-                Ok(CommandAnswer::of(row.first_seq, row.count, row.decided.as_ref(), row.ruled.as_ref(), true))
-            }
-            Decision::Events(events) => {
-                check_members(&events, at)?;
-                self.write(overlay, command, events, progress)
-            }
-            Decision::Seal(intent) => {
-                let body = self.seal_body(overlay, intent, at)?;
-                let actor = Some(format!("credential:{}", command.caller.credential));
-                self.write(overlay, command, vec![Event::new(TenantId::system(), actor, body)], progress)
-            }
-        }
-    }
-
-    /// A span has a largest size, which a verifier relies on; when the sealer does not keep up, new entries have to wait.
-    fn check_room<S: StateRead>(&self, overlay: &Overlay<'_, S>, command: &Command) -> Result<(), Refusal> {
-        let span_start = decide::progress(overlay).span_start;
-        let left = (span_start.0 + SPAN_ENTRIES_MAX).saturating_sub(self.head.size.0);
-        let reserve = reserve(overlay, &command.body);
-        if left <= reserve { Err(Refusal::SpanFull) } else { Ok(()) }
-    }
-
-    fn seal_body<S: StateRead>(
-        &mut self,
-        overlay: &mut Overlay<'_, S>,
-        intent: SealIntent,
-        at: &LogPosition,
-    ) -> Result<SpanSealed, Refusal> {
-        self.hash_changes(overlay);
-        let mut membership: BTreeSet<_> = at.membership.iter().copied().collect();
-        if membership.is_empty() {
-            membership.insert(at.leader);
-        }
-        Ok(SpanSealed {
-            kernel_version: version_in_force(overlay),
-            leader_node: at.leader,
-            log_index: at.index,
-            membership: membership.into_iter().collect(),
-            reason: intent.reason,
-            root: self.frontier.root(),
-            size: self.head.size,
-            span_start: Seq(intent.span_start.0),
-            state_digest: self.state_digest(),
-            tenant_map_root: self.tenant_map().root(),
-            term: at.term,
-        })
-    }
-
-    /// Takes the overlay's changes into the state trie.
-    fn hash_changes<S: StateRead>(&mut self, overlay: &mut Overlay<'_, S>) {
-        for key in overlay.take_unhashed() {
-            match overlay.get(&key) {
-                Some(record) => {
-                    if let Record::Ledger(ledger) = record.as_ref() {
-                        self.version = ledger.kernel_version;
-                    }
-                    self.trie.insert(&key.encode(), &record.encode());
-                }
-                None => {
-                    self.trie.remove(&key.encode());
-                }
-            }
-        }
-    }
-}
-
-/// A version of the kernel is activated only when every member said that it knows it.
-fn check_members(events: &[Event], at: &LogPosition) -> Result<(), Refusal> {
-    for event in events {
-        if let EventBody::KernelActivated(body) = &event.body
-            && !at.membership.iter().all(|node| body.supports.contains(node))
-        {
-            return Err(Refusal::MembersBehind { version: body.version });
-        }
-    }
-    Ok(())
-}
-
-/// How many entries a command leaves free in its span.
-fn reserve(state: &impl StateRead, body: &CommandBody) -> u64 {
-    let rules = Rules::of(version_in_force(state));
-    match body {
-        CommandBody::Seal { .. } => 0,
-        // Nothing may refuse the way out of a version that cannot close a full span.
-        CommandBody::Control(asked) if closes_full_spans(asked) => 1,
-        // A long backlog must not take the room that cosignatures need.
-        CommandBody::Anchored(span) if state.get(&StateKey::Backlog(span.size.0)).is_some() => SPAN_RESERVE,
-        CommandBody::Cosigned(_) | CommandBody::Anchored(_) if rules.full_span_takes_what_closes_it => 1,
-        CommandBody::EndorseKey(_) | CommandBody::RetireKey(_) if rules.full_span_takes_what_closes_it => {
-            CLOSING_RESERVE
-        }
-        _ => SPAN_RESERVE,
-    }
-}
-
-fn closes_full_spans(asked: &ControlCommand) -> bool {
-    matches!(asked, ControlCommand::ActivateKernelVersion { version, .. } if Rules::of(*version).full_span_takes_what_closes_it)
 }
 
 /// `SHA-256("assent state digest/1\n" ‖ kernel version in force BE ‖ trie root)`.

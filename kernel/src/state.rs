@@ -1,6 +1,7 @@
 //! The kernel's state: typed keys, typed records, and the views through which decisions read and events write.
 
 pub mod bounds;
+mod by_kind;
 pub mod keys;
 mod memory;
 mod overlay;

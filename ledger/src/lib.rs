@@ -6,7 +6,6 @@ pub mod alphabet;
 pub mod archive;
 pub mod chain;
 pub mod checkpoint;
-pub mod cipher;
 pub mod cosignature;
 pub mod endorse;
 pub mod entry;

@@ -1,6 +1,7 @@
 //! Gathers commands into Raft entries. The next batch starts when an earlier one has been committed: under load batches grow by
 //! themselves, on an idle node a command goes out at once, and no timer adds latency.
 
+mod fair;
 mod queue;
 
 use std::future::Future;
@@ -11,8 +12,9 @@ use std::task::{Context, Poll};
 use assent_kernel::command::{Batch, Command};
 use assent_kernel::machine::{AppliedBatch, CommandAnswer};
 use assent_telemetry::{Span, names};
+use futures::stream::{FuturesUnordered, StreamExt};
 use openraft::errors::{ClientWriteError, RaftError};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::sync::oneshot;
 
 use crate::config::Limits;
 use crate::outcome::ApiError;
@@ -21,10 +23,13 @@ use crate::raft::types::{BatchAnswer, CommandBatch, TypeConfig};
 use crate::receipts::{ReceiptBatch, ReceiptSigner};
 use crate::room::Room;
 use crate::seal::gate::WriteGate;
+use crate::seal::recent::RecentSpans;
 use queue::{Entrance, Exit, Proposal};
 
 /// Raft entries under way at once: one being flushed while the next is gathered.
 const BATCHES_IN_FLIGHT: usize = 2;
+/// The same while full batches wait: then replicating, deciding and recording each have one.
+const FULL_BATCHES_IN_FLIGHT: usize = 4;
 
 /// What a command came to, on the leader, once it was durable on a quorum.
 #[derive(Clone)]
@@ -41,6 +46,7 @@ pub struct Settled {
 #[derive(Clone)]
 pub struct Batcher {
     entrance: Entrance,
+    spans: Arc<RecentSpans>,
     room: Option<Arc<Room>>,
     gate: Option<WriteGate>,
 }
@@ -49,8 +55,14 @@ impl Batcher {
     /// Starts gathering. Ends when every handle is dropped and what was queued is settled.
     pub fn start(raft: RaftHandle, signer: ReceiptSigner, limits: &Limits) -> Self {
         let (entrance, exit) = queue::queue(limits);
-        tokio::spawn(gather(raft, signer, exit));
-        Batcher { entrance, room: None, gate: None }
+        let spans = Arc::<RecentSpans>::default();
+        tokio::spawn(gather(raft, signer, spans.clone(), exit));
+        Batcher { entrance, spans, room: None, gate: None }
+    }
+
+    /// The spans whose entries came this way.
+    pub fn spans(&self) -> &RecentSpans {
+        &self.spans
     }
 
     /// The same way in, closed while there is no room on the disk.
@@ -70,24 +82,52 @@ impl Batcher {
 
     /// Proposes a command and waits until it is committed and applied here.
     pub async fn submit(&self, command: Command) -> Result<Settled, ApiError> {
-        self.admit()?;
-        let (reply, settled) = oneshot::channel();
-        self.entrance.enter(&command, reply)?;
+        let waiting = self.queue(&command, ())?;
         drop(command);
-        Waiting(settled).await
+        waiting.await
     }
 
-    /// Proposes two commands in one Raft entry, the second right behind the first: batches that are under way at once may change places.
-    pub fn submit_both(&self, first: &Command, second: &Command) -> Result<[Waiting; 2], ApiError> {
+    /// Queues a command behind the others of its tenant, and keeps `held` until it is settled.
+    pub fn queue(&self, command: &Command, held: impl Send + 'static) -> Result<Waiting, ApiError> {
         self.admit()?;
-        let [(reply, settled), (then_reply, then_settled)] = [oneshot::channel(), oneshot::channel()];
-        self.entrance.enter_both((first, reply), (second, then_reply))?;
-        Ok([Waiting(settled), Waiting(then_settled)])
+        let (reply, waiting) = Reply::new(held);
+        self.entrance.enter(command, reply).map(|()| waiting)
+    }
+
+    /// The same for two commands in one Raft entry, the second right behind the first.
+    pub fn queue_both(
+        &self,
+        [first, second]: [&Command; 2],
+        held: [impl Send + 'static; 2],
+    ) -> Result<[Waiting; 2], ApiError> {
+        self.admit()?;
+        let [(reply, waiting), (then_reply, then_waiting)] = held.map(Reply::new);
+        self.entrance.enter_both((first, reply), (second, then_reply)).map(|()| [waiting, then_waiting])
     }
 
     fn admit(&self) -> Result<(), ApiError> {
         self.gate.as_ref().map_or(Ok(()), WriteGate::admit)?;
         self.room.as_ref().map_or(Ok(()), |room| room.admit())
+    }
+}
+
+/// The way back to a command's caller.
+pub struct Reply {
+    caller: oneshot::Sender<Result<Settled, ApiError>>,
+    held: Box<dyn Send>,
+}
+
+impl Reply {
+    /// `held` is dropped when the command is settled, whether or not its caller still waits.
+    fn new(held: impl Send + 'static) -> (Reply, Waiting) {
+        let (caller, settled) = oneshot::channel();
+        (Reply { caller, held: Box::new(held) }, Waiting(settled))
+    }
+
+    fn send(self, settled: Result<Settled, ApiError>) {
+        drop(self.held);
+        // A caller that went away is not told; its request id is.
+        let _ = self.caller.send(settled);
     }
 }
 
@@ -103,12 +143,20 @@ impl Future for Waiting {
     }
 }
 
-async fn gather(raft: RaftHandle, signer: ReceiptSigner, mut exit: Exit) {
-    let in_flight = Arc::new(Semaphore::new(BATCHES_IN_FLIGHT));
-    // The permit comes first: what arrives while earlier batches are under way goes into the next one.
-    while let Ok(permit) = in_flight.clone().acquire_owned().await {
-        let Some(batch) = exit.batch().await else { return };
-        tokio::spawn(propose(raft.clone(), signer.clone(), batch, permit));
+/// One task for all batches. What arrives while enough of them are under way goes into the next one.
+async fn gather(raft: RaftHandle, signer: ReceiptSigner, spans: Arc<RecentSpans>, mut exit: Exit) {
+    let mut in_flight = FuturesUnordered::new();
+    loop {
+        let count = in_flight.len();
+        let next = async { if count < BATCHES_IN_FLIGHT { exit.batch().await } else { exit.full_batch().await } };
+        tokio::select! {
+            biased;
+            Some(()) = in_flight.next() => {}
+            batch = next, if count < FULL_BATCHES_IN_FLIGHT => match batch {
+                Some(batch) => in_flight.push(propose(&raft, &signer, &spans, batch)),
+                None => return in_flight.collect().await,
+            }
+        }
     }
 }
 
@@ -116,13 +164,12 @@ async fn gather(raft: RaftHandle, signer: ReceiptSigner, mut exit: Exit) {
 ///
 /// A crash of the leader before the entry is durable on a quorum loses it, and nobody was answered; after that every later leader has
 /// it, and a retry with the same request id finds it. Answers go out only after it was applied here.
-async fn propose(raft: RaftHandle, signer: ReceiptSigner, mut proposals: Vec<Proposal>, permit: OwnedSemaphorePermit) {
+async fn propose(raft: &RaftHandle, signer: &ReceiptSigner, recent: &RecentSpans, mut proposals: Vec<Proposal>) {
     let mut spans: Vec<Span> = proposals.iter_mut().filter_map(Proposal::leave).collect();
     let parents = (!spans.is_empty()).then(|| spans.iter().map(|span| *span.context()).collect());
     let framed = Batch::frame(&proposals.iter().flat_map(Proposal::commands).collect::<Vec<_>>());
     let replies: Vec<_> = proposals.into_iter().flat_map(Proposal::into_replies).collect();
     let written = raft.client_write(CommandBatch { parents, ..CommandBatch::from(framed) }).await;
-    drop(permit);
     for span in &mut spans {
         match &written {
             Ok(response) => span.set(names::RAFT_INDEX, response.log_id.index.cast_signed()),
@@ -135,16 +182,16 @@ async fn propose(raft: RaftHandle, signer: ReceiptSigner, mut proposals: Vec<Pro
         Ok(batch) => batch,
         Err(error) => {
             for reply in replies {
-                // A caller that went away is not told; its request id is.
-                let _ = reply.send(Err(error.clone()));
+                reply.send(Err(error.clone()));
             }
             return;
         }
     };
+    recent.take_in(&batch);
     let receipts = Arc::new(signer.batch(&batch));
     for (answer, reply) in batch.answers.iter().zip(replies) {
         let settled = Settled { answer: answer.clone(), batch: batch.clone(), receipts: receipts.clone() };
-        let _ = reply.send(Ok(settled));
+        reply.send(Ok(settled));
     }
 }
 

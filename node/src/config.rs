@@ -185,7 +185,7 @@ pub struct Limits {
     /// Bytes of the commands that wait to be proposed; more are answered with "try again". At least 16 MiB, the longest that one command
     /// can be. Default 64 MiB.
     pub queue_bytes_max: usize,
-    /// Commands in one Raft entry, at most 4096. Default 1024.
+    /// Commands in one Raft entry, at most 4096. Default 256.
     pub batch_commands_max: usize,
     /// Bytes in one Raft entry, unless a single command has more. At most 16 MiB, the longest entry that replicas apply. Default 1 MiB.
     pub batch_bytes_max: usize,
@@ -207,7 +207,7 @@ impl Default for Limits {
         Limits {
             queue_commands_max: 16_384,
             queue_bytes_max: 64 << 20,
-            batch_commands_max: 1024,
+            batch_commands_max: 256,
             batch_bytes_max: 1 << 20,
             disk_reserve_bytes: 256 << 20,
             connections_max: None,

@@ -6,6 +6,7 @@
 pub mod api;
 pub mod backup;
 pub mod batcher;
+pub mod cipher;
 pub mod clock;
 pub mod cluster;
 pub mod config;

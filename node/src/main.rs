@@ -11,6 +11,10 @@ use assent_node::{backup, dev, serve};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use tracing_subscriber::EnvFilter;
 
+/// Most of what one thread of the commit path allocates, another one frees: the system's allocator is slow at that.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// How long the process waits for what is still at work when the node has stopped.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(2);
 

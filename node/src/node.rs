@@ -13,8 +13,9 @@ use assent_kernel::stamp::Stamp;
 use assent_ledger::endorse::{Keyring, KeyringError};
 use assent_ledger::ids::{NodeId, Origin, Time};
 use assent_ledger::receipt::BatchSigner;
-use openraft::RaftMetrics;
 use openraft::async_runtime::watch::WatchReceiver;
+use openraft::errors::{LinearizableReadError, RaftError};
+use openraft::{RaftMetrics, ReadPolicy};
 use tokio_util::sync::CancellationToken;
 
 use crate::backup::{self, BackupStatus};
@@ -121,12 +122,21 @@ fn identity(config: &Config) -> Result<NodeIdentity, StartError> {
     .map_err(failed)
 }
 
-/// The Raft log, made to fit the store.
-async fn open_log(config: &Config, key: &StorageKey, store: &Store) -> Result<RaftLogStore, StartError> {
-    let folder = config.data_dir.join("raft");
-    let mut log = raft::open::open(&folder, key.as_bytes(), &config.origin).map_err(failed)?;
-    raft::reconcile::reconcile(&mut log, store).await.map_err(failed)?;
-    Ok(log)
+/// The store, and the Raft log made to fit it. Both are read at the same time.
+async fn open_data(
+    config: &Config,
+    key: &StorageKey,
+    fence: &Arc<Fence>,
+) -> Result<(Arc<Store>, RaftLogStore), StartError> {
+    let (store, log) = std::thread::scope(|scope| {
+        let log = scope.spawn(|| raft::open::open(&config.data_dir.join("raft"), key.as_bytes(), &config.origin));
+        (Store::open(&config.data_dir, config.origin.clone(), key.clone(), fence.clone()), log.join())
+    });
+    let store = store.map_err(failed)?;
+    let mut log = log.unwrap_or_else(|panic| std::panic::resume_unwind(panic)).map_err(failed)?;
+    compile_active(store.clone());
+    raft::reconcile::reconcile(&mut log, &store).await.map_err(failed)?;
+    Ok((store, log))
 }
 
 impl Node {
@@ -147,11 +157,8 @@ impl Node {
         let room = Room::open(&config.data_dir, config.limits.disk_reserve_bytes).map_err(failed)?;
         let anchor = AnchorTarget::new(&config.anchor, &config.origin);
         let gate = WriteGate::default();
-        let store =
-            Store::open(&config.data_dir, config.origin.clone(), storage_key.clone(), fence.clone()).map_err(failed)?;
+        let (store, raft_log) = open_data(&config, &storage_key, &fence).await?;
         let traces = Traces::start(&config.telemetry, &config.name).map_err(failed)?;
-        compile_active(store.clone());
-        let raft_log = open_log(&config, &storage_key, &store).await?;
         let clock = LedgerClock::new(clock);
         let network = PeerNetwork::new(tls.clone(), config.origin.as_str(), &config.raft, clock.clone());
         let network = network.tracing(traces.clone());
@@ -216,6 +223,7 @@ impl Node {
         tokio::spawn(attester::run(self.clone()));
         tokio::spawn(ticker::run(self.clone()));
         tokio::spawn(watchers::follow_members(self.clone()));
+        tokio::spawn(watchers::bound_log(self.clone()));
         tokio::spawn(watchers::stop_when_raft_stops(self.clone()));
         tokio::spawn(succession::keep_fenced_node_from_leading(self.clone()));
         tokio::spawn(room::watch(self.clone()));
@@ -342,6 +350,13 @@ impl Node {
     /// while he reads it waits for the core.
     pub fn raft_metrics(&self) -> RaftMetrics<TypeConfig> {
         self.raft.metrics().borrow_watched().clone()
+    }
+
+    /// Has a quorum confirm that this node leads, and waits until everything that was committed by then can be read.
+    pub async fn catch_up(&self) -> Result<(), RaftError<TypeConfig, LinearizableReadError<TypeConfig>>> {
+        self.raft.ensure_linearizable(ReadPolicy::ReadIndex).await?;
+        self.store.written().await;
+        Ok(())
     }
 
     /// The present leader, as this node knows it.

@@ -2,6 +2,7 @@
 
 use core::fmt;
 use std::borrow::Cow;
+use std::time::Duration;
 
 use assent_kernel::refusal::{Refusal, beginning};
 use assent_proto::v1::{Failure, Write};
@@ -93,6 +94,12 @@ impl ApiError {
     pub fn overloaded() -> Self {
         let message = "the node has as much work as it takes".to_owned();
         Self::new("OVERLOADED", Code::ResourceExhausted, WriteOutcome::NotAccepted, message, 100)
+    }
+
+    /// The same from a queue in which a command waits this long: there is hardly room before.
+    pub fn overloaded_for(wait: Duration) -> Self {
+        let retry_after_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX).clamp(100, 5_000);
+        ApiError { retry_after_ms, ..Self::overloaded() }
     }
 
     /// The disk is nearly full; `free` and `reserve` are bytes.

@@ -7,6 +7,7 @@ use assent_kernel::command::{Caller, Command, CommandBody, RequestId, Role};
 use assent_kernel::decide::decide;
 use assent_kernel::machine::CommandAnswer;
 use assent_ledger::ids::TenantId;
+use futures::future::try_join_all;
 
 use crate::node::Node;
 use crate::random;
@@ -14,13 +15,18 @@ use crate::random;
 /// How often the leader looks whether something has ended.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
+/// Under load more tokens are given out in the time of one commit than one tick can end, and the state would grow without bound.
+const TICKS_AT_ONCE_MAX: usize = 4;
+
 /// Runs until the node stops.
 pub async fn run(node: Arc<Node>) {
+    let mut at_once = 1;
     loop {
-        let more = node.may_write() && tick(&node).await;
-        if more {
+        if node.may_write() && ticks(&node, at_once).await {
+            at_once = TICKS_AT_ONCE_MAX.min(2 * at_once);
             continue;
         }
+        at_once = 1;
         tokio::select! {
             () = tokio::time::sleep(LOOK_EVERY) => {}
             () = node.stopped() => return,
@@ -32,16 +38,21 @@ pub async fn run(node: Arc<Node>) {
 ///
 /// A crash after it was proposed leaves a tick that is committed or not: the next leader walks on from where the record says.
 pub async fn tick(node: &Node) -> bool {
-    let command = command(node);
-    let due = {
+    ticks(node, 1).await
+}
+
+/// The same with several in a row; says whether the last one still found something.
+async fn ticks(node: &Node, count: usize) -> bool {
+    // Several follow on a tick that found something, and one in vain records nothing.
+    let due = count > 1 || {
         let view = node.store().view();
-        view.ledger().is_some() && decide(view.as_ref(), &command).is_ok()
+        view.ledger().is_some() && decide(view.as_ref(), &command(node)).is_ok()
     };
     if !due {
         return false;
     }
-    match node.batcher().submit(command).await {
-        Ok(settled) => !matches!(settled.answer, CommandAnswer::Refused(_)),
+    match try_join_all((0..count).map(|_| node.batcher().submit(command(node)))).await {
+        Ok(settled) => !settled.iter().any(|settled| matches!(settled.answer, CommandAnswer::Refused(_))),
         Err(error) => {
             tracing::info!(%error, "what has ended is recorded later");
             false

@@ -1,4 +1,4 @@
-//! What a node watches of its own Raft: who the members are, and whether the core still runs.
+//! What a node watches of its own Raft: who the members are, how long the log is, and whether the core still runs.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,6 +9,18 @@ use crate::node::Node;
 
 /// The exit code of a process that cannot go on: it is to be restarted or replaced.
 const CANNOT_GO_ON: i32 = 3;
+
+/// Bytes of Raft entries after which a snapshot is due, however few they are.
+const SNAPSHOT_BYTES: u64 = 128 << 20;
+
+/// A start reads the whole Raft log, and openraft bounds it by the number of its entries only.
+pub async fn bound_log(node: Arc<Node>) {
+    while tokio::time::timeout(Duration::from_secs(1), node.stopped()).await.is_err() {
+        if node.store().bytes_since_snapshot() >= SNAPSHOT_BYTES && node.raft().trigger().snapshot().await.is_err() {
+            return;
+        }
+    }
+}
 
 /// Tells the network and the clock who the members are, at once and with every change: a corrected address holds for connections that
 /// exist, and a new voter's clock counts.
@@ -36,6 +48,8 @@ pub async fn stop_when_raft_stops(node: Arc<Node>) {
         if let Err(fatal) = &metrics.borrow_watched().running_state {
             break fatal.to_string();
         }
+        // The metrics change several times with each entry, and each change would wake a thread.
+        tokio::time::sleep(Duration::from_millis(20)).await;
         tokio::select! {
             changed = metrics.changed() => if changed.is_err() { break "its core panicked; see above".to_owned() },
             () = node.stopped() => return,

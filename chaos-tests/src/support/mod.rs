@@ -14,4 +14,5 @@ pub mod real_cluster;
 pub mod sim_cluster;
 pub mod sim_network;
 pub mod test_node;
+pub mod torn_database;
 pub mod transfer;

@@ -113,7 +113,8 @@ async fn work(nodes: Vec<SimNode>, oracle: Oracle, seed: u64, stop: Arc<AtomicBo
             tokio::time::sleep(Duration::from_millis(5)).await;
             continue;
         };
-        let calls: Vec<Command> = (0..dice.between(1, 8)).map(|_| author.evaluate()).collect();
+        // Small batches are recorded where they are decided, large ones on another thread.
+        let calls: Vec<Command> = (0..dice.between(1, 20)).map(|_| author.evaluate()).collect();
         join_all(calls.iter().map(|call| ask(leader, &oracle, call))).await;
         if dice.below(40) == 0 {
             let start = leader.store.view().progress().map_or(0, |progress| progress.span_start.0);

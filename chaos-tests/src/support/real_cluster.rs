@@ -48,7 +48,9 @@ impl RealCluster {
         let dir = std::env::temp_dir().join(format!("assent-chaos-{name}-{}", std::process::id()));
         let mut spec = ClusterSpec::new(&dir);
         spec.origin = "assent.test/chaos".to_owned();
-        spec.environment = [("ASSENT_LOG".to_owned(), "info".to_owned())].into();
+        // `cap` counts addresses, of which the allocator would set a gigabyte aside at once.
+        let environment = [("ASSENT_LOG", "info"), ("MIMALLOC_ARENA_RESERVE", "32MiB")];
+        spec.environment = environment.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
         adjust(&mut spec);
         let cluster = Cluster::create(spec, programs).await;
         let cluster = cluster.unwrap_or_else(|error| panic!("{error}; the nodes' logs are in {}", dir.display()));
@@ -258,10 +260,11 @@ impl Load {
 
     /// Waits until that many more decisions were acknowledged.
     pub async fn more(&self, count: usize) {
-        let goal = self.acknowledged().len() + count;
+        let have = || self.acknowledged.lock().unwrap().len();
+        let goal = have() + count;
         let until = Instant::now() + Duration::from_secs(60);
-        while self.acknowledged().len() < goal {
-            let have = self.acknowledged().len();
+        while have() < goal {
+            let have = have();
             assert!(Instant::now() < until, "{have} of {goal} decisions after 60 s");
             tokio::time::sleep(Duration::from_millis(20)).await;
         }

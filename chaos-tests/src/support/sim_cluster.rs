@@ -2,10 +2,8 @@
 //! between them. The power of all of them can be cut at once.
 
 use std::collections::BTreeMap;
-use std::fs::OpenOptions;
-use std::os::unix::fs::FileExt;
-use std::path::{Path, PathBuf};
-use std::sync::{Arc, Weak};
+use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use assent_kernel::command::Command;
@@ -31,6 +29,7 @@ use super::commands::{origin, receipt_key};
 use super::dice::Dice;
 use super::lone_store::{STORAGE_KEY, open_store};
 use super::sim_network::{Socket, Switchboard};
+use super::torn_database::tear_database;
 
 /// The nodes' ids.
 pub const NODES: [u64; 3] = [1, 2, 3];
@@ -189,21 +188,21 @@ impl SimCluster {
             disk.cut_power_after(0);
         }
         let Running { runtime, nodes } = self.running.take().expect("the power is on");
-        let stores: Vec<Weak<Store>> = nodes.iter().map(|node| Arc::downgrade(&node.store)).collect();
+        let stores: Vec<Arc<Store>> = nodes.iter().map(|node| node.store.clone()).collect();
         // A hanging sync comes back with an error: the power is off.
         self.disks.values().for_each(|disk| disk.release_syncs());
         self.board.unplug_all();
         drop(nodes);
         runtime.shutdown_timeout(Duration::from_secs(20));
-        wait_until("all of a node is gone with its power", || stores.iter().all(|store| store.strong_count() == 0));
+        wait_until("all of a node is gone with its power", || stores.iter().all(|store| Arc::strong_count(store) == 1));
         let hard = dice.below(2) == 0;
-        for (node, disk) in &self.disks {
+        for ((node, disk), store) in self.disks.iter().zip(stores) {
             if hard {
                 disk.crash_to_synced();
             } else {
                 disk.crash(dice.next());
             }
-            tear_database(&self.data_dir(*node), dice, hard);
+            tear_database(store, &self.data_dir(*node), dice, hard);
         }
     }
 
@@ -244,31 +243,5 @@ fn wait_until(what: &str, mut is_so: impl FnMut() -> bool) {
     while !is_so() {
         assert!(Instant::now() < until, "not within 30 s: {what}");
         std::thread::sleep(Duration::from_millis(5));
-    }
-}
-
-/// What power loss does to RocksDB: its table files and all closed logs are synced, the log it was writing is not. Any
-/// beginning of that log may be left, or all of it with a damaged byte; nothing of it after a hard loss of power.
-fn tear_database(data_dir: &Path, dice: &mut Dice, hard: bool) {
-    let active = std::fs::read_to_string(data_dir.join("db/active")).unwrap();
-    let folder = data_dir.join("db").join(active.trim_end());
-    let names = std::fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().path());
-    let newest = names.filter(|path| path.extension().is_some_and(|e| e == "log")).max();
-    let Some(log) = newest else { return };
-    let file = OpenOptions::new().read(true).write(true).open(&log).unwrap();
-    let length = file.metadata().unwrap().len();
-    if length == 0 || hard {
-        return file.set_len(0).unwrap();
-    }
-    let at = dice.below(length);
-    match dice.below(4) {
-        0 => {}
-        1 => {
-            let mut byte = [0];
-            file.read_exact_at(&mut byte, at).unwrap();
-            byte[0] ^= 1 << dice.below(8);
-            file.write_all_at(&byte, at).unwrap();
-        }
-        _ => file.set_len(at).unwrap(),
     }
 }

@@ -33,6 +33,7 @@ mod silent_connections;
 mod slow_node_catches_up;
 mod snapshot_round_trip;
 mod stored_ledgers;
+mod two_stages;
 mod unreadable_batches;
 mod upgraded_ledger;
 mod wide_area;

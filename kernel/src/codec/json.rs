@@ -2,6 +2,7 @@
 //!
 //! What is absent means nothing: no value, no items, or the usual. Reading refuses a field that says so in words, for a body has one JSON form.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use assent_ledger::hash::{Hash, hex_fixed};
@@ -12,7 +13,7 @@ use assent_ledger::seal::BodyError;
 use core::marker::PhantomData;
 
 /// The fields of an object that is being made.
-pub type Object = BTreeMap<String, Value>;
+pub type Object = Vec<(Cow<'static, str>, Value)>;
 
 /// The fields of an object that have not been read yet.
 pub struct Fields<'a> {
@@ -77,11 +78,16 @@ pub trait Fielded: Sized {
     /// Takes its fields.
     fn take(fields: &mut Fields<'_>) -> Result<Self, BodyError>;
 
+    /// Its fields.
+    fn fields(&self) -> Object {
+        let mut object = Object::with_capacity(18);
+        self.put(&mut object);
+        object
+    }
+
     /// The object.
     fn to_object(&self) -> Value {
-        let mut object = Object::new();
-        self.put(&mut object);
-        Value::Map(object)
+        self.fields().into_iter().fold(Value::empty_map(), |object, (key, value)| object.with(key, value))
     }
 
     /// Reads an object that has these fields and no others.
@@ -185,7 +191,7 @@ impl Shown<Time> for Clock {
 
 impl<T: Json> Member<T> for Plain {
     fn put(value: &T, name: &'static str, object: &mut Object) {
-        object.insert(name.to_owned(), value.to_json());
+        object.push((name.into(), value.to_json()));
     }
 
     fn take(fields: &mut Fields<'_>, name: &'static str) -> Result<T, BodyError> {
@@ -216,7 +222,7 @@ impl<T: Fielded> Member<T> for Flat {
 impl<T, F: Shown<T>> Member<Option<T>> for One<F> {
     fn put(value: &Option<T>, name: &'static str, object: &mut Object) {
         if let Some(value) = value {
-            object.insert(name.to_owned(), F::show(value));
+            object.push((name.into(), F::show(value)));
         }
     }
 
@@ -230,7 +236,7 @@ macro_rules! always {
     ($([$($bound:tt)*] $form:ty: $type:ty;)*) => {
         $(impl<$($bound)*> $crate::codec::json::Member<$type> for $form {
             fn put(value: &$type, name: &'static str, object: &mut $crate::codec::json::Object) {
-                object.insert(name.to_owned(), <$form as $crate::codec::json::Shown<$type>>::show(value));
+                object.push((name.into(), <$form as $crate::codec::json::Shown<$type>>::show(value)));
             }
 
             fn take(
@@ -253,7 +259,7 @@ always! {
 impl<T: Default + PartialEq, F: Shown<T>> Member<T> for Rare<F> {
     fn put(value: &T, name: &'static str, object: &mut Object) {
         if *value != T::default() {
-            object.insert(name.to_owned(), F::show(value));
+            object.push((name.into(), F::show(value)));
         }
     }
 
@@ -270,7 +276,7 @@ impl<T: Default + PartialEq, F: Shown<T>> Member<T> for Rare<F> {
 impl<T, F: Shown<T>, const MAX: usize> Member<Vec<T>> for List<F, MAX> {
     fn put(value: &Vec<T>, name: &'static str, object: &mut Object) {
         if !value.is_empty() {
-            object.insert(name.to_owned(), Value::List(value.iter().map(F::show).collect()));
+            object.push((name.into(), Value::List(value.iter().map(F::show).collect())));
         }
     }
 
@@ -286,7 +292,7 @@ impl<T, F: Shown<T>, const MAX: usize> Member<Vec<T>> for List<F, MAX> {
 
 impl<T: Json + Ord, const MIN: usize, const MAX: usize> Member<Vec<T>> for Ascending<MIN, MAX> {
     fn put(value: &Vec<T>, name: &'static str, object: &mut Object) {
-        object.insert(name.to_owned(), Value::List(value.iter().map(T::to_json).collect()));
+        object.push((name.into(), Value::List(value.iter().map(T::to_json).collect())));
     }
 
     fn take(fields: &mut Fields<'_>, name: &'static str) -> Result<Vec<T>, BodyError> {

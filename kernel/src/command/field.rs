@@ -3,6 +3,7 @@
 //!
 //! Names that callers choose end up in leaves, which live for ever: they are short and of a plain alphabet, so that no free text gets there.
 
+use assent_ledger::alphabet::Alphabet;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{NodeId, Seq, TenantId, Time, TreeSize};
 use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated, SealReason, SpanAnchored, SpanCosigned};
@@ -106,8 +107,8 @@ forms! {
 
 /// Whether a text is 1 to `max` letters, digits or some signs.
 pub(super) fn is_name(text: &str, max: usize) -> bool {
-    let plain = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b':' | b'/' | b'@' | b'#' | b'-');
-    (1..=max).contains(&text.len()) && text.bytes().all(plain)
+    const PLAIN: Alphabet<8> = Alphabet::of([*b"az", *b"AZ", *b"09", *b"-/", *b"__", *b"::", *b"@@", *b"##"]);
+    (1..=max).contains(&text.len()) && PLAIN.spells(text)
 }
 
 fn is_media_type(text: &str) -> bool {

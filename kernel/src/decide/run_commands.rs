@@ -117,7 +117,7 @@ fn in_run(event: Event, run_id: &str) -> Event {
 
 /// The reason in words is a payload, if one was given.
 fn justified(mut event: Event, justification: &[u8]) -> Event {
-    debug_assert!(matches!(event.body, EventBody::RunModeChanged(_)), "only modes are justified here");
+    assert!(matches!(event.body, EventBody::RunModeChanged(_)), "only modes are justified here");
     if !justification.is_empty() {
         let content_type = "text/plain; charset=utf-8".to_owned();
         event.payloads.push(PayloadIntent { role: JUSTIFICATION_ROLE, content_type, bytes: justification.to_vec() });

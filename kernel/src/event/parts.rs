@@ -121,9 +121,9 @@ macro_rules! targets {
             const WHAT: &'static str = $key;
 
             fn put(&self, object: &mut Object) {
-                object.insert($key.to_owned(), Value::str(self.kind()));
+                object.push(($key.into(), Value::str(self.kind())));
                 if !self.name().is_empty() {
-                    object.insert("name".to_owned(), Value::str(self.name()));
+                    object.push(("name".into(), Value::str(self.name())));
                 }
             }
 

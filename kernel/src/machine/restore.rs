@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use assent_ledger::chain::TenantHead;
-use assent_ledger::hash::Hash;
+use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::{Origin, TenantId, TreeSize};
 use assent_ledger::map::opaque_tenant_id;
 use assent_ledger::trie::StateTrie;
@@ -48,7 +48,7 @@ impl Machine {
         if frontier.size() != head.size {
             return Err(RestoreError::Frontier { head: head.size, frontier: frontier.size() });
         }
-        let mut trie = StateTrie::new();
+        let mut digests = Vec::new();
         let mut version = FIRST_VERSION;
         let mut opaque = BTreeMap::from([(TenantId::system(), opaque_of_system(&origin))]);
         for (key_bytes, value) in records {
@@ -56,7 +56,7 @@ impl Machine {
             if !key.in_trie() {
                 continue;
             }
-            trie.insert(&key_bytes, &value);
+            digests.push((sha256(&[&key_bytes]), sha256(&[&value])));
             match &key {
                 StateKey::Tenant(name) => {
                     if let Record::Tenant(record) = Record::decode(&key, &value)? {
@@ -71,6 +71,10 @@ impl Machine {
                 _ => {}
             }
         }
+        // In the order of their keys, records go down paths of the trie that are in the processor's cache.
+        digests.sort_unstable_by_key(|(key, _)| key.0.first_chunk().copied().map(u64::from_be_bytes));
+        let mut trie = StateTrie::new();
+        digests.into_iter().for_each(|(key, value)| trie.insert_digests(key, value));
         let mut tenants = BTreeMap::new();
         for (name, head) in tenant_heads {
             let Some(opaque) = opaque.get(&name).copied() else { return Err(RestoreError::Tenant { tenant: name }) };

@@ -5,7 +5,7 @@ use assent_ledger::ids::{TenantId, Time, TreeSize};
 use assent_ledger::seal::SealReason;
 
 use super::*;
-use crate::command::{Agent, Caller, Evaluate, RequestId, Role};
+use crate::command::{Agent, Caller, CommandBody, Evaluate, RequestId, Role};
 use crate::event::EventBody;
 use crate::reason::ReasonCode;
 use crate::stamp::Stamp;

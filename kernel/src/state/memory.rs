@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use assent_ledger::hash::Hash;
 
+use super::by_kind::ByKind;
 use super::{Record, StateKey, StateRead, compile_stored};
 use crate::bundle::CompiledBundle;
 use crate::codec::CodecError;
@@ -12,9 +13,7 @@ use crate::codec::CodecError;
 /// All records, by key, and the compiled bundles.
 #[derive(Clone, Default)]
 pub struct MemoryState {
-    /// By the number of the key's kind, then by key: what is asked for in every decision stands among few of its kind, however many
-    /// requests are remembered.
-    records: Vec<BTreeMap<StateKey, Arc<Record>>>,
+    records: ByKind<Arc<Record>>,
     compiled: BTreeMap<Hash, Arc<CompiledBundle>>,
 }
 
@@ -27,8 +26,8 @@ impl MemoryState {
     /// Takes in what a batch changed: dropped buckets first, then the records.
     pub fn commit(&mut self, changes: &[(StateKey, Option<Arc<Record>>)], dropped_buckets: &[u64]) {
         for bucket in dropped_buckets {
-            for kind in &mut self.records {
-                kind.retain(|key, _| !matches!(key, StateKey::Request(b, ..) if *b == *bucket));
+            for key in self.records.requests(*bucket) {
+                self.records.set(&key, None);
             }
         }
         for (key, record) in changes {
@@ -43,20 +42,12 @@ impl MemoryState {
                 None => self.compiled.remove(hash),
             };
         }
-        let number = usize::from(key.number());
-        if self.records.len() <= number {
-            self.records.resize_with(number + 1, BTreeMap::new);
-        }
-        let Some(kind) = self.records.get_mut(number) else { return };
-        match record {
-            Some(record) => kind.insert(key.clone(), record),
-            None => kind.remove(key),
-        };
+        self.records.set(key, record);
     }
 
     /// Every record, by the number of the key's kind, then by key.
     pub fn records(&self) -> impl Iterator<Item = (&StateKey, &Arc<Record>)> {
-        self.records.iter().flatten()
+        self.records.iter()
     }
 
     /// Every record as bytes, in the same order.
@@ -78,7 +69,7 @@ impl MemoryState {
 
 impl StateRead for MemoryState {
     fn get(&self, key: &StateKey) -> Option<Arc<Record>> {
-        self.records.get(usize::from(key.number()))?.get(key).cloned()
+        self.records.get(key).cloned()
     }
 
     fn bundle(&self, hash: &Hash) -> Option<Arc<CompiledBundle>> {

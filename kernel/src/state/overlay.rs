@@ -7,6 +7,7 @@ use std::sync::Arc;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 
+use super::by_kind::ByKind;
 use super::{Changes, Compiled, Record, StateKey, StateRead, StateWrite, compile_runtime};
 use crate::bundle::{CompiledBundle, RuntimeRules};
 
@@ -16,13 +17,13 @@ type Runtimes = BTreeMap<(Hash, Hash), Option<Arc<RuntimeRules>>>;
 /// A view of `base` with changes. Either all changes of a command stay or none: `savepoint`, then `rollback` to undo.
 pub struct Overlay<'a, S: StateRead + ?Sized> {
     base: &'a S,
-    writes: BTreeMap<StateKey, Option<Arc<Record>>>,
+    writes: ByKind<Option<Arc<Record>>>,
     dropped_buckets: Vec<u64>,
     /// What stood in `writes` before each change since the savepoint, in the order of the changes.
     undo: Vec<(StateKey, Option<Option<Arc<Record>>>)>,
     dropped_at_savepoint: usize,
     /// Keys whose records changed since they were last taken into the state trie.
-    unhashed: BTreeSet<StateKey>,
+    unhashed: Vec<StateKey>,
     /// Bundles whose source was written in this batch. A cache: what it holds follows from `writes`.
     compiled: RefCell<BTreeMap<Hash, Option<Arc<CompiledBundle>>>>,
     /// Runtime layers that this batch has asked for, by bundle and source. A cache too.
@@ -34,11 +35,11 @@ impl<'a, S: StateRead + ?Sized> Overlay<'a, S> {
     pub const fn new(base: &'a S) -> Self {
         Overlay {
             base,
-            writes: BTreeMap::new(),
+            writes: ByKind::new(),
             dropped_buckets: Vec::new(),
             undo: Vec::new(),
             dropped_at_savepoint: 0,
-            unhashed: BTreeSet::new(),
+            unhashed: Vec::new(),
             compiled: RefCell::new(BTreeMap::new()),
             runtimes: RefCell::new(BTreeMap::new()),
         }
@@ -53,29 +54,26 @@ impl<'a, S: StateRead + ?Sized> Overlay<'a, S> {
     /// Undoes all changes since the last savepoint.
     pub fn rollback(&mut self) {
         while let Some((key, before)) = self.undo.pop() {
-            match before {
-                Some(record) => self.writes.insert(key, record),
-                None => self.writes.remove(&key),
-            };
+            self.writes.set(&key, before);
         }
         self.dropped_buckets.truncate(self.dropped_at_savepoint);
     }
 
     /// Takes the keys whose records changed since this was last asked, in their order. Those of undone changes are among them.
     pub fn take_unhashed(&mut self) -> BTreeSet<StateKey> {
-        core::mem::take(&mut self.unhashed)
+        self.unhashed.drain(..).collect()
     }
 
     /// All changes, by key, and the dropped buckets in the order in which they were dropped.
     pub fn into_changes(self) -> (Changes, Vec<u64>) {
-        (self.writes.into_iter().collect(), self.dropped_buckets)
+        (self.writes.into_sorted(), self.dropped_buckets)
     }
 
     fn write(&mut self, key: StateKey, record: Option<Arc<Record>>) {
+        let before = self.writes.set(&key, Some(record));
         if key.in_trie() {
-            self.unhashed.insert(key.clone());
+            self.unhashed.push(key.clone());
         }
-        let before = self.writes.insert(key.clone(), record);
         self.undo.push((key, before));
     }
 }
@@ -126,10 +124,8 @@ impl<S: StateRead + ?Sized> StateWrite for Overlay<'_, S> {
 
     fn drop_requests(&mut self, bucket: u64) {
         // Rows of this batch go one by one; what the base holds of the bucket goes as a whole, in the shell.
-        let in_bucket = |key: &StateKey| matches!(key, StateKey::Request(b, ..) if *b == bucket);
-        let rows: Vec<StateKey> = self.writes.keys().filter(|key| in_bucket(key)).cloned().collect();
-        for key in rows {
-            let before = self.writes.remove(&key);
+        for key in self.writes.requests(bucket) {
+            let before = self.writes.set(&key, None);
             self.undo.push((key, before));
         }
         self.dropped_buckets.push(bucket);

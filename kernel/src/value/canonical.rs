@@ -29,7 +29,7 @@ impl Value {
 impl Object {
     /// The bytes of the value that this object is.
     pub fn canonical_bytes(&self) -> Vec<u8> {
-        let mut out = Vec::new();
+        let mut out = Vec::with_capacity(1024);
         self.encode(&mut out);
         out
     }

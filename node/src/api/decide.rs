@@ -50,7 +50,7 @@ impl Api {
         match self.place().await? {
             Place::Here => {
                 let caller = self.caller(metadata).await?;
-                let queued = self.queue_evaluation(request, caller).await?;
+                let queued = self.queue_evaluation(request, caller)?;
                 Ok(self.decided(queued).await?)
             }
             Place::Leader(address) => {
@@ -82,7 +82,7 @@ impl Api {
         let mut queued = Vec::with_capacity(request.requests.len());
         for one in request.requests {
             let id = one.request_id.clone();
-            queued.push((id, self.queue_evaluation(one, caller.clone()).await));
+            queued.push((id, self.queue_evaluation(one, caller.clone())));
         }
         let mut results = Vec::with_capacity(queued.len());
         for (id, queued) in queued {
@@ -120,15 +120,15 @@ impl Api {
     }
 
     /// Queues an evaluation, with its redemption right behind it if one is asked for: both are committed, or neither.
-    async fn queue_evaluation(&self, mut request: EvaluateRequest, caller: Caller) -> Result<Asked, ApiError> {
+    fn queue_evaluation(&self, mut request: EvaluateRequest, caller: Caller) -> Result<Asked, ApiError> {
         let untraced = traced::name(&mut request, &caller);
-        Ok(Asked { untraced, ..self.queue_as_it_is(request, caller).await? })
+        Ok(Asked { untraced, ..self.queue_as_it_is(request, caller)? })
     }
 
-    async fn queue_as_it_is(&self, mut request: EvaluateRequest, caller: Caller) -> Result<Asked, ApiError> {
+    fn queue_as_it_is(&self, mut request: EvaluateRequest, caller: Caller) -> Result<Asked, ApiError> {
         let token_audience = std::mem::take(&mut request.token_audience);
         let Some(redeem) = request.redeem.take() else {
-            let evaluation = self.queue(convert::command(request, caller, self.node.stamp())?).await;
+            let evaluation = self.queue(&convert::command(request, caller, self.node.stamp())?)?;
             return Ok(Asked { evaluation, redemption: None, token_audience, untraced: None });
         };
         let (evaluated, subject) = (request.request_id.clone(), request.subject.clone());
@@ -145,7 +145,7 @@ impl Api {
         match (self.answered(asked).await, untraced) {
             (Err(error), Some(untraced)) if error.code == Refusal::RequestIdReused.name() => {
                 let (request, caller) = self.in_first_trace(untraced).ok_or(error)?;
-                self.answered(self.queue_as_it_is(request, caller).await?).await
+                self.answered(self.queue_as_it_is(request, caller)?).await
             }
             (answered, _) => answered,
         }

@@ -76,6 +76,7 @@ impl Metrics {
     pub fn of(mut self, store: &Store) -> Self {
         let r = self.registry.sub_registry_with_prefix("assent");
         r.register("deciding_cpu_seconds", "Processor time of the serial part of applying", store.deciding.0.clone());
+        r.register("recording_cpu_seconds", "Processor time of the part behind it", store.recording.0.clone());
         self
     }
 

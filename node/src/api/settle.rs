@@ -13,7 +13,6 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::ids::{Seq, TenantId};
 use assent_proto::v1::{CommandResponse, EvaluateResponse, RulingResponse};
 use assent_telemetry::call;
-use tokio::task::JoinHandle;
 use tokio::time;
 
 use super::under_way::RequestKey;
@@ -25,48 +24,25 @@ use crate::outcome::ApiError;
 pub struct Queued {
     id: RequestId,
     since: Instant,
-    settled: JoinHandle<Result<Settled, ApiError>>,
+    settled: Waiting,
 }
 
 impl Api {
-    /// Puts a command into the batcher's queue, at once: commands queued one after the other are proposed in that order.
+    /// Puts a command into the batcher's queue, at once: a tenant's commands queued one after the other are proposed in that order.
     ///
     /// What is queued goes on when the caller goes away; its mark as under way stays until it is settled.
-    pub(super) async fn queue(&self, command: Command) -> Queued {
-        let (id, since) = (command.request_id, Instant::now());
-        let mark = self.under_way.enter(RequestKey::of(&command));
-        let (batcher, vouched) = (self.node.batcher().clone(), self.node.admits_as_endorsed(&command.body));
-        let mut submission = Box::pin(async move {
-            vouched?;
-            batcher.submit(command).await
-        });
-        // The first poll is what queues it; the rest is waiting.
-        let at_once = match futures::poll!(submission.as_mut()) {
-            std::task::Poll::Ready(result) => Some(result),
-            std::task::Poll::Pending => None,
-        };
-        let settled = tokio::spawn(async move {
-            let _mark = mark;
-            match at_once {
-                Some(result) => result,
-                None => submission.await,
-            }
-        });
-        Queued { id, since, settled }
+    pub(super) fn queue(&self, command: &Command) -> Result<Queued, ApiError> {
+        self.node.admits_as_endorsed(&command.body)?;
+        let settled = self.node.batcher().queue(command, self.under_way.enter(RequestKey::of(command)))?;
+        Ok(Queued { id: command.request_id, since: Instant::now(), settled })
     }
 
     /// Puts two commands into the queue that are committed together, the second right behind the first.
     pub(super) fn queue_both(&self, first: &Command, second: &Command) -> Result<[Queued; 2], ApiError> {
         self.node.admits_as_endorsed(&second.body)?;
-        let [one, other] = self.node.batcher().submit_both(first, second)?;
-        let queued = |command: &Command, waiting: Waiting| {
-            let mark = self.under_way.enter(RequestKey::of(command));
-            let settled = tokio::spawn(async move {
-                let _mark = mark;
-                waiting.await
-            });
-            Queued { id: command.request_id, since: Instant::now(), settled }
-        };
+        let marks = [first, second].map(|command| self.under_way.enter(RequestKey::of(command)));
+        let [one, other] = self.node.batcher().queue_both([first, second], marks)?;
+        let queued = |command: &Command, settled| Queued { id: command.request_id, since: Instant::now(), settled };
         Ok([queued(first, one), queued(second, other)])
     }
 
@@ -75,9 +51,8 @@ impl Api {
         let left = self.request_timeout().saturating_sub(queued.since.elapsed());
         let settled = match time::timeout(left, queued.settled).await {
             // Once a command was with the batcher, a fence says nothing against its having been committed.
-            Ok(Ok(Err(error))) if error.code == "FENCED" => return Err(errors::after_commit(error)),
-            Ok(Ok(settled)) => settled?,
-            Ok(Err(_)) => return Err(ApiError::unknown("the node stopped while the command was under way")),
+            Ok(Err(error)) if error.code == "FENCED" => return Err(errors::after_commit(error)),
+            Ok(settled) => settled?,
             Err(_) => return Err(errors::timed_out()),
         };
         self.metrics.committed(&settled, queued.since.elapsed());
@@ -91,7 +66,8 @@ impl Api {
 
     /// Queues a command and waits for it.
     pub(super) async fn submit(&self, command: Command) -> Result<(RequestId, Settled), ApiError> {
-        let queued = self.queue(command).await;
+        let queued = self.queue(&command)?;
+        drop(command);
         self.settled(queued).await
     }
 

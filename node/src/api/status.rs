@@ -8,7 +8,6 @@ use assent_kernel::verdict::Verdict;
 use assent_proto::v1::status_response::State;
 use assent_proto::v1::{EvaluateResponse, StatusRequest, StatusResponse};
 use assent_requests::field;
-use openraft::ReadPolicy;
 use openraft::errors::RaftError;
 use tonic::metadata::MetadataMap;
 
@@ -60,7 +59,7 @@ impl Api {
 
     /// A round of heartbeats, then everything applied that was committed when it began: what is read next is current.
     async fn confirm_leadership(&self) -> Result<(), ApiError> {
-        let confirmed = self.node.raft().ensure_linearizable(ReadPolicy::ReadIndex);
+        let confirmed = self.node.catch_up();
         match tokio::time::timeout(self.request_timeout(), confirmed).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(RaftError::Fatal(fatal))) => {

@@ -9,12 +9,12 @@ use assent_ledger::ids::TenantId;
 /// Whose request it is, and its id.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RequestKey {
+    /// The id. It comes first, for it tells most keys apart.
+    pub id: RequestId,
     /// The caller's tenant.
     pub tenant: TenantId,
     /// As of [`Command::principal`].
     pub principal: String,
-    /// The id.
-    pub id: RequestId,
 }
 
 impl RequestKey {

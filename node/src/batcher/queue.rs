@@ -1,22 +1,22 @@
 //! The queue between callers and Raft: commands wait in it as their bytes, so that what is bounded is what there really is. It is bounded
 //! in commands and in bytes, and is emptied in batches that every replica can read.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 
 use assent_kernel::command::{Batch, Command};
 use assent_kernel::limits::BATCH_BYTES_MAX;
+use assent_ledger::ids::TenantId;
 use assent_telemetry::{Span, call};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::sync::mpsc;
 
-use super::Settled;
+use super::Reply;
+use super::fair::{FairQueue, Size};
 use crate::config::Limits;
 use crate::outcome::ApiError;
 
 /// Longest command that a batch has room for, in bytes.
 pub const COMMAND_BYTES_MAX: usize = BATCH_BYTES_MAX - Batch::FRAME_BYTES - Batch::COMMAND_FRAME_BYTES;
-
-/// What a caller waits for.
-pub type Reply = oneshot::Sender<Result<Settled, ApiError>>;
 
 /// A command that waits to be proposed.
 pub struct Proposal {
@@ -28,8 +28,7 @@ pub struct Proposal {
     then: Option<(Vec<u8>, Reply)>,
     /// Its time in the queue, if its call's trace is kept.
     span: Option<Span>,
-    /// Its share of the queue's bytes, given back when it leaves the queue.
-    _room: OwnedSemaphorePermit,
+    since: Instant,
 }
 
 impl Proposal {
@@ -48,58 +47,78 @@ impl Proposal {
         std::iter::once(self.reply).chain(self.then.map(|(_, reply)| reply))
     }
 
-    /// Bytes that it takes in a batch.
-    fn framed_bytes(&self) -> usize {
-        self.commands().map(|command| command.len() + Batch::COMMAND_FRAME_BYTES).sum()
+    /// What it takes in a batch.
+    fn size(&self) -> Size {
+        let bytes = self.commands().map(|command| command.len() + Batch::COMMAND_FRAME_BYTES).sum();
+        Size { commands: self.commands().count(), bytes }
     }
+}
+
+struct Queue {
+    proposals: FairQueue<Proposal>,
+    /// The longest that a proposal of the last batch has waited.
+    wait: Duration,
+}
+
+fn lock(queue: &Mutex<Queue>) -> MutexGuard<'_, Queue> {
+    queue.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The callers' end.
 #[derive(Clone)]
 pub struct Entrance {
-    room: Arc<Semaphore>,
-    proposals: mpsc::Sender<Proposal>,
+    queue: Arc<Mutex<Queue>>,
+    bell: mpsc::Sender<()>,
 }
 
 /// The end at which batches are taken.
 pub struct Exit {
-    proposals: mpsc::Receiver<Proposal>,
-    /// The proposal that the last batch had no room for.
-    carried: Option<Proposal>,
-    commands_max: usize,
-    bytes_max: usize,
+    queue: Arc<Mutex<Queue>>,
+    bell: mpsc::Receiver<()>,
+    batch_max: Size,
 }
 
 /// An empty queue.
 pub fn queue(limits: &Limits) -> (Entrance, Exit) {
-    let room = Semaphore::new(limits.queue_bytes_max.min(Semaphore::MAX_PERMITS));
-    let (sender, proposals) = mpsc::channel(limits.queue_commands_max);
-    let exit =
-        Exit { proposals, carried: None, commands_max: limits.batch_commands_max, bytes_max: limits.batch_bytes_max };
-    (Entrance { room: Arc::new(room), proposals: sender }, exit)
+    // The smallest queue has room for two commands that belong together.
+    let room = Size { commands: limits.queue_commands_max.max(2), bytes: limits.queue_bytes_max };
+    let queue = Arc::new(Mutex::new(Queue { proposals: FairQueue::new(room), wait: Duration::ZERO }));
+    let (ring, bell) = mpsc::channel(1);
+    let batch_max = Size { commands: limits.batch_commands_max, bytes: limits.batch_bytes_max };
+    (Entrance { queue: queue.clone(), bell: ring }, Exit { queue, bell, batch_max })
 }
 
 impl Entrance {
     /// Queues a command, or refuses it at once: memory stays bounded, and the caller knows that nothing happened.
     pub fn enter(&self, command: &Command, reply: Reply) -> Result<(), ApiError> {
-        self.queue(encode(command)?, reply, None)
+        self.queue(&command.caller.tenant, encode(command)?, reply, None)
     }
 
     /// The same for two commands, of which the second comes right behind the first.
     pub fn enter_both(&self, first: (&Command, Reply), second: (&Command, Reply)) -> Result<(), ApiError> {
         let then = (encode(second.0)?, second.1);
-        self.queue(encode(first.0)?, first.1, Some(then))
+        self.queue(&first.0.caller.tenant, encode(first.0)?, first.1, Some(then))
     }
 
-    fn queue(&self, command: Vec<u8>, reply: Reply, then: Option<(Vec<u8>, Reply)>) -> Result<(), ApiError> {
-        let bytes = command.len() + then.as_ref().map_or(0, |(command, _)| command.len());
-        let bytes = u32::try_from(bytes).map_err(|_| ApiError::overloaded())?;
-        let room = self.room.clone().try_acquire_many_owned(bytes).map_err(|_| ApiError::overloaded())?;
-        let span = call::handed_over("queue");
-        self.proposals.try_send(Proposal { command, reply, then, span, _room: room }).map_err(|error| match error {
-            mpsc::error::TrySendError::Full(_) => ApiError::overloaded(),
-            mpsc::error::TrySendError::Closed(_) => ApiError::stopping(),
-        })
+    fn queue(
+        &self,
+        tenant: &TenantId,
+        command: Vec<u8>,
+        reply: Reply,
+        then: Option<(Vec<u8>, Reply)>,
+    ) -> Result<(), ApiError> {
+        if self.bell.is_closed() {
+            return Err(ApiError::stopping());
+        }
+        let proposal = Proposal { command, reply, then, span: call::handed_over("queue"), since: Instant::now() };
+        let mut queue = lock(&self.queue);
+        if !queue.proposals.push(tenant, proposal.size(), proposal) {
+            return Err(ApiError::overloaded_for(queue.wait));
+        }
+        drop(queue);
+        // A bell that rings already need not ring twice.
+        let _ = self.bell.try_send(());
+        Ok(())
     }
 }
 
@@ -123,24 +142,33 @@ impl Exit {
     ///
     /// A command that alone is longer than a batch should be makes a batch of its own, which is within what replicas read.
     pub async fn batch(&mut self) -> Option<Vec<Proposal>> {
-        let first = match self.carried.take() {
-            Some(proposal) => proposal,
-            None => self.proposals.recv().await?,
-        };
-        let mut bytes = Batch::FRAME_BYTES + first.framed_bytes();
-        let mut commands = first.commands().count();
-        let mut batch = vec![first];
-        while commands < self.commands_max {
-            let Ok(next) = self.proposals.try_recv() else { break };
-            bytes += next.framed_bytes();
-            commands += next.commands().count();
-            if bytes > self.bytes_max || commands > self.commands_max {
-                self.carried = Some(next);
-                break;
+        while lock(&self.queue).proposals.held().commands == 0 {
+            self.bell.recv().await?;
+        }
+        Some(self.take())
+    }
+
+    /// The same, but it waits until more is queued than one batch takes.
+    pub async fn full_batch(&mut self) -> Option<Vec<Proposal>> {
+        while lock(&self.queue).proposals.held().fits(self.batch_max) {
+            if self.bell.recv().await.is_none() {
+                return self.batch().await;
             }
+        }
+        Some(self.take())
+    }
+
+    fn take(&self) -> Vec<Proposal> {
+        let mut queue = lock(&self.queue);
+        let (mut batch, mut taken) = (Vec::new(), Size { commands: 0, bytes: Batch::FRAME_BYTES });
+        while let Some((size, next)) =
+            queue.proposals.pop_if(|size| batch.is_empty() || taken.plus(size).fits(self.batch_max))
+        {
+            taken = taken.plus(size);
             batch.push(next);
         }
-        Some(batch)
+        queue.wait = batch.iter().map(|proposal| proposal.since).min().map_or(Duration::ZERO, |since| since.elapsed());
+        batch
     }
 }
 
@@ -150,7 +178,7 @@ mod tests {
     use assent_kernel::command::{Agent, Caller, CommandBody, Evaluate, RequestId, Role};
     use assent_kernel::limits::COMMANDS_PER_BATCH_MAX;
     use assent_kernel::stamp::Stamp;
-    use assent_ledger::ids::{TenantId, Time};
+    use assent_ledger::ids::Time;
 
     fn command(number: u64, input_bytes: usize) -> Command {
         let evaluate = Evaluate {
@@ -181,7 +209,7 @@ mod tests {
     }
 
     fn enter(entrance: &Entrance, command: &Command) -> Result<(), ApiError> {
-        entrance.enter(command, oneshot::channel().0)
+        entrance.enter(command, Reply::new(()).0)
     }
 
     #[tokio::test]
@@ -206,7 +234,7 @@ mod tests {
     async fn two_commands_that_belong_together_leave_in_one_batch() {
         let (entrance, mut exit) = queue(&Limits { batch_commands_max: 3, ..Limits::default() });
         for n in [0, 2, 4] {
-            let reply = || oneshot::channel().0;
+            let reply = || Reply::new(()).0;
             entrance.enter_both((&command(n, 0), reply()), (&command(n + 1, 0), reply())).unwrap();
             enter(&entrance, &command(9, 0)).unwrap();
         }
@@ -234,9 +262,21 @@ mod tests {
         (0..3).for_each(|n| enter(&entrance, &command(n, 100_000)).unwrap());
         let refused = enter(&entrance, &command(3, 100_000)).unwrap_err();
         assert_eq!((refused.code, refused.write.as_str()), ("OVERLOADED", "not-accepted"));
-        enter(&entrance, &command(4, 0)).unwrap();
+        let mut neighbours = command(4, 0);
+        neighbours.caller.tenant = TenantId::new("globex").unwrap();
+        enter(&entrance, &neighbours).unwrap();
         drop(exit.batch().await.unwrap());
         enter(&entrance, &command(5, 100_000)).unwrap();
+    }
+
+    #[test]
+    fn a_refused_caller_hears_how_long_commands_wait() {
+        let (entrance, exit) = queue(&Limits { queue_commands_max: 2, ..Limits::default() });
+        enter(&entrance, &command(0, 0)).unwrap();
+        std::thread::sleep(Duration::from_millis(150));
+        exit.take();
+        let refused = (1..4).find_map(|n| enter(&entrance, &command(n, 0)).err()).unwrap();
+        assert!(refused.to_failure("").retry_after_ms >= 150);
     }
 
     #[test]

@@ -4,6 +4,7 @@ pub mod channels;
 pub mod codec;
 pub mod log_store;
 pub mod network;
+mod notices;
 pub mod open;
 pub mod peer_service;
 pub mod peers;

@@ -23,7 +23,7 @@ use tonic::transport::Channel;
 use super::channels::{Channels, Purpose};
 use super::peers::Peers;
 use super::types::{Member, TypeConfig, Vote};
-use super::wire;
+use super::{notices, wire};
 use crate::clock::LedgerClock;
 use crate::config::RaftTiming;
 use crate::store::snapshot::SnapshotFolder;
@@ -227,6 +227,7 @@ impl PeerConnection {
         let (vote, stalled) = (first.vote, self.network.stalled);
         let sent = Arc::new(AtomicU64::new(0));
         let (counter, traces) = (sent.clone(), self.network.traces.clone());
+        let more = notices::together(more, |request| request.entries.is_empty());
         let requests = futures::stream::iter([first]).chain(more).map(move |request| {
             counter.fetch_add(1, Ordering::AcqRel);
             let traced = traces.told_of(&request.entries);

@@ -1,7 +1,7 @@
 //! Starting from a store that is ahead of its own Raft log.
 //!
 //! An entry is applied when a quorum has it on disk, and this node need not be in that quorum: its own fsync of the entry may still be
-//! under way. When the power goes just then, RocksDB's unsynced log may survive while the Raft log's does not. The store is right, for
+//! under way. When the power goes just then, a table that RocksDB has flushed may survive while the Raft log's end does not. The store is right, for
 //! what it holds was committed; the log is behind, or even holds an entry that lost against the committed one.
 
 use std::io;

@@ -15,8 +15,8 @@
 //! The header is plain so that recovery can find evidence (a later watermark) behind a broken frame without being able
 //! to walk there; it carries its own offset so that bytes from elsewhere cannot pass for such evidence.
 
-pub use assent_ledger::cipher::TAG_BYTES;
-use assent_ledger::cipher::{Cipher, NONCE_BYTES};
+pub use crate::cipher::TAG_BYTES;
+use crate::cipher::{Cipher, NONCE_BYTES};
 
 /// Bytes of a frame header.
 pub const HEADER_BYTES: usize = 40;

@@ -5,7 +5,7 @@ use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
-use assent_ledger::cipher::Cipher;
+use crate::cipher::Cipher;
 
 use super::disk::DiskFile;
 use super::frame::{self, Header, Kind};

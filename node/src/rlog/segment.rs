@@ -16,7 +16,7 @@
 
 use std::io;
 
-use assent_ledger::cipher::Cipher;
+use crate::cipher::Cipher;
 use sha2::{Digest, Sha256};
 
 use super::disk::DiskFile;

@@ -7,7 +7,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use assent_ledger::cipher::Cipher;
+use crate::cipher::Cipher;
 
 use super::disk::{Disk, DiskFile};
 use super::frame::{self, Draft, Kind};
@@ -18,6 +18,9 @@ use crate::files::is_passing;
 
 /// How long to wait for room before a write is tried again.
 const ROOM_PAUSE: Duration = Duration::from_millis(100);
+
+/// Zeros ahead have every byte written twice. That pays for small groups only, whose time is that of the fsync.
+const RESERVED_BELOW_BYTES: usize = 16 << 10;
 
 /// Called when an operation is durable, or when it is not known to be and never will be.
 pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
@@ -105,7 +108,7 @@ pub(super) struct Active {
     pub len: u64,
     /// Bytes known to be fsynced.
     pub durable: u64,
-    /// The file is this long; what lies beyond `len` is zeros.
+    /// The file is at least this long; what lies beyond `len` is zeros.
     pub reserved: u64,
 }
 
@@ -315,7 +318,7 @@ impl Writer {
             return Ok(());
         }
         let end = self.active.len + group.bytes.len() as u64;
-        if end > self.active.reserved {
+        if end > self.active.reserved && group.bytes.len() < RESERVED_BELOW_BYTES {
             self.active.reserved = end.max((end + self.config.reserve_bytes).min(self.config.segment_bytes_max));
             group.bytes.resize((self.active.reserved - self.active.len) as usize, 0);
         }

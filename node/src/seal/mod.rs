@@ -5,9 +5,11 @@
 
 pub mod anchor;
 pub mod attester;
+mod collected;
 pub mod compare;
 pub mod cosigner;
 pub mod gate;
+pub mod recent;
 pub mod sealer;
 pub mod span;
 pub mod start;

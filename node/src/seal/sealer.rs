@@ -217,6 +217,7 @@ async fn cosign(node: &Node, size: TreeSize, first: bool) -> Result<(), SealErro
         manifest: objects.manifest.digest(),
         size,
     };
+    node.batcher().spans().keep(objects);
     submit(node, CommandBody::Cosigned(Box::new(body))).await
 }
 
@@ -226,9 +227,14 @@ fn seal_row(node: &Node, size: TreeSize) -> Result<SealRow, SealError> {
 
 /// Makes a span's objects; the same bytes whenever and wherever it is done.
 pub(super) async fn build(node: &Node, row: &SealRow) -> Result<SpanObjects, SealError> {
+    let recent = node.batcher().spans();
+    if let Some(built) = recent.take_built(row.size) {
+        return Ok(built);
+    }
+    let at_hand = recent.take_sealed(row.size);
     let key = node.log_key_at(row.size).map_err(SealError::Other)?;
     let (store, origin, row) = (node.store().clone(), node.origin().clone(), row.clone());
-    let built = tokio::task::spawn_blocking(move || span::build(&store, &origin, &key, &row)).await;
+    let built = tokio::task::spawn_blocking(move || span::build_of(&store, &origin, &key, &row, at_hand)).await;
     Ok(built.map_err(other)??)
 }
 

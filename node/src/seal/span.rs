@@ -1,16 +1,15 @@
 //! A span's objects. They are a function of what is committed, so that every node and every retry makes the same bytes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use assent_kernel::decide::retention_days;
 use assent_ledger::archive::{
-    Layout, MapPathFile, SpanFolder, SpanMap, SpanName, SpanObject, Unpacked, append_leaf, append_leaf_hash,
-    append_payload,
+    Layout, MapPathFile, SpanFolder, SpanMap, SpanName, SpanObject, Unpacked, append_leaf_hash,
 };
 use assent_ledger::chain::TenantHead;
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::entry::EntryView;
-use assent_ledger::hash::{Hash, leaf_hash, sha256};
+use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::{Origin, Seq, TenantId, TreeSize};
 use assent_ledger::keys::SecretKey;
 use assent_ledger::manifest::{Manifest, ManifestError, ManifestObject};
@@ -19,11 +18,9 @@ use assent_ledger::note::{Note, NoteError, NoteSignature};
 use assent_ledger::seal::SpanSealed;
 use assent_ledger::tree::{SpanTree, consistency_path};
 
+use super::collected::{Collected, Share};
 use crate::store::Store;
 use crate::store::seals::SealRow;
-
-/// Entries that are read from the store at once: bounds what is in memory beside the objects themselves.
-const READ_AT_ONCE: usize = 256;
 
 /// Everything that is written for one span.
 pub struct SpanObjects {
@@ -50,11 +47,23 @@ pub struct SpanError {
 
 /// Makes the objects of a sealed span.
 pub fn build(store: &Store, origin: &Origin, log_key: &SecretKey, seal: &SealRow) -> Result<SpanObjects, SpanError> {
+    build_of(store, origin, log_key, seal, None)
+}
+
+/// The same for a caller that may have the span's entries at hand.
+pub(super) fn build_of(
+    store: &Store,
+    origin: &Origin,
+    log_key: &SecretKey,
+    seal: &SealRow,
+    at_hand: Option<Collected>,
+) -> Result<SpanObjects, SpanError> {
+    let read = || Collected::read(store, seal.start, seal.size);
     let made = || {
         let layout = layout(store, seal.size)?;
-        match lay_out(store, origin, log_key, seal, layout)? {
+        match lay_out(store, origin, log_key, seal, layout, at_hand.map_or_else(read, Ok)?)? {
             // Under version 1 a ledger can have more tenants than its own layout's manifests have room for.
-            None if layout == Layout::PerTenant => lay_out(store, origin, log_key, seal, Layout::Packed),
+            None if layout == Layout::PerTenant => lay_out(store, origin, log_key, seal, Layout::Packed, read()?),
             made => Ok(made),
         }
     };
@@ -69,24 +78,23 @@ fn lay_out(
     log_key: &SecretKey,
     seal: &SealRow,
     layout: Layout,
+    collected: Collected,
 ) -> Result<Option<SpanObjects>, String> {
-    let mut collected = Collected::default();
-    let mut next = seal.start;
-    while next.0 < seal.size.0 {
-        next = collected.read(store, next, seal.size)?;
-    }
     let map = tenant_map(store, seal)?;
     if map.root() != seal.tenant_map_root {
         return Err(format!("tenant map has root {}, the seal says {}", map.root(), seal.tenant_map_root));
     }
-    let span = SpanTree::build(collected.hashes.clone()).map_err(|e| e.to_string())?;
+    let mut leaves = Vec::new();
+    collected.hashes.iter().for_each(|hash| append_leaf_hash(&mut leaves, hash));
+    let span = SpanTree::build(collected.hashes).map_err(|e| e.to_string())?;
+    let view = store.view();
+    let mut shares = Shares::new();
+    for (tenant, share) in collected.tenants {
+        shares.insert(opaque_id(store, &tenant)?, (retention_days(view.as_ref(), &tenant, seal.start), share));
+    }
     let objects = match layout {
-        Layout::PerTenant => collected.into_objects(&map)?,
-        Layout::Packed => {
-            let view = store.view();
-            collected
-                .into_packs(&map, names_all(store, seal)?, |tenant| retention_days(view.as_ref(), tenant, seal.start))?
-        }
+        Layout::PerTenant => per_tenant(leaves, shares, &map)?,
+        Layout::Packed => packed(leaves, shares, &map, names_all(store, seal)?)?,
     };
     let listed: Vec<ManifestObject> = objects
         .iter()
@@ -147,103 +155,40 @@ fn previous(store: &Store, origin: &Origin, seal: &SealRow) -> Result<Option<Has
     Ok(Some(Checkpoint { origin: origin.clone(), size, root }.digest()))
 }
 
-/// What the entries of a span give, by opaque tenant id.
-#[derive(Default)]
-struct Collected {
-    hashes: Vec<Hash>,
-    leaves: Vec<u8>,
-    bundles: BTreeMap<Hash, Vec<u8>>,
-    payloads: BTreeMap<Hash, Vec<u8>>,
-    opaque: BTreeMap<TenantId, Hash>,
+/// By opaque tenant id: the retention class, and what the tenant has in the span.
+type Shares = BTreeMap<Hash, (u32, Share)>;
+type Objects = Vec<(SpanObject, Vec<u8>)>;
+
+/// The first layout's objects.
+fn per_tenant(leaves: Vec<u8>, shares: Shares, map: &TenantMap) -> Result<Objects, String> {
+    let mut objects = vec![(SpanObject::Leaves, leaves)];
+    for (id, (_, Share { bundle, payloads })) in shares {
+        objects.push((SpanObject::TenantBundle(id), bundle));
+        objects.extend((!payloads.is_empty()).then_some((SpanObject::TenantPayloads(id), payloads)));
+    }
+    let paths = map.paths();
+    for leaf in map.leaves() {
+        let path = paths.path(&leaf.id).map_err(|e| e.to_string())?;
+        let file = MapPathFile::new(&leaf, path);
+        objects.push((SpanObject::TenantMap(leaf.id), file.to_string().into_bytes()));
+    }
+    objects.sort_by_key(|(object, _)| *object);
+    Ok(objects)
 }
 
-impl Collected {
-    /// Adds entries from `from` on, some of those before `end`; gives the position after them.
-    fn read(&mut self, store: &Store, from: Seq, end: TreeSize) -> Result<Seq, String> {
-        let left = usize::try_from(end.0.saturating_sub(from.0)).unwrap_or(usize::MAX);
-        let entries = store.entries(from, left.min(READ_AT_ONCE)).map_err(|e| e.to_string())?;
-        // Of each payload the opaque id of its tenant and its commitment, in the order of the entries.
-        let mut payloads: Vec<(Hash, Hash)> = Vec::with_capacity(entries.len());
-        let mut next = from;
-        for (seq, leaf) in &entries {
-            if *seq != next {
-                break;
-            }
-            self.add(store, *seq, leaf, &mut payloads)?;
-            next = Seq(seq.0 + 1);
-        }
-        if next == from {
-            return Err(format!("entry {from} is missing"));
-        }
-        let commitments: Vec<Hash> = payloads.iter().map(|(_, commitment)| *commitment).collect();
-        let ciphertexts = store.ciphertexts(&commitments).map_err(|e| e.to_string())?;
-        for ((id, commitment), ciphertext) in payloads.iter().zip(ciphertexts) {
-            // An erased payload is simply not there any more; its commitment stays in the leaf.
-            if let Some(ciphertext) = ciphertext {
-                append_payload(self.payloads.entry(*id).or_default(), commitment, &ciphertext)
-                    .map_err(|e| e.to_string())?;
-            }
-        }
-        Ok(next)
+/// The second layout's objects: what grows with the tenants is one map, and one pack for each retention class.
+fn packed(leaves: Vec<u8>, mut shares: Shares, map: &TenantMap, names_all: bool) -> Result<Objects, String> {
+    for leaf in map.leaves().filter(|_| names_all) {
+        shares.entry(leaf.id).or_default();
     }
-
-    fn add(&mut self, store: &Store, seq: Seq, leaf: &[u8], payloads: &mut Vec<(Hash, Hash)>) -> Result<(), String> {
-        let hash = leaf_hash(leaf);
-        self.hashes.push(hash);
-        append_leaf_hash(&mut self.leaves, &hash);
-        let view = EntryView::parse(leaf).map_err(|e| format!("entry {seq}: {e}"))?;
-        let tenant = TenantId::new(view.tenant).map_err(|e| e.to_string())?;
-        let id = match self.opaque.get(&tenant) {
-            Some(id) => *id,
-            None => {
-                let id = opaque_id(store, &tenant)?;
-                self.opaque.insert(tenant, id);
-                id
-            }
-        };
-        append_leaf(self.bundles.entry(id).or_default(), leaf).map_err(|e| e.to_string())?;
-        payloads.extend(view.payloads().map(|payload| (id, payload.commitment)));
-        Ok(())
-    }
-
-    fn into_objects(self, map: &TenantMap) -> Result<Vec<(SpanObject, Vec<u8>)>, String> {
-        let mut objects = vec![(SpanObject::Leaves, self.leaves)];
-        objects.extend(self.bundles.into_iter().map(|(id, bytes)| (SpanObject::TenantBundle(id), bytes)));
-        objects.extend(self.payloads.into_iter().map(|(id, bytes)| (SpanObject::TenantPayloads(id), bytes)));
-        let paths = map.paths();
-        for leaf in map.leaves() {
-            let path = paths.path(&leaf.id).map_err(|e| e.to_string())?;
-            let file = MapPathFile::new(&leaf, path);
-            objects.push((SpanObject::TenantMap(leaf.id), file.to_string().into_bytes()));
-        }
-        objects.sort_by_key(|(object, _)| *object);
-        Ok(objects)
-    }
-
-    /// The second layout's objects: what grows with the tenants is one map, and one pack for each retention class.
-    fn into_packs(
-        mut self,
-        map: &TenantMap,
-        names_all: bool,
-        class: impl Fn(&TenantId) -> u32,
-    ) -> Result<Vec<(SpanObject, Vec<u8>)>, String> {
-        let mut ids: BTreeSet<Hash> = self.bundles.keys().copied().collect();
-        if names_all {
-            ids.extend(map.leaves().map(|leaf| leaf.id));
-        }
-        let classes: BTreeMap<Hash, u32> = self.opaque.iter().map(|(tenant, id)| (*id, class(tenant))).collect();
-        let unpacked = |id| Unpacked {
-            id,
-            head: map.get(&id).map(|leaf| TenantHead { count: leaf.count, last: leaf.last }),
-            days: classes.get(&id).copied().unwrap_or_default(),
-            bundle: self.bundles.remove(&id).unwrap_or_default(),
-            payloads: self.payloads.remove(&id).unwrap_or_default(),
-        };
-        let (map, packs) = SpanMap::pack(ids.into_iter().map(unpacked).collect()).map_err(|e| e.to_string())?;
-        let mut objects = vec![(SpanObject::Leaves, self.leaves), (SpanObject::Map, map.to_string().into_bytes())];
-        objects.extend(packs.into_iter().map(|(days, bytes)| (SpanObject::Pack(days), bytes)));
-        Ok(objects)
-    }
+    let unpacked = |(id, (days, Share { bundle, payloads }))| {
+        let head = map.get(&id).map(|leaf| TenantHead { count: leaf.count, last: leaf.last });
+        Unpacked { id, head, days, bundle, payloads }
+    };
+    let (map, packs) = SpanMap::pack(shares.into_iter().map(unpacked).collect()).map_err(|e| e.to_string())?;
+    let mut objects = vec![(SpanObject::Leaves, leaves), (SpanObject::Map, map.to_string().into_bytes())];
+    objects.extend(packs.into_iter().map(|(days, bytes)| (SpanObject::Pack(days), bytes)));
+    Ok(objects)
 }
 
 /// A tenant's opaque id, from its record.

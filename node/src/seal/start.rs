@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use assent_ledger::ids::NodeId;
 use assent_proto::v1::{StandingRequest, StandingResponse};
-use openraft::ReadPolicy;
 use tokio::time::timeout;
 
 use super::anchor::attended;
@@ -50,7 +49,7 @@ pub async fn run(node: Arc<Node>) {
 /// The leader's part. Nothing was written in its term so far; a crash anywhere in here leaves the comparison to the next leader.
 async fn compare_here(node: &Node) {
     // Everything that was committed before this term is applied first: the store alone may be behind the Raft log.
-    if node.raft().ensure_linearizable(ReadPolicy::ReadIndex).await.is_err() {
+    if node.catch_up().await.is_err() {
         return;
     }
     let slow = || node.gate().hold(format!("{}; mend it, {OVERRIDE}", node.anchor().silent()));
@@ -92,7 +91,7 @@ async fn ask(node: &Node, leader: NodeId, member: &Member) {
 
 /// The answer to another node's question. A quorum confirms that this node leads: one that was cut off would vouch for an old ledger.
 pub async fn standing(node: &Node) -> StandingResponse {
-    if !node.is_leader() || node.raft().ensure_linearizable(ReadPolicy::ReadIndex).await.is_err() {
+    if !node.is_leader() || node.catch_up().await.is_err() {
         return StandingResponse::default();
     }
     let reason = node.gate().held().unwrap_or_default();

@@ -4,7 +4,7 @@ use assent_kernel::event::EventBody;
 use assent_kernel::machine::{AppliedBatch, AppliedEntry, encode_tenant_head};
 use assent_kernel::state::StateKey;
 use assent_ledger::ids::{TenantId, TreeSize};
-use assent_ledger::payload::{unwrap_key, wrap_key};
+use assent_ledger::payload::{unwrap_key, wrap_key_with};
 use zeroize::Zeroizing;
 
 use super::columns::{Column, entry_key, meta, node_key, run_index_key, seal_key, tenant_index_key};
@@ -13,7 +13,11 @@ use super::generation::Generation;
 use super::load;
 use super::seals::{AnchoredRow, CosignedRow, SealRow};
 use super::secrets::StorageKey;
+use crate::cipher;
 use crate::raft::types::{LogId, StoredMembership};
+
+/// What an entry with its payload, indexes and records takes in a RocksDB batch.
+const USUAL_ENTRY_BYTES: usize = 3_500;
 
 /// Why a batch cannot be written: the node stops.
 #[derive(Debug, thiserror::Error)]
@@ -32,7 +36,7 @@ fn inconsistent(error: impl core::fmt::Display) -> CommitError {
 
 /// Writes what a Raft entry came to.
 ///
-/// A crash before the write leaves the state before the entry, and the Raft log applies it again with the same result; after the write,
+/// A crash before it is flushed leaves a state before the entry, and the Raft log applies it again with the same result; after that,
 /// the entry is applied as a whole, `last_applied` with it, and is never applied twice.
 pub fn commit(
     generation: &Generation,
@@ -40,7 +44,7 @@ pub fn commit(
     applied: &AppliedBatch,
     log_id: &LogId,
 ) -> Result<(), CommitError> {
-    let mut batch = generation.db.batch();
+    let mut batch = generation.db.batch_of(applied.entries.len() * USUAL_ENTRY_BYTES);
     for bucket in &applied.dropped_buckets {
         let from = StateKey::request_prefix(*bucket);
         let to = StateKey::request_prefix(bucket.saturating_add(1));
@@ -62,7 +66,10 @@ pub fn commit(
         put_payloads(&mut batch, entry, &mut keys)?;
     }
     erase(&mut batch, generation, applied, &mut keys)?;
-    for (address, hash) in &applied.nodes {
+    // Ascending keys go into a memtable without a search.
+    let mut nodes: Vec<_> = applied.nodes.iter().collect();
+    nodes.sort_by_key(|(address, _)| address.level);
+    for (address, hash) in nodes {
         batch.put(Column::Nodes, &node_key(*address), hash.as_bytes())?;
     }
     for (tenant, head) in &applied.tenant_heads {
@@ -102,7 +109,8 @@ fn put_entry(batch: &mut Batch<'_>, entry: &AppliedEntry) -> Result<(), DbError>
 fn put_payloads(batch: &mut Batch<'_>, entry: &AppliedEntry, keys: &mut TenantKeyring<'_>) -> Result<(), CommitError> {
     for payload in &entry.payloads {
         let tenant_key = keys.get(&entry.tenant)?;
-        let wrapped = wrap_key(&tenant_key, &payload.data_key, &payload.commitment).map_err(inconsistent)?;
+        let wrapped = wrap_key_with(cipher::encrypt, &tenant_key, &payload.data_key, &payload.commitment)
+            .map_err(inconsistent)?;
         batch.put(Column::Payloads, payload.commitment.as_bytes(), &payload.ciphertext)?;
         batch.put(Column::PayloadKeys, payload.commitment.as_bytes(), &wrapped)?;
     }

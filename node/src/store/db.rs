@@ -5,25 +5,12 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use rocksdb::{
-    BlockBasedIndexType, BlockBasedOptions, BottommostLevelCompaction, Cache, ColumnFamilyDescriptor, CompactOptions,
-    DB, DBCompressionType, FlushOptions, IteratorMode, Options, ReadOptions, WriteBatch, WriteOptions,
+    BottommostLevelCompaction, CompactOptions, DB, FlushOptions, IteratorMode, Options, ReadOptions, WriteBatch,
+    WriteOptions,
 };
 
 use super::columns::Column;
-
-/// Memory for cached blocks, in bytes, for all column families together.
-const BLOCK_CACHE_BYTES: usize = 64 << 20;
-/// Size of one memtable, in bytes.
-const MEMTABLE_BYTES: usize = 16 << 20;
-/// Unflushed bytes over all column families after which RocksDB flushes: bounds what a restart replays.
-const UNFLUSHED_BYTES_MAX: usize = 128 << 20;
-/// File handles that one database keeps open, however many tables it has. A node that installs a snapshot has two databases open.
-const OPEN_FILES_MAX: i32 = 256;
-/// Size of a table on the uppermost sorted level, in bytes. Each level below has tables twice as large, so that their number grows
-/// much slower than the database.
-const TABLE_BYTES: u64 = 64 << 20;
-/// Size of RocksDB's list of tables, in bytes, from which on it is written anew. Unlike a table it differs in every snapshot.
-const MANIFEST_BYTES: usize = 1 << 20;
+use super::tuning::{self, OPEN_FILES_MAX, families};
 
 /// How long a process that ends may keep its database open, and how often that is looked at.
 const CLOSES_WITHIN: Duration = Duration::from_secs(10);
@@ -59,18 +46,11 @@ pub type Row = (Box<[u8]>, Box<[u8]>);
 impl Db {
     /// Opens (and creates, if asked) the database in a folder.
     ///
-    /// RocksDB's own log is replayed up to its first torn record: what is lost behind it is applied again from the Raft log, which is
-    /// purged only behind a synced checkpoint.
+    /// It holds what was flushed. The rest is applied again from the Raft log, which is purged only behind a synced checkpoint.
     pub fn open(path: &Path, create: bool) -> Result<Db, DbError> {
-        let mut options = Options::default();
+        let mut options = tuning::options();
         options.create_if_missing(create);
         options.create_missing_column_families(create);
-        options.set_db_write_buffer_size(UNFLUSHED_BYTES_MAX);
-        options.set_max_total_wal_size(UNFLUSHED_BYTES_MAX as u64);
-        options.set_max_background_jobs(2);
-        options.set_keep_log_file_num(4);
-        options.set_max_open_files(OPEN_FILES_MAX);
-        options.set_max_manifest_file_size(MANIFEST_BYTES);
         let until = Instant::now() + CLOSES_WITHIN;
         let inner = loop {
             match DB::open_cf_descriptors(&options, path, families()) {
@@ -134,7 +114,12 @@ impl Db {
 
     /// A batch to be filled and written at once.
     pub fn batch(&self) -> Batch<'_> {
-        Batch { db: self, inner: WriteBatch::default() }
+        self.batch_of(0)
+    }
+
+    /// The same with room for so many bytes.
+    pub fn batch_of(&self, bytes: usize) -> Batch<'_> {
+        Batch { db: self, inner: WriteBatch::with_capacity_bytes(bytes), families: Default::default() }
     }
 
     /// Writes what is in memory to tables. Batches may be written meanwhile.
@@ -152,15 +137,15 @@ impl Db {
         Ok(())
     }
 
+    /// Makes everything written so far survive power loss.
+    pub fn sync(&self) -> Result<(), DbError> {
+        self.flush()
+    }
+
     /// A consistent copy by hard links, with everything flushed and synced.
     pub fn checkpoint(&self, into: &Path) -> Result<(), DbError> {
         let checkpoint = rocksdb::checkpoint::Checkpoint::new(&self.inner).map_err(|e| wrap(&self.path, e))?;
         checkpoint.create_checkpoint(into).map_err(|e| wrap(into, e))
-    }
-
-    /// Makes everything written so far survive power loss.
-    pub fn sync(&self) -> Result<(), DbError> {
-        self.inner.flush_wal(true).map_err(|e| wrap(&self.path, e))
     }
 }
 
@@ -168,46 +153,27 @@ fn wrap(path: &Path, error: rocksdb::Error) -> DbError {
     DbError { path: path.to_owned(), message: error.into_string() }
 }
 
-/// The column families with one cache for all.
-fn families() -> [ColumnFamilyDescriptor; Column::ALL.len()] {
-    let cache = Cache::new_lru_cache(BLOCK_CACHE_BYTES);
-    Column::ALL.map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(column, &cache)))
-}
-
-fn column_options(column: Column, cache: &Cache) -> Options {
-    let mut blocks = BlockBasedOptions::default();
-    blocks.set_block_cache(cache);
-    blocks.set_bloom_filter(10.0, false);
-    blocks.set_format_version(5);
-    // Indexes and filters are cut into blocks and live in the cache: outside of it they would grow with the database.
-    blocks.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
-    blocks.set_partition_filters(true);
-    blocks.set_cache_index_and_filter_blocks(true);
-    blocks.set_pin_l0_filter_and_index_blocks_in_cache(true);
-    blocks.set_pin_top_level_index_and_filter(true);
-    let mut options = Options::default();
-    options.set_block_based_table_factory(&blocks);
-    options.set_target_file_size_base(TABLE_BYTES);
-    options.set_target_file_size_multiplier(2);
-    options.set_write_buffer_size(MEMTABLE_BYTES);
-    options.set_compression_type(match column {
-        // Ciphertexts and hashes do not compress.
-        Column::Payloads | Column::PayloadKeys | Column::TenantKeys | Column::Nodes => DBCompressionType::None,
-        _ => DBCompressionType::Lz4,
-    });
-    options
-}
-
 /// What is written at once or not at all.
 pub struct Batch<'a> {
     db: &'a Db,
     inner: WriteBatch,
+    /// RocksDB finds a family by its name, which takes as long as the put itself.
+    families: [Option<&'a rocksdb::ColumnFamily>; Column::ALL.len()],
 }
 
-impl Batch<'_> {
+impl<'a> Batch<'a> {
+    fn family(&mut self, column: Column) -> Result<&'a rocksdb::ColumnFamily, DbError> {
+        match self.families.get_mut(column as usize) {
+            Some(Some(known)) => Ok(known),
+            Some(unknown) => Ok(unknown.insert(self.db.family(column)?)),
+            None => self.db.family(column),
+        }
+    }
+
     /// Sets a value.
     pub fn put(&mut self, column: Column, key: &[u8], value: &[u8]) -> Result<(), DbError> {
-        self.inner.put_cf(self.db.family(column)?, key, value);
+        let family = self.family(column)?;
+        self.inner.put_cf(family, key, value);
         Ok(())
     }
 
@@ -225,11 +191,11 @@ impl Batch<'_> {
 
     /// Writes everything.
     ///
-    /// A crash before this leaves nothing of the batch, a crash after it all of it, the position included: RocksDB's log holds a batch
-    /// as one record. It is not synced: after power loss the batch may be gone, whole, and the Raft log applies it again.
+    /// The batch is in memory only: the Raft log has what it came from. A crash leaves all of it, the position included, if it was
+    /// flushed, and otherwise nothing of it.
     pub fn write(self) -> Result<(), DbError> {
         let mut options = WriteOptions::default();
-        options.set_sync(false);
+        options.disable_wal(true);
         self.db.inner.write_opt(self.inner, &options).map_err(|e| wrap(&self.db.path, e))
     }
 }
@@ -280,19 +246,19 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().canonicalize().unwrap().join("db");
         let db = Db::open(&path, true).unwrap();
-        let payloads = db.family(Column::Payloads).unwrap();
-        db.inner.set_options_cf(payloads, &[("target_file_size_base", "4096")]).unwrap();
+        let column = db.family(Column::TenantKeys).unwrap();
+        db.inner.set_options_cf(column, &[("target_file_size_base", "4096")]).unwrap();
         let mut batch = db.batch();
         for number in 0..2_000u64 {
-            batch.put(Column::Payloads, &number.to_be_bytes(), &[0; 1024]).unwrap();
+            batch.put(Column::TenantKeys, &number.to_be_bytes(), &[0; 1024]).unwrap();
         }
         batch.write().unwrap();
         db.flush().unwrap();
-        db.compact(Column::Payloads).unwrap();
+        db.compact(Column::TenantKeys).unwrap();
         let most = usize::try_from(OPEN_FILES_MAX).unwrap();
         assert!(tables(&path) > most, "{} tables", tables(&path));
         let read_all = |db: &Db| {
-            assert_eq!(db.scan(Column::Payloads, &[], &[]).unwrap().map(Result::unwrap).count(), 2_000);
+            assert_eq!(db.scan(Column::TenantKeys, &[], &[]).unwrap().map(Result::unwrap).count(), 2_000);
             assert!(open_tables(&path) <= most, "{} of {} tables are open", open_tables(&path), tables(&path));
         };
         read_all(&db);

@@ -15,9 +15,8 @@ use assent_ledger::tree::{NodeAddress, NodeRead};
 use super::columns::{Column, node_key};
 use super::compiled::CompiledBundles;
 use super::db::{Db, DbError};
+use super::halves::Halves;
 
-/// Records kept in memory before the older half is dropped: about 64 MiB at a few hundred bytes each.
-const CACHED_RECORDS_MAX: usize = 200_000;
 /// Compiled runtime layers kept in memory.
 const CACHED_RUNTIMES_MAX: usize = 4_096;
 
@@ -33,37 +32,8 @@ pub struct Generation {
     runtimes: Mutex<HashMap<(Hash, Hash), Arc<RuntimeRules>>>,
 }
 
-/// Two halves: what was used lately is moved to the young one, and when that is full it becomes the old one. Which records are in memory
-/// is invisible to the kernel.
-#[derive(Default)]
-struct RecordCache {
-    young: HashMap<StateKey, Arc<Record>>,
-    old: HashMap<StateKey, Arc<Record>>,
-}
-
-impl RecordCache {
-    fn get(&mut self, key: &StateKey) -> Option<Arc<Record>> {
-        if let Some(record) = self.young.get(key) {
-            return Some(record.clone());
-        }
-        let record = self.old.remove(key)?;
-        self.insert(key.clone(), record.clone());
-        Some(record)
-    }
-
-    fn insert(&mut self, key: StateKey, record: Arc<Record>) {
-        if self.young.len() >= CACHED_RECORDS_MAX / 2 {
-            self.old = std::mem::take(&mut self.young);
-        }
-        self.old.remove(&key);
-        self.young.insert(key, record);
-    }
-
-    fn remove(&mut self, key: &StateKey) {
-        self.young.remove(key);
-        self.old.remove(key);
-    }
-}
+/// For readers; the decider has its own. It knows absent records too.
+type RecordCache = Halves<Option<Arc<Record>>>;
 
 impl Generation {
     /// Around an open database; what was compiled outlasts a generation.
@@ -78,17 +48,13 @@ impl Generation {
     /// Takes in what a batch changed, after it was written.
     pub fn remember(&self, changes: &[(StateKey, Option<Arc<Record>>)]) {
         let mut cache = self.cache();
-        for (key, record) in changes {
-            match record {
-                // A request is looked up once, by a retry, if ever: it is not worth the memory.
-                _ if matches!(key, StateKey::Request(..)) => {}
-                Some(record) => cache.insert(key.clone(), record.clone()),
-                None => cache.remove(key),
-            }
+        for (key, record) in changes.iter().filter(|(key, _)| is_cached(key)) {
+            cache.replace(key, record);
         }
     }
 
-    fn read(&self, key: &StateKey) -> Option<Arc<Record>> {
+    /// A record as the database has it.
+    pub(super) fn read(&self, key: &StateKey) -> Option<Arc<Record>> {
         let bytes = match self.db.get(Column::State, &key.encode()) {
             Ok(bytes) => bytes?,
             Err(error) => stop(&format!("state cannot be read: {error}")),
@@ -127,6 +93,11 @@ impl Generation {
     }
 }
 
+/// A reader looks a request or a decision up once, if ever: they are not worth the memory.
+const fn is_cached(key: &StateKey) -> bool {
+    !matches!(key, StateKey::Request(..) | StateKey::Outstanding(_))
+}
+
 /// Ends the process: a replica that answered in any other way would decide differently from the rest.
 fn stop(reason: &str) -> ! {
     tracing::error!(reason, "stopping: storage cannot be trusted");
@@ -135,18 +106,21 @@ fn stop(reason: &str) -> ! {
 
 impl StateRead for Generation {
     fn get(&self, key: &StateKey) -> Option<Arc<Record>> {
-        if matches!(key, StateKey::Request(..)) {
+        if !is_cached(key) {
             return self.read(key);
         }
         // The lock is held while the database is read: otherwise a reader could put back a record that a batch has just replaced, and
         // the next decision here would differ from the other replicas'.
         let mut cache = self.cache();
         if let Some(record) = cache.get(key) {
-            return Some(record);
+            return record;
         }
-        let record = self.read(key)?;
+        let record = self.read(key);
+        if cache.is_full() {
+            cache.age();
+        }
         cache.insert(key.clone(), record.clone());
-        Some(record)
+        record
     }
 
     fn compiled(&self, hash: &Hash, source: &[u8]) -> Compiled {

@@ -1,21 +1,29 @@
 //! The store: one RocksDB per node, written once per Raft entry, read by everybody.
 
+mod ahead;
+mod apply;
+mod backlog;
 pub mod columns;
 pub mod commit;
 pub mod compiled;
 pub mod db;
 pub mod generation;
+mod halves;
 pub mod load;
 mod read;
+mod recorder;
 pub mod seals;
 pub mod secrets;
 pub mod snapshot;
 pub mod spent;
 pub mod state_machine;
+mod tuning;
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
+use std::time::{Duration, Instant};
 
 use assent_kernel::rules::version_in_force;
 use assent_kernel::state::StateRead;
@@ -26,6 +34,8 @@ use tokio::sync::watch;
 use crate::fence::Fence;
 use crate::files;
 use crate::outdated::Outdated;
+use apply::FirstStage;
+use backlog::Backlog;
 use columns::{Column, meta};
 use compiled::CompiledBundles;
 use db::{Db, DbError};
@@ -86,12 +96,18 @@ pub struct Store {
     snapshots: SnapshotStore,
     bundles: CompiledBundles,
     current: RwLock<View>,
+    first_stage: Mutex<FirstStage>,
+    backlog: Arc<Backlog>,
+    bytes_since_snapshot: AtomicU64,
+    /// What the second stage owns: the machine as of the last written entry.
     applier: Mutex<Loaded>,
     progress: watch::Sender<Progress>,
     fence: Arc<Fence>,
     outdated: Outdated,
     /// What the serial part of applying took.
     pub deciding: spent::Spent,
+    /// What the second stage took.
+    pub recording: spent::Spent,
 }
 
 const ACTIVE_FILE: &str = "active";
@@ -120,18 +136,23 @@ impl Store {
             let (found, expected) = (loaded.machine.origin().to_string(), origin.to_string());
             return Err(LoadError::OtherLedger { found, expected }.into());
         }
+        let (generation, backlog) = (Arc::new(generation), Arc::<Backlog>::default());
         let store = Store {
             root,
             origin,
             storage_key,
             snapshots,
             bundles,
-            current: RwLock::new(Arc::new(generation)),
+            first_stage: Mutex::new(FirstStage::new(&loaded, generation.clone(), backlog.clone())),
+            backlog,
+            bytes_since_snapshot: AtomicU64::new(0),
+            current: RwLock::new(generation),
             applier: Mutex::new(loaded),
             progress: watch::Sender::new(Progress::default()),
             fence,
             outdated: Outdated::default(),
             deciding: spent::Spent::default(),
+            recording: spent::Spent::default(),
         };
         store.announce(&store.applier());
         Ok(Arc::new(store))
@@ -177,8 +198,26 @@ impl Store {
         self.view().db.sync()
     }
 
+    /// Waits until everything that is decided by now can be read.
+    pub async fn written(&self) {
+        if !self.backlog.is_empty() {
+            let backlog = self.backlog.clone();
+            // It fails only when the runtime is gone, and with it the reader.
+            let _ = tokio::task::spawn_blocking(move || backlog.wait()).await;
+        }
+    }
+
+    /// Bytes of the Raft entries that this process has applied since its last snapshot.
+    pub fn bytes_since_snapshot(&self) -> u64 {
+        self.bytes_since_snapshot.load(Ordering::Relaxed)
+    }
+
+    fn first_stage(&self) -> MutexGuard<'_, FirstStage> {
+        self.first_stage.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn applier(&self) -> MutexGuard<'_, Loaded> {
-        // A panic while applying ends the process (see `state_machine`), so a poisoned lock is never seen by anyone who goes on.
+        // A panic while applying ends the process (see `apply`), so a poisoned lock is never seen by anyone who goes on.
         self.applier.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -198,14 +237,22 @@ impl Store {
 
     /// Makes a snapshot of what is applied now.
     pub fn build_snapshot(&self) -> Result<SnapshotFolder, SnapshotError> {
+        let (begun, mut held) = (Instant::now(), Duration::ZERO);
+        self.backlog.wait();
         // Most of what is in memory is on the disk before the applier has to wait.
         self.view().db.flush()?;
-        self.snapshots.build(|folder| {
+        let built = self.snapshots.build(|folder| {
             // The machine says what the copy holds, so nothing may be applied between the two.
-            let mut loaded = self.applier();
+            let (mut loaded, since) = (self.applier(), Instant::now());
             self.view().db.checkpoint(folder)?;
-            Ok(snapshot::describe(&mut loaded))
-        })
+            let header = snapshot::describe(&mut loaded);
+            held = since.elapsed();
+            Ok(header)
+        })?;
+        let (size, files) = (built.header.size, built.header.files.len());
+        let [took_ms, held_ms] = [begun.elapsed(), held].map(|time| time.as_millis() as u64);
+        tracing::info!(size, files, took_ms, held_ms, "snapshot made");
+        Ok(built)
     }
 
     /// Replaces everything by a snapshot's content.
@@ -223,17 +270,20 @@ impl Store {
                 return Err(refused);
             }
         };
+        let (generation, mut first_stage) = (Arc::new(generation), self.first_stage());
+        self.backlog.wait();
         let mut applier = self.applier();
         write_active(&self.root, &name)
             .map_err(|source| SnapshotError::Io { path: self.root.join(ACTIVE_FILE), source })?;
+        *first_stage = FirstStage::new(&loaded, generation.clone(), self.backlog.clone());
         *applier = loaded;
         self.outdated.clear();
         let old = {
             let mut current = self.current.write().unwrap_or_else(PoisonError::into_inner);
-            std::mem::replace(&mut *current, Arc::new(generation))
+            std::mem::replace(&mut *current, generation)
         };
         self.announce(&applier);
-        drop(applier);
+        drop((applier, first_stage));
         tracing::info!(index, size = folder.header.size, "snapshot installed");
         // Readers may still hold the old generation; its folder goes at the next start if it cannot go now.
         if let Some(old) = Arc::into_inner(old) {

@@ -1,42 +1,36 @@
-//! The state machine that openraft drives: decode, decide, evolve, hash, write once, answer.
+//! The state machine that openraft drives.
+//!
+//! openraft takes an entry for applied once it is decided. Answers wait until it is written, and so must a reader that goes by openraft's
+//! position: [`Store::written`].
 
 use std::io;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::time::Duration;
+use std::sync::atomic::Ordering;
 
-use assent_kernel::command::{Batch, CommandBody, Role};
-use assent_kernel::machine::LogPosition;
-use assent_ledger::ids::NodeId;
 use futures::{Stream, StreamExt};
-use openraft::entry::RaftEntry;
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::type_config::alias::SnapshotOf;
-use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder};
+use openraft::{OptionalSend, RaftSnapshotBuilder};
 
-use super::commit::CommitError;
-use super::generation::Generation;
-use super::load::Loaded;
+use super::Store;
+use super::apply::ROOM_PAUSE;
+use super::recorder::Recorder;
 use super::snapshot::{SnapshotError, SnapshotFolder};
-use super::{Store, commit};
 use crate::files;
-use crate::raft::types::{BatchAnswer, CommandBatch, Entry, LogId, SnapshotMeta, StoredMembership, TypeConfig};
+use crate::raft::types::{LogId, SnapshotMeta, StoredMembership, TypeConfig};
 use crate::traces::Traces;
 
-/// How long to wait for room on the disk before a write is tried again.
-const ROOM_PAUSE: Duration = Duration::from_millis(500);
-
 /// The handle that openraft owns.
-#[derive(Clone)]
 pub struct StateMachine {
     store: Arc<Store>,
     traces: Traces,
+    recorder: Recorder,
 }
 
 impl StateMachine {
     /// Over a node's store.
     pub fn new(store: Arc<Store>) -> Self {
-        StateMachine { store, traces: Traces::default() }
+        StateMachine { store, traces: Traces::default(), recorder: Recorder::default() }
     }
 
     /// The same, which has a span for each entry of a trace.
@@ -45,139 +39,11 @@ impl StateMachine {
     }
 }
 
-impl Store {
-    /// Applies one committed Raft entry.
-    ///
-    /// Nothing here may fail and go on: an error that only this replica has would make its record differ. It is returned, openraft
-    /// stops, and the process ends.
-    ///
-    /// Once an entry could not be read, it and all that follow are passed over: openraft takes them for applied, so that it goes on to
-    /// replicate and to vote, while the store's position stays before them. The next start goes on from that position; the log is purged
-    /// only behind a snapshot, which cannot reach beyond it.
-    fn apply(&self, entry: Entry) -> io::Result<BatchAnswer> {
-        let log_id = entry.log_id();
-        let mut loaded = self.applier();
-        if self.outdated.is_up() {
-            self.outdated.pass_over();
-            return Ok(BatchAnswer::NotApplied);
-        }
-        let generation = self.view();
-        let answer = match &entry.payload {
-            EntryPayload::Blank => {
-                when_there_is_room(|| commit::commit_position(&generation, &log_id, None))?;
-                BatchAnswer::default()
-            }
-            EntryPayload::Membership(membership) => {
-                let stored = StoredMembership::new(Some(log_id), membership.clone());
-                when_there_is_room(|| commit::commit_position(&generation, &log_id, Some(&stored)))?;
-                loaded.membership = stored;
-                BatchAnswer::default()
-            }
-            EntryPayload::Normal(CommandBatch { bytes, .. }) => {
-                if let Some(excess) = Batch::excess(bytes) {
-                    // A rule of the record: every replica, of whatever release, passes over this batch and has the same ledger after it.
-                    tracing::error!(%log_id, %excess, "a committed batch is too large for every replica: nothing of it is recorded");
-                    when_there_is_room(|| commit::commit_position(&generation, &log_id, None))?;
-                    BatchAnswer::TooLarge
-                } else {
-                    match Batch::decode(bytes) {
-                        Ok(batch) => self.apply_batch(&mut loaded, &generation, &batch, &log_id)?,
-                        Err(error) => {
-                            self.outdated.raise(log_id.index, &error);
-                            return Ok(BatchAnswer::NotApplied);
-                        }
-                    }
-                }
-            }
-        };
-        loaded.last_applied = Some(log_id);
-        self.announce(&loaded);
-        Ok(answer)
-    }
-
-    fn apply_batch(
-        &self,
-        loaded: &mut Loaded,
-        generation: &Generation,
-        batch: &Batch,
-        log_id: &LogId,
-    ) -> io::Result<BatchAnswer> {
-        let position = LogPosition {
-            index: log_id.index,
-            term: log_id.leader_id.term,
-            leader: NodeId(log_id.leader_id.node_id),
-            membership: loaded.membership.voter_ids().map(NodeId).collect(),
-        };
-        let applied = loaded.machine.apply(generation, batch, &position);
-        when_there_is_room(|| commit::commit(generation, &self.storage_key, &applied, log_id))?;
-        self.compare_cosigned(generation, batch);
-        Ok(BatchAnswer::Applied(Arc::new(applied)))
-    }
-
-    /// Committed cosignatures of a checkpoint that this node does not have: a quorum contradicts it. What the kernel here made of the
-    /// command does not matter: to a replica of another size it is stale, and just that replica must be found out.
-    fn compare_cosigned(&self, generation: &Generation, batch: &Batch) {
-        for command in &batch.commands {
-            let CommandBody::Cosigned(facts) = &command.body else { continue };
-            if command.caller.role != Role::Node {
-                continue;
-            }
-            let own = generation.root_at(facts.size).map(|root| assent_ledger::checkpoint::Checkpoint {
-                origin: self.origin.clone(),
-                size: facts.size,
-                root,
-            });
-            match own {
-                Ok(own) if own.digest() == facts.checkpoint => {}
-                Ok(own) => self.fence.raise(&format!(
-                    "a quorum co-signed another checkpoint of size {} than this node's, whose root is {}",
-                    facts.size, own.root
-                )),
-                Err(error) => {
-                    self.fence.raise(&format!("checkpoint of size {} cannot be recomputed: {error}", facts.size))
-                }
-            }
-        }
-    }
-
-    /// As `apply`, with a panic ending the process: the state may be half changed in memory, and what is on disk is whole.
-    pub(crate) fn apply_or_stop(&self, entry: Entry) -> io::Result<BatchAnswer> {
-        match catch_unwind(AssertUnwindSafe(|| self.deciding.on(|| self.apply(entry)))) {
-            Ok(Ok(answer)) => Ok(answer),
-            Ok(Err(error)) => {
-                tracing::error!(%error, "a committed entry cannot be applied; stopping");
-                Err(error)
-            }
-            Err(_) => {
-                tracing::error!("a panic while applying a committed entry; stopping");
-                std::process::abort()
-            }
-        }
-    }
-}
-
-/// Writes what an entry came to, again and again while the disk is full. The entry is in the Raft log, and nobody is answered before it is
-/// written: a crash while this waits leaves it to be applied at the next start.
-fn when_there_is_room(write: impl Fn() -> Result<(), CommitError>) -> io::Result<()> {
-    let mut told = false;
-    loop {
-        match write() {
-            Err(CommitError::Db(error)) if error.is_out_of_room() => {
-                if !told {
-                    tracing::error!(%error, "the database has no room: applying waits until there is some");
-                    told = true;
-                }
-                std::thread::sleep(ROOM_PAUSE);
-            }
-            written => return written.map_err(io::Error::other),
-        }
-    }
-}
-
 impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
     type SnapshotData = SnapshotFolder;
 
     async fn build_snapshot(&mut self) -> Result<SnapshotOf<TypeConfig, SnapshotFolder>, io::Error> {
+        self.store.bytes_since_snapshot.store(0, Ordering::Relaxed);
         loop {
             let store = self.store.clone();
             match tokio::task::spawn_blocking(move || store.build_snapshot()).await.map_err(io::Error::other)? {
@@ -203,6 +69,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     type SnapshotBuilder = Self;
 
     async fn applied_state(&mut self) -> Result<(Option<LogId>, StoredMembership), io::Error> {
+        self.store.written().await;
         let loaded = self.store.applier();
         Ok((loaded.last_applied, loaded.membership.clone()))
     }
@@ -213,24 +80,26 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     {
         while let Some(item) = entries.next().await {
             let (entry, responder) = item?;
-            let store = self.store.clone();
             let applying = self.traces.begin("apply", &entry.log_id);
-            let answer = tokio::task::block_in_place(|| store.apply_or_stop(entry))?;
-            drop(applying);
-            if let Some(responder) = responder {
-                responder.send(answer);
-            }
+            let answer = Box::new(move |answer| {
+                drop(applying);
+                if let Some(responder) = responder {
+                    responder.send(answer);
+                }
+            });
+            let Self { store, recorder, .. } = self;
+            tokio::task::block_in_place(|| recorder.record(store, entry.log_id, store.decide(&entry), answer))?;
         }
         Ok(())
     }
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self> {
         // While nothing is applied, the next snapshot would be the last one again.
-        (force || !self.store.outdated().is_up()).then(|| self.clone())
+        (force || !self.store.outdated().is_up()).then(|| Self::new(self.store.clone()))
     }
 
     async fn get_snapshot_builder(&mut self) -> Self {
-        self.clone()
+        Self::new(self.store.clone())
     }
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, folder: SnapshotFolder) -> Result<(), io::Error> {

@@ -58,9 +58,9 @@ pub fn is_free_name(name: &str) -> bool {
     name != HEADER_FILE
 }
 
-/// Whether a file is a table: written once by RocksDB, never changed, and so shared by hard links.
+/// Whether a file is a table, or holds the values of one: written once by RocksDB, never changed, and so shared by hard links.
 pub fn is_table(name: &str) -> bool {
-    name.ends_with(".sst")
+    name.ends_with(".sst") || name.ends_with(".blob")
 }
 
 /// Length and SHA-256 of a file.

@@ -23,6 +23,8 @@ pub struct SnapshotStore {
     pub(super) root: PathBuf,
     /// Who uses which snapshot. Locked while folders come and go.
     in_use: Mutex<InUse>,
+    /// Locked while one is made: Raft and the backup both ask for snapshots.
+    making: Mutex<()>,
     /// Locked while something is received: an old and a new leader may both be sending.
     pub(super) receiving: Mutex<Receiving>,
 }
@@ -50,7 +52,7 @@ impl SnapshotStore {
             }
         }
         let receiving = Mutex::new(Receiving::below(&root));
-        Ok(SnapshotStore { root, in_use: Mutex::default(), receiving })
+        Ok(SnapshotStore { root, in_use: Mutex::default(), making: Mutex::default(), receiving })
     }
 
     fn in_use(&self) -> MutexGuard<'_, InUse> {
@@ -64,6 +66,7 @@ impl SnapshotStore {
         &self,
         copy: impl FnOnce(&Path) -> Result<SnapshotHeader, SnapshotError>,
     ) -> Result<SnapshotFolder, SnapshotError> {
+        let _alone = self.making.lock().unwrap_or_else(PoisonError::into_inner);
         let making = self.root.join("snapshot.making");
         remove_folder(&making)?;
         let mut header = copy(&making)?;

@@ -1,0 +1,155 @@
+//! From events to drafts of entries: nonces, ids and salts from the stamp, and the leaf's text without its links.
+//!
+//! The text belongs to the first stage because a leaf that is too long refuses its command, which the next decision must know.
+
+use assent_ledger::entry::{DraftLeaf, Entry, PayloadCommitment};
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::{TenantId, TenantSeq, Time};
+use assent_ledger::map::opaque_tenant_id;
+use assent_ledger::payload::commit;
+
+use super::CommandAnswer;
+use super::decider::{Chain, Deciding};
+use crate::command::{Command, CommandBody};
+use crate::decide;
+use crate::event::{Event, EventBody, PayloadIntent, Ruling};
+use crate::evolve::{EntryFacts, evolve};
+use crate::idempotency::{self, Outcome};
+use crate::refusal::Refusal;
+use crate::stamp::{Purpose, Stamp};
+use crate::state::keys::{DecidedRecord, DecisionTerms, RuledRecord};
+use crate::state::{Changes, Record, StateKey, StateRead};
+use crate::verdict::Verdict;
+
+/// An entry that is not linked, hashed or encrypted yet.
+pub(super) struct Draft {
+    pub(super) event: Event,
+    pub(super) leaf: DraftLeaf,
+    pub(super) time: Time,
+    pub(super) verdict: Option<Verdict>,
+    /// Its tenant's chain with it.
+    pub(super) chain: Chain,
+    pub(super) stamp: Stamp,
+    /// Payloads are counted over the whole command, so that no two share a key.
+    pub(super) first_payload: u32,
+    pub(super) payloads: Vec<PayloadCommitment>,
+    /// Of a seal: what the batch has changed before it, which its digest of the state covers.
+    pub(super) sealed_state: Changes,
+}
+
+impl Deciding<'_> {
+    /// Drafts a command's events and makes them so. On an error the caller undoes both.
+    pub(super) fn draft(&mut self, command: &Command, events: Vec<Event>) -> Result<CommandAnswer, Refusal> {
+        let now = decide::now(&self.overlay, command);
+        let mut outcome = Outcome { first_seq: self.next(), count: 0, decided: None, ruled: None };
+        let first = self.decided.drafts.len();
+        for event in events {
+            let draft = self.entry(&command.stamp, now, event, &mut outcome)?;
+            self.decided.drafts.push(draft);
+            outcome.count += 1;
+        }
+        // The point of no return: from here on nothing fails.
+        for draft in self.decided.drafts.iter().skip(first) {
+            self.decided.tenants.insert(draft.event.tenant.clone(), draft.chain);
+        }
+        // Who answers for a call is told what became of it, not how to redeem it: that is for the one who asked.
+        if !matches!(command.body, CommandBody::Evaluate(_)) {
+            outcome.decided = None;
+        }
+        let Outcome { first_seq, count, decided, ruled } = &outcome;
+        let answer = CommandAnswer::of(*first_seq, *count, decided.as_ref(), ruled.as_ref(), false);
+        idempotency::remember(&mut self.overlay, command, now, outcome);
+        self.decided.tenant_keys.extend(match &command.body {
+            CommandBody::CreateTenant(new) => Some((new.tenant.clone(), new.tenant_key)),
+            // The system's own payloads (the sources of baselines) need a key too.
+            CommandBody::Genesis(_) => Some((TenantId::system(), command.stamp.derive(Purpose::SystemKey, 0))),
+            _ => None,
+        });
+        Ok(answer)
+    }
+
+    fn entry(&mut self, stamp: &Stamp, time: Time, event: Event, outcome: &mut Outcome) -> Result<Draft, Refusal> {
+        let (seq, number, drafts) = (self.next(), outcome.count, &self.decided.drafts);
+        let of_command = drafts.split_at(drafts.len() - number as usize).1;
+        let chain = match of_command.iter().rfind(|draft| draft.event.tenant == event.tenant) {
+            Some(draft) => draft.chain,
+            None => self.chain_before(&event)?,
+        };
+        let first_payload = of_command.last().map_or(0, |last| last.first_payload + last.payloads.len() as u32);
+        let entry = Entry {
+            origin: self.origin.clone(),
+            seq,
+            time,
+            nonce: stamp.derive(Purpose::Nonce, number),
+            tenant: event.tenant.clone(),
+            tseq: TenantSeq(chain.count),
+            prev: Hash::default(),
+            tprev: Hash::default(),
+            kind: event.body.kind().to_owned(),
+            event_id: stamp.derive_uuid(Purpose::Event, number),
+            run_id: event.run_id.clone(),
+            trace_id: event.trace_id.clone(),
+            actor: event.actor.clone(),
+            body: event.body.fields(),
+            payloads: event.payloads.iter().zip(first_payload..).map(|(one, n)| commitment(stamp, one, n)).collect(),
+        };
+        // Shapes were checked, so that what does not encode is too long for a leaf: the same on every replica.
+        let leaf = entry.draft().map_err(|_| Refusal::LeafTooLarge)?;
+        let Entry { event_id, payloads, .. } = entry;
+        let by_role = event.payloads.iter().zip(&payloads).map(|(payload, made)| (payload.role, made.commitment));
+        let facts = EntryFacts { seq, time, event_id, payloads: by_role.collect() };
+        let is_seal = matches!(event.body, EventBody::SpanSealed(_));
+        let sealed_state = if is_seal { self.unhashed() } else { Changes::new() };
+        evolve(&mut self.overlay, &facts, &event);
+        let verdict = note_verdict(stamp, &event, facts, outcome);
+        let chain = Chain { count: chain.count + 1, ..chain };
+        Ok(Draft { event, leaf, time, verdict, chain, stamp: stamp.clone(), first_payload, payloads, sealed_state })
+    }
+
+    fn unhashed(&mut self) -> Changes {
+        let keys = self.overlay.take_unhashed();
+        keys.iter().map(|key| (key.clone(), self.overlay.get(key))).collect()
+    }
+
+    /// The chain of an event's tenant before the command. The entry that creates a tenant names its opaque id.
+    fn chain_before(&self, event: &Event) -> Result<Chain, Refusal> {
+        let tenant = &event.tenant;
+        if let Some(chain) = self.decided.tenants.get(tenant).copied().or_else(|| (self.chain)(tenant)) {
+            return Ok(chain);
+        }
+        let opaque = match (&event.body, self.overlay.get(&StateKey::Tenant(tenant.clone())).as_deref()) {
+            _ if tenant.is_system() => opaque_tenant_id(self.origin, &[0; 32], tenant),
+            (EventBody::TenantCreated(body), _) => body.opaque,
+            (_, Some(Record::Tenant(record))) => record.opaque,
+            _ => return Err(Refusal::TenantUnknown),
+        };
+        Ok(Chain { count: 0, opaque })
+    }
+}
+
+/// The verdict of an event that has one; the command is answered with it.
+fn note_verdict(stamp: &Stamp, event: &Event, facts: EntryFacts, outcome: &mut Outcome) -> Option<Verdict> {
+    if let EventBody::Decision(body) = &event.body {
+        outcome.decided = Some(DecidedRecord {
+            decision_id: facts.event_id,
+            run_id: event.run_id.clone(),
+            verdict: body.verdict,
+            codes: body.codes.clone(),
+            request_salt: stamp.derive(Purpose::RequestSalt, 0),
+            terms: Box::new(DecisionTerms::of(body, &event.payloads)),
+        });
+        return Some(body.verdict);
+    }
+    let Ruling { verdict, codes, details } = event.body.ruling()?;
+    outcome.ruled = Some(RuledRecord { seq: facts.seq, event_id: facts.event_id, verdict, codes, details });
+    Some(verdict)
+}
+
+fn commitment(stamp: &Stamp, payload: &PayloadIntent, number: u32) -> PayloadCommitment {
+    PayloadCommitment {
+        commitment: commit(&stamp.derive(Purpose::Salt, number), &payload.bytes),
+        content_type: payload.content_type.clone(),
+        length: payload.bytes.len() as u64,
+        role: payload.role.to_owned(),
+    }
+}

@@ -1,0 +1,118 @@
+//! The second stage of applying: links, hashes, encryption, the tree and the state's digest. It reads no state, and refuses nothing.
+
+use assent_ledger::chain::{TenantHead, link};
+use assent_ledger::entry::{DraftLeaf, PayloadCommitment};
+use assent_ledger::hash::leaf_hash;
+use assent_ledger::ids::TenantId;
+use assent_ledger::payload::{Encrypt, encrypt_committed};
+use assent_ledger::seal::SpanSealed;
+
+use super::draft::Draft;
+use super::{AppliedBatch, AppliedEntry, DecidedBatch, Machine, SealFacts, SealedPayload, Tenant};
+use crate::event::EventBody;
+use crate::stamp::{Purpose, Stamp};
+use crate::state::{Changes, Record};
+
+impl Machine {
+    /// Records the next batch that this machine's decider has decided. The caller stores what this returns, in one write, before it
+    /// answers anybody.
+    pub fn record(&mut self, decided: DecidedBatch, cipher: Encrypt) -> AppliedBatch {
+        let DecidedBatch { state, dropped_buckets, drafts, tenants, tenant_keys, answers } = decided;
+        let mut batch = AppliedBatch {
+            entries: Vec::with_capacity(drafts.len()),
+            bodies: Vec::with_capacity(drafts.len()),
+            nodes: Vec::with_capacity(2 * drafts.len()),
+            state,
+            dropped_buckets,
+            head: self.head(),
+            tenant_heads: Vec::new(),
+            tenant_keys,
+            answers,
+            sealed: Vec::new(),
+            erased: Vec::new(),
+        };
+        for draft in drafts {
+            self.append(draft, cipher, &mut batch);
+        }
+        self.hash_changes(&batch.state);
+        batch.head = self.head();
+        let head_of = |name: TenantId| self.tenants.get(&name).map(|tenant| (name, tenant.head));
+        batch.tenant_heads = tenants.into_keys().filter_map(head_of).collect();
+        batch
+    }
+
+    fn append(&mut self, draft: Draft, cipher: Encrypt, batch: &mut AppliedBatch) {
+        let Draft { mut event, mut leaf, time, verdict, chain, stamp, first_payload, payloads, sealed_state } = draft;
+        if let EventBody::SpanSealed(seal) = &mut event.body {
+            self.hash_changes(&sealed_state);
+            self.complete(seal, &mut leaf);
+        }
+        let first = || Tenant { head: TenantHead::genesis(&self.origin, &event.tenant), opaque: chain.opaque };
+        let tenant = self.tenants.entry(event.tenant.clone()).or_insert_with(first);
+        let link = link(&self.head, &tenant.head);
+        let leaf = leaf.link(&link.prev, &link.tprev);
+        let hash = leaf_hash(&leaf);
+        (self.head, tenant.head) = (self.head.after(hash, time), tenant.head.after(hash));
+        self.frontier.push_with(hash, |address, hash| batch.nodes.push((address, hash)));
+        let mut tool = None;
+        match &event.body {
+            EventBody::Decision(body) => tool = Some(body.tool.clone()),
+            EventBody::SpanSealed(body) => batch.sealed.push(SealFacts {
+                seq: link.seq,
+                size_after: link.seq.size_after(),
+                root_after: self.frontier.root(),
+                span_start: body.span_start,
+                body: body.as_ref().clone(),
+            }),
+            EventBody::PayloadErased(body) => batch.erased.push((event.tenant.clone(), body.commitment)),
+            _ => {}
+        }
+        let numbered = payloads.into_iter().zip(&event.payloads).zip(first_payload..);
+        let payloads = numbered.map(|((made, payload), n)| encrypt(cipher, &stamp, n, made, &payload.bytes)).collect();
+        batch.entries.push(AppliedEntry {
+            seq: link.seq,
+            tenant: event.tenant,
+            tseq: link.tseq,
+            leaf,
+            hash,
+            kind: event.body.kind(),
+            run_id: event.run_id,
+            time,
+            verdict,
+            tool,
+            payloads,
+        });
+        batch.bodies.push(event.body);
+    }
+
+    /// Gives a seal the digests of all that lies before it.
+    fn complete(&mut self, seal: &mut SpanSealed, leaf: &mut DraftLeaf) {
+        seal.root = self.frontier.root();
+        seal.state_digest = self.state_digest();
+        seal.tenant_map_root = self.tenant_map().root();
+        leaf.fill("root", &seal.root);
+        leaf.fill("state_digest", &seal.state_digest);
+        leaf.fill("tenant_map_root", &seal.tenant_map_root);
+    }
+
+    /// Takes changes into the state trie.
+    fn hash_changes(&mut self, changes: &Changes) {
+        for (key, record) in changes.iter().filter(|(key, _)| key.in_trie()) {
+            let Some(record) = record else {
+                self.trie.remove(&key.encode());
+                continue;
+            };
+            if let Record::Ledger(ledger) = record.as_ref() {
+                self.version = ledger.kernel_version;
+            }
+            self.trie.insert(&key.encode(), &record.encode());
+        }
+    }
+}
+
+fn encrypt(cipher: Encrypt, stamp: &Stamp, number: u32, made: PayloadCommitment, bytes: &[u8]) -> SealedPayload {
+    let PayloadCommitment { commitment, content_type, length, role } = made;
+    let data_key = stamp.derive(Purpose::PayloadKey, number);
+    let ciphertext = encrypt_committed(cipher, &data_key, &stamp.derive(Purpose::Salt, number), bytes, &commitment);
+    SealedPayload { commitment, content_type, role, length, ciphertext, data_key }
+}

@@ -1,0 +1,92 @@
+//! The entries and payloads of a span by tenant, framed as the archive has them.
+
+use std::collections::BTreeMap;
+
+use assent_kernel::machine::AppliedEntry;
+use assent_ledger::archive::{append_leaf, append_payload};
+use assent_ledger::entry::EntryView;
+use assent_ledger::hash::{Hash, leaf_hash};
+use assent_ledger::ids::{Seq, TenantId, TreeSize};
+
+use crate::store::Store;
+
+/// Entries that are read from the store at once: bounds what is in memory beside the objects themselves.
+const READ_AT_ONCE: usize = 256;
+
+/// A span, or its beginning.
+#[derive(Default)]
+pub(super) struct Collected {
+    pub(super) hashes: Vec<Hash>,
+    pub(super) tenants: BTreeMap<TenantId, Share>,
+    bytes: usize,
+}
+
+/// What one tenant has in it.
+#[derive(Default)]
+pub(super) struct Share {
+    pub(super) bundle: Vec<u8>,
+    pub(super) payloads: Vec<u8>,
+}
+
+impl Collected {
+    /// The entries from `start` to `end` as the store has them.
+    pub(super) fn read(store: &Store, start: Seq, end: TreeSize) -> Result<Collected, String> {
+        let (mut collected, mut next) = (Collected::default(), start);
+        while next.0 < end.0 {
+            next = collected.read_some(store, next, end)?;
+        }
+        Ok(collected)
+    }
+
+    /// Of leaves and ciphertexts.
+    pub(super) fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    /// Adds the next entry as it was applied.
+    pub(super) fn add(&mut self, entry: &AppliedEntry) -> Result<(), String> {
+        self.add_leaf(&entry.tenant, &entry.leaf, entry.hash)?;
+        entry.payloads.iter().try_for_each(|one| self.add_payload(&entry.tenant, &one.commitment, &one.ciphertext))
+    }
+
+    /// Adds entries from `from` on, some of those before `end`; gives the position after them.
+    fn read_some(&mut self, store: &Store, from: Seq, end: TreeSize) -> Result<Seq, String> {
+        let left = usize::try_from(end.0.saturating_sub(from.0)).unwrap_or(usize::MAX);
+        let entries = store.entries(from, left.min(READ_AT_ONCE)).map_err(|e| e.to_string())?;
+        let mut payloads: (Vec<TenantId>, Vec<Hash>) = Default::default();
+        let mut next = from;
+        for (seq, leaf) in &entries {
+            if *seq != next {
+                break;
+            }
+            let view = EntryView::parse(leaf).map_err(|e| format!("entry {seq}: {e}"))?;
+            let tenant = TenantId::new(view.tenant).map_err(|e| e.to_string())?;
+            self.add_leaf(&tenant, leaf, leaf_hash(leaf))?;
+            payloads.extend(view.payloads().map(|payload| (tenant.clone(), payload.commitment)));
+            next = Seq(seq.0 + 1);
+        }
+        if next == from {
+            return Err(format!("entry {from} is missing"));
+        }
+        let (tenants, commitments) = payloads;
+        let ciphertexts = store.ciphertexts(&commitments).map_err(|e| e.to_string())?;
+        for ((tenant, commitment), ciphertext) in tenants.iter().zip(&commitments).zip(ciphertexts) {
+            if let Some(ciphertext) = ciphertext {
+                self.add_payload(tenant, commitment, &ciphertext)?;
+            }
+        }
+        Ok(next)
+    }
+
+    fn add_leaf(&mut self, tenant: &TenantId, leaf: &[u8], hash: Hash) -> Result<(), String> {
+        self.hashes.push(hash);
+        self.bytes += leaf.len();
+        append_leaf(&mut self.tenants.entry(tenant.clone()).or_default().bundle, leaf).map_err(|e| e.to_string())
+    }
+
+    fn add_payload(&mut self, tenant: &TenantId, commitment: &Hash, ciphertext: &[u8]) -> Result<(), String> {
+        self.bytes += ciphertext.len();
+        let share = self.tenants.entry(tenant.clone()).or_default();
+        append_payload(&mut share.payloads, commitment, ciphertext).map_err(|e| e.to_string())
+    }
+}

@@ -1,0 +1,130 @@
+//! The state as the decider sees it: ahead of the database by the backlog, and mostly in memory.
+//!
+//! One rule keeps it right: the decider reads a key from the database only if no entry of the backlog changes that key. So it forgets
+//! nothing before the backlog is written, and waits for the backlog where it keeps no copy.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, HashSet};
+use std::hash::{BuildHasher, RandomState};
+use std::sync::Arc;
+
+use assent_kernel::bundle::{CompiledBundle, RuntimeRules};
+use assent_kernel::machine::DecidedBatch;
+use assent_kernel::state::{Compiled, Record, StateKey, StateRead};
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::TenantId;
+
+use super::View;
+use super::backlog::Backlog;
+use super::halves::Halves;
+
+/// Fingerprints of requests in memory, of five to ten bytes each.
+const FINGERPRINTS_MAX: usize = 2_000_000;
+
+pub(super) struct Ahead {
+    generation: View,
+    backlog: Arc<Backlog>,
+    /// Absent records too: most of what a decision asks for is not there.
+    records: RefCell<Halves<Option<Arc<Record>>>>,
+    minutes: BTreeMap<u64, Minute>,
+    fingerprints: usize,
+    /// Keyed by chance, so that no caller can choose ids with one fingerprint.
+    hasher: RandomState,
+    /// The last batch has changed something that only the database tells.
+    is_blind: bool,
+}
+
+/// The requests of a minute that were decided here. Nearly every request is new, and this says so without the database.
+struct Minute {
+    fingerprints: HashSet<u32>,
+    /// The database has no other requests of the minute.
+    is_whole: bool,
+}
+
+impl Ahead {
+    pub(super) fn new(generation: View, backlog: Arc<Backlog>) -> Self {
+        let (records, minutes, hasher) = Default::default();
+        Ahead { generation, backlog, records, minutes, fingerprints: 0, hasher, is_blind: false }
+    }
+
+    /// Makes ready for the next batch; the last one is written or in the backlog by now.
+    pub(super) fn prepare(&mut self) {
+        let records = self.records.get_mut();
+        if std::mem::take(&mut self.is_blind) || records.is_full() || self.fingerprints > FINGERPRINTS_MAX {
+            self.backlog.wait();
+        }
+        if records.is_full() {
+            records.age();
+        }
+        while self.fingerprints > FINGERPRINTS_MAX
+            && let Some((_, oldest)) = self.minutes.pop_first()
+        {
+            self.fingerprints -= oldest.fingerprints.len();
+        }
+    }
+
+    /// Takes in what a batch has changed.
+    pub(super) fn take_in(&mut self, decided: &DecidedBatch) {
+        for minute in &decided.dropped_buckets {
+            self.fingerprints -= self.minutes.remove(minute).map_or(0, |known| known.fingerprints.len());
+            self.is_blind = true;
+        }
+        // Requests first: whether their minute is new, the state before the batch says.
+        for (key, _) in &decided.state {
+            if let StateKey::Request(minute, ..) = key {
+                self.note_request(*minute, key);
+            }
+        }
+        for (key, record) in decided.state.iter().filter(|(key, _)| !matches!(key, StateKey::Request(..))) {
+            // The generation compiles these from what it reads itself.
+            self.is_blind |= matches!(key, StateKey::Bundle(_) | StateKey::RuntimeRules(..));
+            self.records.get_mut().insert(key.clone(), record.clone());
+        }
+    }
+
+    fn note_request(&mut self, minute: u64, key: &StateKey) {
+        let fingerprint = self.fingerprint(key);
+        let is_whole = !self.minutes.contains_key(&minute) && self.get(&StateKey::RequestBucket(minute)).is_none();
+        let known = self.minutes.entry(minute).or_insert_with(|| Minute { fingerprints: HashSet::new(), is_whole });
+        self.fingerprints += usize::from(known.fingerprints.insert(fingerprint));
+    }
+
+    fn fingerprint(&self, key: &StateKey) -> u32 {
+        self.hasher.hash_one(key) as u32
+    }
+
+    fn request(&self, minute: u64, key: &StateKey) -> Option<Arc<Record>> {
+        match self.minutes.get(&minute) {
+            Some(known) if known.fingerprints.contains(&self.fingerprint(key)) => self.backlog.wait(),
+            Some(known) if known.is_whole => return None,
+            _ => {}
+        }
+        self.generation.read(key)
+    }
+}
+
+impl StateRead for Ahead {
+    fn get(&self, key: &StateKey) -> Option<Arc<Record>> {
+        if let StateKey::Request(minute, ..) = key {
+            return self.request(*minute, key);
+        }
+        let mut records = self.records.borrow_mut();
+        records.get(key).unwrap_or_else(|| {
+            let record = self.generation.read(key);
+            records.insert(key.clone(), record.clone());
+            record
+        })
+    }
+
+    fn compiled(&self, hash: &Hash, source: &[u8]) -> Compiled {
+        self.generation.compiled(hash, source)
+    }
+
+    fn bundle(&self, hash: &Hash) -> Option<Arc<CompiledBundle>> {
+        self.generation.bundle(hash)
+    }
+
+    fn runtime(&self, tenant: &TenantId, environment: &str) -> Option<Arc<RuntimeRules>> {
+        self.generation.runtime(tenant, environment)
+    }
+}

@@ -1,0 +1,91 @@
+//! RocksDB's settings, by how each column's keys arrive.
+
+use rocksdb::{
+    BlockBasedIndexType, BlockBasedOptions, Cache, ColumnFamilyDescriptor, DBCompactionStyle, DBCompressionType,
+    Options,
+};
+
+use super::columns::Column;
+
+/// Memory for cached blocks, in bytes, for all column families together.
+const BLOCK_CACHE_BYTES: usize = 64 << 20;
+/// Size of one memtable, in bytes.
+const MEMTABLE_BYTES: usize = 32 << 20;
+/// Unflushed bytes over all column families after which RocksDB flushes: bounds what a restart replays.
+const UNFLUSHED_BYTES_MAX: usize = 128 << 20;
+/// File handles that one database keeps open, however many tables it has. A node that installs a snapshot has two databases open.
+pub(super) const OPEN_FILES_MAX: i32 = 256;
+/// Size of a table on the uppermost sorted level, in bytes. Each level below has tables twice as large, so that their number grows
+/// much slower than the database.
+const TABLE_BYTES: u64 = 64 << 20;
+/// Size of RocksDB's list of tables, in bytes, from which on it is written anew. Unlike a table it differs in every snapshot.
+const MANIFEST_BYTES: usize = 1 << 20;
+
+/// For a database that is written to.
+pub(super) fn options() -> Options {
+    let mut options = Options::default();
+    // Without RocksDB's own log, only this keeps the columns at one position after a crash.
+    options.set_atomic_flush(true);
+    // One thread writes, and RocksDB then inserts an ascending key without a search.
+    options.set_allow_concurrent_memtable_write(false);
+    options.set_db_write_buffer_size(UNFLUSHED_BYTES_MAX);
+    options.set_max_background_jobs(2);
+    options.set_keep_log_file_num(4);
+    options.set_max_open_files(OPEN_FILES_MAX);
+    options.set_max_manifest_file_size(MANIFEST_BYTES);
+    options
+}
+
+/// The column families with one cache for all.
+pub(super) fn families() -> [ColumnFamilyDescriptor; Column::ALL.len()] {
+    let cache = Cache::new_lru_cache(BLOCK_CACHE_BYTES);
+    Column::ALL.map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(column, &cache)))
+}
+
+fn column_options(column: Column, cache: &Cache) -> Options {
+    let mut blocks = BlockBasedOptions::default();
+    blocks.set_block_cache(cache);
+    // These are often asked for a key that lies within a table's range and is not in it.
+    if matches!(column, Column::State | Column::Payloads | Column::PayloadKeys | Column::Nodes) {
+        blocks.set_bloom_filter(10.0, false);
+    }
+    if column == Column::Entries {
+        // Leaves are much alike, and compress only against others in their block.
+        blocks.set_block_size(32 << 10);
+    }
+    blocks.set_format_version(5);
+    // Indexes and filters are cut into blocks and live in the cache: outside of it they would grow with the database.
+    blocks.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
+    blocks.set_partition_filters(true);
+    blocks.set_cache_index_and_filter_blocks(true);
+    blocks.set_pin_l0_filter_and_index_blocks_in_cache(true);
+    blocks.set_pin_top_level_index_and_filter(true);
+    let mut options = Options::default();
+    options.set_block_based_table_factory(&blocks);
+    options.set_target_file_size_base(TABLE_BYTES);
+    options.set_target_file_size_multiplier(2);
+    options.set_write_buffer_size(MEMTABLE_BYTES);
+    options.set_compression_type(match column {
+        // Ciphertexts and hashes do not compress.
+        Column::Payloads | Column::PayloadKeys | Column::TenantKeys | Column::Nodes => DBCompressionType::None,
+        _ => DBCompressionType::Lz4,
+    });
+    match column {
+        // Each flush spreads over all keys, and levels would write the old ones again and again.
+        Column::Payloads | Column::PayloadKeys | Column::Nodes | Column::RunIndex | Column::TenantIndex => {
+            options.set_compaction_style(DBCompactionStyle::Universal);
+            options.set_level_zero_file_num_compaction_trigger(10);
+        }
+        // Each flush overlaps all of the uppermost level, which therefore is small.
+        Column::State => {
+            options.set_max_bytes_for_level_base(TABLE_BYTES / 2);
+            options.set_target_file_size_base(TABLE_BYTES / 8);
+            options.set_memtable_whole_key_filtering(true);
+            options.set_memtable_prefix_bloom_ratio(0.01);
+        }
+        _ => {}
+    }
+    // A ciphertext is written once, beside the tables: compaction moves its key only.
+    options.set_enable_blob_files(column == Column::Payloads);
+    options
+}
