@@ -80,16 +80,20 @@ down: ## Stop the cluster that `make up` started
 	@test -x "$(BIN)/assent-fleet-demo" || { echo "nothing was built here, so nothing runs from here; see make up"; exit 1; }
 	@"$(BIN)/assent-fleet-demo" down
 
-lint: ## Formatting, clippy, style and walls, as CI checks them
+lint: ## Formatting, clippy, style and walls, as CI checks them; and that the demo's programs build by themselves
 	@scripts/setup.sh --lint
 	@cargo fmt --all -- --check
 	@$(STEP) "clippy" cargo clippy --workspace --all-targets $(FEATURES) -- -D warnings
+	@# With the whole workspace a program finds features that only other crates ask for.
+	@$(STEP) "the demo's programs by themselves" cargo check --bins $(DEMO)
 	@cargo xtask tidy
 	@cargo xtask walls
 
-bench: bench-kernel ## Run all benches: the pure crates optimised, then a node under load while a bundle is activated
+bench: bench-kernel ## Run all benches: the pure crates, a node while a bundle is activated, three nodes beside etcd and PostgreSQL
+	@scripts/setup.sh --bench
 	@$(STEP) "release" cargo build --release --workspace --bins $(FEATURES)
 	@$(STEP) "a node under load" "$(RELEASE)/assent-load" --activation --clients 8 --seconds 4
+	@$(STEP) "beside etcd and PostgreSQL" "$(RELEASE)/assent-load" --beside etcd,postgres
 	@echo "Criterion keeps its results in $(CARGO_TARGET_DIR)/criterion; figures worth keeping go to docs/performance.md."
 	@echo 'Three nodes under load: "$(RELEASE)/assent-load" --help'
 

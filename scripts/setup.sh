@@ -4,6 +4,7 @@
 #
 #   scripts/setup.sh          what the programs and `make demo` need
 #   scripts/setup.sh --test   also the database that tests need
+#   scripts/setup.sh --bench  also etcd and PostgreSQL, which `make bench` compares with
 #   scripts/setup.sh --lint   also clippy and rustfmt
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -105,9 +106,12 @@ check_packages() {
     if ! has python3 || ! python3 -c 'import sys; sys.exit(sys.version_info < (3, 9))'; then
         need python3 "Python 3.9 or newer: the example's workload is checked by a second implementation"
     fi
-    if [[ $wanted == --test ]]; then
+    if [[ $wanted == --bench ]]; then
+        has etcd || need etcd-server "the benchmark starts three of its own"
+    fi
+    if [[ $wanted == --test || $wanted == --bench ]]; then
         compgen -G "/usr/lib/postgresql/*/bin/initdb" >/dev/null ||
-            need postgresql "the gateway's statements are tried on a server that the tests start"
+            need postgresql "tests and the benchmark start a server of their own"
         has openssl || need openssl "certificates and timestamps for the tests"
     fi
     # The TLS library brings ready-made bindings for these two; elsewhere it is configured with cmake.

@@ -1,19 +1,18 @@
 //! One combination of clients and request size: warmed up, measured, and what it cost each process.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU8, Ordering};
-use std::time::{Duration, Instant};
+use std::path::Path;
+use std::time::Duration;
 
 use assent_benches::policy::{BenchCall, acme_call};
 use assent_client::{Client, Deadline, v1};
-use assent_fleet_demo::cluster::Cluster;
+use assent_fleet_demo::binaries::Binaries;
+use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
 use assent_fleet_demo::error::{DemoError, Result};
-use assent_fleet_demo::fleet::token_file;
-use assent_fleet_demo::histogram::Histogram;
-use tokio::task::JoinSet;
+use assent_fleet_demo::fleet::{Fleet, token_file};
 
 use crate::options::Options;
-use crate::procfs;
+use crate::pace::{self, Count, Phase, Writer};
+use crate::{http, procfs};
 
 /// Longest time for one request, the client library's own attempts included.
 pub const REQUEST_MAX: Duration = Duration::from_secs(20);
@@ -24,22 +23,6 @@ pub const CREDENTIAL: &str = "acme/support";
 /// In which environment.
 pub const ENVIRONMENT: &str = "prod";
 
-/// Where a phase stands; clients look at it after each answer.
-const WARMING_UP: u8 = 0;
-const MEASURED: u8 = 1;
-const OVER: u8 = 2;
-
-/// A combination.
-#[derive(Debug, Clone, Copy)]
-pub struct Phase {
-    /// Clients that ask at the same time.
-    pub clients: usize,
-    /// Decisions in one request.
-    pub batch: usize,
-    /// Whether receipts are verified by the clients.
-    pub verify: bool,
-}
-
 /// What one node used while a phase was measured.
 #[derive(Debug, Clone)]
 pub struct NodeCost {
@@ -49,6 +32,8 @@ pub struct NodeCost {
     pub leads: bool,
     /// CPU time.
     pub cpu: Duration,
+    /// Seconds of it in the serial part of applying, if the node says so.
+    pub serial: Option<f64>,
     /// Resident memory at the end, in KiB.
     pub resident_kib: u64,
     /// Most resident memory so far, in KiB.
@@ -60,16 +45,8 @@ pub struct NodeCost {
 pub struct Measured {
     /// Which one.
     pub phase: Phase,
-    /// How long was measured.
-    pub elapsed: Duration,
-    /// Decisions that were answered in that time.
-    pub decisions: u64,
-    /// Those of them that were not an allow, which none should be.
-    pub not_allowed: u64,
-    /// Requests, or decisions of one, that failed.
-    pub failed: u64,
-    /// From a request to its answer.
-    pub latency: Histogram,
+    /// What the clients counted.
+    pub count: Count,
     /// What the nodes used.
     pub nodes: Vec<NodeCost>,
     /// CPU time of the load generator itself.
@@ -78,56 +55,83 @@ pub struct Measured {
     pub size: u64,
 }
 
-/// What one client counted.
-#[derive(Debug, Default)]
-struct Count {
-    decisions: u64,
-    not_allowed: u64,
-    failed: u64,
-    latency: Histogram,
+impl Measured {
+    /// Microseconds of CPU time for a decision, of the leader or of a follower.
+    pub fn micros(&self, leads: bool) -> f64 {
+        let cpu: Vec<Duration> = self.nodes.iter().filter(|node| node.leads == leads).map(|node| node.cpu).collect();
+        self.each(cpu.iter().sum::<Duration>().as_secs_f64()) / cpu.len().max(1) as f64
+    }
+
+    /// Seconds as microseconds for each decision.
+    pub fn each(&self, seconds: f64) -> f64 {
+        seconds * 1e6 / self.count.written.max(1) as f64
+    }
+}
+
+/// A new cluster with the example fleet.
+pub async fn cluster(folder: &Path, binaries: Binaries, options: &Options) -> Result<Cluster> {
+    let spec = ClusterSpec {
+        origin: "assent.example/load".to_owned(),
+        nodes: options.nodes,
+        environment: options.node_env.iter().cloned().collect(),
+        otlp: options.otlp.clone(),
+        patience: Duration::from_secs(120),
+        ..ClusterSpec::new(folder)
+    };
+    let cluster = Cluster::create(spec, binaries).await?;
+    Fleet::read(&options.fleet)?.settle(&cluster).await?;
+    Ok(cluster)
+}
+
+/// Stops a cluster and frees its room.
+pub async fn remove(mut cluster: Cluster) -> Result<()> {
+    cluster.stop_all().await?;
+    std::fs::remove_dir_all(cluster.dir()).map_err(|e| DemoError::at(cluster.dir(), e))
+}
+
+/// The clients of a phase, with a credential named `TENANT/NAME`.
+pub fn agents(cluster: &Cluster, credential: &str, phase: Phase, options: &Options) -> Result<Vec<Agent>> {
+    let agent = |number| {
+        let mut client = cluster.client_as(&token_file(cluster, credential), credential.split('/').next())?;
+        if options.verify {
+            client = client.with_trust(cluster.trust()?);
+        }
+        let run_id = format!("load-{}-{}-{number}", phase.clients, phase.batch);
+        Ok(Agent { client, calls: Varied::new(acme_call(), run_id) })
+    };
+    (0..phase.clients).map(agent).collect()
 }
 
 /// Runs a phase.
 pub async fn run(cluster: &mut Cluster, phase: Phase, options: &Options) -> Result<Measured> {
-    let stage = Arc::new(AtomicU8::new(WARMING_UP));
-    let mut clients = JoinSet::new();
-    for number in 0..phase.clients {
-        let mut client = cluster.client_as(&token_file(cluster, CREDENTIAL), Some(TENANT))?;
-        if phase.verify {
-            client = client.with_trust(cluster.trust()?);
-        }
-        let run_id = format!("load-{}-{}-{number}", phase.clients, phase.batch);
-        clients.spawn(one(client, Varied::new(acme_call(), run_id), phase.batch, stage.clone()));
+    let mut agents = agents(cluster, CREDENTIAL, phase, options)?;
+    pace::run(&mut agents, phase, options.warm_up()).await?;
+    let before = costs(cluster).await?;
+    let own_before = procfs::cpu(std::process::id());
+    let count = pace::run(&mut agents, phase, options.measured()).await?;
+    let own_cpu = procfs::cpu(std::process::id()).saturating_sub(own_before);
+    let mut nodes = costs(cluster).await?;
+    for (node, before) in nodes.iter_mut().zip(before) {
+        node.cpu = node.cpu.saturating_sub(before.cpu);
+        node.serial = node.serial.zip(before.serial).map(|(to, from)| to - from);
     }
-    tokio::time::sleep(options.warm_up()).await;
-    let pids = pids(cluster)?;
-    let used = |pids: &[u32]| pids.iter().map(|pid| procfs::cpu(*pid)).collect::<Vec<_>>();
-    let (before, own_before, begun) = (used(&pids), procfs::cpu(std::process::id()), Instant::now());
-    stage.store(MEASURED, Ordering::Relaxed);
-    tokio::time::sleep(options.measured()).await;
-    stage.store(OVER, Ordering::Relaxed);
-    let (elapsed, after, own_after) = (begun.elapsed(), used(&pids), procfs::cpu(std::process::id()));
-    let mut sum = Count::default();
-    while let Some(count) = clients.join_next().await {
-        let count = count.map_err(|e| DemoError::new(format!("a client failed: {e}")))?;
-        sum.decisions += count.decisions;
-        sum.not_allowed += count.not_allowed;
-        sum.failed += count.failed;
-        sum.latency.merge(&count.latency);
+    Ok(Measured { phase, count, nodes, own_cpu, size: cluster.leader_info().await?.size })
+}
+
+/// What each node has used since its start, once it has applied all that the leader has.
+pub async fn costs(cluster: &mut Cluster) -> Result<Vec<NodeCost>> {
+    let (leader, pids) = (cluster.leader().await?, pids(cluster)?);
+    let size = cluster.info(leader).await?.size as f64;
+    let mut costs = Vec::new();
+    for (index, (node, pid)) in cluster.nodes().iter().zip(pids).enumerate() {
+        let port = node.ports.http;
+        let caught_up = async || http::metric(port, "assent_entries").await.filter(|entries| *entries >= size);
+        http::wait("a follower that has caught up", caught_up).await?;
+        let serial = http::metric(port, "assent_deciding_cpu_seconds_total").await;
+        let ((resident_kib, peak_kib), cpu) = (procfs::resident(pid), procfs::cpu(pid));
+        costs.push(NodeCost { name: node.name.clone(), leads: index == leader, cpu, serial, resident_kib, peak_kib });
     }
-    let leader = cluster.leader().await?;
-    let mut nodes = Vec::new();
-    for (index, ((node, pid), (from, to))) in
-        cluster.nodes().iter().zip(&pids).zip(before.iter().zip(&after)).enumerate()
-    {
-        let (resident_kib, peak_kib) = procfs::resident(*pid);
-        let cpu = to.saturating_sub(*from);
-        nodes.push(NodeCost { name: node.name.clone(), leads: index == leader, cpu, resident_kib, peak_kib });
-    }
-    let size = cluster.leader_info().await?.size;
-    let Count { decisions, not_allowed, failed, latency } = sum;
-    let own_cpu = own_after.saturating_sub(own_before);
-    Ok(Measured { phase, elapsed, decisions, not_allowed, failed, latency, nodes, own_cpu, size })
+    Ok(costs)
 }
 
 fn pids(cluster: &mut Cluster) -> Result<Vec<u32>> {
@@ -166,38 +170,25 @@ impl Varied {
     }
 }
 
-/// One client: asks, waits, asks again. Request ids are the client library's, a new one for each decision.
-async fn one(client: Client, mut calls: Varied, batch: usize, stage: Arc<AtomicU8>) -> Count {
-    let mut count = Count::default();
-    loop {
-        let requests: Vec<_> = (0..batch).map(|_| calls.next()).collect();
-        let begun = Instant::now();
+/// One client. Request ids are the client library's, a new one for each decision.
+pub struct Agent {
+    client: Client,
+    calls: Varied,
+}
+
+impl Writer for Agent {
+    async fn write(&mut self, batch: usize, count: &mut Count) {
+        let requests: Vec<_> = (0..batch).map(|_| self.calls.next()).collect();
         let answers = match <[_; 1]>::try_from(requests) {
-            Ok([request]) => vec![client.evaluate(request, Deadline::after(REQUEST_MAX)).await],
-            Err(requests) => match client.evaluate_many(requests, Deadline::after(REQUEST_MAX)).await {
+            Ok([request]) => vec![self.client.evaluate(request, Deadline::after(REQUEST_MAX)).await],
+            Err(requests) => match self.client.evaluate_many(requests, Deadline::after(REQUEST_MAX)).await {
                 Ok(answers) => answers,
-                Err(error) => vec![Err(error)],
+                failed => return count.add(batch, failed),
             },
         };
-        match stage.load(Ordering::Relaxed) {
-            WARMING_UP => continue,
-            MEASURED => {}
-            _ => return count,
-        }
-        count.latency.record(begun.elapsed());
         for answer in answers {
-            match answer {
-                Ok(decision) => {
-                    count.decisions += 1;
-                    count.not_allowed += u64::from(!decision.is_allowed());
-                }
-                Err(error) => {
-                    if count.failed == 0 {
-                        eprintln!("assent-load: {error}");
-                    }
-                    count.failed += 1;
-                }
-            }
+            count.not_allowed += u64::from(answer.as_ref().is_ok_and(|decision| !decision.is_allowed()));
+            count.add(1, answer);
         }
     }
 }

@@ -29,7 +29,7 @@ pub fn describe(folder: &Path) -> Facts {
 /// The profile of this program; the nodes' is the same when they were built together.
 const fn profile() -> &'static str {
     if cfg!(debug_assertions) {
-        "dev: opt-level 2, overflow checks and debug assertions on"
+        "dev: not optimised, overflow checks and debug assertions on"
     } else {
         "release: without debug assertions"
     }

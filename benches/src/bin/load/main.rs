@@ -1,26 +1,32 @@
 //! `assent-load`: three real nodes on this machine, driven by clients that ask for decisions, and what that costs.
 //!
-//! Every client has a connection of its own and sends its next request when the last is answered (closed loop). The nodes run with
-//! their production defaults: TLS, fsync, receipts, seals, anchoring. Nodes and load generator share the machine.
+//! Every client has a connection of its own. The nodes run with their production defaults: TLS, fsync, receipts, seals, anchoring.
+//! Nodes and load generator share the machine.
 
 mod activation;
+mod beside;
 mod drive;
+mod grow;
+mod http;
 mod machine;
 mod options;
+mod overload;
+mod pace;
 mod probe;
 mod procfs;
 mod report;
 mod restore;
+mod spread;
+
+use std::io::Write;
 
 use clap::Parser;
 
 use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
 use assent_fleet_demo::error::{DemoError, Result};
-use assent_fleet_demo::fleet::Fleet;
 
-use drive::Phase;
 use options::Options;
+use pace::Phase;
 use report::Report;
 
 #[tokio::main]
@@ -58,19 +64,20 @@ async fn run(options: &Options) -> Result<()> {
         return write(options, &text);
     }
     let mut report = Report::new(machine::describe(folder.path()));
+    if !options.beside.is_empty() {
+        return write(options, &(report.head(options) + &beside::run(folder.path(), binaries, options).await?));
+    }
+    if options.overload {
+        return write(options, &(report.head(options) + &overload::run(folder.path(), binaries, options).await?));
+    }
+    if let Some(entries) = options.grow {
+        return write(options, &(report.head(options) + &grow::run(folder.path(), binaries, options, entries).await?));
+    }
     let fsync_before = probe::run(folder.path(), options)?;
-    let spec = ClusterSpec {
-        origin: "assent.example/load".to_owned(),
-        environment: options.node_env.iter().cloned().collect(),
-        otlp: options.otlp.clone(),
-        ..ClusterSpec::new(folder.path().join("cluster"))
-    };
-    let mut cluster = Cluster::create(spec, binaries).await?;
-    let fleet = Fleet::read(&options.fleet)?;
-    fleet.settle(&cluster).await?;
+    let mut cluster = drive::cluster(&folder.path().join("cluster"), binaries, options).await?;
     for batch in &options.batch {
         for clients in &options.clients {
-            let phase = Phase { clients: *clients, batch: *batch, verify: options.verify };
+            let phase = Phase { clients: *clients, batch: *batch, rate: options.rate };
             let result = drive::run(&mut cluster, phase, options).await?;
             println!("{}", report.add(result));
         }
@@ -85,9 +92,6 @@ async fn run(options: &Options) -> Result<()> {
 fn write(options: &Options, text: &str) -> Result<()> {
     match &options.out {
         Some(file) => std::fs::write(file, text).map_err(|e| DemoError::at(file, e)),
-        None => {
-            println!("{text}");
-            Ok(())
-        }
+        None => writeln!(std::io::stdout(), "{text}").map_err(|e| DemoError::new(format!("the report: {e}"))),
     }
 }

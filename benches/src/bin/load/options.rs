@@ -28,11 +28,29 @@ pub struct Options {
     #[arg(long)]
     pub verify: bool,
     /// Measure instead what offering and activating a bundle of ten thousand rules does to the decisions of one node under load.
-    #[arg(long)]
+    #[arg(long, group = "instead")]
     pub activation: bool,
     /// Measure instead how long it takes to restore a ledger of so many entries when all nodes are lost.
-    #[arg(long, value_name = "ENTRIES", conflicts_with = "activation")]
+    #[arg(long, value_name = "ENTRIES", group = "instead")]
     pub restore: Option<u64>,
+    /// Measure instead by turns with other systems: `etcd`, `postgres`, or a folder with the programs of another build.
+    #[arg(long, value_delimiter = ',', value_parser = peer, group = "instead")]
+    pub beside: Vec<Peer>,
+    /// Measure instead what one tenant's flood does to the queue and to a neighbour.
+    #[arg(long, group = "instead")]
+    pub overload: bool,
+    /// Measure instead memory, start and speed of a ledger of so many entries. Each takes 2 KB of the disk, and 1.5 KB for every node.
+    #[arg(long, value_name = "ENTRIES", group = "instead")]
+    pub grow: Option<u64>,
+    /// Rounds of `--beside` and `--grow`.
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
+    pub rounds: u32,
+    /// Open loop: so many requests are due each second, and latency counts from then.
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    pub rate: Option<u32>,
+    /// Nodes of the cluster.
+    #[arg(long, default_value_t = 3, conflicts_with_all = ["beside", "activation", "restore"])]
+    pub nodes: usize,
     /// The fleet whose tenant `acme` is asked for.
     #[arg(long, default_value = "examples/fleet")]
     pub fleet: PathBuf,
@@ -68,6 +86,33 @@ impl Options {
     /// How long each combination runs before it is measured.
     pub fn warm_up(&self) -> Duration {
         Duration::from_secs(self.warm_up_seconds)
+    }
+}
+
+/// What Assent is compared with.
+#[derive(Debug, Clone)]
+pub enum Peer {
+    Etcd,
+    Postgres,
+    Build(PathBuf),
+}
+
+impl Peer {
+    /// In the report.
+    pub const fn name(&self) -> &'static str {
+        match self {
+            Peer::Etcd => "etcd",
+            Peer::Postgres => "PostgreSQL",
+            Peer::Build(_) => "other build",
+        }
+    }
+}
+
+fn peer(text: &str) -> Result<Peer, String> {
+    match text.trim().to_lowercase().as_str() {
+        "etcd" => Ok(Peer::Etcd),
+        "postgres" | "postgresql" => Ok(Peer::Postgres),
+        _ => std::fs::canonicalize(text).map(Peer::Build).map_err(|e| format!("not etcd, postgres or a folder: {e}")),
     }
 }
 

@@ -1,5 +1,6 @@
-//! What a process has used so far, from `/proc`.
+//! What a process and a disk have used so far, from `/proc` and `/sys`.
 
+use std::path::Path;
 use std::time::Duration;
 
 /// Ticks of `/proc/<pid>/stat` in a second: Linux shows user space a hundred on every usual platform.
@@ -25,6 +26,16 @@ fn cpu_ticks(stat: &str) -> Option<u64> {
 pub fn resident(pid: u32) -> (u64, u64) {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
     (kib(&status, "VmRSS:"), kib(&status, "VmHWM:"))
+}
+
+/// Bytes that the disk below a folder was given so far, once all that waits is written; `None` where no disk says so.
+pub fn written(folder: &Path) -> Option<u64> {
+    rustix::fs::sync();
+    let device = rustix::fs::stat(folder).ok()?.st_dev;
+    let stat = format!("/sys/dev/block/{}:{}/stat", rustix::fs::major(device), rustix::fs::minor(device));
+    // Linux counts in sectors of 512 bytes, whatever the disk's own are.
+    let sectors: u64 = std::fs::read_to_string(stat).ok()?.split_whitespace().nth(6)?.parse().ok()?;
+    Some(sectors * 512)
 }
 
 fn kib(status: &str, name: &str) -> u64 {

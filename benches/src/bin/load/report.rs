@@ -20,9 +20,9 @@ pub struct Report {
 const HEADER: &str = "| per request | clients | decisions/s | p50 ms | p90 ms | p99 ms | longest ms | CPU µs per decision: leader | \
                       followers | load generator | not allowed | failed |\n|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n";
 
-const HONESTY: &str = "Three nodes and the load generator share one machine and its disk: the load generator's CPU time, shown beside the \
-                       nodes', is missing to the nodes, and each fsync of one node waits for those of the others. Clients are closed \
-                       loops: each sends its next request when the last is answered. Latency is that of a whole request.\n";
+const HONESTY: &str = "The nodes and the load generator share one machine and its disk: the load generator's CPU time, shown beside the \
+                       nodes', is missing to the nodes, and each fsync of one node waits for those of the others. Without `--rate` \
+                       each client sends its next request when the last is answered. Latency is that of a whole request.\n";
 
 impl Report {
     /// A report about this machine.
@@ -42,9 +42,9 @@ impl Report {
         self.probes = vec![("before", before), ("after", after)];
     }
 
-    /// The whole report.
-    pub fn text(&self, options: &Options) -> String {
-        let mut out = "# Load on three nodes\n\n".to_owned();
+    /// What was measured where.
+    pub fn head(&self, options: &Options) -> String {
+        let mut out = "# Load\n\n".to_owned();
         for (what, value) in &self.facts {
             line(&mut out, format_args!("- {what}: {value}"));
         }
@@ -60,6 +60,12 @@ impl Report {
             line(&mut out, format_args!("- note: {note}"));
         }
         out.push('\n');
+        out
+    }
+
+    /// The whole report.
+    pub fn text(&self, options: &Options) -> String {
+        let mut out = self.head(options);
         out.push_str(HONESTY);
         out.push('\n');
         out.push_str(HEADER);
@@ -96,7 +102,7 @@ impl Report {
         let single = self.measured.iter().find(|m| m.phase.clients == 1 && m.phase.batch == 1);
         if let Some(single) = single {
             let fsync = self.probes.iter().map(|(_, probe)| probe.three.percentile(500)).max().unwrap_or_default();
-            let p50 = single.latency.percentile(500);
+            let p50 = single.count.latency.percentile(500);
             line(
                 out,
                 format_args!(
@@ -111,22 +117,17 @@ impl Report {
 }
 
 fn row(m: &Measured) -> String {
-    let rate = m.decisions as f64 / m.elapsed.as_secs_f64();
-    let per = |cpu: Duration, count: usize| cpu.as_secs_f64() * 1e6 / (m.decisions.max(1) as f64 * count.max(1) as f64);
-    let sum = |leads: bool| {
-        let cpu: Vec<Duration> = m.nodes.iter().filter(|n| n.leads == leads).map(|n| n.cpu).collect();
-        per(cpu.iter().sum(), cpu.len())
-    };
+    let rate = m.count.rate();
     format!(
         "| {} | {} | {rate:.0} | {} | {:.1} | {:.1} | {:.1} | {} | {} |\n",
         m.phase.batch,
         m.phase.clients,
-        latencies(&m.latency),
-        sum(true),
-        sum(false),
-        per(m.own_cpu, 1),
-        m.not_allowed,
-        m.failed
+        latencies(&m.count.latency),
+        m.micros(true),
+        m.micros(false),
+        m.each(m.own_cpu.as_secs_f64()),
+        m.count.not_allowed,
+        m.count.failed
     )
 }
 

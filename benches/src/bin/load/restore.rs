@@ -12,8 +12,9 @@ use assent_fleet_demo::commands::Program;
 use assent_fleet_demo::error::{DemoError, Result};
 use assent_fleet_demo::fleet::Fleet;
 
-use crate::drive::{self, Phase};
+use crate::drive;
 use crate::options::Options;
+use crate::pace::Phase;
 
 const NODES: [usize; 3] = [0, 1, 2];
 /// The backup is written each second.
@@ -37,11 +38,11 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options, entries: 
     cluster.found(&spec).await?;
     Fleet::read(&options.fleet)?.settle(&cluster).await?;
     let last = |numbers: &[usize]| numbers.last().copied().unwrap_or(1);
-    let phase = Phase { clients: last(&options.clients), batch: last(&options.batch), verify: false };
+    let phase = Phase { clients: last(&options.clients), batch: last(&options.batch), rate: None };
     let mut decisions = 0;
     while cluster.leader_info().await?.size < entries {
         let measured = drive::run(&mut cluster, phase, options).await?;
-        decisions = measured.decisions / measured.elapsed.as_secs().max(1);
+        decisions = measured.count.rate() as u64;
         println!("{} entries, {decisions} decisions/s", measured.size);
     }
     let before = cluster.leader_info().await?;

@@ -1,0 +1,157 @@
+//! Assent beside other systems: the same clients and payloads, by turns, in several rounds.
+//!
+//! Each system starts empty for its turn and is gone afterwards, so that none works in another's time. A ratio is of one round.
+
+mod etcd;
+mod postgres;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use assent_fleet_demo::binaries::Binaries;
+use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
+use assent_fleet_demo::error::{DemoError, Result};
+
+use crate::options::{Options, Peer};
+use crate::pace::{self, Count, Phase, Writer};
+use crate::spread::spread;
+use crate::{drive, procfs};
+use etcd::Etcd;
+use postgres::Postgres;
+
+/// Requests a second in the open loop, unless `--rate` says otherwise.
+const RATE: u32 = 2_000;
+const SINGLE: Phase = Phase { clients: 64, batch: 1, rate: None };
+const BATCHED: Phase = Phase { batch: 32, ..SINGLE };
+
+/// What one turn came to, by the name of the figure.
+type Figures = BTreeMap<String, f64>;
+
+/// Runs all rounds and gives the tables.
+pub async fn run(folder: &Path, binaries: Binaries, options: &Options) -> Result<String> {
+    let keys = Cluster::prepare(&ClusterSpec::new(folder.join("certificates")), binaries.clone()).await?.keys_dir();
+    let mut ours = Vec::new();
+    let mut theirs: Vec<(&Peer, Vec<Figures>)> = options.beside.iter().map(|peer| (peer, Vec::new())).collect();
+    for round in 1..=options.rounds {
+        eprintln!("round {round} of {}", options.rounds);
+        ours.push(assent(&folder.join("turn"), &binaries, options).await?);
+        for (peer, rounds) in &mut theirs {
+            rounds.push(turn(peer, &folder.join("turn"), &keys, options).await.map_err(|e| e.during(peer.name()))?);
+        }
+    }
+    Ok(tables(&ours, &theirs))
+}
+
+/// The phases with one write to a request.
+fn unbatched(options: &Options) -> [Phase; 3] {
+    [Phase { clients: 1, ..SINGLE }, Phase { rate: Some(options.rate.unwrap_or(RATE)), ..SINGLE }, SINGLE]
+}
+
+async fn turn(peer: &Peer, folder: &Path, keys: &Path, options: &Options) -> Result<Figures> {
+    std::fs::create_dir(folder).map_err(|e| DemoError::at(folder, e))?;
+    let figures = match peer {
+        Peer::Build(programs) => assent(&folder.join("cluster"), &Binaries::in_folder(programs)?, options).await?,
+        Peer::Etcd => {
+            let etcd = Etcd::start(folder, keys).await?;
+            measure(async |_| etcd.connect().await, options).await?
+        }
+        Peer::Postgres => {
+            let postgres = Postgres::start(folder, keys).await?;
+            let figures = measure(async |batch| postgres.connect(batch).await, options).await;
+            postgres.stop().await.and(figures)?
+        }
+    };
+    std::fs::remove_dir_all(folder).map_err(|e| DemoError::at(folder, e))?;
+    Ok(figures)
+}
+
+async fn measure<W: Writer>(connect: impl AsyncFn(usize) -> Result<W>, options: &Options) -> Result<Figures> {
+    let mut figures = Figures::new();
+    for phase in unbatched(options).into_iter().chain([BATCHED]) {
+        let mut writers = Vec::new();
+        for _ in 0..phase.clients {
+            writers.push(connect(phase.batch).await?);
+        }
+        pace::run(&mut writers, phase, options.warm_up()).await?;
+        note(&mut figures, phase, &pace::run(&mut writers, phase, options.measured()).await?)?;
+    }
+    Ok(figures)
+}
+
+async fn assent(folder: &Path, binaries: &Binaries, options: &Options) -> Result<Figures> {
+    let mut figures = Figures::new();
+    let mut cluster = drive::cluster(folder, binaries.clone(), options).await?;
+    for phase in unbatched(options) {
+        note(&mut figures, phase, &drive::run(&mut cluster, phase, options).await?.count)?;
+    }
+    drive::remove(cluster).await?;
+
+    // Bytes count until the nodes have anchored everything and stopped: a write that is put off is no saving.
+    let mut cluster = drive::cluster(folder, binaries.clone(), options).await?;
+    let before = procfs::written(folder);
+    let measured = drive::run(&mut cluster, BATCHED, options).await?;
+    cluster.wait_anchored(measured.size).await?;
+    cluster.stop_all().await?;
+    let written = procfs::written(folder).zip(before).map(|(after, before)| after - before);
+    drive::remove(cluster).await?;
+    note(&mut figures, BATCHED, &measured.count)?;
+    let serial = measured.nodes.iter().find(|node| node.leads).and_then(|leader| leader.serial);
+    let costs = [
+        ("bytes to disk, all nodes", written.map(|bytes| bytes as f64 / measured.size as f64)),
+        ("CPU µs, leader", Some(measured.micros(true))),
+        ("CPU µs, follower", Some(measured.micros(false))),
+        ("CPU µs, serial part", serial.map(|seconds| measured.each(seconds))),
+    ];
+    figures.extend(costs.into_iter().filter_map(|(what, cost)| Some((name(BATCHED, what), cost?))));
+    Ok(figures)
+}
+
+fn note(figures: &mut Figures, phase: Phase, count: &Count) -> Result<()> {
+    let (what, figure) = match phase {
+        Phase { clients: 1, .. } | Phase { rate: Some(_), .. } => ("p50 ms", count.millis(500)),
+        _ => ("writes/s", count.rate()),
+    };
+    figures.extend([(name(phase, what), figure), (name(phase, "p99 ms"), count.millis(990))]);
+    count.check()
+}
+
+fn name(phase: Phase, what: &str) -> String {
+    match phase.rate {
+        Some(rate) => format!("open loop, {rate}/s: {what}"),
+        None => format!("{} × {}: {what}", phase.clients, phase.batch),
+    }
+}
+
+fn tables(ours: &[Figures], theirs: &[(&Peer, Vec<Figures>)]) -> String {
+    let row = |first: &str, cell: &dyn Fn(&Peer, &[Figures]) -> String| {
+        let cells: Vec<String> = theirs.iter().map(|(peer, rounds)| cell(peer, rounds)).collect();
+        format!("| {first} | {} |\n", cells.join(" | "))
+    };
+    let ratios = |label: &str, our: &str, their: &str| {
+        row(label, &|_, rounds| spread(ours.iter().zip(rounds).filter_map(|(a, b)| Some(a.get(our)? / b.get(their)?))))
+    };
+    let mut plain = row("clients × writes a request | Assent", &|peer, _| peer.name().to_owned());
+    plain += &row("--- | --:", &|_, _| "--:".to_owned());
+    let mut divided = row("Assent", &|peer, _| format!("÷ {}", peer.name())) + &row("---", &|_, _| "--:".to_owned());
+    for name in ours.iter().take(1).flat_map(Figures::keys) {
+        let figures = |rounds: &[Figures]| spread(rounds.iter().filter_map(|round| round.get(name).copied()));
+        plain += &row(&format!("{name} | {}", figures(ours)), &|_, rounds| figures(rounds));
+        divided += &ratios(name, name, name);
+    }
+    divided += &ratios("64 × 32 ÷ their 64 × 1: writes/s", &name(BATCHED, "writes/s"), &name(SINGLE, "writes/s"));
+    format!(
+        "Medians of {} rounds, with the least and the greatest. Costs are of one decision.\n\n{plain}\n{divided}",
+        ours.len()
+    )
+}
+
+/// Tells the payloads of all clients apart.
+fn next_number() -> u64 {
+    static NEXT: AtomicU64 = AtomicU64::new(0);
+    NEXT.fetch_add(1, Ordering::Relaxed)
+}
+
+fn failed(error: impl std::fmt::Display) -> DemoError {
+    DemoError::new(error.to_string())
+}

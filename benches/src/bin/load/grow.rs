@@ -1,0 +1,86 @@
+//! What a large ledger costs: filled under load, killed and started, and measured by turns with a small one.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use assent_fleet_demo::binaries::Binaries;
+use assent_fleet_demo::cluster::Cluster;
+use assent_fleet_demo::error::Result;
+
+use crate::drive::{self, CREDENTIAL};
+use crate::http;
+use crate::options::Options;
+use crate::pace::{self, Phase};
+use crate::spread::spread;
+
+const PHASE: Phase = Phase { clients: 64, batch: 32, rate: None };
+const SMALL_ENTRIES: u64 = 10_000;
+/// Nobody redeems the tokens of this load, and each expires on the record after a minute.
+const TOKENS_EXPIRE: Duration = Duration::from_secs(63);
+
+/// Fills a ledger with so many entries, and gives the table.
+pub async fn run(folder: &Path, binaries: Binaries, options: &Options, entries: u64) -> Result<String> {
+    let mut large = drive::cluster(&folder.join("cluster"), binaries.clone(), options).await?;
+    let mut table = "| entries | decisions/s up to there | MiB of a node at most |\n|--:|--:|--:|\n".to_owned();
+    for fifth in 1..=5 {
+        let size = entries / 5 * fifth;
+        let rate = fill(&mut large, size, options).await?;
+        let memory = drive::costs(&mut large).await?.iter().map(|node| node.peak_kib / 1024).max().unwrap_or(0);
+        table += &format!("| {size} | {rate:.0} | {memory} |\n");
+        eprintln!("{size} entries");
+    }
+    let filled = Instant::now();
+    let log = std::fs::read_to_string(large.node(0)?.log()).unwrap_or_default();
+    let snapshot = log.lines().rfind(|line| line.contains("snapshot made")).unwrap_or("none");
+    let busy = restarts(&mut large, options).await?;
+    tokio::time::sleep(TOKENS_EXPIRE.saturating_sub(filled.elapsed())).await;
+    let quiet = restarts(&mut large, options).await?;
+    let mut ratios = Vec::new();
+    for _ in 0..options.rounds {
+        let of_large = drive::run(&mut large, PHASE, options).await?.count;
+        (0..options.nodes).try_for_each(|node| large.pause(node))?;
+        let mut small = drive::cluster(&folder.join("small"), binaries.clone(), options).await?;
+        fill(&mut small, SMALL_ENTRIES, options).await?;
+        let of_small = drive::run(&mut small, PHASE, options).await?.count;
+        drive::remove(small).await?;
+        (0..options.nodes).try_for_each(|node| large.resume(node))?;
+        of_large.check().and(of_small.check())?;
+        ratios.push(of_large.rate() / of_small.rate());
+    }
+    let size = large.leader_info().await?.size;
+    large.wait_anchored(size).await?;
+    large.stop_all().await?;
+    Ok(format!(
+        "{table}\n- ready after SIGKILL, with the tokens of the last minute outstanding: {busy} s\n- when they have expired: {quiet} s\n\
+         - decisions/s ÷ those of a ledger of {SMALL_ENTRIES} entries: {}\n- the last snapshot under load: {snapshot}\n",
+        spread(ratios)
+    ))
+}
+
+/// Decides until the ledger has a size; gives the decisions a second.
+async fn fill(cluster: &mut Cluster, size: u64, options: &Options) -> Result<f64> {
+    let mut agents = drive::agents(cluster, CREDENTIAL, PHASE, options)?;
+    let (begun, mut written) = (Instant::now(), 0);
+    while let Some(left) = size.checked_sub(cluster.leader_info().await?.size) {
+        // Short enough not to overshoot on a quick machine.
+        let time = Duration::from_millis((left / 100).clamp(50, 10_000));
+        let count = pace::run(&mut agents, PHASE, time).await?;
+        count.check()?;
+        written += count.written;
+    }
+    Ok(written as f64 / begun.elapsed().as_secs_f64())
+}
+
+/// Seconds from SIGKILL to readiness, of a follower where there is one.
+async fn restarts(cluster: &mut Cluster, options: &Options) -> Result<String> {
+    let mut seconds = Vec::new();
+    for _ in 0..options.rounds {
+        let node = (cluster.leader().await? + 1) % options.nodes;
+        let (port, begun) = (cluster.node(node)?.ports.http, Instant::now());
+        cluster.kill(node)?;
+        cluster.start(node)?;
+        http::wait("a node that is ready", async || http::get(port, "/health/ready").await).await?;
+        seconds.push(begun.elapsed().as_secs_f64());
+    }
+    Ok(spread(seconds))
+}
