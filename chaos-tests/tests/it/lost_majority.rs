@@ -189,3 +189,17 @@ async fn a_ledger_goes_on_from_the_one_node_that_is_left_without_what_only_the_o
     let kept = names(&real.dir().join("worm"));
     assert!(older.iter().all(|object| kept.contains(object)), "the older archive is evidence");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_died_before_its_first_flush_gives_the_ledger_from_its_log() {
+    let mut real = RealCluster::create("unflushed", |_| ()).await;
+    let size = real.cluster.leader_info().await.unwrap().size;
+    real.cluster.wait_converged(size).await.unwrap();
+    let leader = real.cluster.leader().await.unwrap();
+    real.kill_at_once(&[0, 1, 2]);
+    swap(&real, "data", "lost");
+    let from = format!("n{}/lost", leader + 1);
+    let restore = ["restore", "--config", "n1/assentd.toml", "--from", &from];
+    let said = command(&real, Program::Assentd, &restore).await;
+    assert!(entries(&said) >= size, "{said}");
+}

@@ -76,22 +76,29 @@ async fn from_node(from: &Path, origin: &Origin, key: &StorageKey, store: &Arc<S
         return Err(failed(format!("the node of {} is fenced off, use another one's: {reason}", from.display())));
     }
     let old = Store::open(from, origin.clone(), key.clone(), fence).map_err(failed)?;
-    if old.progress().borrow().size == TreeSize(0) {
-        return Err(BackupError::Lacks(format!("a ledger in {}", from.display())));
+    let mut first = 0;
+    // A node that died before its store's first flush has the whole ledger in its log.
+    if old.progress().borrow().size > TreeSize(0) {
+        let (built, target) = (old.clone(), store.clone());
+        let taken = tokio::task::spawn_blocking(move || take_over(&built.build_snapshot()?, target.snapshots()));
+        let snapshot = taken.await.map_err(failed)??;
+        first = snapshot.header.meta.last_log_id.map_or(0, |id| id.index + 1);
+        install(store, snapshot).await?;
     }
-    let (built, target) = (old.clone(), store.clone());
-    let taken = tokio::task::spawn_blocking(move || take_over(&built.build_snapshot()?, target.snapshots()));
-    let snapshot = taken.await.map_err(failed)??;
-    let copied = snapshot.header.meta.last_log_id.map_or(0, |id| id.index);
-    install(store, snapshot).await?;
     let mut raft_log = raft::open::open(&from.join("raft"), key.as_bytes(), origin).map_err(failed)?;
-    let last = raft_log.get_log_state().await?.last_log_id.map_or(0, |id| id.index);
-    let mut next = copied + 1;
-    while next <= last {
-        let entries = raft_log.limited_get_log_entries(next, last + 1).await?;
+    let end = raft_log.get_log_state().await?.last_log_id.map_or(0, |id| id.index + 1);
+    let mut next = first;
+    while next < end {
+        let entries = raft_log.limited_get_log_entries(next, end).await?;
+        if entries.is_empty() {
+            return Err(BackupError::Lacks(format!("the Raft entry {next}")));
+        }
         next = apply(store, entries, next).await?;
     }
-    Ok(next - 1 - copied)
+    if store.progress().borrow().size == TreeSize(0) {
+        return Err(BackupError::Lacks(format!("a ledger in {}", from.display())));
+    }
+    Ok(next - first)
 }
 
 /// Takes a snapshot of another store over, through the same checks as one that another node sends.
