@@ -2,6 +2,12 @@
 //!
 //! `cargo run -- <directory on the disk to measure> [seconds per figure]`
 
+#[allow(dead_code, unused_imports, reason = "as below")]
+#[path = "../../../node/src/cipher.rs"]
+mod cipher;
+#[allow(dead_code, reason = "as below")]
+#[path = "../../../node/src/files.rs"]
+mod files;
 mod harness;
 #[allow(dead_code, unused_imports, reason = "the node's module as it is, of which this uses a part")]
 #[path = "../../../node/src/rlog/mod.rs"]
