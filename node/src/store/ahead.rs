@@ -34,7 +34,7 @@ pub(super) struct Ahead {
     is_blind: bool,
 }
 
-/// The requests of a minute that were decided here. Nearly every request is new, and this says so without the database.
+/// The requests of a minute that this decider knows. They spare it a read of the database for each unknown request.
 struct Minute {
     fingerprints: HashSet<u32>,
     /// The database has no other requests of the minute.
@@ -69,7 +69,7 @@ impl Ahead {
             self.fingerprints -= self.minutes.remove(minute).map_or(0, |known| known.fingerprints.len());
             self.is_blind = true;
         }
-        // Requests first: whether their minute is new, the state before the batch says.
+        // Requests come first: `note_request` reads their bucket without this batch's changes.
         for (key, _) in &decided.state {
             if let StateKey::Request(minute, ..) = key {
                 self.note_request(*minute, key);
