@@ -53,10 +53,10 @@ pub use run::{RunModeChanged, RunStep, TaintAttached};
 pub use signal::SignalReported;
 
 use assent_ledger::ids::{TenantId, Time};
-use assent_ledger::json::Value;
+use assent_ledger::json::{Borrowed, Value};
 use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated, SpanAnchored, SpanCosigned, SpanSealed};
 
-use crate::codec::json::{Fielded, Object};
+use crate::codec::json::Fielded;
 use crate::command::CommandBody;
 use crate::limits::{DECISION_BYTES_MAX, PAYLOAD_BYTES_MAX};
 use crate::reason::ReasonCode;
@@ -234,16 +234,14 @@ fn ruling_details<const N: usize>(details: [(&str, Option<String>); N]) -> Vec<(
 }
 
 impl EventBody {
-    /// The body's fields. The entries of a call are most of a ledger, and need no tree on their way into a leaf.
-    pub(crate) fn fields(&self) -> Object {
+    /// The body for its leaf. The entries of a call are most of a ledger, and copy nothing on their way.
+    pub(crate) fn borrowed(&self) -> Borrowed<'_> {
         match self {
-            EventBody::Decision(body) => body.fields(),
-            EventBody::ToolRequest(body) => body.fields(),
-            EventBody::ToolResponse(body) => body.fields(),
-            other => match other.to_value() {
-                Value::Map(fields) => fields.into_iter().map(|(key, value)| (key.into(), value)).collect(),
-                _ => Object::new(),
-            },
+            EventBody::Decision(body) => body.to_object(),
+            EventBody::ToolRequest(body) => body.to_object(),
+            EventBody::ToolResponse(body) => body.to_object(),
+            EventBody::TokenExpired(body) => body.to_object(),
+            other => Borrowed::Owned(other.to_value()),
         }
     }
 

@@ -2,7 +2,7 @@
 
 use core::fmt;
 
-use assent_ledger::json::Value;
+use assent_ledger::json::{Borrowed, Value};
 
 use crate::codec::json::Json;
 use crate::codec::{CodecError, Coded, Reader, Writer};
@@ -199,8 +199,8 @@ impl Coded for ReasonCode {
 impl Json for ReasonCode {
     const EXPECTED: &'static str = "a known reason code";
 
-    fn to_json(&self) -> Value {
-        Value::from(u32::from(self.number()))
+    fn to_json(&self) -> Borrowed<'_> {
+        Borrowed::owned(u32::from(self.number()))
     }
 
     fn from_json(value: &Value) -> Option<ReasonCode> {

@@ -73,8 +73,8 @@ macro_rules! words {
         impl $crate::codec::json::Json for $name {
             const EXPECTED: &'static str = concat!("one of" $(, " ", $text)*);
 
-            fn to_json(&self) -> assent_ledger::json::Value {
-                assent_ledger::json::Value::str(self.name())
+            fn to_json(&self) -> assent_ledger::json::Borrowed<'_> {
+                assent_ledger::json::Borrowed::Text(self.name())
             }
 
             fn from_json(value: &assent_ledger::json::Value) -> Option<$name> {

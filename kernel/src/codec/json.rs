@@ -2,18 +2,17 @@
 //!
 //! What is absent means nothing: no value, no items, or the usual. Reading refuses a field that says so in words, for a body has one JSON form.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use assent_ledger::hash::{Hash, hex_fixed};
 use assent_ledger::ids::{NodeId, Seq, TenantId, Time};
-use assent_ledger::json::Value;
+use assent_ledger::json::{Borrowed, Value};
 use assent_ledger::keys::PublicKey;
 use assent_ledger::seal::BodyError;
 use core::marker::PhantomData;
 
 /// The fields of an object that is being made.
-pub type Object = Vec<(Cow<'static, str>, Value)>;
+pub type Object<'a> = Vec<(&'static str, Borrowed<'a>)>;
 
 /// The fields of an object that have not been read yet.
 pub struct Fields<'a> {
@@ -61,7 +60,7 @@ pub trait Json: Sized {
     const EXPECTED: &'static str;
 
     /// The value as JSON.
-    fn to_json(&self) -> Value;
+    fn to_json(&self) -> Borrowed<'_>;
 
     /// The value that the JSON stands for.
     fn from_json(value: &Value) -> Option<Self>;
@@ -73,21 +72,16 @@ pub trait Fielded: Sized {
     const WHAT: &'static str;
 
     /// Adds its fields.
-    fn put(&self, object: &mut Object);
+    fn put<'a>(&'a self, object: &mut Object<'a>);
 
     /// Takes its fields.
     fn take(fields: &mut Fields<'_>) -> Result<Self, BodyError>;
 
-    /// Its fields.
-    fn fields(&self) -> Object {
+    /// The object.
+    fn to_object(&self) -> Borrowed<'_> {
         let mut object = Object::with_capacity(18);
         self.put(&mut object);
-        object
-    }
-
-    /// The object.
-    fn to_object(&self) -> Value {
-        self.fields().into_iter().fold(Value::empty_map(), |object, (key, value)| object.with(key, value))
+        Borrowed::object(object)
     }
 
     /// Reads an object that has these fields and no others.
@@ -102,7 +96,7 @@ pub trait Fielded: Sized {
 /// How one value of type `T` is shown.
 pub trait Shown<T> {
     /// The value as JSON.
-    fn show(value: &T) -> Value;
+    fn show(value: &T) -> Borrowed<'_>;
 
     /// Reads a value strictly; `field` names it in an error.
     fn read(value: &Value, field: &'static str) -> Result<T, BodyError>;
@@ -111,7 +105,7 @@ pub trait Shown<T> {
 /// How a field of type `T` stands in its object.
 pub trait Member<T> {
     /// Adds the field, unless its absence says the same.
-    fn put(value: &T, name: &'static str, object: &mut Object);
+    fn put<'a>(value: &'a T, name: &'static str, object: &mut Object<'a>);
 
     /// Takes the field.
     fn take(fields: &mut Fields<'_>, name: &'static str) -> Result<T, BodyError>;
@@ -137,7 +131,7 @@ pub struct Between<const MIN: u32, const MAX: u32>;
 pub struct Clock;
 
 impl<T: Json> Shown<T> for Plain {
-    fn show(value: &T) -> Value {
+    fn show(value: &T) -> Borrowed<'_> {
         value.to_json()
     }
 
@@ -147,7 +141,7 @@ impl<T: Json> Shown<T> for Plain {
 }
 
 impl<T: Fielded> Shown<T> for Nested {
-    fn show(value: &T) -> Value {
+    fn show(value: &T) -> Borrowed<'_> {
         value.to_object()
     }
 
@@ -157,8 +151,8 @@ impl<T: Fielded> Shown<T> for Nested {
 }
 
 impl<const MIN: u32, const MAX: u32> Shown<u32> for Between<MIN, MAX> {
-    fn show(value: &u32) -> Value {
-        Value::from(*value)
+    fn show(value: &u32) -> Borrowed<'_> {
+        Borrowed::owned(*value)
     }
 
     fn read(value: &Value, field: &'static str) -> Result<u32, BodyError> {
@@ -168,8 +162,8 @@ impl<const MIN: u32, const MAX: u32> Shown<u32> for Between<MIN, MAX> {
 }
 
 impl<const MIN: u32, const MAX: u32> Shown<u16> for Between<MIN, MAX> {
-    fn show(value: &u16) -> Value {
-        Value::from(u32::from(*value))
+    fn show(value: &u16) -> Borrowed<'_> {
+        Borrowed::owned(u32::from(*value))
     }
 
     fn read(value: &Value, field: &'static str) -> Result<u16, BodyError> {
@@ -179,8 +173,8 @@ impl<const MIN: u32, const MAX: u32> Shown<u16> for Between<MIN, MAX> {
 }
 
 impl Shown<Time> for Clock {
-    fn show(value: &Time) -> Value {
-        Value::str(value.to_string())
+    fn show(value: &Time) -> Borrowed<'_> {
+        Borrowed::owned(value.to_string())
     }
 
     fn read(value: &Value, field: &'static str) -> Result<Time, BodyError> {
@@ -190,8 +184,8 @@ impl Shown<Time> for Clock {
 }
 
 impl<T: Json> Member<T> for Plain {
-    fn put(value: &T, name: &'static str, object: &mut Object) {
-        object.push((name.into(), value.to_json()));
+    fn put<'a>(value: &'a T, name: &'static str, object: &mut Object<'a>) {
+        object.push((name, value.to_json()));
     }
 
     fn take(fields: &mut Fields<'_>, name: &'static str) -> Result<T, BodyError> {
@@ -200,7 +194,7 @@ impl<T: Json> Member<T> for Plain {
 }
 
 impl<T: Json> Member<Option<T>> for Plain {
-    fn put(value: &Option<T>, name: &'static str, object: &mut Object) {
+    fn put<'a>(value: &'a Option<T>, name: &'static str, object: &mut Object<'a>) {
         One::<Plain>::put(value, name, object);
     }
 
@@ -210,7 +204,7 @@ impl<T: Json> Member<Option<T>> for Plain {
 }
 
 impl<T: Fielded> Member<T> for Flat {
-    fn put(value: &T, _: &'static str, object: &mut Object) {
+    fn put<'a>(value: &'a T, _: &'static str, object: &mut Object<'a>) {
         value.put(object);
     }
 
@@ -220,9 +214,9 @@ impl<T: Fielded> Member<T> for Flat {
 }
 
 impl<T, F: Shown<T>> Member<Option<T>> for One<F> {
-    fn put(value: &Option<T>, name: &'static str, object: &mut Object) {
+    fn put<'a>(value: &'a Option<T>, name: &'static str, object: &mut Object<'a>) {
         if let Some(value) = value {
-            object.push((name.into(), F::show(value)));
+            object.push((name, F::show(value)));
         }
     }
 
@@ -235,8 +229,8 @@ impl<T, F: Shown<T>> Member<Option<T>> for One<F> {
 macro_rules! always {
     ($([$($bound:tt)*] $form:ty: $type:ty;)*) => {
         $(impl<$($bound)*> $crate::codec::json::Member<$type> for $form {
-            fn put(value: &$type, name: &'static str, object: &mut $crate::codec::json::Object) {
-                object.push((name.into(), <$form as $crate::codec::json::Shown<$type>>::show(value)));
+            fn put<'a>(value: &'a $type, name: &'static str, object: &mut $crate::codec::json::Object<'a>) {
+                object.push((name, <$form as $crate::codec::json::Shown<$type>>::show(value)));
             }
 
             fn take(
@@ -257,9 +251,9 @@ always! {
 }
 
 impl<T: Default + PartialEq, F: Shown<T>> Member<T> for Rare<F> {
-    fn put(value: &T, name: &'static str, object: &mut Object) {
+    fn put<'a>(value: &'a T, name: &'static str, object: &mut Object<'a>) {
         if *value != T::default() {
-            object.push((name.into(), F::show(value)));
+            object.push((name, F::show(value)));
         }
     }
 
@@ -274,9 +268,9 @@ impl<T: Default + PartialEq, F: Shown<T>> Member<T> for Rare<F> {
 }
 
 impl<T, F: Shown<T>, const MAX: usize> Member<Vec<T>> for List<F, MAX> {
-    fn put(value: &Vec<T>, name: &'static str, object: &mut Object) {
+    fn put<'a>(value: &'a Vec<T>, name: &'static str, object: &mut Object<'a>) {
         if !value.is_empty() {
-            object.push((name.into(), Value::List(value.iter().map(F::show).collect())));
+            object.push((name, Borrowed::List(value.iter().map(F::show).collect())));
         }
     }
 
@@ -291,8 +285,8 @@ impl<T, F: Shown<T>, const MAX: usize> Member<Vec<T>> for List<F, MAX> {
 }
 
 impl<T: Json + Ord, const MIN: usize, const MAX: usize> Member<Vec<T>> for Ascending<MIN, MAX> {
-    fn put(value: &Vec<T>, name: &'static str, object: &mut Object) {
-        object.push((name.into(), Value::List(value.iter().map(T::to_json).collect())));
+    fn put<'a>(value: &'a Vec<T>, name: &'static str, object: &mut Object<'a>) {
+        object.push((name, Borrowed::List(value.iter().map(T::to_json).collect())));
     }
 
     fn take(fields: &mut Fields<'_>, name: &'static str) -> Result<Vec<T>, BodyError> {
@@ -311,7 +305,7 @@ macro_rules! json {
         $(impl Json for $type {
             const EXPECTED: &'static str = $expected;
 
-            fn to_json(&self) -> Value {
+            fn to_json(&self) -> Borrowed<'_> {
                 let $value = self;
                 $to
             }
@@ -324,20 +318,20 @@ macro_rules! json {
 }
 
 json! {
-    String, "a string": |text| Value::str(&**text), |json| json.as_str().map(str::to_owned);
-    bool, "true or false": |is| Value::from(*is), |json| json.as_bool();
-    u8, "an integer below 256": |n| Value::from(u32::from(*n)), |json| u8::try_from(json.as_int()?).ok();
-    u32, "an integer below 2^32": |n| Value::from(*n), |json| u32::try_from(json.as_int()?).ok();
-    u64, "a number as text": |n| Value::decimal(*n), |json| json.as_decimal();
-    Seq, "a position as text": |seq| Value::decimal(seq.0), |json| json.as_decimal().map(Seq);
-    Time, "a time in microseconds": |time| Value::decimal(time.0), |json| json.as_decimal().map(Time);
-    Hash, "64 lower-case hexadecimal characters": |hash| Value::from(*hash), |json| json.as_hash();
-    [u8; 32], "64 lower-case hexadecimal characters": |bytes| Value::hex(bytes), |json| hex_fixed(json.as_str()?);
-    [u8; 64], "128 lower-case hexadecimal characters": |bytes| Value::hex(bytes), |json| hex_fixed(json.as_str()?);
+    String, "a string": |text| Borrowed::Text(text), |json| json.as_str().map(str::to_owned);
+    bool, "true or false": |is| Borrowed::owned(*is), |json| json.as_bool();
+    u8, "an integer below 256": |n| Borrowed::owned(u32::from(*n)), |json| u8::try_from(json.as_int()?).ok();
+    u32, "an integer below 2^32": |n| Borrowed::owned(*n), |json| u32::try_from(json.as_int()?).ok();
+    u64, "a number as text": |n| Borrowed::Decimal(*n), |json| json.as_decimal();
+    Seq, "a position as text": |seq| Borrowed::Decimal(seq.0), |json| json.as_decimal().map(Seq);
+    Time, "a time in microseconds": |time| Borrowed::Decimal(time.0), |json| json.as_decimal().map(Time);
+    Hash, "64 lower-case hexadecimal characters": |hash| Borrowed::Hex(&hash.0), |json| json.as_hash();
+    [u8; 32], "64 lower-case hexadecimal characters": |bytes| Borrowed::Hex(bytes), |json| hex_fixed(json.as_str()?);
+    [u8; 64], "128 lower-case hexadecimal characters": |bytes| Borrowed::Hex(bytes), |json| hex_fixed(json.as_str()?);
     PublicKey, "an Ed25519 public key as 64 lower-case hexadecimal characters":
-        |key| Value::str(key.to_string()), |json| json.as_str()?.parse().ok();
-    NodeId, "a node's id": |node| Value::str(node.to_string()), |json| json.as_str()?.parse().ok();
-    TenantId, "a tenant's name": |tenant| Value::str(tenant.as_str()), |json| TenantId::new(json.as_str()?).ok();
+        |key| Borrowed::owned(key.to_string()), |json| json.as_str()?.parse().ok();
+    NodeId, "a node's id": |node| Borrowed::owned(node.to_string()), |json| json.as_str()?.parse().ok();
+    TenantId, "a tenant's name": |tenant| Borrowed::Text(tenant.as_str()), |json| TenantId::new(json.as_str()?).ok();
 }
 
 /// The form of a field: the one that it names, or [`Plain`].
@@ -368,7 +362,7 @@ macro_rules! object {
         impl $crate::codec::json::Fielded for $name {
             const WHAT: &'static str = $what;
 
-            fn put(&self, object: &mut $crate::codec::json::Object) {
+            fn put<'a>(&'a self, object: &mut $crate::codec::json::Object<'a>) {
                 $(<$crate::codec::json::shown_as!($($form)?) as $crate::codec::json::Member<$type>>::put(
                     &self.$field,
                     $crate::codec::json::key!($field $($key)?),
@@ -397,8 +391,8 @@ macro_rules! pairs {
         pub struct $name;
 
         impl $crate::codec::json::Shown<($a, $b)> for $name {
-            fn show((a, b): &($a, $b)) -> assent_ledger::json::Value {
-                assent_ledger::json::Value::map([
+            fn show<'a>((a, b): &'a ($a, $b)) -> assent_ledger::json::Borrowed<'a> {
+                assent_ledger::json::Borrowed::object(vec![
                     ($first, <$crate::codec::json::shown_as!($($a_form)?) as $crate::codec::json::Shown<$a>>::show(a)),
                     ($second, <$crate::codec::json::shown_as!($($b_form)?) as $crate::codec::json::Shown<$b>>::show(b)),
                 ])
@@ -443,7 +437,7 @@ macro_rules! body {
 
                 /// The body as JSON.
                 pub fn to_value(&self) -> assent_ledger::json::Value {
-                    $crate::codec::json::Fielded::to_object(self)
+                    $crate::codec::json::Fielded::to_object(self).into()
                 }
 
                 /// Reads the body strictly.

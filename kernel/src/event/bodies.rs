@@ -120,7 +120,7 @@ macro_rules! all_or_none {
         $(impl Fielded for Option<$part> {
             const WHAT: &'static str = $part::WHAT;
 
-            fn put(&self, object: &mut Object) {
+            fn put<'a>(&'a self, object: &mut Object<'a>) {
                 if let Some(part) = self {
                     part.put(object);
                 }

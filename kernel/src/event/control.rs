@@ -2,7 +2,7 @@
 
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{NodeId, Seq, TenantId, Time};
-use assent_ledger::json::Value;
+use assent_ledger::json::{Borrowed, Value};
 use assent_ledger::seal::BodyError;
 
 use super::plain::Plain;
@@ -149,8 +149,8 @@ impl Plain for KernelActivated {
 struct Mode;
 
 impl Shown<bool> for Mode {
-    fn show(observe: &bool) -> Value {
-        Value::str(if *observe { "observe" } else { "enforce" })
+    fn show(observe: &bool) -> Borrowed<'_> {
+        Borrowed::Text(if *observe { "observe" } else { "enforce" })
     }
 
     fn read(value: &Value, field: &'static str) -> Result<bool, BodyError> {

@@ -1,7 +1,7 @@
 //! Parts of event bodies that several of them share.
 
 use assent_ledger::hash::Hash;
-use assent_ledger::json::Value;
+use assent_ledger::json::{Borrowed, Value};
 use assent_ledger::seal::BodyError;
 
 use crate::codec::json::{
@@ -73,7 +73,7 @@ object! {
 pub(super) struct Ruled;
 
 impl Shown<Verdict> for Ruled {
-    fn show(value: &Verdict) -> Value {
+    fn show(value: &Verdict) -> Borrowed<'_> {
         value.to_json()
     }
 
@@ -90,8 +90,8 @@ macro_rules! known_names {
         pub(super) struct $form;
 
         impl Shown<&'static str> for $form {
-            fn show(value: &&'static str) -> Value {
-                Value::str(*value)
+            fn show<'a>(value: &'a &'static str) -> Borrowed<'a> {
+                Borrowed::Text(value)
             }
 
             fn read(value: &Value, field: &'static str) -> Result<&'static str, BodyError> {
@@ -120,10 +120,10 @@ macro_rules! targets {
         $(impl Fielded for $target {
             const WHAT: &'static str = $key;
 
-            fn put(&self, object: &mut Object) {
-                object.push(($key.into(), Value::str(self.kind())));
+            fn put<'a>(&'a self, object: &mut Object<'a>) {
+                object.push(($key, Borrowed::Text(self.kind())));
                 if !self.name().is_empty() {
-                    object.push(("name".into(), Value::str(self.name())));
+                    object.push(("name", Borrowed::Text(self.name())));
                 }
             }
 

@@ -90,12 +90,12 @@ impl Deciding<'_> {
             run_id: event.run_id.clone(),
             trace_id: event.trace_id.clone(),
             actor: event.actor.clone(),
-            body: event.body.fields(),
+            body: event.body.borrowed(),
             payloads: event.payloads.iter().zip(first_payload..).map(|(one, n)| commitment(stamp, one, n)).collect(),
         };
         // Shapes were checked, so that what does not encode is too long for a leaf: the same on every replica.
         let leaf = entry.draft().map_err(|_| Refusal::LeafTooLarge)?;
-        let Entry { event_id, payloads, .. } = entry;
+        let Entry { event_id, payloads, .. } = { entry };
         let by_role = event.payloads.iter().zip(&payloads).map(|(payload, made)| (payload.role, made.commitment));
         let facts = EntryFacts { seq, time, event_id, payloads: by_role.collect() };
         let is_seal = matches!(event.body, EventBody::SpanSealed(_));

@@ -4,7 +4,7 @@ use core::fmt;
 use core::str::FromStr;
 
 use assent_ledger::ids::Time;
-use assent_ledger::json::Value;
+use assent_ledger::json::{Borrowed, Value};
 
 use crate::codec::json::Json;
 use crate::codec::{CodecError, Coded, Reader, Writer};
@@ -59,8 +59,8 @@ impl Coded for RequestId {
 impl Json for RequestId {
     const EXPECTED: &'static str = "a version 7 UUID";
 
-    fn to_json(&self) -> Value {
-        Value::str(self.to_string())
+    fn to_json(&self) -> Borrowed<'_> {
+        Borrowed::owned(self.to_string())
     }
 
     fn from_json(value: &Value) -> Option<RequestId> {

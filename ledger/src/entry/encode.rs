@@ -1,7 +1,5 @@
 //! Writing an entry: the fields in their sorted order, after the checks that the reader makes too.
 
-use std::borrow::Cow;
-
 use super::{
     ACTOR, CONTENT_TYPE, ENTRY_VERSION, EVENT_ID, Entry, EntryError, KIND, PayloadCommitment, ROLE, RUN_ID, TRACE_ID,
     TextRule, check_payload_length,
@@ -9,7 +7,7 @@ use super::{
 use crate::hash::{Hash, hex_into};
 use crate::ids::Time;
 use crate::json::field::{decimal, hex, next_key, optional, quoted_hex, text};
-use crate::json::{Value, write_key, write_object, write_string};
+use crate::json::{Borrowed, JsonError, write_key, write_string};
 use crate::limits::{LEAF_BYTES_MAX, PAYLOADS_PER_ENTRY_MAX};
 
 /// What most leaves fit into, in bytes.
@@ -49,24 +47,23 @@ impl DraftLeaf {
 impl Entry {
     /// The leaf's bytes. Whatever this returns, [`Entry::parse`] reads back as the same entry.
     pub fn encode(&self) -> Result<Vec<u8>, EntryError> {
-        let fields = self.body.as_map().ok_or(EntryError::BadBody)?;
-        Ok(self.write(fields.iter().map(|(key, value)| (key.as_str(), value)))?.bytes)
+        self.body.as_map().ok_or(EntryError::BadBody)?;
+        Ok(self.write(|out| self.body.write_nested(out, 1))?.bytes)
     }
 }
 
-impl Entry<Vec<(Cow<'static, str>, Value)>> {
-    /// The leaf of an entry whose body is a list of fields in any order; of two with the same key the later one wins.
+impl Entry<Borrowed<'_>> {
+    /// The leaf, for links that are not known yet.
     pub fn draft(&self) -> Result<DraftLeaf, EntryError> {
-        let mut fields: Vec<_> = self.body.iter().rev().map(|(key, value)| (key.as_ref(), value)).collect();
-        // Most keys differ in their first byte.
-        fields.sort_by(|a, b| a.0.bytes().cmp(b.0.bytes()));
-        fields.dedup_by_key(|(key, _)| *key);
-        self.write(fields.into_iter())
+        if !self.body.is_object() {
+            return Err(EntryError::BadBody);
+        }
+        self.write(|out| self.body.write_nested(out, 1))
     }
 }
 
 impl<B> Entry<B> {
-    fn write<'a>(&self, body: impl Iterator<Item = (&'a str, &'a Value)>) -> Result<DraftLeaf, EntryError> {
+    fn write(&self, body: impl FnOnce(&mut Vec<u8>) -> Result<(), JsonError>) -> Result<DraftLeaf, EntryError> {
         self.check()?;
         let mut out = Vec::with_capacity(USUAL_LEAF_BYTES);
         out.push(b'{');
@@ -74,7 +71,7 @@ impl<B> Entry<B> {
         write_string(ENTRY_VERSION, &mut out);
         optional("actor", self.actor.as_deref(), &mut out);
         next_key("body", &mut out);
-        write_object(body, &mut out, 1)?;
+        body(&mut out)?;
         text("event_id", &self.event_id, &mut out);
         hex("nonce", &self.nonce, &mut out);
         text("origin", self.origin.as_str(), &mut out);

@@ -4,16 +4,18 @@
 //! instead of normalising it: what was hashed is what was meant. Keys keep to `[a-z0-9_@.-]`, so that sorting by bytes is
 //! the same as sorting by UTF-16 code units, which RFC 8785 asks for.
 
+mod borrowed;
 pub(crate) mod field;
 mod scan;
 mod skip;
 mod value;
 mod write;
 
+pub use borrowed::{Borrowed, SortedFields};
 pub use scan::{ListCursor, ObjectCursor, Scanner, parse};
 pub use value::Value;
 
-pub(crate) use write::{write_decimal, write_hex, write_key, write_object, write_string};
+pub(crate) use write::{write_decimal, write_hex, write_key, write_string};
 
 use crate::alphabet::Alphabet;
 

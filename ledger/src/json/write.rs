@@ -26,26 +26,35 @@ impl Value {
             Value::Int(n) if *n > JSON_INT_MAX => return Err(JsonError::Number { at: out.len() }),
             Value::Int(n) => write_decimal(*n, out),
             Value::Str(text) => write_string(text, out),
-            Value::List(items) => {
-                check_depth(out, depth)?;
-                out.push(b'[');
-                for (i, item) in items.iter().enumerate() {
-                    if i > 0 {
-                        out.push(b',');
-                    }
-                    item.write_nested(out, depth + 1)?;
-                }
-                out.push(b']');
+            Value::List(items) => write_list(items, Self::write_nested, out, depth)?,
+            Value::Map(fields) => {
+                write_object(fields.iter().map(|(key, value)| (key.as_str(), value)), Self::write_nested, out, depth)?;
             }
-            Value::Map(fields) => write_object(fields.iter().map(|(key, value)| (key.as_str(), value)), out, depth)?,
         }
         Ok(())
     }
 }
 
+/// Writes a value below so many open containers.
+type Write<T> = fn(&T, &mut Vec<u8>, usize) -> Result<(), JsonError>;
+
+pub(super) fn write_list<T>(items: &[T], write: Write<T>, out: &mut Vec<u8>, depth: usize) -> Result<(), JsonError> {
+    check_depth(out, depth)?;
+    out.push(b'[');
+    for (i, item) in items.iter().enumerate() {
+        if i > 0 {
+            out.push(b',');
+        }
+        write(item, out, depth + 1)?;
+    }
+    out.push(b']');
+    Ok(())
+}
+
 /// Writes an object whose fields come in the order of their keys.
-pub(crate) fn write_object<'a>(
-    fields: impl Iterator<Item = (&'a str, &'a Value)>,
+pub(super) fn write_object<'a, T: 'a>(
+    fields: impl Iterator<Item = (&'a str, &'a T)>,
+    write: Write<T>,
     out: &mut Vec<u8>,
     depth: usize,
 ) -> Result<(), JsonError> {
@@ -59,7 +68,7 @@ pub(crate) fn write_object<'a>(
             out.push(b',');
         }
         write_key(key, out);
-        value.write_nested(out, depth + 1)?;
+        write(value, out, depth + 1)?;
     }
     out.push(b'}');
     Ok(())
