@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs nodes of format version 1 and of today in one cluster, before, during and after the activation of kernel version 2, and decides the
+# Runs nodes of format version 1 and of today in one cluster, before, during and after the activation of later kernel versions, and decides the
 # whole record again; prints what was seen. Builds the programs of format version 1 first, which takes long, unless the first argument is
 # the folder that has them. With ASSENT_STORE=FILE a ledger of that version is kept there as well, for testdata/stored/.
 set -eu

@@ -85,6 +85,9 @@ pub fn evolve(state: &mut impl StateWrite, at: &EntryFacts, event: &Event) {
         // `advance` has done what these change.
         EventBody::SpanSealed(_) | EventBody::SpanCosigned(_) | EventBody::SpanAnchored(_) => {}
     }
+    if matches!(event.body, EventBody::LedgerCreated(_) | EventBody::KernelActivated(_)) {
+        ledger::version_began(state, at);
+    }
 }
 
 /// An execution begins, ends, or can no longer begin.

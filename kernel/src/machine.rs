@@ -6,6 +6,7 @@
 mod applied;
 mod decider;
 mod draft;
+mod place;
 mod record;
 mod restore;
 
@@ -14,7 +15,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use assent_ledger::chain::{Head, TenantHead};
 use assent_ledger::hash::{Hash, sha256};
-use assent_ledger::ids::{Origin, TenantId, TreeSize};
+use assent_ledger::ids::{Origin, Seq, TenantId, TreeSize};
 use assent_ledger::map::{TenantMap, TenantMapLeaf};
 use assent_ledger::tree::Frontier;
 use assent_ledger::trie::StateTrie;
@@ -46,6 +47,8 @@ pub struct Machine {
     trie: StateTrie,
     /// The kernel in force, as the state says.
     version: u32,
+    /// As the state says, too.
+    in_order_from: Option<Seq>,
 }
 
 /// The end of a tenant's chain, and its name in the tenant map.
@@ -66,7 +69,7 @@ impl Machine {
     pub fn new(origin: Origin) -> Self {
         let head = Head::genesis(&origin);
         let (tenants, trie) = (BTreeMap::new(), StateTrie::new());
-        Machine { origin, head, frontier: Frontier::new(), tenants, trie, version: FIRST_VERSION }
+        Machine { origin, head, frontier: Frontier::new(), tenants, trie, version: FIRST_VERSION, in_order_from: None }
     }
 
     /// The ledger.

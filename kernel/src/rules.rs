@@ -31,6 +31,10 @@ pub struct Rules {
     pub forgotten_calls_are_gone: bool,
     /// Each span of a backlog gets its own record of its anchor, with its versions and its lock. Before version 8 only the newest did.
     pub every_anchor_is_recorded: bool,
+    /// Outstanding decisions lie in the state trie by their positions. Before version 9 each lay under the digest of its key, on a path of its own.
+    pub decisions_lie_in_order: bool,
+    /// A store may keep one row for several entries. Stores travel between nodes as snapshots, and programs without version 9 cannot read such rows.
+    pub entries_share_rows: bool,
 }
 
 impl Rules {
@@ -46,6 +50,8 @@ impl Rules {
             outcomes_are_honest: fifth,
             forgotten_calls_are_gone: seventh,
             every_anchor_is_recorded: version >= 8,
+            decisions_lie_in_order: version >= 9,
+            entries_share_rows: version >= 9,
         }
     }
 }

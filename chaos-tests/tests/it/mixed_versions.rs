@@ -9,6 +9,7 @@ use assent_fleet_demo::binaries::Binaries;
 use assent_fleet_demo::commands::{Output, Program};
 use assent_fleet_demo::fleet::settle_auditor;
 use assent_fleet_demo::replay::replay;
+use assent_kernel::limits::KERNEL_VERSION;
 
 use super::anchor_outage::{assert_valid, often_sealed};
 use super::stored_ledgers;
@@ -37,8 +38,8 @@ async fn everybody_leads(real: &mut RealCluster, stage: &str) {
     }
 }
 
-async fn activate(real: &RealCluster) -> Output {
-    let args = ["--config", "client.toml", "kernel", "activate", "2"];
+async fn activate(real: &RealCluster, version: u32) -> Output {
+    let args = ["--config", "client.toml", "kernel", "activate", &version.to_string()];
     real.cluster.commands().output(Program::Assent, &args).await.unwrap()
 }
 
@@ -57,21 +58,23 @@ async fn old_and_new_nodes_agree_before_during_and_after_an_upgrade() {
             break;
         }
         everybody_leads(&mut real, &format!("{} of 3 replaced", node + 1)).await;
-        let refused = activate(&real).await;
+        let refused = activate(&real, 2).await;
         println!("activating version 2: {}", refused.err.trim_end());
         assert_ne!(refused.code, Some(0), "a member does not know it");
     }
     everybody_leads(&mut real, "all replaced").await;
-    let load: Load = real.load(4);
-    load.more(DECISIONS).await;
-    let activated = activate(&real).await;
-    println!("activating version 2: {}{}", activated.out, activated.err);
-    assert_eq!(activated.code, Some(0));
-    load.more(DECISIONS).await;
-    load.stop().await;
-    everybody_leads(&mut real, "version 2").await;
+    for version in [2, KERNEL_VERSION] {
+        let load: Load = real.load(4);
+        load.more(DECISIONS).await;
+        let activated = activate(&real, version).await;
+        println!("activating version {version}: {}{}", activated.out, activated.err);
+        assert_eq!(activated.code, Some(0));
+        load.more(DECISIONS).await;
+        load.stop().await;
+        everybody_leads(&mut real, &format!("version {version}")).await;
+    }
     let infos: Vec<v1::ClusterInfoResponse> = real.cluster.infos().await.unwrap().into_iter().map(|(_, i)| i).collect();
-    assert!(infos.iter().all(|info| info.kernel_version == 2 && !info.fenced));
+    assert!(infos.iter().all(|info| info.kernel_version == KERNEL_VERSION && !info.fenced));
     let auditor = settle_auditor(&real.cluster, "auditor").await.unwrap();
     let args = ["--config", "client.toml", "--token-file", auditor.to_str().unwrap(), "--deadline", "60", "export"];
     let args = [&args[..], &["export", "--payloads", "--tenant", TENANT]].concat();
@@ -83,6 +86,31 @@ async fn old_and_new_nodes_agree_before_during_and_after_an_upgrade() {
     let replayed = replay(real.cluster.commands(), &args).await.unwrap();
     println!("{}", replayed.said);
     assert!(replayed.agrees(), "{:?}", replayed.findings);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the programs of format version 1: scripts/mixed-versions.sh"]
+async fn an_old_node_goes_on_from_the_snapshot_of_a_new_one() {
+    let (old, new) = (Binaries::in_folder(&old_programs()).unwrap(), Binaries::find().unwrap());
+    let mut real = RealCluster::create_with("snapshot", old.clone(), |spec| {
+        often_sealed(spec);
+        (spec.snapshot_entries, spec.keep_entries) = (Some(100), Some(10));
+    })
+    .await;
+    real.cluster.stop_all().await.unwrap();
+    real.cluster.use_programs(new);
+    NODES[..2].iter().for_each(|node| real.cluster.start(*node).unwrap());
+    let load = real.load(4);
+    load.more(5 * DECISIONS).await;
+    let size = load.stop().await;
+    real.cluster.use_programs(old);
+    real.cluster.start(2).unwrap();
+    real.cluster.wait_converged(size).await.unwrap();
+    assert!(real.log_of(2).contains("snapshot installed"));
+    everybody_leads(&mut real, "after the snapshot").await;
+    real.cluster.stop_all().await.unwrap();
+    real.cluster.use_programs(Binaries::find().unwrap());
+    assert_valid(&real, "worm").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

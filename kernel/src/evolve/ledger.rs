@@ -6,7 +6,7 @@ use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated};
 use super::entry::EntryFacts;
 use crate::event::EventBody;
 use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{CosignedRecord, KeyEvent, KeyringRecord, LedgerRecord, ProgressRecord};
+use crate::state::keys::{CosignedRecord, InOrderRecord, KeyEvent, KeyringRecord, LedgerRecord, ProgressRecord};
 use crate::state::{Record, StateKey, StateWrite};
 
 pub(super) fn created(state: &mut impl StateWrite, at: &EntryFacts, body: &LedgerCreated) {
@@ -23,6 +23,13 @@ pub(super) fn created(state: &mut impl StateWrite, at: &EntryFacts, body: &Ledge
         signature: body.signature,
     };
     state.put(StateKey::Ledger, Record::Ledger(record));
+}
+
+/// A kernel version has come into force, with the ledger or later.
+pub(super) fn version_began(state: &mut impl StateWrite, at: &EntryFacts) {
+    if Rules::of(version_in_force(state)).decisions_lie_in_order && state.get(&StateKey::InOrder).is_none() {
+        state.put(StateKey::InOrder, Record::InOrder(InOrderRecord { from: at.seq }));
+    }
 }
 
 pub(super) fn endorsed(state: &mut impl StateWrite, body: &KeyEndorsed) {

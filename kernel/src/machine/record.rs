@@ -2,12 +2,13 @@
 
 use assent_ledger::chain::{TenantHead, link};
 use assent_ledger::entry::{DraftLeaf, PayloadCommitment};
-use assent_ledger::hash::leaf_hash;
+use assent_ledger::hash::{leaf_hash, sha256};
 use assent_ledger::ids::TenantId;
 use assent_ledger::payload::{Encrypt, encrypt_committed};
 use assent_ledger::seal::SpanSealed;
 
 use super::draft::Draft;
+use super::place::place;
 use super::{AppliedBatch, AppliedEntry, DecidedBatch, Machine, SealFacts, SealedPayload, Tenant};
 use crate::event::EventBody;
 use crate::stamp::{Purpose, Stamp};
@@ -98,14 +99,17 @@ impl Machine {
     /// Takes changes into the state trie.
     fn hash_changes(&mut self, changes: &Changes) {
         for (key, record) in changes.iter().filter(|(key, _)| key.in_trie()) {
+            let place = place(key, self.in_order_from);
             let Some(record) = record else {
-                self.trie.remove(&key.encode());
+                self.trie.remove_digest(&place);
                 continue;
             };
-            if let Record::Ledger(ledger) = record.as_ref() {
-                self.version = ledger.kernel_version;
+            match record.as_ref() {
+                Record::Ledger(ledger) => self.version = ledger.kernel_version,
+                Record::InOrder(order) => self.in_order_from = Some(order.from),
+                _ => {}
             }
-            self.trie.insert(&key.encode(), &record.encode());
+            self.trie.insert_digests(place, sha256(&[&record.encode()]));
         }
     }
 }

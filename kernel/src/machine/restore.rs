@@ -8,6 +8,7 @@ use assent_ledger::ids::{Origin, TenantId, TreeSize};
 use assent_ledger::map::opaque_tenant_id;
 use assent_ledger::trie::StateTrie;
 
+use super::place::place;
 use super::{HeadRecord, Machine, Tenant};
 use crate::codec::CodecError;
 use crate::limits::FIRST_VERSION;
@@ -48,31 +49,30 @@ impl Machine {
         if frontier.size() != head.size {
             return Err(RestoreError::Frontier { head: head.size, frontier: frontier.size() });
         }
-        let mut digests = Vec::new();
-        let mut version = FIRST_VERSION;
+        let (mut digests, mut decisions) = (Vec::new(), Vec::new());
+        let (mut version, mut in_order_from) = (FIRST_VERSION, None);
         let mut opaque = BTreeMap::from([(TenantId::system(), opaque_of_system(&origin))]);
         for (key_bytes, value) in records {
             let key = StateKey::decode(&key_bytes)?;
-            if !key.in_trie() {
-                continue;
-            }
-            digests.push((sha256(&[&key_bytes]), sha256(&[&value])));
             match &key {
-                StateKey::Tenant(name) => {
-                    if let Record::Tenant(record) = Record::decode(&key, &value)? {
-                        opaque.insert(name.clone(), record.opaque);
-                    }
-                }
-                StateKey::Ledger => {
-                    if let Record::Ledger(record) = Record::decode(&key, &value)? {
-                        version = record.kernel_version;
-                    }
-                }
+                // Their place depends on a record that may come later.
+                StateKey::Outstanding(seq) => decisions.push((*seq, sha256(&[&value]))),
+                _ if key.in_trie() => digests.push((place(&key, None), sha256(&[&value]))),
                 _ => {}
             }
+            if matches!(key, StateKey::Tenant(_) | StateKey::Ledger | StateKey::InOrder) {
+                match (Record::decode(&key, &value)?, key) {
+                    (Record::Tenant(record), StateKey::Tenant(name)) => opaque.extend([(name, record.opaque)]),
+                    (Record::Ledger(record), _) => version = record.kernel_version,
+                    (Record::InOrder(order), _) => in_order_from = Some(order.from),
+                    _ => {}
+                }
+            }
         }
-        // In the order of their keys, records go down paths of the trie that are in the processor's cache.
-        digests.sort_unstable_by_key(|(key, _)| key.0.first_chunk().copied().map(u64::from_be_bytes));
+        let placed = |(seq, value)| (place(&StateKey::Outstanding(seq), in_order_from), value);
+        digests.extend(decisions.into_iter().map(placed));
+        // In the order of their places, records go down paths of the trie that are in the processor's cache.
+        digests.sort_by_key(|(place, _)| place.0.first_chunk().copied().map(u64::from_be_bytes));
         let mut trie = StateTrie::new();
         digests.into_iter().for_each(|(key, value)| trie.insert_digests(key, value));
         let mut tenants = BTreeMap::new();
@@ -80,7 +80,7 @@ impl Machine {
             let Some(opaque) = opaque.get(&name).copied() else { return Err(RestoreError::Tenant { tenant: name }) };
             tenants.insert(name, Tenant { head, opaque });
         }
-        Ok(Machine { origin, head, frontier, tenants, trie, version })
+        Ok(Machine { origin, head, frontier, tenants, trie, version, in_order_from })
     }
 }
 

@@ -45,7 +45,7 @@ pub use ledger::LedgerRecord;
 pub use memory::{MemoryEntry, MemoryKey, MemoryQuery, MemoryRecord};
 pub use message::{AgentKeyRecord, MessageNonceRecord, pair_text};
 pub use nesting::{NestingRecord, NotUnderWay, UnderWay};
-pub use outstanding::{EffectKeyRecord, OutstandingRecord, RedeemedRecord};
+pub use outstanding::{EffectKeyRecord, InOrderRecord, OutstandingRecord, RedeemedRecord};
 pub use pending_call::PendingCall;
 pub use progress::{CosignedRecord, ProgressRecord};
 pub use recent_calls::{CallDigest, RecentCalls, call_digest};

@@ -23,7 +23,7 @@ use super::keys::ledger::LedgerRecord;
 use super::keys::memory::MemoryRecord;
 use super::keys::message::{AgentKeyRecord, MessageNonceRecord};
 use super::keys::nesting::NestingRecord;
-use super::keys::outstanding::{EffectKeyRecord, OutstandingRecord};
+use super::keys::outstanding::{EffectKeyRecord, InOrderRecord, OutstandingRecord};
 use super::keys::pending_call::PendingCall;
 use super::keys::progress::{CosignedRecord, ProgressRecord};
 use super::keys::request::{RequestBucketRecord, RequestRecord, RequestWindowRecord};
@@ -188,6 +188,8 @@ state! {
     39 ErasedPayload(tenant: TenantId, commitment: Hash) => ErasedPayloadRecord 1;
     /// How a tenant is decided for; absent while nobody set anything.
     42 TenantSettings(tenant: TenantId) => TenantSettingsRecord 1;
+    /// Which decisions lie in the state trie by their positions. Changes sort by these rows: this one must stand before `Outstanding`.
+    53 InOrder => InOrderRecord 1;
     /// A decision that may be redeemed, or was, by its position.
     22 Outstanding(seq: u64) => OutstandingRecord 2;
     /// What of a budget is used that is not a run's, by its key.

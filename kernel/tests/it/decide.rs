@@ -199,7 +199,7 @@ fn the_genesis_comes_first_once_and_whole() {
         Refusal::KeyRefused { reason } if reason.contains("not signed by the root key")
     ));
     let mut other = genesis();
-    other.created = created(9);
+    other.created = created(KERNEL_VERSION + 1);
     assert_eq!(
         world.refused(operator(), CommandBody::Genesis(Box::new(other))),
         Refusal::OtherKernel { version: KERNEL_VERSION }

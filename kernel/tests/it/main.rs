@@ -103,5 +103,6 @@ mod version_5;
 mod version_6;
 mod version_7;
 mod version_8;
+mod version_9;
 mod waiting;
 mod waiting_sums;

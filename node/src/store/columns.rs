@@ -10,11 +10,11 @@ pub enum Column {
     Meta,
     /// `seq` → leaf bytes, verbatim.
     Entries,
-    /// `tenant 0x00 tseq` → `seq`.
+    /// `tenant 0x00 tseq` → the `seq` of each entry since the row before, this one included.
     TenantIndex,
-    /// `tenant 0x00 run 0x00 seq` → nothing.
+    /// `tenant 0x00 run 0x00 seq` → the `seq` of each entry between the row before and this one.
     RunIndex,
-    /// `level index` → hash of a perfect subtree; level 0 are the leaf hashes.
+    /// `level index` → hash of a perfect subtree; level 0 are the leaf hashes. Kernel version 9 leaves the lowest levels out.
     Nodes,
     /// The kernel's state: key → record.
     State,

@@ -2,17 +2,18 @@
 
 use assent_kernel::event::EventBody;
 use assent_kernel::machine::{AppliedBatch, AppliedEntry, encode_tenant_head};
+use assent_kernel::rules::{Rules, version_in_force};
 use assent_kernel::state::StateKey;
 use assent_ledger::ids::{TenantId, TreeSize};
 use assent_ledger::payload::{unwrap_key, wrap_key_with};
 use zeroize::Zeroizing;
 
-use super::columns::{Column, entry_key, meta, node_key, run_index_key, seal_key, tenant_index_key};
+use super::columns::{Column, entry_key, meta, seal_key};
 use super::db::{Batch, DbError};
 use super::generation::Generation;
-use super::load;
 use super::seals::{AnchoredRow, CosignedRow, SealRow};
 use super::secrets::StorageKey;
+use super::{indexes, load, tree};
 use crate::cipher;
 use crate::raft::types::{LogId, StoredMembership};
 
@@ -62,15 +63,16 @@ pub fn commit(
     }
     let mut keys = TenantKeyring { generation, storage_key, new: &new_keys, last: None };
     for entry in &applied.entries {
-        put_entry(&mut batch, entry)?;
+        batch.put(Column::Entries, &entry_key(entry.seq), &entry.leaf)?;
         put_payloads(&mut batch, entry, &mut keys)?;
     }
     erase(&mut batch, generation, applied, &mut keys)?;
-    // Ascending keys go into a memtable without a search.
-    let mut nodes: Vec<_> = applied.nodes.iter().collect();
-    nodes.sort_by_key(|(address, _)| address.level);
-    for (address, hash) in nodes {
-        batch.put(Column::Nodes, &node_key(*address), hash.as_bytes())?;
+    if Rules::of(version_in_force(generation)).entries_share_rows {
+        indexes::put(&mut batch, &applied.entries)?;
+        tree::put(&mut batch, &applied.nodes, tree::READ_FROM_LEVEL)?;
+    } else {
+        applied.entries.chunks(1).try_for_each(|entry| indexes::put(&mut batch, entry))?;
+        tree::put(&mut batch, &applied.nodes, 0)?;
     }
     for (tenant, head) in &applied.tenant_heads {
         batch.put(Column::TenantHeads, tenant.as_str().as_bytes(), &encode_tenant_head(head))?;
@@ -95,15 +97,6 @@ pub fn commit_position(
     }
     batch.put(Column::Meta, meta::LAST_APPLIED, &load::encode_last_applied(log_id))?;
     Ok(batch.write()?)
-}
-
-fn put_entry(batch: &mut Batch<'_>, entry: &AppliedEntry) -> Result<(), DbError> {
-    batch.put(Column::Entries, &entry_key(entry.seq), &entry.leaf)?;
-    batch.put(Column::TenantIndex, &tenant_index_key(&entry.tenant, entry.tseq), &entry.seq.0.to_be_bytes())?;
-    match &entry.run_id {
-        Some(run) => batch.put(Column::RunIndex, &run_index_key(&entry.tenant, run, entry.seq), &[]),
-        None => Ok(()),
-    }
 }
 
 fn put_payloads(batch: &mut Batch<'_>, entry: &AppliedEntry, keys: &mut TenantKeyring<'_>) -> Result<(), CommitError> {

@@ -8,11 +8,10 @@ use assent_kernel::bundle::{self, CompiledBundle, RuntimeRules};
 use assent_kernel::state::keys::{CredentialRecord, LedgerRecord, ProgressRecord, StorageCheckRecord, TenantRecord};
 use assent_kernel::state::{Compiled, Record, StateKey, StateRead};
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::{TenantId, TreeSize};
+use assent_ledger::ids::TenantId;
 use assent_ledger::map::opaque_tenant_id;
-use assent_ledger::tree::{NodeAddress, NodeRead};
 
-use super::columns::{Column, node_key};
+use super::columns::Column;
 use super::compiled::CompiledBundles;
 use super::db::{Db, DbError};
 use super::halves::Halves;
@@ -189,20 +188,4 @@ impl Generation {
         /// A credential, by the hash of its token.
         credential(token: &Hash) -> CredentialRecord via Credential, StateKey::Credential(*token)
     );
-}
-
-impl NodeRead for Generation {
-    type Error = DbError;
-
-    fn node(&self, address: NodeAddress) -> Result<Option<Hash>, DbError> {
-        let bytes = self.db.get(Column::Nodes, &node_key(address))?;
-        Ok(bytes.and_then(|b| <[u8; 32]>::try_from(b.as_slice()).ok()).map(Hash))
-    }
-}
-
-impl Generation {
-    /// Root of the tree over the first `size` entries, recomputed from the stored nodes.
-    pub fn root_at(&self, size: TreeSize) -> Result<Hash, String> {
-        assent_ledger::tree::root_at(self, size).map_err(|e| e.to_string())
-    }
 }

@@ -9,6 +9,7 @@ pub mod compiled;
 pub mod db;
 pub mod generation;
 mod halves;
+mod indexes;
 pub mod load;
 mod read;
 mod recorder;
@@ -17,6 +18,7 @@ pub mod secrets;
 pub mod snapshot;
 pub mod spent;
 pub mod state_machine;
+mod tree;
 mod tuning;
 
 use std::fs;

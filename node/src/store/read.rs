@@ -7,18 +7,16 @@ use assent_kernel::state::keys::OutstandingRecord;
 use assent_kernel::state::{Record, StateKey};
 use assent_ledger::chain::TenantHead;
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::{Seq, TenantId, TreeSize};
+use assent_ledger::ids::{Seq, TenantId, TenantSeq, TreeSize};
 use assent_ledger::payload::{self, DataKey, OpenedPayload};
 use assent_ledger::tree::{NodeAddress, NodeRead};
 
-use super::Store;
-use super::columns::{
-    Column, entry_key, last_u64, run_index_key, run_prefix, seal_key, tenant_index_key, tenant_prefix,
-};
+use super::columns::{Column, entry_key, last_u64, seal_key};
 use super::db::DbError;
 use super::generation::Generation;
 use super::seals::SealRow;
 use super::secrets::UnwrapError;
+use super::{Store, indexes};
 
 /// Why something cannot be read.
 #[derive(Debug, thiserror::Error)]
@@ -65,23 +63,20 @@ impl Store {
     pub fn tenant_entries(&self, tenant: &TenantId, from: Seq, limit: usize) -> Result<Vec<Seq>> {
         let view = self.view();
         let first = first_tenant_entry(&view, tenant, from)?;
-        let start = tenant_index_key(tenant, assent_ledger::ids::TenantSeq(first));
-        let rows = view.db.scan(Column::TenantIndex, &start, &tenant_prefix(tenant))?;
-        rows.take(limit).map(|row| last_u64(&row?.1).map(Seq).ok_or(StoreError::Malformed("tenant index"))).collect()
+        indexes::of_tenant(&view.db, tenant, TenantSeq(first), limit)
     }
 
     /// Positions of one tenant's newest entries, the oldest first, at most `limit`.
     pub fn newest_tenant_entries(&self, tenant: &TenantId, limit: u64) -> Result<Vec<Seq>> {
         let view = self.view();
         let count = first_tenant_entry(&view, tenant, Seq(u64::MAX))?;
-        (count.saturating_sub(limit)..count).map(|position| tenant_entry(&view, tenant, position)).collect()
+        let limit = limit.min(count);
+        indexes::of_tenant(&view.db, tenant, TenantSeq(count - limit), limit as usize)
     }
 
     /// Positions of one run's entries from `from` on, at most `limit`.
     pub fn run_entries(&self, tenant: &TenantId, run: &str, from: Seq, limit: usize) -> Result<Vec<Seq>> {
-        let view = self.view();
-        let rows = view.db.scan(Column::RunIndex, &run_index_key(tenant, run, from), &run_prefix(tenant, run))?;
-        rows.take(limit).map(|row| last_u64(&row?.0).map(Seq).ok_or(StoreError::Malformed("run index"))).collect()
+        indexes::of_run(&self.view().db, tenant, run, from, limit)
     }
 
     /// A leaf's hash.
@@ -94,7 +89,7 @@ impl Store {
         self.view()
     }
 
-    /// Root of the tree over the first `size` entries, recomputed from the stored nodes.
+    /// Root of the tree over the first `size` entries, recomputed from what is stored.
     pub fn root_at(&self, size: TreeSize) -> Result<Hash> {
         self.view().root_at(size).map_err(StoreError::Tree)
     }
@@ -247,7 +242,5 @@ fn entries_before(view: &Generation, tenant: &TenantId, count: u64, seq: Seq) ->
 
 /// Where a tenant's entry lies, by its position in the tenant's chain.
 fn tenant_entry(view: &Generation, tenant: &TenantId, position: u64) -> Result<Seq> {
-    let key = tenant_index_key(tenant, assent_ledger::ids::TenantSeq(position));
-    let seq = view.db.get(Column::TenantIndex, &key)?.as_deref().and_then(last_u64);
-    seq.map(Seq).ok_or(StoreError::Malformed("tenant index"))
+    indexes::of_tenant(&view.db, tenant, TenantSeq(position), 1)?.pop().ok_or(StoreError::Malformed("tenant index"))
 }

@@ -57,6 +57,13 @@ record! {
         pub redeemed: Option<RedeemedRecord>,
     }
 
+    /// Where kernel version 9 began. Earlier decisions keep their place in the state trie until they end, so that activating moves nothing.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub struct InOrderRecord {
+        /// Decisions from this position on lie by their positions.
+        pub from: Seq,
+    }
+
     /// A redemption.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub struct RedeemedRecord {

@@ -3,8 +3,8 @@
 use assent_kernel::command::{KillTarget, Role, TenantSettings, WriteOnce};
 use assent_kernel::state::keys::{
     ActiveBundleRecord, AgentKeyRecord, BundleRecord, CosignedRecord, CredentialNameRecord, CredentialRecord,
-    EnvironmentsRecord, ErasedPayloadRecord, ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord, KeyEvent,
-    KeyringRecord, KillSwitchRecord, LedgerRecord, OfferedBundleRecord, PrincipalRecord, ProgressRecord,
+    EnvironmentsRecord, ErasedPayloadRecord, ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord, InOrderRecord,
+    KeyEvent, KeyringRecord, KillSwitchRecord, LedgerRecord, OfferedBundleRecord, PrincipalRecord, ProgressRecord,
     RequestBucketRecord, RequestWindowRecord, RetentionRecord, RuntimeRulesRecord, StorageCheckRecord, TenantRecord,
     TenantSettingsRecord, pair_text,
 };
@@ -138,6 +138,7 @@ fn archive() -> Vec<(StateKey, Record)> {
     let span = CosignedRecord { size: TreeSize(17), checkpoint: hash(18), manifest: hash(19) };
     vec![
         (StateKey::Retention(tenant(), 12), Record::Retention(RetentionRecord { days: 13, since: Seq(14) })),
+        (StateKey::InOrder, Record::InOrder(InOrderRecord { from: Seq(909) })),
         (StateKey::StorageCheck, Record::StorageCheck(check)),
         (StateKey::Backlog(16), Record::Backlog(span)),
     ]

@@ -93,6 +93,7 @@ kinds! {
     StateKey::Adjustment(..) => "adjustment",
     StateKey::Nesting(..) => "nesting",
     StateKey::Retention(..) => "retention",
+    StateKey::InOrder => "in-order",
     StateKey::StorageCheck => "storage-check",
     StateKey::Backlog(_) => "backlog",
 }

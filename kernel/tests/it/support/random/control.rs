@@ -29,7 +29,7 @@ pub fn control(world: &World, dice: &mut Dice) -> (Caller, CommandBody) {
         }
         1 => {
             // Not 6, under which a call can be redeemed in the very batch that forgets it: there it matters how batches are cut.
-            let (version, supports) = (dice.pick(&[0, 1, 2, 3, 4, 5, 7, 8, 8]), vec![NodeId(1), NodeId(2), NodeId(3)]);
+            let (version, supports) = (dice.pick(&[0, 1, 2, 3, 4, 5, 7, 8, 9]), vec![NodeId(1), NodeId(2), NodeId(3)]);
             return (operator(), body(ControlCommand::ActivateKernelVersion { version, supports }));
         }
         2 => {
