@@ -8,7 +8,7 @@ use assent_chaos_tests::support::dice::Dice;
 use assent_chaos_tests::support::lone_store::{apply, commands_entry, open_store};
 use assent_chaos_tests::support::torn_database::tear_database;
 use assent_kernel::bundle::bundle_hash;
-use assent_kernel::command::{Batch, Command, CommandBody, ControlCommand, OfferedSource};
+use assent_kernel::command::{Batch, Command, CommandBody, ControlCommand, ExecutionCommand, OfferedSource};
 use assent_kernel::machine::{CommandAnswer, LogPosition, Machine};
 use assent_kernel::state::MemoryState;
 use assent_ledger::ids::{NodeId, Seq};
@@ -99,6 +99,32 @@ async fn a_batch_sees_what_the_one_before_it_changed_and_is_not_written_yet() {
         apply(&store, oracle.commit(vec![command])).await;
     }
     oracle.assert_same(&store, "a request that is repeated after a start");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_tick_finds_each_decision_once_whether_it_is_written_or_not() {
+    let (folder, mut author, mut oracle) = (tempfile::tempdir().unwrap(), Author::new(3), Oracle::new());
+    let store = open_store(folder.path());
+    let is_allowed =
+        |command: &Command| matches!(&command.body, CommandBody::Evaluate(call) if call.tool == "crm.read");
+    let allowed: Vec<_> = std::iter::repeat_with(|| author.evaluate()).filter(is_allowed).take(150).collect();
+    let (written, unwritten) = allowed.split_at(140);
+    apply(&store, oracle.commit([&author.founding(&[1, 2, 3]), written].concat())).await;
+    // The database says that nobody has redeemed these, at the start of a walk and within a stretch.
+    let redemptions = [2, 40].map(|number| {
+        let (evaluated, subject) = (written[number].request_id, Some(SUBJECT.to_owned()));
+        let redeem = ExecutionCommand::RedeemEvaluated { evaluated, subject, audience: None };
+        Command { body: CommandBody::Execution(redeem.into()), ..author.evaluate() }
+    });
+    let mut tick = author.node_command(CommandBody::Tick);
+    tick.stamp.time.0 += 3_600_000_000;
+    // Without the fingerprints of their requests, the redemptions do not wait for the recorder.
+    drop(store);
+    let store = open_store(folder.path());
+    let batches = [calls(&mut author), [&redemptions, unwritten].concat(), vec![tick]];
+    apply_held_up(&store, batches.map(|batch| oracle.commit(batch)));
+    oracle.assert_same(&store, "a tick");
+    assert_eq!(store.outstanding(Seq(0), usize::MAX).unwrap().len(), 2);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,6 +1,6 @@
 //! The state as the decider sees it: ahead of the database by the backlog, and mostly in memory.
 //!
-//! One rule keeps it right: the decider reads a key from the database only if no entry of the backlog changes that key. So it forgets
+//! One rule keeps it right: the decider takes a record from the database only if no entry of the backlog changes that key. So it forgets
 //! nothing before the backlog is written, and waits for the backlog where it keeps no copy.
 
 use std::cell::RefCell;
@@ -16,7 +16,9 @@ use assent_ledger::ids::TenantId;
 
 use super::View;
 use super::backlog::Backlog;
+use super::generation::is_cached;
 use super::halves::Halves;
+use super::outstanding::Outstanding;
 
 /// Fingerprints of requests in memory, of five to ten bytes each.
 const FINGERPRINTS_MAX: usize = 2_000_000;
@@ -26,6 +28,7 @@ pub(super) struct Ahead {
     backlog: Arc<Backlog>,
     /// Absent records too: most of what a decision asks for is not there.
     records: RefCell<Halves<Option<Arc<Record>>>>,
+    outstanding: RefCell<Outstanding>,
     minutes: BTreeMap<u64, Minute>,
     fingerprints: usize,
     /// Keyed by chance, so that no caller can choose ids with one fingerprint.
@@ -43,8 +46,8 @@ struct Minute {
 
 impl Ahead {
     pub(super) fn new(generation: View, backlog: Arc<Backlog>) -> Self {
-        let (records, minutes, hasher) = Default::default();
-        Ahead { generation, backlog, records, minutes, fingerprints: 0, hasher, is_blind: false }
+        let (records, outstanding, minutes, hasher) = Default::default();
+        Ahead { generation, backlog, records, outstanding, minutes, fingerprints: 0, hasher, is_blind: false }
     }
 
     /// Makes ready for the next batch; the last one is written or in the backlog by now.
@@ -56,6 +59,8 @@ impl Ahead {
         if records.is_full() {
             records.age();
         }
+        // Each unwritten batch is an entry of the backlog.
+        self.outstanding.get_mut().keep(self.backlog.len());
         while self.fingerprints > FINGERPRINTS_MAX
             && let Some((_, oldest)) = self.minutes.pop_first()
         {
@@ -75,7 +80,8 @@ impl Ahead {
                 self.note_request(*minute, key);
             }
         }
-        for (key, record) in decided.state.iter().filter(|(key, _)| !matches!(key, StateKey::Request(..))) {
+        self.outstanding.get_mut().take_in(&decided.state);
+        for (key, record) in decided.state.iter().filter(|(key, _)| is_cached(key)) {
             // The generation compiles these from what it reads itself.
             self.is_blind |= matches!(key, StateKey::Bundle(_) | StateKey::RuntimeRules(..));
             self.records.get_mut().insert(key.clone(), record.clone());
@@ -105,8 +111,10 @@ impl Ahead {
 
 impl StateRead for Ahead {
     fn get(&self, key: &StateKey) -> Option<Arc<Record>> {
-        if let StateKey::Request(minute, ..) = key {
-            return self.request(*minute, key);
+        match key {
+            StateKey::Request(minute, ..) => return self.request(*minute, key),
+            StateKey::Outstanding(seq) => return self.outstanding.borrow_mut().get(&self.generation, *seq),
+            _ => {}
         }
         let mut records = self.records.borrow_mut();
         records.get(key).unwrap_or_else(|| {

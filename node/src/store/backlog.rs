@@ -28,9 +28,13 @@ impl Backlog {
         Unwritten(self.clone())
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(super) fn len(&self) -> usize {
         let counts = self.counts();
-        counts.entered == counts.left
+        (counts.entered - counts.left) as usize
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.len() == 0
     }
 
     /// Blocks until the entries that are here now are written, however many come meanwhile.

@@ -1,5 +1,6 @@
 //! One RocksDB: opening, reading, and the one way to write.
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -106,6 +107,18 @@ impl Db {
             .take_while(move |row| row.as_ref().map_or(true, |(key, _)| key.starts_with(&prefix))))
     }
 
+    /// Rows within a range of keys. RocksDB stops at its end, however many deleted rows follow.
+    pub fn range(
+        &self,
+        column: Column,
+        keys: Range<Vec<u8>>,
+    ) -> Result<impl Iterator<Item = Result<Row, DbError>>, DbError> {
+        let mut options = ReadOptions::default();
+        options.set_iterate_range(keys);
+        let rows = self.inner.iterator_cf_opt(self.family(column)?, options, IteratorMode::Start);
+        Ok(rows.map(|row| row.map_err(|e| wrap(&self.path, e))))
+    }
+
     /// The last row of a column family.
     pub fn last(&self, column: Column) -> Result<Option<Row>, DbError> {
         let mut rows = self.inner.iterator_cf(self.family(column)?, IteratorMode::End);
@@ -179,7 +192,8 @@ impl<'a> Batch<'a> {
 
     /// Removes a value.
     pub fn delete(&mut self, column: Column, key: &[u8]) -> Result<(), DbError> {
-        self.inner.delete_cf(self.db.family(column)?, key);
+        let family = self.family(column)?;
+        self.inner.delete_cf(family, key);
         Ok(())
     }
 

@@ -2,6 +2,7 @@
 //! snapshot begins a new generation.
 
 use std::collections::{BTreeSet, HashMap};
+use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use assent_kernel::bundle::{self, CompiledBundle, RuntimeRules};
@@ -11,7 +12,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 use assent_ledger::map::opaque_tenant_id;
 
-use super::columns::Column;
+use super::columns::{Column, last_u64};
 use super::compiled::CompiledBundles;
 use super::db::{Db, DbError};
 use super::halves::Halves;
@@ -54,14 +55,17 @@ impl Generation {
 
     /// A record as the database has it.
     pub(super) fn read(&self, key: &StateKey) -> Option<Arc<Record>> {
-        let bytes = match self.db.get(Column::State, &key.encode()) {
-            Ok(bytes) => bytes?,
-            Err(error) => stop(&format!("state cannot be read: {error}")),
-        };
-        match Record::decode(key, &bytes) {
-            Ok(record) => Some(Arc::new(record)),
-            Err(error) => stop(&format!("state record {key:?} is malformed: {error}")),
-        }
+        readable(self.db.get(Column::State, &key.encode())).map(|bytes| decode(key, &bytes))
+    }
+
+    /// The outstanding decisions at these positions, as the database has them.
+    pub(super) fn read_outstanding(&self, seqs: Range<u64>) -> impl Iterator<Item = (u64, Arc<Record>)> {
+        let [from, to] = [seqs.start, seqs.end].map(|seq| StateKey::Outstanding(seq).encode());
+        readable(self.db.range(Column::State, from..to)).map(|row| {
+            let (key, bytes) = readable(row);
+            let Some(seq) = last_u64(&key) else { stop("the key of an outstanding decision is malformed") };
+            (seq, decode(&StateKey::Outstanding(seq), &bytes))
+        })
     }
 
     /// A tenant's opaque id; the system tenant has one without a record.
@@ -92,9 +96,20 @@ impl Generation {
     }
 }
 
-/// A reader looks a request or a decision up once, if ever: they are not worth the memory.
-const fn is_cached(key: &StateKey) -> bool {
+/// Requests and decisions are many, and each is looked up seldom: they are not worth the memory.
+pub(super) const fn is_cached(key: &StateKey) -> bool {
     !matches!(key, StateKey::Request(..) | StateKey::Outstanding(_))
+}
+
+fn readable<T>(read: Result<T, DbError>) -> T {
+    read.unwrap_or_else(|error| stop(&format!("state cannot be read: {error}")))
+}
+
+fn decode(key: &StateKey, bytes: &[u8]) -> Arc<Record> {
+    match Record::decode(key, bytes) {
+        Ok(record) => Arc::new(record),
+        Err(error) => stop(&format!("state record {key:?} is malformed: {error}")),
+    }
 }
 
 /// Ends the process: a replica that answered in any other way would decide differently from the rest.

@@ -11,6 +11,7 @@ pub mod generation;
 mod halves;
 mod indexes;
 pub mod load;
+mod outstanding;
 mod read;
 mod recorder;
 pub mod seals;

@@ -1,0 +1,51 @@
+//! Outstanding decisions as the decider sees them. Each allowed call makes one, which would push runs and budgets out of a common cache.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use assent_kernel::state::{Changes, Record, StateKey};
+
+use super::generation::Generation;
+
+/// A tick walks over the positions in their order. After so many neighbours the database is asked for a stretch at once.
+const WALK_FROM: u64 = 8;
+const STRETCH: u64 = 64;
+
+/// By position; `None` where there is no decision.
+type Decisions = BTreeMap<u64, Option<Arc<Record>>>;
+
+#[derive(Default)]
+pub(super) struct Outstanding {
+    /// What the latest batches have changed, the newest first.
+    unwritten: VecDeque<Decisions>,
+    /// What this batch has read from the database. It may be stale where `unwritten` knows better.
+    read: Decisions,
+}
+
+impl Outstanding {
+    /// Forgets all but the changes of the newest batches: the database has the others.
+    pub(super) fn keep(&mut self, batches: usize) {
+        self.unwritten.truncate(batches);
+        self.read.clear();
+    }
+
+    pub(super) fn take_in(&mut self, changes: &Changes) {
+        let decisions = changes.iter().filter_map(|(key, record)| match key {
+            StateKey::Outstanding(seq) => Some((*seq, record.clone())),
+            _ => None,
+        });
+        self.unwritten.push_front(decisions.collect());
+    }
+
+    pub(super) fn get(&mut self, generation: &Generation, seq: u64) -> Option<Arc<Record>> {
+        if let Some(known) = self.unwritten.iter().chain([&self.read]).find_map(|decisions| decisions.get(&seq)) {
+            return known.clone();
+        }
+        if self.read.range(seq.saturating_sub(WALK_FROM)..seq).count() as u64 == WALK_FROM {
+            let stretch = seq..seq.saturating_add(STRETCH);
+            self.read.extend(stretch.clone().map(|seq| (seq, None)));
+            self.read.extend(generation.read_outstanding(stretch).map(|(seq, record)| (seq, Some(record))));
+        }
+        self.read.entry(seq).or_insert_with(|| generation.read(&StateKey::Outstanding(seq))).clone()
+    }
+}
