@@ -62,6 +62,18 @@ async fn install(store: &Arc<Store>, folder: SnapshotFolder) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn raft_and_the_backup_may_ask_for_a_snapshot_at_once() {
+    let folder = tempfile::tempdir().unwrap();
+    let (store, _) = filled(folder.path(), &mut Author::new(1)).await;
+    let root = store.progress().borrow().root;
+    std::thread::scope(|scope| {
+        for _ in 0..4 {
+            scope.spawn(|| (0..3).for_each(|_| assert_eq!(store.build_snapshot().unwrap().header.root, root.0)));
+        }
+    });
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_installed_snapshot_is_the_same_store() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let mut author = Author::new(1);
