@@ -279,7 +279,7 @@ mod tests {
             ("genesis", with_genesis(Bytes::new())),
             ("genesis", with_genesis(b"{}".to_vec().into())),
             ("genesis", with_genesis(genesis(GenesisParameters { origin: other, ..parameters() }))),
-            ("genesis", with_genesis(genesis(GenesisParameters { kernel_version: 9, ..parameters() }))),
+            ("genesis", with_genesis(genesis(GenesisParameters { kernel_version: u32::MAX, ..parameters() }))),
             ("genesis", with_genesis(genesis(GenesisParameters { quorum: 0, ..parameters() }))),
             ("genesis", with_genesis(genesis(GenesisParameters { quorum: 4, ..parameters() }))),
             ("genesis", with_genesis(genesis(GenesisParameters { seal_entries: 0, ..parameters() }))),
