@@ -48,6 +48,10 @@ fn main() -> Result<(), Box<dyn Error>> {
             folder.display()
         )
     })?;
+    // Not every version of the crate links the C++ runtime for a library that it did not compile.
+    let has_libcxx = matches!(env::var("CARGO_CFG_TARGET_OS").as_deref(), Ok("macos" | "freebsd" | "openbsd"));
+    let runtime = env::var("CXXSTDLIB").unwrap_or_else(|_| if has_libcxx { "c++" } else { "stdc++" }.to_owned());
+    println!("cargo:rustc-link-lib=dylib={runtime}");
     Ok(())
 }
 
