@@ -1,5 +1,6 @@
 //! openraft tells followers of each commit at once, in a message without entries. That wakes them to apply just while the leader answers,
-//! and once more for the next entry. Here such a notice waits a moment, and travels with what follows it.
+//! and once more for the next entry. Here such a notice waits a moment, and is left out if a message follows: that tells of the commit too, and
+//! openraft takes an answer for that of all messages before it.
 
 use std::time::Duration;
 
@@ -8,17 +9,17 @@ use futures::{Stream, StreamExt, stream};
 /// A follower applies at most this much later, and a tick of the timer.
 const NOTICE_WAITS: Duration = Duration::from_millis(1);
 
-/// The same messages in the same order.
+/// The same messages in the same order, without the notices that the next message repeats.
 pub fn together<T>(messages: impl Stream<Item = T> + Unpin, is_notice: fn(&T) -> bool) -> impl Stream<Item = T> {
-    let pairs = stream::unfold(messages.fuse(), move |mut messages| async move {
-        let first = messages.next().await?;
-        let mut second = None;
-        if is_notice(&first) {
-            second = tokio::time::timeout(NOTICE_WAITS, messages.next()).await.unwrap_or(None);
+    stream::unfold(messages.fuse(), move |mut messages| async move {
+        let mut message = messages.next().await?;
+        if is_notice(&message)
+            && let Ok(Some(next)) = tokio::time::timeout(NOTICE_WAITS, messages.next()).await
+        {
+            message = next;
         }
-        Some((stream::iter([first].into_iter().chain(second)), messages))
-    });
-    pairs.flatten()
+        Some((message, messages))
+    })
 }
 
 #[cfg(test)]
@@ -37,7 +38,7 @@ mod tests {
         };
         assert_eq!(after("entries"), ["entries"]);
         assert!(after("notice").is_empty());
-        assert_eq!(after("entries"), ["notice", "entries"]);
+        assert_eq!(after("entries"), ["entries"]);
         assert!(after("notice").is_empty());
         assert_eq!(sent.next().await, Some("notice"));
     }
