@@ -55,7 +55,7 @@ pub struct Recovered {
 pub struct RaftLogEngine {
     index: Arc<Mutex<Index>>,
     queue: Sender<Op>,
-    thread: Mutex<Option<JoinHandle<()>>>,
+    thread: Option<JoinHandle<()>>,
     closing: Arc<AtomicBool>,
 }
 
@@ -124,6 +124,7 @@ impl RaftLogEngine {
             state,
             committed_waiting: None,
             unmarked: true,
+            reserves_in: 0,
             segments: ends,
             purged_durable,
             closing: Arc::clone(&closing),
@@ -132,7 +133,7 @@ impl RaftLogEngine {
             .name("raft-log".to_owned())
             .spawn(move || writer.run(&work))
             .map_err(failed("given a writer thread"))?;
-        Ok((Self { index, queue, thread: Mutex::new(Some(thread)), closing }, recovered))
+        Ok((Self { index, queue, thread: Some(thread), closing }, recovered))
     }
 
     /// Appends entries. They are readable when this returns and durable when `done` hears `Ok`; `done` runs on the
@@ -260,7 +261,16 @@ impl RaftLogEngine {
             return Err(poisoned(cause));
         }
         let op = change(&mut index)?;
-        self.queue.send(op).map_err(|_| poisoned("the writer thread is gone"))
+        self.send(op)
+    }
+
+    fn send(&self, op: Op) -> io::Result<()> {
+        let can_wait = matches!(op, Op::Committed { .. });
+        self.queue.send(op).map_err(|_| poisoned("the writer thread is gone"))?;
+        if let Some(writer) = self.thread.as_ref().filter(|_| !can_wait) {
+            writer.thread().unpark();
+        }
+        Ok(())
     }
 }
 
@@ -282,9 +292,8 @@ impl Drop for RaftLogEngine {
     fn drop(&mut self) {
         self.closing.store(true, Ordering::Release);
         // An error means that the writer is gone already.
-        let _ = self.queue.send(Op::Close);
-        let thread = self.thread.lock().map(|mut thread| thread.take()).ok().flatten();
-        if let Some(thread) = thread.filter(|thread| thread.thread().id() != std::thread::current().id()) {
+        let _ = self.send(Op::Close);
+        if let Some(thread) = self.thread.take().filter(|thread| thread.thread().id() != std::thread::current().id()) {
             // A panic of the writer has been reported by the panic hook.
             let _ = thread.join();
         }

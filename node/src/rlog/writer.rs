@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::sync::mpsc::{Receiver, TryRecvError};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::cipher::Cipher;
 
@@ -21,6 +21,8 @@ const ROOM_PAUSE: Duration = Duration::from_millis(100);
 
 /// Zeros ahead have every byte written twice. That pays for small groups only, whose time is that of the fsync.
 const RESERVED_BELOW_BYTES: usize = 16 << 10;
+/// Small groups that must follow a large one before zeros are written again: Marks and seals come between large groups too.
+const RESERVED_AFTER_GROUPS: u8 = 16;
 
 /// Called when an operation is durable, or when it is not known to be and never will be.
 pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
@@ -60,7 +62,7 @@ impl Default for RaftLogConfig {
     fn default() -> Self {
         Self {
             segment_bytes_max: 64 << 20,
-            cache_bytes_max: 64 << 20,
+            cache_bytes_max: 16 << 20,
             group_bytes_max: 4 << 20,
             reserve_bytes: 1 << 20,
             idle_mark: Duration::from_millis(20),
@@ -128,6 +130,8 @@ pub(super) struct Writer {
     pub committed_waiting: Option<Vec<u8>>,
     /// Something was written since the last Mark.
     pub unmarked: bool,
+    /// Small groups that are still to come before zeros are written ahead.
+    pub reserves_in: u8,
     /// Segments and the highest entry index in each.
     pub segments: BTreeMap<u64, Option<u64>>,
     /// The purge that an earlier group made durable: segments below it may be deleted once one more group is.
@@ -202,22 +206,31 @@ impl Writer {
     /// Works until the log is closed or its handle is gone.
     pub fn run(mut self, queue: &Receiver<Op>) {
         loop {
-            let op = if self.unmarked || self.committed_waiting.is_some() {
-                queue.recv_timeout(self.config.idle_mark)
-            } else {
-                queue.recv().map_err(|_| RecvTimeoutError::Disconnected)
-            };
-            let first = match op {
-                Ok(op) => op,
-                Err(RecvTimeoutError::Timeout) => Op::Mark { done: Box::new(|_| ()) },
-                Err(RecvTimeoutError::Disconnected) => Op::Close,
-            };
+            let first = self.next(queue);
             let mut group = Group::default();
             let written = self.fill(first, queue, &mut group).and_then(|()| self.commit(&mut group));
             match written.and_then(|()| if group.closing { self.close() } else { Ok(()) }) {
                 Ok(()) if group.closing => return,
                 Ok(()) => {}
                 Err(error) => return self.fail(&error, group, queue),
+            }
+        }
+    }
+
+    /// Waits for something to write, or until a Mark is due.
+    fn next(&mut self, queue: &Receiver<Op>) -> Op {
+        if !self.unmarked && self.committed_waiting.is_none() {
+            return queue.recv().unwrap_or(Op::Close);
+        }
+        let since = Instant::now();
+        loop {
+            match (queue.try_recv(), self.config.idle_mark.checked_sub(since.elapsed())) {
+                (Ok(Op::Committed { bytes }), _) => self.committed_waiting = Some(bytes),
+                (Ok(op), _) => return op,
+                (Err(TryRecvError::Disconnected), _) => return Op::Close,
+                // The queue would wake this thread for each committed id. The handle wakes it for all else.
+                (Err(TryRecvError::Empty), Some(left)) => std::thread::park_timeout(left),
+                (Err(TryRecvError::Empty), None) => return Op::Mark { done: Box::new(|_| ()) },
             }
         }
     }
@@ -318,9 +331,11 @@ impl Writer {
             return Ok(());
         }
         let end = self.active.len + group.bytes.len() as u64;
-        if end > self.active.reserved && group.bytes.len() < RESERVED_BELOW_BYTES {
+        let is_small = group.bytes.len() < RESERVED_BELOW_BYTES;
+        self.reserves_in = if is_small { self.reserves_in.saturating_sub(1) } else { RESERVED_AFTER_GROUPS };
+        if end > self.active.reserved && self.reserves_in == 0 {
             self.active.reserved = end.max((end + self.config.reserve_bytes).min(self.config.segment_bytes_max));
-            group.bytes.resize((self.active.reserved - self.active.len) as usize, 0);
+            group.bytes.append(&mut vec![0; (self.active.reserved - end) as usize]);
         }
         // The same bytes at the same place, however often: they are encrypted once.
         when_there_is_room(&self.closing, || self.active.file.write_at(self.active.len, &group.bytes))?;

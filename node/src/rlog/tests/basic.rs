@@ -174,6 +174,34 @@ fn an_idle_log_marks_itself_and_writes_the_committed_id() {
 }
 
 #[test]
+fn a_committed_id_goes_to_the_disk_with_the_next_group() {
+    let disk = SimDisk::new();
+    let (log, _) = open(&disk, options()).unwrap();
+    append(&log, 0..1, "first").unwrap();
+    let syncs = disk.syncs();
+    log.save_committed(b"c".to_vec()).unwrap();
+    append(&log, 1..2, "second").unwrap();
+    assert_eq!(disk.syncs(), syncs + 1);
+    disk.cut_power_after(0);
+    drop(log);
+    disk.crash_to_synced();
+    assert_eq!(open(&disk, options()).unwrap().1.committed.as_deref(), Some(&b"c"[..]));
+}
+
+#[test]
+fn zeros_are_written_ahead_of_small_groups_and_not_between_large_ones() {
+    let (disk, mut roomy) = (SimDisk::new(), options());
+    roomy.config.reserve_bytes = 8_000;
+    let (log, _) = open(&disk, roomy).unwrap();
+    let ends_in_zeros = || disk.contents(&disk.list().unwrap()[0]).ends_with(&[0; 1_000]);
+    append(&log, 0..1, &"large".repeat(10_000)).unwrap();
+    wait(|done| log.mark(done)).unwrap();
+    assert!(!ends_in_zeros());
+    (1..20).for_each(|index| append(&log, index..index + 1, "small").unwrap());
+    assert!(ends_in_zeros());
+}
+
+#[test]
 fn a_replaced_entry_is_never_mixed_up_with_its_successor() {
     let disk = SimDisk::new();
     let (log, _) = open(&disk, small_segments()).unwrap();
