@@ -27,14 +27,13 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options, entries: 
         let rate = fill(&mut large, size, options).await?;
         let memory = drive::costs(&mut large).await?.iter().map(|node| node.peak_kib / 1024).max().unwrap_or(0);
         table += &format!("| {size} | {rate:.0} | {memory} |\n");
-        eprintln!("{size} entries");
+        eprintln!("{size} entries, {rate:.0} decisions/s, {memory} MiB");
     }
-    let filled = Instant::now();
     let log = std::fs::read_to_string(large.node(0)?.log()).unwrap_or_default();
     let snapshot = log.lines().rfind(|line| line.contains("snapshot made")).unwrap_or("none");
-    let busy = restarts(&mut large, options).await?;
-    tokio::time::sleep(TOKENS_EXPIRE.saturating_sub(filled.elapsed())).await;
-    let quiet = restarts(&mut large, options).await?;
+    let busy = restarts(&mut large, Some(PHASE), options).await?;
+    tokio::time::sleep(TOKENS_EXPIRE).await;
+    let quiet = restarts(&mut large, None, options).await?;
     let mut ratios = Vec::new();
     for _ in 0..options.rounds {
         let of_large = drive::run(&mut large, PHASE, options).await?.count;
@@ -51,7 +50,7 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options, entries: 
     large.wait_anchored(size).await?;
     large.stop_all().await?;
     Ok(format!(
-        "{table}\n- ready after SIGKILL, with the tokens of the last minute outstanding: {busy} s\n- when they have expired: {quiet} s\n\
+        "{table}\n- ready after SIGKILL right behind full load, with a minute's tokens outstanding: {busy} s\n- when they have expired: {quiet} s\n\
          - decisions/s ÷ those of a ledger of {SMALL_ENTRIES} entries: {}\n- the last snapshot under load: {snapshot}\n",
         spread(ratios)
     ))
@@ -71,10 +70,13 @@ async fn fill(cluster: &mut Cluster, size: u64, options: &Options) -> Result<f64
     Ok(written as f64 / begun.elapsed().as_secs_f64())
 }
 
-/// Seconds from SIGKILL to readiness, of a follower where there is one.
-async fn restarts(cluster: &mut Cluster, options: &Options) -> Result<String> {
+/// Seconds from SIGKILL to readiness, of a follower where there is one. Without a load before it, a round has nothing to decide anew.
+async fn restarts(cluster: &mut Cluster, load: Option<Phase>, options: &Options) -> Result<String> {
     let mut seconds = Vec::new();
     for _ in 0..options.rounds {
+        if let Some(phase) = load {
+            drive::run(cluster, phase, options).await?.count.check()?;
+        }
         let node = (cluster.leader().await? + 1) % options.nodes;
         let (port, begun) = (cluster.node(node)?.ports.http, Instant::now());
         cluster.kill(node)?;
