@@ -107,10 +107,9 @@ struct Source {
 
 impl Source {
     fn open(place: &Place, buffer: Vec<u8>) -> io::Result<Self> {
-        let mut buffer = buffer;
         // A span may have thousands of short parts. One byte more shows where a part ends.
         let needed = place.part.map_or(u64::MAX, |(_, length)| length.saturating_add(1)).min(BUFFER_BYTES as u64);
-        buffer.resize(buffer.len().max(needed as usize), 0);
+        let buffer = if buffer.len() < needed as usize { vec![0; needed as usize] } else { buffer };
         Ok(Source { file: place.open()?, buffer, from: 0, to: 0, hashed: 0, hasher: Running::default(), length: 0 })
     }
 

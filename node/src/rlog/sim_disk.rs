@@ -82,10 +82,8 @@ impl Change {
         match self {
             Self::SetLen(len) => bytes.resize(*len, 0),
             Self::Write { offset, bytes: new } => {
-                bytes.resize(bytes.len().max(offset + new.len()), 0);
-                for (to, from) in bytes.iter_mut().skip(*offset).zip(new) {
-                    *to = *from;
-                }
+                bytes.append(&mut vec![0; (offset + new.len()).saturating_sub(bytes.len())]);
+                bytes.split_at_mut(*offset).1.split_at_mut(new.len()).0.copy_from_slice(new);
             }
         }
     }
@@ -376,11 +374,9 @@ impl DiskFile for SimFile {
 
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
         self.with(&mut self.shared.world(), |inode| {
-            let mut done = 0;
-            for (to, from) in buffer.iter_mut().zip(inode.live.iter().skip(offset as usize)) {
-                *to = *from;
-                done += 1;
-            }
+            let rest = inode.live.get(offset as usize..).unwrap_or_default();
+            let done = rest.len().min(buffer.len());
+            buffer.split_at_mut(done).0.copy_from_slice(rest.split_at(done).0);
             done
         })
     }

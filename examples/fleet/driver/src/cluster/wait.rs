@@ -11,8 +11,9 @@ use super::Cluster;
 use crate::error::{DemoError, Result};
 use crate::process::log_tail;
 
-/// Pause between two looks.
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+/// The pause between two looks is a quarter of the wait so far, within these: looking takes time from the nodes.
+const PAUSE_MIN: Duration = Duration::from_millis(20);
+const PAUSE_MAX: Duration = Duration::from_millis(200);
 /// How long one node may take to say how it is.
 const INFO_MAX: Duration = Duration::from_secs(3);
 
@@ -213,7 +214,8 @@ impl Wait {
                 logs.join(", ")
             )));
         }
-        sleep(LOOK_EVERY).await;
+        let waited = self.limit.saturating_sub(self.deadline.saturating_duration_since(Instant::now()));
+        sleep((waited / 4).clamp(PAUSE_MIN, PAUSE_MAX)).await;
         Ok(())
     }
 }
