@@ -11,6 +11,8 @@ export CARGO_TARGET_DIR ?= $(CURDIR)/target
 
 BIN := $(CARGO_TARGET_DIR)/debug
 RELEASE := $(CARGO_TARGET_DIR)/release
+# The checks in Python pin the same tools, and install them once.
+PYTHON_TOOLS := $(CARGO_TARGET_DIR)/python
 STEP := scripts/step.sh
 
 # `assent-verify replay` and `what-if`, which the short audit build of the verifier leaves out (cargo build -p assent-verifier --no-default-features).
@@ -18,6 +20,8 @@ FEATURES := --features assent-verifier/replay
 PROGRAMS := -p assent-node -p assent-client -p assent-verifier
 # The programs that the demo runs, and nothing else.
 DEMO := $(PROGRAMS) -p assent-fleet-demo $(FEATURES)
+# What `make bench` measures beside; a folder with the programs of another build may be among them.
+BESIDE := etcd,postgres
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
@@ -46,7 +50,7 @@ demo: setup ## A three-node cluster decides the example fleets' calls, seals the
 
 # The first compiles on one core for minutes.
 test-kernel:
-	@$(STEP) "kernel as released, which the tests compare with theirs" cargo build --release -p assent-kernel --example apply
+	@$(STEP) "kernel as released, which the tests compare with theirs" cargo build --release -p assent-kernel --bin apply
 
 test-programs:
 	@$(STEP) "Rust tests: build" cargo test --workspace $(FEATURES) --no-run
@@ -58,10 +62,10 @@ test: ## Run all tests
 	@$(STEP) "example: the workload is what its generator makes" python3 examples/fleet/generate.py --check
 	@$(STEP) "example: a second evaluator agrees" python3 examples/fleet/check.py
 	@$(STEP) "example: tests of its tools" python3 examples/fleet/test_fleet.py
-	@$(STEP) "Python library" sdk/python/check.sh "$(CARGO_TARGET_DIR)/sdk/python" "$(BIN)"
+	@$(STEP) "Python library" sdk/python/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
 	@$(STEP) "TypeScript library" sdk/typescript/check.sh "$(CARGO_TARGET_DIR)/sdk/typescript" "$(BIN)"
-	@$(STEP) "example: a second verifier agrees" examples/verifier/check.sh "$(CARGO_TARGET_DIR)/verifier" "$(BIN)"
-	@$(STEP) "Helm chart, alerts and dashboards" deploy/helm/check.sh "$(CARGO_TARGET_DIR)/helm" "$(BIN)"
+	@$(STEP) "example: a second verifier agrees" examples/verifier/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
+	@$(STEP) "Helm chart, alerts and dashboards" deploy/helm/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
 	@$(STEP) "storage, timestamps and witnesses" scripts/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)" --quick
 
 test-s3: setup test-programs ## Anchor to MinIO, Ceph and others on this machine, which it installs; needs Go
@@ -91,9 +95,9 @@ lint: ## Formatting, clippy, style and walls, as CI checks them; and that the de
 
 bench: bench-kernel ## Run all benches: the pure crates, a node while a bundle is activated, three nodes beside etcd and PostgreSQL
 	@scripts/setup.sh --bench
-	@$(STEP) "release" cargo build --release --workspace --bins $(FEATURES)
+	@$(STEP) "release" cargo build --release --workspace $(FEATURES) --bin assentd --bin assent --bin assent-verify --bin assent-load
 	@$(STEP) "a node under load" "$(RELEASE)/assent-load" --activation --clients 8 --seconds 4
-	@$(STEP) "beside etcd and PostgreSQL" "$(RELEASE)/assent-load" --beside etcd,postgres
+	@$(STEP) "beside etcd and PostgreSQL" "$(RELEASE)/assent-load" --beside $(BESIDE)
 	@echo "Criterion keeps its results in $(CARGO_TARGET_DIR)/criterion; figures worth keeping go to docs/performance.md."
 	@echo 'Three nodes under load: "$(RELEASE)/assent-load" --help'
 

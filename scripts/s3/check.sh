@@ -12,7 +12,7 @@ mkdir -p "$1"
 work=$(cd "$1" && pwd) programs=$(cd "$2" && pwd)
 shift 2
 cd "$(dirname "${BASH_SOURCE[0]}")"
-export PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1
+export PYTHONPYCACHEPREFIX=$work/bytecode PIP_DISABLE_PIP_VERSION_CHECK=1
 
 servers() {
     local ceph=(apt-get install --yes --no-install-recommends radosgw ceph-mon ceph-osd)

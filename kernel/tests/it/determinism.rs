@@ -12,11 +12,11 @@ use crate::support::random::{COMMANDS, FIXED, SEEDS};
 use assent_kernel::command::{Batch, Command};
 use assent_kernel::event::EventBody;
 
-#[path = "../../examples/apply.rs"]
-#[allow(dead_code, reason = "the example's own `main` is not called here")]
+#[path = "../programs/apply.rs"]
+#[allow(dead_code, reason = "the program's own `main` is not called here")]
 mod apply;
 
-/// Commands as the example reads them, cut into batches of uneven sizes.
+/// Commands as the program reads them, cut into batches of uneven sizes.
 fn batches(commands: &[Command]) -> Vec<u8> {
     let mut dice = Dice(11);
     let mut bytes = Vec::new();
@@ -31,19 +31,19 @@ fn batches(commands: &[Command]) -> Vec<u8> {
     bytes
 }
 
-/// The example as it is released. `make test` has built it already, with the same command, so that cargo has nothing to do here.
+/// The program as it is released. `make test` has built it already, with the same command, so that cargo has nothing to do here.
 fn released() -> PathBuf {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
     let status = Process::new(env!("CARGO"))
-        .args(["build", "--quiet", "--release", "--package", "assent-kernel", "--example", "apply"])
+        .args(["build", "--quiet", "--release", "--package", "assent-kernel", "--bin", "apply"])
         .arg("--manifest-path")
         .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("Cargo.toml"))
         .arg("--target-dir")
         .arg(target)
         .status()
         .unwrap();
-    assert!(status.success(), "building the released example failed");
-    target.join("release/examples/apply")
+    assert!(status.success(), "building the released program failed");
+    target.join("release/apply")
 }
 
 /// What this build, in this process, makes of the batches.

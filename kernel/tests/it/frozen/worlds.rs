@@ -1,5 +1,5 @@
 //! Whole worlds: stored batches give the stored entries, answers, root and state digest. The batches are bytes, so that whatever made them
-//! may change. `<name>.batches.gz` is what `kernel/examples/apply.rs` reads; each line of `<name>.jsonl` is an entry or an answer.
+//! may change. `<name>.batches.gz` is what `programs/apply.rs` reads; each line of `<name>.jsonl` is an entry or an answer.
 
 use std::collections::BTreeSet;
 use std::fs::File;

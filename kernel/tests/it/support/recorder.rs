@@ -1,5 +1,5 @@
 //! Keeps what a world was made of. With `ASSENT_RECORD` set to a folder, each world that a test plays leaves its commands there when it ends, in
-//! a file of the test's name: batches of uneven sizes, as `frozen/worlds.rs` and `kernel/examples/apply.rs` read them.
+//! a file of the test's name: batches of uneven sizes, as `frozen/worlds.rs` and `programs/apply.rs` read them.
 
 use std::path::PathBuf;
 
