@@ -10,8 +10,8 @@ use assent_ledger::ids::{Seq, TreeSize};
 use super::collected::Collected;
 use super::span::SpanObjects;
 
-/// Largest span that is kept, in bytes.
-const SPAN_BYTES_MAX: usize = 32 << 20;
+/// Largest span that is kept, in bytes. While a larger one is read from the store, the next one grows.
+const SPAN_BYTES_MAX: usize = 96 << 20;
 
 /// At most one span at each step.
 #[derive(Default)]

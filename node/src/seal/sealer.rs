@@ -40,6 +40,8 @@ const RETRY_AFTER: Duration = Duration::from_millis(500);
 
 /// How long a due seal leaves the archive to catch up, so that one record of an anchor covers few spans. A failing archive is not waited for.
 const ARCHIVE_WAIT: Duration = Duration::from_secs(10);
+/// A span of so many entries waits no longer: it is built in memory, and under full load a slow archive would let it grow to hundreds of MB.
+const WAITING_ENTRIES_MAX: u64 = 20_000;
 
 /// Why a stage could not be finished now.
 #[derive(Debug, thiserror::Error)]
@@ -131,7 +133,7 @@ async fn step(node: &Node, position: &mut Position) -> Result<bool, SealError> {
     let behind = progress.anchored < cosigned;
     // Waiting for the archive must not take the silence beyond the signed interval.
     let urgent = seconds(sealed, now) + ARCHIVE_WAIT.as_secs() >= u64::from(ledger.interval_max_seconds);
-    if behind && !urgent && waits_for_archive(node.archive().is_good(), waited) {
+    if behind && !urgent && waits_for_archive(node.archive().is_good(), waited, progress.span_entries) {
         return Ok(false);
     }
     // Too few may sign after the loss of a majority: what is sealed then could not be closed with the keys that the span itself endorses.
@@ -145,8 +147,8 @@ async fn step(node: &Node, position: &mut Position) -> Result<bool, SealError> {
 }
 
 /// Whether a due seal waits for the spans before it to be anchored: as long as that is going on, and not for long.
-fn waits_for_archive(is_good: bool, waited: Duration) -> bool {
-    is_good && waited < ARCHIVE_WAIT
+fn waits_for_archive(is_good: bool, waited: Duration, entries: u64) -> bool {
+    is_good && waited < ARCHIVE_WAIT && entries < WAITING_ENTRIES_MAX
 }
 
 /// Whether the open span is to be sealed now, and why. `sealed` is the time of the last seal.
@@ -372,9 +374,10 @@ mod tests {
 
     #[test]
     fn a_due_seal_waits_for_a_working_archive_and_not_for_ever() {
-        assert!(waits_for_archive(true, Duration::ZERO));
-        assert!(!waits_for_archive(true, ARCHIVE_WAIT), "one that is slow");
-        assert!(!waits_for_archive(false, Duration::ZERO), "one that fails");
+        assert!(waits_for_archive(true, Duration::ZERO, 1));
+        assert!(!waits_for_archive(true, ARCHIVE_WAIT, 1), "one that is slow");
+        assert!(!waits_for_archive(true, Duration::ZERO, WAITING_ENTRIES_MAX));
+        assert!(!waits_for_archive(false, Duration::ZERO, 1), "one that fails");
     }
 
     #[test]
