@@ -70,7 +70,7 @@ async fn fill(cluster: &mut Cluster, size: u64, options: &Options) -> Result<f64
     Ok(written as f64 / begun.elapsed().as_secs_f64())
 }
 
-/// Seconds from SIGKILL to readiness, of a follower where there is one. Without a load before it, a round has nothing to decide anew.
+/// Seconds from SIGKILL to readiness, of a follower where there is one. The load comes before each round: a start may flush what the last one left.
 async fn restarts(cluster: &mut Cluster, load: Option<Phase>, options: &Options) -> Result<String> {
     let mut seconds = Vec::new();
     for _ in 0..options.rounds {
