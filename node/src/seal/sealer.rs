@@ -40,7 +40,7 @@ const RETRY_AFTER: Duration = Duration::from_millis(500);
 
 /// How long a due seal leaves the archive to catch up, so that one record of an anchor covers few spans. A failing archive is not waited for.
 const ARCHIVE_WAIT: Duration = Duration::from_secs(10);
-/// A span of so many entries waits no longer: it is built in memory, and under full load a slow archive would let it grow to hundreds of MB.
+/// Only a span with fewer entries waits for the archive: the leader builds it in memory, and under full load it grows by 20 MB a second.
 const WAITING_ENTRIES_MAX: u64 = 20_000;
 
 /// Why a stage could not be finished now.
