@@ -70,7 +70,12 @@ pub struct Writer {
 impl Writer {
     /// An empty writer with room for a usual value.
     pub fn new() -> Self {
-        Writer { out: Vec::with_capacity(1024) }
+        Writer::with_capacity(1024)
+    }
+
+    /// An empty writer with room for so many bytes.
+    pub fn with_capacity(bytes: usize) -> Self {
+        Writer { out: Vec::with_capacity(bytes) }
     }
 
     /// A writer that starts with a version byte.
@@ -175,6 +180,11 @@ impl<'a> Reader<'a> {
             got if got == version => Ok(reader),
             got => Err(CodecError::Version { what, got }),
         }
+    }
+
+    /// What has not been read yet.
+    pub const fn left(&self) -> &'a [u8] {
+        self.left
     }
 
     /// Nothing may be left.

@@ -1,15 +1,16 @@
 //! Commands: what the leader commits and every replica decides. Their fields are what a caller asked for, never what was decided.
 
 mod approval;
+mod batch;
 mod body;
 mod call;
 mod control;
 mod execution;
 mod field;
 mod grant;
+mod layout;
 mod memory;
 mod message;
-mod offered;
 mod rows;
 mod run;
 mod signal;
@@ -22,17 +23,18 @@ pub use crate::terms::signal::Signals;
 pub use crate::terms::target::{KillTarget, SignalScope};
 pub use crate::terms::tenant::TenantSettings;
 pub use approval::{ApprovalAction, ApprovalCommand, split_condition};
+pub use batch::Batch;
 pub use body::{AnchoredSpan, CommandBody, CosignedSpan, Genesis, NewCredential, NewTenant, OfferedSource, RunRequest};
 pub use call::{Agent, CallContext, CallerBudgets, ClaimedTool, Evaluate};
 pub use control::ControlCommand;
 pub use execution::{Complete, ExecutionCommand, Redeem};
 pub use grant::{GrantCommand, GrantTerms};
+pub use layout::offered_sources;
 pub(crate) use memory::Items;
 pub use memory::{
     MemoryAct, MemoryCommand, MemoryQuarantine, MemoryRead, MemoryRelease, MemoryTarget, MemoryWrite, RetrievedItem,
 };
 pub use message::{AgentKeyRotation, AgentMessage, MessageCommand, NewAgentKey};
-pub use offered::offered_sources;
 pub use run::RunCommand;
 pub use signal::ReportSignal;
 
@@ -40,17 +42,12 @@ use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::TenantId;
 
 use crate::codec::{CodecError, Coded, Plain, Reader, Writer, record};
-use crate::limits;
 use crate::refusal::Refusal;
 use crate::stamp::Stamp;
 use field::{FieldRule, Name, Subject, part};
 
 /// Version byte of an encoded command.
 const COMMAND_VERSION: u8 = 2;
-/// Version byte of an encoded batch.
-const BATCH_VERSION: u8 = 1;
-/// Bytes of a length or a count.
-const COUNT_BYTES: usize = 4;
 
 part! {
     /// Who sent a command, as the node authenticated it. `decide` checks it again against the recorded credential.
@@ -142,76 +139,6 @@ pub fn principal_of_subject(subject: &str) -> String {
 /// The principal under which the request ids of a credential without a subject are remembered.
 pub fn principal_of_credential(name: &str) -> String {
     ["credential:", name].concat()
-}
-
-impl Caller {
-    /// Passes over a caller, whose texts are not checked, and gives the role.
-    fn skip(reader: &mut Reader<'_>) -> Result<Role, CodecError> {
-        reader.bytes("the caller's tenant", limits::TEXT_BYTES_MAX)?;
-        reader.option("the caller's subject", |reader| reader.bytes("the caller's subject", limits::TEXT_BYTES_MAX))?;
-        reader.take(1, "the caller's attestation")?;
-        let role = Role::read(reader, "the caller's role")?;
-        reader.bytes("the caller's credential", limits::TEXT_BYTES_MAX).map(|_| role)
-    }
-}
-
-/// The commands that one Raft entry carries; they are applied in their order, each on its own merits.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Batch {
-    /// The commands.
-    pub commands: Vec<Command>,
-}
-
-impl Batch {
-    /// Bytes that a batch has besides its commands: its version and their count.
-    pub const FRAME_BYTES: usize = 1 + COUNT_BYTES;
-    /// Bytes that a batch has before each command: its length.
-    pub const COMMAND_FRAME_BYTES: usize = COUNT_BYTES;
-
-    /// The batch's bytes.
-    pub fn encode(&self) -> Vec<u8> {
-        let commands: Vec<Vec<u8>> = self.commands.iter().map(Command::encode).collect();
-        Batch::frame(&commands)
-    }
-
-    /// The bytes of the batch that has these commands, each of them encoded already.
-    pub fn frame(commands: &[impl AsRef<[u8]>]) -> Vec<u8> {
-        let mut writer = Writer::versioned(BATCH_VERSION);
-        writer.count(commands.len());
-        for command in commands {
-            writer.bytes(command.as_ref());
-        }
-        writer.finish()
-    }
-
-    /// In what a batch is too large for every replica; such a batch is never applied, not even in part.
-    ///
-    /// This decides what a committed batch comes to, so it never changes: all releases must agree, whatever longer batches a later version
-    /// of the format may allow.
-    pub fn excess(bytes: &[u8]) -> Option<CodecError> {
-        let (got, max) = (bytes.len(), limits::BATCH_BYTES_MAX);
-        if got > max {
-            return Some(CodecError::TooLong { what: "a batch", got, max });
-        }
-        let mut reader = Reader::versioned(bytes, "a batch", BATCH_VERSION).ok()?;
-        let counted = reader.count("a batch's commands", limits::COMMANDS_PER_BATCH_MAX);
-        counted.err().filter(|error| matches!(error, CodecError::TooLong { .. }))
-    }
-
-    /// Reads a batch strictly; any bytes are safe.
-    pub fn decode(bytes: &[u8]) -> Result<Batch, CodecError> {
-        if let Some(excess) = Batch::excess(bytes) {
-            return Err(excess);
-        }
-        let mut reader = Reader::versioned(bytes, "a batch", BATCH_VERSION)?;
-        let count = reader.count("a batch's commands", limits::COMMANDS_PER_BATCH_MAX)?;
-        let mut commands = Vec::new();
-        for _ in 0..count {
-            commands.push(Command::decode(reader.bytes("a command", limits::BATCH_BYTES_MAX)?)?);
-        }
-        reader.finish()?;
-        Ok(Batch { commands })
-    }
 }
 
 #[cfg(test)]

@@ -4,11 +4,11 @@ use assent_ledger::limits as ledger;
 
 /// Versions whose decisions this code can make, ascending. What tells them apart is in `rules.rs`. There is no version 3: a frozen history asks for it
 /// in vain (`testdata/vectors/kernel/worlds/random`).
-pub const KERNEL_VERSIONS: &[u32] = &[1, 2, 4, 5, 6, 7, 8, 9];
+pub const KERNEL_VERSIONS: &[u32] = &[1, 2, 4, 5, 6, 7, 8, 9, 10];
 /// The version before any ledger says which one is in force.
 pub const FIRST_VERSION: u32 = 1;
 /// The version that a new ledger begins with. A ledger says itself which one is in force.
-pub const KERNEL_VERSION: u32 = 9;
+pub const KERNEL_VERSION: u32 = 10;
 /// Longest retention class, in days: a hundred years, which is the most that S3 locks by default.
 pub const RETENTION_DAYS_MAX: u32 = 36_500;
 /// Most nodes of a cluster.
@@ -179,6 +179,7 @@ const _: () =
 const _: () = assert!(CLOSED_RUN_MICROS > LEASE_SECONDS_MAX as u64 * 1_000_000);
 const _: () = assert!(CLOSED_RUN_MICROS > REQUEST_WINDOW_SECONDS * 1_000_000);
 const _: () = assert!(NAME_BYTES_MAX <= ledger::ID_BYTES_MAX);
+const _: () = assert!(NAME_BYTES_MAX <= ledger::CONTENT_TYPE_BYTES_MAX);
 const _: () = assert!(SUBJECT_BYTES_MAX <= ledger::ACTOR_BYTES_MAX);
 const _: () = assert!(REQUEST_WINDOW_SECONDS.is_multiple_of(REQUEST_BUCKET_SECONDS));
 const _: () = assert!(GENESIS_ENDORSEMENTS_MAX <= KEY_EVENTS_MAX);

@@ -35,6 +35,10 @@ pub struct Rules {
     pub decisions_lie_in_order: bool,
     /// A store may keep one row for several entries. Stores travel between nodes as snapshots, and programs without version 9 cannot read such rows.
     pub entries_share_rows: bool,
+    /// The same for ciphertexts, and programs without version 10.
+    pub payloads_share_rows: bool,
+    /// A leader may propose batches that leave out what calls repeat. Programs without version 10 cannot read them.
+    pub batches_are_compact: bool,
 }
 
 impl Rules {
@@ -52,6 +56,8 @@ impl Rules {
             every_anchor_is_recorded: version >= 8,
             decisions_lie_in_order: version >= 9,
             entries_share_rows: version >= 9,
+            payloads_share_rows: version >= 10,
+            batches_are_compact: version >= 10,
         }
     }
 }

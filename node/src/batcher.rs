@@ -6,11 +6,12 @@ mod queue;
 
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 use std::task::{Context, Poll};
 
 use assent_kernel::command::{Batch, Command};
 use assent_kernel::machine::{AppliedBatch, CommandAnswer};
+use assent_kernel::rules::{Rules, version_in_force};
 use assent_telemetry::{Span, names};
 use futures::stream::{FuturesUnordered, StreamExt};
 use openraft::errors::{ClientWriteError, RaftError};
@@ -24,6 +25,7 @@ use crate::receipts::{ReceiptBatch, ReceiptSigner};
 use crate::room::Room;
 use crate::seal::gate::WriteGate;
 use crate::seal::recent::RecentSpans;
+use crate::store::Store;
 use queue::{Entrance, Exit, Proposal};
 
 /// Raft entries under way at once: one being flushed while the next is gathered.
@@ -46,23 +48,46 @@ pub struct Settled {
 #[derive(Clone)]
 pub struct Batcher {
     entrance: Entrance,
-    spans: Arc<RecentSpans>,
+    proposer: Arc<Proposer>,
     room: Option<Arc<Room>>,
     gate: Option<WriteGate>,
+}
+
+/// What a batcher shares with the task that proposes its batches.
+#[derive(Default)]
+struct Proposer {
+    spans: RecentSpans,
+    /// Says which kernel version is in force.
+    store: OnceLock<Weak<Store>>,
+}
+
+impl Proposer {
+    fn frame(&self, commands: &[&Vec<u8>]) -> Vec<u8> {
+        let store = self.store.get().and_then(Weak::upgrade).filter(|_| commands.len() > 1);
+        let is_compact =
+            store.is_some_and(|store| Rules::of(version_in_force(store.view().as_ref())).batches_are_compact);
+        if is_compact { Batch::frame_compact(commands) } else { Batch::frame(commands) }
+    }
 }
 
 impl Batcher {
     /// Starts gathering. Ends when every handle is dropped and what was queued is settled.
     pub fn start(raft: RaftHandle, signer: ReceiptSigner, limits: &Limits) -> Self {
         let (entrance, exit) = queue::queue(limits);
-        let spans = Arc::<RecentSpans>::default();
-        tokio::spawn(gather(raft, signer, spans.clone(), exit));
-        Batcher { entrance, spans, room: None, gate: None }
+        let proposer = Arc::<Proposer>::default();
+        tokio::spawn(gather(raft, signer, proposer.clone(), exit));
+        Batcher { entrance, proposer, room: None, gate: None }
     }
 
     /// The spans whose entries came this way.
     pub fn spans(&self) -> &RecentSpans {
-        &self.spans
+        &self.proposer.spans
+    }
+
+    /// The same way in, whose batches are compact once every member of this store's ledger can read that.
+    pub fn for_store(self, store: &Arc<Store>) -> Self {
+        self.proposer.store.get_or_init(|| Arc::downgrade(store));
+        self
     }
 
     /// The same way in, closed while there is no room on the disk.
@@ -144,7 +169,7 @@ impl Future for Waiting {
 }
 
 /// One task for all batches. What arrives while enough of them are under way goes into the next one.
-async fn gather(raft: RaftHandle, signer: ReceiptSigner, spans: Arc<RecentSpans>, mut exit: Exit) {
+async fn gather(raft: RaftHandle, signer: ReceiptSigner, proposer: Arc<Proposer>, mut exit: Exit) {
     let mut in_flight = FuturesUnordered::new();
     loop {
         let count = in_flight.len();
@@ -153,7 +178,7 @@ async fn gather(raft: RaftHandle, signer: ReceiptSigner, spans: Arc<RecentSpans>
             biased;
             Some(()) = in_flight.next() => {}
             batch = next, if count < FULL_BATCHES_IN_FLIGHT => match batch {
-                Some(batch) => in_flight.push(propose(&raft, &signer, &spans, batch)),
+                Some(batch) => in_flight.push(propose(&raft, &signer, &proposer, batch)),
                 None => return in_flight.collect().await,
             }
         }
@@ -164,10 +189,10 @@ async fn gather(raft: RaftHandle, signer: ReceiptSigner, spans: Arc<RecentSpans>
 ///
 /// A crash of the leader before the entry is durable on a quorum loses it, and nobody was answered; after that every later leader has
 /// it, and a retry with the same request id finds it. Answers go out only after it was applied here.
-async fn propose(raft: &RaftHandle, signer: &ReceiptSigner, recent: &RecentSpans, mut proposals: Vec<Proposal>) {
+async fn propose(raft: &RaftHandle, signer: &ReceiptSigner, proposer: &Proposer, mut proposals: Vec<Proposal>) {
     let mut spans: Vec<Span> = proposals.iter_mut().filter_map(Proposal::leave).collect();
     let parents = (!spans.is_empty()).then(|| spans.iter().map(|span| *span.context()).collect());
-    let framed = Batch::frame(&proposals.iter().flat_map(Proposal::commands).collect::<Vec<_>>());
+    let framed = proposer.frame(&proposals.iter().flat_map(Proposal::commands).collect::<Vec<_>>());
     let replies: Vec<_> = proposals.into_iter().flat_map(Proposal::into_replies).collect();
     let written = raft.client_write(CommandBatch { parents, ..CommandBatch::from(framed) }).await;
     for span in &mut spans {
@@ -187,7 +212,7 @@ async fn propose(raft: &RaftHandle, signer: &ReceiptSigner, recent: &RecentSpans
             return;
         }
     };
-    recent.take_in(&batch);
+    proposer.spans.take_in(&batch);
     let receipts = Arc::new(signer.batch(&batch));
     for (answer, reply) in batch.answers.iter().zip(replies) {
         let settled = Settled { answer: answer.clone(), batch: batch.clone(), receipts: receipts.clone() };

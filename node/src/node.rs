@@ -172,7 +172,7 @@ impl Node {
             raft.runtime_config().elect(false);
         }
         let receipts = ReceiptSigner::new(BatchSigner::new(config.origin.clone(), identity.id, identity.receipt));
-        let batcher = Batcher::start(raft.clone(), receipts.clone(), &config.limits);
+        let batcher = Batcher::start(raft.clone(), receipts.clone(), &config.limits).for_store(&store);
         let batcher = batcher.behind(gate.clone()).while_there_is(room.clone());
         let cosigner = Cosigner::load(
             config.origin.clone(),

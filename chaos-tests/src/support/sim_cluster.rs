@@ -52,7 +52,8 @@ pub struct SimNode {
     pub store: Arc<Store>,
     /// Its Raft.
     pub raft: RaftHandle,
-    batcher: Batcher,
+    /// Its way in for commands.
+    pub batcher: Batcher,
 }
 
 impl SimNode {
@@ -142,7 +143,7 @@ impl SimCluster {
         let raft = RaftHandle::new(id, config, network, log, StateMachine::new(store.clone()));
         let raft = raft.await.map_err(|error| format!("raft of node {id} does not start: {error}"))?;
         let signer = ReceiptSigner::new(BatchSigner::new(origin(), NodeId(id), receipt_key(id)));
-        let batcher = Batcher::start(raft.clone(), signer, &Limits::default());
+        let batcher = Batcher::start(raft.clone(), signer, &Limits::default()).for_store(&store);
         self.board.plug(id, Socket { raft: raft.clone(), store: store.clone() });
         Ok(SimNode { id, store, raft, batcher })
     }

@@ -26,6 +26,7 @@ mod restored_backup;
 mod restored_follower;
 mod rotated_log_key;
 mod scenarios_live;
+mod shared_payloads;
 mod shared_rows;
 mod sigkill_all_under_load;
 mod sigkill_at_each_step;

@@ -8,10 +8,14 @@ use assent_chaos_tests::support::dice::Dice;
 use assent_chaos_tests::support::lone_store::{apply, commands_entry, membership_entry, open_store};
 use assent_chaos_tests::support::power_loss::found_ledger;
 use assent_chaos_tests::support::sim_cluster::{Acknowledge, SimCluster, SimNode};
-use assent_kernel::command::{Batch, Command, CommandBody};
-use assent_kernel::limits::{BATCH_BYTES_MAX, INPUTS_BYTES_MAX};
+use assent_kernel::command::{Batch, Command, CommandBody, ControlCommand};
+use assent_kernel::limits::{BATCH_BYTES_MAX, INPUTS_BYTES_MAX, KERNEL_VERSION};
 use assent_kernel::machine::CommandAnswer;
+use assent_kernel::state::{Record, StateKey};
+use assent_ledger::ids::NodeId;
 use assent_node::raft::types::{BatchAnswer, CommandBatch};
+use assent_node::store::columns::Column;
+use assent_node::store::load::{LoadError, load};
 use openraft::async_runtime::watch::WatchReceiver;
 
 const SEED: u64 = 12;
@@ -149,4 +153,39 @@ async fn a_release_that_reads_the_batch_goes_on_from_it() {
     apply(&store, commands_entry(3, vec![calls[0].clone()])).await;
     apply(&store, commands_entry(4, vec![calls[1].clone()])).await;
     assert_eq!((store.progress().borrow().applied_index, store.progress().borrow().size.0 > size.0), (4, true));
+}
+
+#[test]
+fn a_leader_proposes_compact_batches_only_when_every_member_reads_them() {
+    let (mut author, mut cluster) = (Author::new(SEED), SimCluster::new(Acknowledge::AfterFsync));
+    cluster.start().unwrap();
+    cluster.initialize();
+    cluster.settle().unwrap();
+    commit(&cluster, Batch { commands: author.founding_under(9, &[1, 2, 3]) }.encode());
+    let leader = cluster.leader().unwrap();
+    let bytes_saved = |author: &mut Author| {
+        let (calls, before) = ([author.evaluate(), author.evaluate()], leader.store.bytes_since_snapshot());
+        for waiting in leader.batcher.queue_both(calls.each_ref(), [(), ()]).unwrap() {
+            assert!(matches!(cluster.runtime().block_on(waiting).unwrap().answer, CommandAnswer::Decided { .. }));
+        }
+        Batch { commands: calls.to_vec() }.encode().len() as u64 - (leader.store.bytes_since_snapshot() - before)
+    };
+    assert_eq!(bytes_saved(&mut author), 0);
+    let activate = ControlCommand::ActivateKernelVersion { version: 10, supports: [1, 2, 3].map(NodeId).to_vec() };
+    commit(&cluster, Batch { commands: vec![author.operator_command(CommandBody::Control(activate.into()))] }.encode());
+    assert!(bytes_saved(&mut author) > 50);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_database_under_an_unknown_kernel_version_is_not_opened() {
+    let folder = tempfile::tempdir().unwrap();
+    let store = open_store(folder.path());
+    apply(&store, commands_entry(1, Author::new(SEED).founding(&[1]))).await;
+    let (view, unknown) = (store.view(), KERNEL_VERSION + 1);
+    let mut ledger = view.ledger().unwrap();
+    ledger.kernel_version = unknown;
+    let mut batch = view.db.batch();
+    batch.put(Column::State, &StateKey::Ledger.encode(), &Record::Ledger(ledger).encode()).unwrap();
+    batch.write().unwrap();
+    assert!(matches!(load(&view.db), Err(LoadError::NewerKernel(version)) if version == unknown));
 }

@@ -6,6 +6,7 @@ use assent_ledger::seal::SealReason;
 use proptest::prelude::*;
 
 use super::*;
+use crate::limits;
 
 fn caller() -> Caller {
     Caller {
@@ -216,4 +217,56 @@ fn a_batch_that_is_too_large_is_told_from_one_of_another_version() {
     assert!(Batch::excess(&more).is_some() && Batch::decode(&more).is_err());
     more[0] = 9;
     assert_eq!(Batch::excess(&more), None, "what another version counts is not known");
+}
+
+fn compact(commands: &[Command]) -> Vec<u8> {
+    Batch::frame_compact(&commands.iter().map(Command::encode).collect::<Vec<_>>())
+}
+
+fn call(evaluate: Evaluate) -> Command {
+    command(CommandBody::Evaluate(Box::new(evaluate)))
+}
+
+#[test]
+fn a_compact_batch_shares_envelope_and_context_but_no_inputs() {
+    let first = call(evaluate("t", b"the same"));
+    let second = call(Evaluate { run_id: Some("x".into()), ..evaluate("t", b"the same") });
+    let bytes = compact(&[first, second.clone()]);
+    let (head, rest) = (&second.encode()[..57], b"\x23\x23\0\0\0\x01x\0\0\0\x08the same");
+    assert!(bytes.starts_with(&[2, 0, 0, 0, 2, 1]) && bytes.ends_with(&[&[2], head, rest].concat()), "{bytes:?}");
+    assert_eq!(compact(std::slice::from_ref(&second)), Batch { commands: vec![second] }.encode(), "nothing to share");
+}
+
+#[test]
+fn a_compact_batch_stands_for_no_more_than_a_plain_one_may_hold() {
+    let context = Box::new(CallContext { source_labels: vec!["l".repeat(4_000); 8], ..CallContext::default() });
+    let long = call(Evaluate { context, ..evaluate("t", b"{}") });
+    let most = limits::BATCH_BYTES_MAX / long.encode().len();
+    assert_eq!(Batch::decode(&compact(&vec![long.clone(); most])).unwrap().commands.len(), most);
+    let more = Batch::decode(&compact(&vec![long; most + 1]));
+    assert!(matches!(more, Err(CodecError::TooLong { what: "a batch's calls", .. })));
+}
+
+proptest! {
+    #[test]
+    fn a_compact_batch_has_the_same_commands_and_any_change_is_safe(
+        kinds in prop::collection::vec(("[ab]{0,3}", 0..400usize, 0..6u8), 0..12),
+        (at, byte) in (any::<prop::sample::Index>(), any::<u8>()),
+    ) {
+        let offer = OfferedSource { tenant: TenantId::system(), source: b"source".to_vec() };
+        let of_kind = |(text, length, kind): &(String, usize, u8)| match kind {
+            0 => Command { caller: Caller { role: Role::Operator, ..caller() }, ..command(CommandBody::OfferBundle(offer.clone())) },
+            1 => call(Evaluate { subject: Some("s".repeat(*length)), ..evaluate(text, b"") }),
+            2 => call(Evaluate { context: Box::new(CallContext { span_id: Some(text.clone()), ..CallContext::default() }), ..evaluate("t", b"{}") }),
+            _ => call(Evaluate { trace_id: Some("a".repeat(*length)), ..evaluate(text, text.as_bytes()) }),
+        };
+        let batch = Batch { commands: kinds.iter().map(of_kind).collect() };
+        let (mut bytes, plain) = (compact(&batch.commands), batch.encode());
+        prop_assert!(bytes.len() <= plain.len());
+        prop_assert_eq!(Batch::count(&bytes), kinds.len());
+        prop_assert_eq!(offered_sources(&bytes), offered_sources(&plain));
+        prop_assert_eq!(Batch::decode(&bytes), Ok(batch));
+        *at.get_mut(&mut bytes) = byte;
+        let _ = (Batch::decode(&bytes), offered_sources(&bytes));
+    }
 }

@@ -98,6 +98,7 @@ mod signals;
 mod spans;
 mod sums;
 mod tick_bounds;
+mod version_10;
 mod version_4;
 mod version_5;
 mod version_6;

@@ -20,9 +20,9 @@ pub enum Column {
     State,
     /// `tenant` → its chain's head.
     TenantHeads,
-    /// commitment → ciphertext.
+    /// `seq` → the ciphertexts of some entries from there on. Before kernel version 10: commitment → ciphertext.
     Payloads,
-    /// commitment → data key wrapped under its tenant's key; apart from the ciphertexts, so that erasure can destroy it.
+    /// commitment → data key wrapped under its tenant's key, and where the ciphertext lies; apart from it, so that erasure can destroy the key.
     PayloadKeys,
     /// `tenant` → the tenant's key wrapped under the storage key.
     TenantKeys,

@@ -1,20 +1,17 @@
 //! The one write: everything that a Raft entry came to, in one RocksDB batch, the position included.
 
 use assent_kernel::event::EventBody;
-use assent_kernel::machine::{AppliedBatch, AppliedEntry, encode_tenant_head};
+use assent_kernel::machine::{AppliedBatch, encode_tenant_head};
 use assent_kernel::rules::{Rules, version_in_force};
 use assent_kernel::state::StateKey;
-use assent_ledger::ids::{TenantId, TreeSize};
-use assent_ledger::payload::{unwrap_key, wrap_key_with};
-use zeroize::Zeroizing;
+use assent_ledger::ids::TreeSize;
 
 use super::columns::{Column, entry_key, meta, seal_key};
 use super::db::{Batch, DbError};
 use super::generation::Generation;
 use super::seals::{AnchoredRow, CosignedRow, SealRow};
 use super::secrets::StorageKey;
-use super::{indexes, load, tree};
-use crate::cipher;
+use super::{indexes, load, payloads, tree};
 use crate::raft::types::{LogId, StoredMembership};
 
 /// What an entry with its payload, indexes and records takes in a RocksDB batch.
@@ -31,7 +28,7 @@ pub enum CommitError {
     Inconsistent(String),
 }
 
-fn inconsistent(error: impl core::fmt::Display) -> CommitError {
+pub(super) fn inconsistent(error: impl core::fmt::Display) -> CommitError {
     CommitError::Inconsistent(error.to_string())
 }
 
@@ -57,17 +54,15 @@ pub fn commit(
             None => batch.delete(Column::State, &key.encode())?,
         }
     }
-    let new_keys: Vec<(&TenantId, &[u8; 32])> = applied.tenant_keys.iter().map(|(t, k)| (t, k)).collect();
-    for (tenant, key) in &new_keys {
+    for (tenant, key) in &applied.tenant_keys {
         batch.put(Column::TenantKeys, tenant.as_str().as_bytes(), &storage_key.wrap(tenant, key))?;
     }
-    let mut keys = TenantKeyring { generation, storage_key, new: &new_keys, last: None };
     for entry in &applied.entries {
         batch.put(Column::Entries, &entry_key(entry.seq), &entry.leaf)?;
-        put_payloads(&mut batch, entry, &mut keys)?;
     }
-    erase(&mut batch, generation, applied, &mut keys)?;
-    if Rules::of(version_in_force(generation)).entries_share_rows {
+    let rules = Rules::of(version_in_force(generation));
+    payloads::put(&mut batch, (&generation.db, storage_key), applied, rules.payloads_share_rows)?;
+    if rules.entries_share_rows {
         indexes::put(&mut batch, &applied.entries)?;
         tree::put(&mut batch, &applied.nodes, tree::READ_FROM_LEVEL)?;
     } else {
@@ -79,7 +74,7 @@ pub fn commit(
     }
     put_seals(&mut batch, generation, applied)?;
     batch.put(Column::Meta, meta::HEAD, &applied.head.encode())?;
-    batch.put(Column::Meta, meta::LAST_APPLIED, &load::encode_last_applied(log_id))?;
+    batch.put(Column::Meta, meta::LAST_APPLIED, &load::encode_position(log_id, rules))?;
     batch.write()?;
     generation.remember(&applied.state);
     Ok(())
@@ -95,66 +90,9 @@ pub fn commit_position(
     if let Some(membership) = membership {
         batch.put(Column::Meta, meta::MEMBERSHIP, &load::encode_membership(membership))?;
     }
-    batch.put(Column::Meta, meta::LAST_APPLIED, &load::encode_last_applied(log_id))?;
+    let rules = Rules::of(version_in_force(generation));
+    batch.put(Column::Meta, meta::LAST_APPLIED, &load::encode_position(log_id, rules))?;
     Ok(batch.write()?)
-}
-
-fn put_payloads(batch: &mut Batch<'_>, entry: &AppliedEntry, keys: &mut TenantKeyring<'_>) -> Result<(), CommitError> {
-    for payload in &entry.payloads {
-        let tenant_key = keys.get(&entry.tenant)?;
-        let wrapped = wrap_key_with(cipher::encrypt, &tenant_key, &payload.data_key, &payload.commitment)
-            .map_err(inconsistent)?;
-        batch.put(Column::Payloads, payload.commitment.as_bytes(), &payload.ciphertext)?;
-        batch.put(Column::PayloadKeys, payload.commitment.as_bytes(), &wrapped)?;
-    }
-    Ok(())
-}
-
-/// Destroys the wrapped keys of erased payloads. After the payloads of this very batch are put: one of them may be among the erased.
-///
-/// A commitment of another tenant's payload destroys nothing: its key does not open under the tenant's.
-fn erase(
-    batch: &mut Batch<'_>,
-    generation: &Generation,
-    applied: &AppliedBatch,
-    keys: &mut TenantKeyring<'_>,
-) -> Result<(), CommitError> {
-    for (tenant, commitment) in &applied.erased {
-        let own = applied.entries.iter().filter(|entry| entry.tenant == *tenant);
-        let is_new = own.flat_map(|entry| &entry.payloads).any(|payload| payload.commitment == *commitment);
-        let is_kept = match generation.db.get(Column::PayloadKeys, commitment.as_bytes())? {
-            Some(wrapped) => unwrap_key(&*keys.get(tenant)?, commitment, &wrapped).is_ok(),
-            None => false,
-        };
-        if is_new || is_kept {
-            batch.delete(Column::PayloadKeys, commitment.as_bytes())?;
-        }
-    }
-    Ok(())
-}
-
-/// Tenants' keys while a batch is being written; most batches are about few tenants.
-struct TenantKeyring<'a> {
-    generation: &'a Generation,
-    storage_key: &'a StorageKey,
-    new: &'a [(&'a TenantId, &'a [u8; 32])],
-    last: Option<(TenantId, Zeroizing<[u8; 32]>)>,
-}
-
-impl TenantKeyring<'_> {
-    fn get(&mut self, tenant: &TenantId) -> Result<Zeroizing<[u8; 32]>, CommitError> {
-        if let Some((_, key)) = self.new.iter().find(|(t, _)| *t == tenant) {
-            return Ok(Zeroizing::new(**key));
-        }
-        if let Some((_, key)) = self.last.as_ref().filter(|(t, _)| t == tenant) {
-            return Ok(key.clone());
-        }
-        let wrapped = self.generation.db.get(Column::TenantKeys, tenant.as_str().as_bytes())?;
-        let wrapped = wrapped.ok_or_else(|| CommitError::Inconsistent(format!("tenant {tenant} has no key")))?;
-        let key = self.storage_key.unwrap(tenant, &wrapped).map_err(inconsistent)?;
-        self.last = Some((tenant.clone(), key.clone()));
-        Ok(key)
-    }
 }
 
 /// Seals, cosignatures and anchors that the batch recorded.

@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 
 use assent_kernel::codec::{CodecError, Reader, Writer};
+use assent_kernel::limits::{FIRST_VERSION, KERNEL_VERSION};
 use assent_kernel::machine::{HeadRecord, Machine, RestoreError, decode_tenant_head};
-use assent_kernel::state::StateKey;
+use assent_kernel::rules::Rules;
+use assent_kernel::state::{Record, StateKey};
 use assent_ledger::ids::{Origin, TenantId};
 
 use super::columns::{Column, meta};
@@ -13,6 +15,8 @@ use crate::raft::codec::{put_log_id, put_membership, take_log_id, take_membershi
 use crate::raft::types::{LogId, SnapshotMeta, StoredMembership};
 
 const VERSION: u8 = 1;
+/// The same position in a database whose payloads share rows. An older program would not find them, and must refuse to start.
+const SHARED_PAYLOADS_VERSION: u8 = 2;
 
 /// What a database holds, ready to go on.
 pub struct Loaded {
@@ -41,6 +45,9 @@ pub enum LoadError {
     /// The parts do not fit together.
     #[error("the stored parts do not fit together: {0}; restore this node from its peers under a new id")]
     Machine(#[from] RestoreError),
+    /// A newer program has written it.
+    #[error("the ledger is under kernel version {0}, which this program does not know; start the newer program again")]
+    NewerKernel(u32),
     /// It belongs to another ledger.
     #[error("the database belongs to ledger {found}, this node is configured for {expected}")]
     OtherLedger {
@@ -67,6 +74,7 @@ pub fn load(db: &Db) -> Result<Loaded, LoadError> {
     let invalid = CodecError::Invalid { what: "the origin" };
     let origin = db.get(Column::Meta, meta::ORIGIN)?.and_then(|b| String::from_utf8(b).ok());
     let origin = origin.and_then(|o| Origin::new(o).ok()).ok_or(invalid).map_err(malformed("origin"))?;
+    check_kernel(db)?;
     let machine = match db.get(Column::Meta, meta::HEAD)? {
         None => Machine::new(origin),
         Some(bytes) => {
@@ -75,6 +83,17 @@ pub fn load(db: &Db) -> Result<Loaded, LoadError> {
         }
     };
     Ok(Loaded { machine, last_applied: last_applied(db)?, membership: membership(db)? })
+}
+
+/// A later kernel version may keep rows that this program would pass over without noticing.
+fn check_kernel(db: &Db) -> Result<(), LoadError> {
+    let stored = db.get(Column::State, &StateKey::Ledger.encode())?;
+    match stored.map(|bytes| Record::decode(&StateKey::Ledger, &bytes)) {
+        Some(Ok(Record::Ledger(ledger))) if ledger.kernel_version > KERNEL_VERSION => {
+            Err(LoadError::NewerKernel(ledger.kernel_version))
+        }
+        _ => Ok(()),
+    }
 }
 
 fn tenant_heads(db: &Db) -> Result<BTreeMap<TenantId, assent_ledger::chain::TenantHead>, LoadError> {
@@ -120,7 +139,8 @@ fn records(db: &Db) -> Result<impl Iterator<Item = Result<Row, DbError>>, DbErro
 pub fn last_applied(db: &Db) -> Result<Option<LogId>, LoadError> {
     let Some(bytes) = db.get(Column::Meta, meta::LAST_APPLIED)? else { return Ok(None) };
     let read = || {
-        let mut r = Reader::versioned(&bytes, "a log id", VERSION)?;
+        let version = if bytes.first() == Some(&SHARED_PAYLOADS_VERSION) { SHARED_PAYLOADS_VERSION } else { VERSION };
+        let mut r = Reader::versioned(&bytes, "a log id", version)?;
         let id = take_log_id(&mut r)?;
         r.finish()?;
         Ok(Some(id))
@@ -130,7 +150,12 @@ pub fn last_applied(db: &Db) -> Result<Option<LogId>, LoadError> {
 
 /// The bytes of a log id.
 pub fn encode_last_applied(id: &LogId) -> Vec<u8> {
-    let mut w = Writer::versioned(VERSION);
+    encode_position(id, Rules::of(FIRST_VERSION))
+}
+
+/// The same as the database keeps it under these rules.
+pub(super) fn encode_position(id: &LogId, rules: Rules) -> Vec<u8> {
+    let mut w = Writer::versioned(if rules.payloads_share_rows { SHARED_PAYLOADS_VERSION } else { VERSION });
     put_log_id(&mut w, id);
     w.finish()
 }

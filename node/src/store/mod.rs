@@ -12,6 +12,7 @@ mod halves;
 mod indexes;
 pub mod load;
 mod outstanding;
+mod payloads;
 mod read;
 mod recorder;
 pub mod seals;

@@ -16,7 +16,7 @@ use super::db::DbError;
 use super::generation::Generation;
 use super::seals::SealRow;
 use super::secrets::UnwrapError;
-use super::{Store, indexes};
+use super::{Store, indexes, payloads};
 
 /// Why something cannot be read.
 #[derive(Debug, thiserror::Error)]
@@ -94,15 +94,14 @@ impl Store {
         self.view().root_at(size).map_err(StoreError::Tree)
     }
 
-    /// A payload's ciphertext; `None` when it was erased or never was.
+    /// A payload's ciphertext, erased or not; `None` when it never was.
     pub fn ciphertext(&self, commitment: &Hash) -> Result<Option<Vec<u8>>> {
-        Ok(self.view().db.get(Column::Payloads, commitment.as_bytes())?)
+        Ok(self.ciphertexts(&[*commitment])?.pop().flatten())
     }
 
-    /// Several payloads' ciphertexts, in the order of the commitments; `None` where one was erased or never was.
+    /// The same for several payloads, in the order of the commitments.
     pub fn ciphertexts(&self, commitments: &[Hash]) -> Result<Vec<Option<Vec<u8>>>> {
-        let keys: Vec<&[u8]> = commitments.iter().map(|c| c.as_bytes().as_slice()).collect();
-        Ok(self.view().db.get_many(Column::Payloads, &keys)?)
+        payloads::ciphertexts(&self.view().db, commitments)
     }
 
     /// A payload's content, for its tenant.
@@ -114,8 +113,8 @@ impl Store {
     pub fn payload_and_key(&self, tenant: &TenantId, commitment: &Hash) -> Result<Option<(OpenedPayload, DataKey)>> {
         let view = self.view();
         let (Some(ciphertext), Some(wrapped), Some(tenant_key)) = (
-            view.db.get(Column::Payloads, commitment.as_bytes())?,
-            view.db.get(Column::PayloadKeys, commitment.as_bytes())?,
+            self.ciphertext(commitment)?,
+            payloads::wrapped_key(&view.db, commitment)?,
             view.db.get(Column::TenantKeys, tenant.as_str().as_bytes())?,
         ) else {
             return Ok(None);

@@ -3,7 +3,7 @@
 
 use std::path::PathBuf;
 
-use assent_kernel::command::{Batch, Command};
+use assent_kernel::command::{Batch, Command, CommandBody, ControlCommand};
 
 use super::Dice;
 use crate::bundle_opa::gzip;
@@ -33,12 +33,15 @@ fn folder() -> Option<PathBuf> {
     std::env::var_os("ASSENT_RECORD").map(PathBuf::from)
 }
 
-/// Batches, each after its length.
+/// Batches, each after its length. They are compact behind an activation of version 10.
 fn framed(commands: &[Command]) -> Vec<u8> {
     let (mut dice, mut left, mut bytes) = (Dice(11), commands, Vec::new());
+    let mut is_compact = false;
     while !left.is_empty() {
         let (batch, rest) = left.split_at((1 + dice.below(16) as usize).min(left.len()));
-        let encoded = Batch { commands: batch.to_vec() }.encode();
+        let each: Vec<_> = batch.iter().map(Command::encode).collect();
+        let encoded = if is_compact { Batch::frame_compact(&each) } else { Batch::frame(&each) };
+        is_compact |= batch.iter().any(|command| matches!(&command.body, CommandBody::Control(asked) if matches!(**asked, ControlCommand::ActivateKernelVersion { version: 10, .. })));
         bytes.extend(u32::try_from(encoded.len()).unwrap().to_be_bytes());
         bytes.extend(encoded);
         left = rest;
