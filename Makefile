@@ -22,6 +22,8 @@ PROGRAMS := -p assent-node -p assent-client -p assent-verifier
 DEMO := $(PROGRAMS) -p assent-fleet-demo $(FEATURES)
 # What `make bench` measures beside; a folder with the programs of another build may be among them.
 BESIDE := etcd,postgres
+# The tests compare their kernel with one of this profile. Before a release, give `release`.
+export ASSENT_KERNEL_PROFILE ?= quick-release
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' Makefile
@@ -48,9 +50,9 @@ demo: setup ## A three-node cluster decides the example fleets' calls, seals the
 	@$(STEP) "build" cargo build --bins $(DEMO)
 	@$(STEP) "demo" "$(BIN)/assent-fleet-demo"
 
-# The first compiles on one core for minutes.
+# The first compiles on one core for most of its time.
 test-kernel:
-	@$(STEP) "kernel as released, which the tests compare with theirs" cargo build --release -p assent-kernel --bin apply
+	@$(STEP) "an optimised kernel, which the tests compare with theirs" cargo build --profile "$(ASSENT_KERNEL_PROFILE)" -p assent-kernel --bin apply
 
 test-programs:
 	@$(STEP) "Rust tests: build" cargo test --workspace $(FEATURES) --no-run

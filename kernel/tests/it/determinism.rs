@@ -1,4 +1,4 @@
-//! Two programs of two builds, one as tests are built and one as it is released, one without snapshots and one with them, write the
+//! Two programs of two builds, one as tests are built and one optimised and with the checks of a release, one without snapshots and one with them, write the
 //! same ledger byte for byte.
 
 use std::collections::BTreeSet;
@@ -31,11 +31,12 @@ fn batches(commands: &[Command]) -> Vec<u8> {
     bytes
 }
 
-/// The program as it is released. `make test` has built it already, with the same command, so that cargo has nothing to do here.
+/// The optimised program. `make test` has built it already, with the same command, so that cargo has nothing to do here.
 fn released() -> PathBuf {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
+    let profile = std::env::var("ASSENT_KERNEL_PROFILE").unwrap_or_else(|_| "quick-release".to_owned());
     let status = Process::new(env!("CARGO"))
-        .args(["build", "--quiet", "--release", "--package", "assent-kernel", "--bin", "apply"])
+        .args(["build", "--quiet", "--profile", &profile, "--package", "assent-kernel", "--bin", "apply"])
         .arg("--manifest-path")
         .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("Cargo.toml"))
         .arg("--target-dir")
@@ -43,7 +44,7 @@ fn released() -> PathBuf {
         .status()
         .unwrap();
     assert!(status.success(), "building the released program failed");
-    target.join("release/apply")
+    target.join(profile).join("apply")
 }
 
 /// What this build, in this process, makes of the batches.
