@@ -78,18 +78,22 @@ impl SpanMap {
     /// Packs what a span holds, given in ascending order of id; the packs come with their classes.
     pub fn pack(tenants: Vec<Unpacked>) -> Result<(SpanMap, BTreeMap<u32, Vec<u8>>), ArchiveError> {
         let mut packs: BTreeMap<u32, Vec<u8>> = BTreeMap::new();
-        let mut place = |days: u32, bytes: &[u8]| {
+        let mut place = |days: u32, bytes: Vec<u8>| {
             let pack = packs.entry(days).or_default();
-            let (offset, length) = (pack.len() as u64, bytes.len() as u64);
-            pack.extend_from_slice(bytes);
-            Part { offset, length, digest: sha256(&[bytes]) }
+            let part = Part { offset: pack.len() as u64, length: bytes.len() as u64, digest: sha256(&[&bytes]) };
+            // The first part becomes the pack, and is not copied.
+            if pack.is_empty() {
+                *pack = bytes;
+            } else {
+                pack.extend_from_slice(&bytes);
+            }
+            part
         };
         let mut lines = Vec::with_capacity(tenants.len());
         let mut later = Vec::new();
         for Unpacked { id, head, days, bundle, payloads } in tenants {
             // A bundle is let go of as soon as it is in its pack: spans can be large.
-            let parts =
-                (!bundle.is_empty()).then(|| TenantParts { days, bundle: place(days, &bundle), payloads: None });
+            let parts = (!bundle.is_empty()).then(|| TenantParts { days, bundle: place(days, bundle), payloads: None });
             if !payloads.is_empty() {
                 later.push((lines.len(), payloads));
             }
@@ -99,7 +103,7 @@ impl SpanMap {
             let id = lines.get(index).map_or(Hash([0; 32]), |line: &TenantLine| line.id);
             let parts = lines.get_mut(index).and_then(|line| line.parts.as_mut());
             let parts = parts.ok_or(ArchiveError::Part { what: PAYLOADS, id })?;
-            parts.payloads = Some(place(parts.days, &payloads));
+            parts.payloads = Some(place(parts.days, payloads));
         }
         Ok((SpanMap::new(lines)?, packs))
     }

@@ -130,7 +130,7 @@ pub fn replay(disk: &dyn Disk, secrets: &Secrets) -> Result<Replay, OpenError> {
     let (mut heads, torn_head) = load_heads(disk, secrets)?;
     let mut replay = Replay::default();
     let last_seq = heads.keys().next_back().copied();
-    let mut first = true;
+    let (mut first, mut buffer) = (true, Vec::new());
     while let Some((seq, (file, head))) = heads.pop_first() {
         let next = heads.first_key_value().map(|(_, (_, head))| head.previous);
         let limit = match next {
@@ -140,7 +140,7 @@ pub fn replay(disk: &dyn Disk, secrets: &Secrets) -> Result<Replay, OpenError> {
         };
         replay.enter(seq, &head, first)?;
         first = false;
-        replay.scan(seq, file, head, limit)?;
+        replay.scan(seq, file, head, limit, &mut buffer)?;
     }
     if let Some((seq, torn)) = torn_head {
         // A crash before the directory is synced leaves the torn file: the next opening removes it again.
@@ -179,7 +179,8 @@ fn load_heads(disk: &dyn Disk, secrets: &Secrets) -> Result<(Heads, Option<(u64,
                 return Err(rot(seq, offset, &empty, RotReason::LaterSegment));
             }
             Err(HeadFault::Damaged { offset }) => {
-                let bytes = read_all(file.as_ref())?;
+                let mut bytes = Vec::new();
+                read_all(file.as_ref(), &mut bytes)?;
                 if proven_durable(&bytes, offset) {
                     return Err(rot(seq, offset, &empty, RotReason::LaterFrame));
                 }
@@ -208,8 +209,15 @@ impl Replay {
 
     /// Replays the frames of one segment: up to `limit` when a later segment says how long it was, else up to its
     /// end, cutting off a torn tail.
-    fn scan(&mut self, seq: u64, file: Arc<dyn DiskFile>, head: Head, limit: Option<u64>) -> Result<(), OpenError> {
-        let mut bytes = read_all(file.as_ref())?;
+    fn scan(
+        &mut self,
+        seq: u64,
+        file: Arc<dyn DiskFile>,
+        head: Head,
+        limit: Option<u64>,
+        bytes: &mut Vec<u8>,
+    ) -> Result<(), OpenError> {
+        read_all(file.as_ref(), bytes)?;
         let limit_bytes = limit.map_or(bytes.len(), |limit| usize::try_from(limit).unwrap_or(usize::MAX));
         let mut at = head.len;
         let mut entry_max = None;
@@ -232,8 +240,8 @@ impl Replay {
         match limit {
             Some(limit) if at != limit => return Err(rot(seq, at, &self.state, RotReason::LaterSegment)),
             Some(_) => {}
-            None if proven_durable(&bytes, at) => return Err(rot(seq, at, &self.state, RotReason::LaterFrame)),
-            None => self.cut_tail(seq, file.as_ref(), &bytes, at).map_err(io("repaired"))?,
+            None if proven_durable(bytes, at) => return Err(rot(seq, at, &self.state, RotReason::LaterFrame)),
+            None => self.cut_tail(seq, file.as_ref(), bytes, at).map_err(io("repaired"))?,
         }
         let segment = Segment { seq, file, cipher: Arc::new(head.cipher) };
         self.segments.push(Replayed { segment, len: at, entry_max });
@@ -316,12 +324,14 @@ fn used(bytes: &[u8]) -> u64 {
     bytes.iter().rposition(|byte| *byte != 0).map_or(0, |at| at as u64 + 1)
 }
 
-fn read_all(file: &dyn DiskFile) -> Result<Vec<u8>, OpenError> {
-    let read = || {
-        let mut bytes = vec![0; usize::try_from(file.size()?).map_err(io::Error::other)?];
-        let have = file.read_at(0, &mut bytes)?;
+/// Reads a file over `bytes`. Segments share one buffer: fresh memory takes longer than reading into it.
+fn read_all(file: &dyn DiskFile, bytes: &mut Vec<u8>) -> Result<(), OpenError> {
+    let mut read = || {
+        let size = usize::try_from(file.size()?).map_err(io::Error::other)?;
+        bytes.resize(size, 0);
+        let have = file.read_at(0, bytes)?;
         bytes.truncate(have);
-        Ok(bytes)
+        Ok(())
     };
     read().map_err(io("read"))
 }
