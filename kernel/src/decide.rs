@@ -38,6 +38,7 @@ use crate::event::Event;
 use crate::refusal::Refusal;
 use crate::state::keys::RequestRecord;
 use crate::state::{Record, StateKey, StateRead};
+use crate::value::Object;
 use crate::{idempotency, rules};
 
 pub(crate) use approvals::policy_hash;
@@ -78,6 +79,11 @@ pub fn decide(state: &impl StateRead, command: &Command) -> Result<Decision, Ref
 /// What comes before every decision: shape, time, caller, and whether the request was decided before.
 pub fn prepare(state: &impl StateRead, command: &Command) -> Result<Option<RequestRecord>, Refusal> {
     command.check()?;
+    prepare_checked(state, command)
+}
+
+/// The same for a command whose shape was checked.
+pub(crate) fn prepare_checked(state: &impl StateRead, command: &Command) -> Result<Option<RequestRecord>, Refusal> {
     let now = now(state, command);
     if now > Time::MAX {
         return Err(Refusal::TimeOutOfRange);
@@ -95,6 +101,15 @@ pub fn prepare(state: &impl StateRead, command: &Command) -> Result<Option<Reque
 
 /// Decides a command that `prepare` let pass as new.
 pub fn decide_new(state: &impl StateRead, command: &Command) -> Result<Decision, Refusal> {
+    decide_read(state, command, None)
+}
+
+/// The same with a call's arguments, where they are parsed already.
+pub(crate) fn decide_read(
+    state: &impl StateRead,
+    command: &Command,
+    arguments: Option<&Object>,
+) -> Result<Decision, Refusal> {
     let ctx = Context { state, command, now: now(state, command) };
     let events = match &command.body {
         CommandBody::Genesis(genesis) => genesis::create(&ctx, genesis),
@@ -111,7 +126,7 @@ pub fn decide_new(state: &impl StateRead, command: &Command) -> Result<Decision,
         }
         CommandBody::OpenRun(run) => runs::open(&ctx, run),
         CommandBody::CloseRun(run) => runs::close(&ctx, run),
-        CommandBody::Evaluate(evaluate) => evaluate::evaluate(&ctx, evaluate),
+        CommandBody::Evaluate(evaluate) => evaluate::evaluate(&ctx, evaluate, arguments),
         CommandBody::EndorseKey(body) => keys::endorse(&ctx, body),
         CommandBody::RetireKey(body) => keys::retire(&ctx, body),
         CommandBody::Seal { reason, expected_start } => {

@@ -91,6 +91,11 @@ impl Event {
         let usual = || body.to_value().to_bytes().is_ok_and(|bytes| bytes.len() <= DECISION_BYTES_MAX);
         payloads && (body.effects.is_small() || usual())
     }
+
+    /// Whether this is a decision whose leaf cannot be too long, so that nobody has to write it in order to know.
+    pub(crate) fn is_short_decision(&self) -> bool {
+        matches!(&self.body, EventBody::Decision(body) if body.effects.has_at_most(effects::FEW_PARTS_MAX))
+    }
 }
 
 macro_rules! event_bodies {

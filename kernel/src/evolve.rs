@@ -21,15 +21,22 @@ mod standing;
 mod tenant;
 
 pub use decided::digest_of_call;
+pub(crate) use decided::digest_of_inputs;
 pub use entry::EntryFacts;
 pub(crate) use execution::end_unredeemed;
 
 use crate::command::KillTarget;
 use crate::event::{Event, EventBody, plain_events};
+use crate::state::keys::CallDigest;
 use crate::state::{Record, StateKey, StateWrite};
 
 /// Makes an event so.
 pub fn evolve(state: &mut impl StateWrite, at: &EntryFacts, event: &Event) {
+    evolve_read(state, at, event, None);
+}
+
+/// The same with the digest of a decision's call, where it is made already.
+pub(crate) fn evolve_read(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, call: Option<CallDigest>) {
     advance(state, at, event);
     let tenant = &event.tenant;
     match &event.body {
@@ -59,7 +66,7 @@ pub fn evolve(state: &mut impl StateWrite, at: &EntryFacts, event: &Event) {
         EventBody::MemoryAccess(body) => memory::accessed(state, at, event, body),
         EventBody::AgentMessage(body) => message::checked(state, at, event, body),
         EventBody::Decision(body) => {
-            decided::decided(state, at, event, body);
+            decided::decided(state, at, event, body, call);
             orchestration::decided(state, event, body);
             standing::decided(state, at, tenant, body);
             execution::decided(state, at, event, body);

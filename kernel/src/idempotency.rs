@@ -60,10 +60,21 @@ pub struct Outcome {
 
 /// Remembers a command that was recorded, and forgets what has left the window.
 pub fn remember(state: &mut impl StateWrite, command: &Command, now: Time, outcome: Outcome) {
-    remember_capped(state, command, now, outcome, REQUESTS_MAX);
+    remember_read(state, (command, command.content_hash()), now, outcome);
 }
 
-fn remember_capped(state: &mut impl StateWrite, command: &Command, now: Time, outcome: Outcome, max: u64) {
+/// The same for a command with the digest of its content.
+pub(crate) fn remember_read(state: &mut impl StateWrite, read: (&Command, Hash), now: Time, outcome: Outcome) {
+    remember_capped(state, read, now, outcome, REQUESTS_MAX);
+}
+
+fn remember_capped(
+    state: &mut impl StateWrite,
+    (command, content): (&Command, Hash),
+    now: Time,
+    outcome: Outcome,
+    max: u64,
+) {
     let mut window = window(state);
     forget_before(state, &mut window, bucket_of(window_start(now)));
     let bucket = bucket_of(command.request_id.time());
@@ -74,7 +85,6 @@ fn remember_capped(state: &mut impl StateWrite, command: &Command, now: Time, ou
     };
     let key = request_key(&command.caller.tenant, command.principal(), command.request_id);
     let Outcome { first_seq, count, decided, ruled } = outcome;
-    let content = command.content_hash();
     let row = Record::Request(RequestRecord { content, first_seq, count, order: summary.count, decided, ruled });
     summary.digest = chain_digest(&summary.digest, &key.encode(), &row.encode());
     summary.count += 1;

@@ -1,12 +1,13 @@
 //! The pure replicated state machine: committed batches in; leaves, tree nodes, state changes and answers out.
 //!
-//! Applying has two stages. The first decides, and is all that the next batch waits for; the second makes the evidence, and may run a
-//! batch behind on another core.
+//! Applying has three stages: reading, deciding and recording. Only deciding waits for the state that the batch before it leaves. The others
+//! may run a batch ahead and a batch behind, on other cores.
 
 mod applied;
 mod decider;
 mod draft;
 mod place;
+mod read;
 mod record;
 mod restore;
 
@@ -25,6 +26,7 @@ pub use applied::{
     encode_tenant_head,
 };
 pub use decider::{DecidedBatch, Decider};
+pub use read::ReadBatch;
 pub use restore::RestoreError;
 
 use crate::command::{Batch, Command};
@@ -114,15 +116,15 @@ impl Machine {
         export_digest(&mut self.trie, self.version)
     }
 
-    /// Both stages for a committed batch. `base` is the state as the batch before left it; the caller stores what this returns, in one
+    /// All stages for a committed batch. `base` is the state as the batch before left it; the caller stores what this returns, in one
     /// write, before it applies the next batch or answers anybody.
     pub fn apply(&mut self, base: &impl StateRead, batch: &Batch, at: &LogPosition) -> AppliedBatch {
         let chain = |tenant: &TenantId| self.tenants.get(tenant).map(Tenant::chain);
-        let decided = Deciding::new(&self.origin, self.head.size, &chain, base).batch(batch, at);
+        let decided = Deciding::new(&self.origin, self.head.size, &chain, base).batch(batch, &read::read(batch), at);
         self.record(decided, assent_ledger::payload::portable)
     }
 
-    /// The first stage by itself, from here on. Each batch that it decides goes to [`Machine::record`], in order.
+    /// Deciding by itself, from here on. Each batch that it decides goes to [`Machine::record`], in order.
     pub fn decider(&self) -> Decider {
         let tenants = self.tenants.iter().map(|(name, tenant)| (name.clone(), tenant.chain())).collect();
         Decider { origin: self.origin.clone(), size: self.head.size, tenants }

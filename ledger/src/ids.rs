@@ -311,7 +311,16 @@ impl fmt::Display for Time {
         let (year, month, day) = civil_from_days(seconds / DAY_SECONDS);
         let in_day = seconds % DAY_SECONDS;
         let (hour, minute, second) = (in_day / 3600, in_day / 60 % 60, in_day % 60);
-        write!(f, "{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{fraction:06}Z")
+        // Every leaf has a time, and `write!` takes ten times as long.
+        let mut text = *b"0000-00-00T00:00:00.000000Z";
+        let numbers = [year, month, day, hour, minute, second, fraction];
+        for (digits, mut number) in text.split_mut(|byte| *byte != b'0').zip(numbers) {
+            for digit in digits.iter_mut().rev() {
+                *digit = b'0' + (number % 10) as u8;
+                number /= 10;
+            }
+        }
+        f.write_str(core::str::from_utf8(&text).map_err(|_| fmt::Error)?)
     }
 }
 

@@ -1,7 +1,8 @@
 //! A call that is to be decided, and what it was asked for before.
 
 use crate::bundle::Granted;
-use crate::command::{Caller, Evaluate, RequestId};
+use crate::command::{Caller, Command, Evaluate, RequestId};
+use crate::value::Object;
 
 /// A call that is to be decided. It need not be the command's own: an approval decides the call that it was asked for.
 #[derive(Clone, Copy)]
@@ -12,6 +13,8 @@ pub(super) struct CallRequest<'a> {
     pub(super) request_id: RequestId,
     /// The call.
     pub(super) evaluate: &'a Evaluate,
+    /// Its arguments, if they are parsed already.
+    pub(super) arguments: Option<&'a Object>,
     /// When the call was asked for before and waited for people: what it was taken into then, once, and is not taken into again.
     pub(super) again: Option<EarlierAttempt<'a>>,
     /// The approval that was given for exactly this call.
@@ -41,6 +44,12 @@ pub(super) struct GrantedApproval<'a> {
 }
 
 impl<'a> CallRequest<'a> {
+    /// A call that this command asks for, and that has not waited for people.
+    pub(super) fn of(command: &'a Command, evaluate: &'a Evaluate) -> Self {
+        let Command { caller, request_id, .. } = command;
+        CallRequest { caller, request_id: *request_id, evaluate, arguments: None, again: None, approved_by: None }
+    }
+
     /// The credential's subject, or the one that a tenant-wide credential states.
     pub(super) fn subject(&self) -> Option<&'a str> {
         self.caller.subject.as_deref().or(self.evaluate.subject.as_deref())

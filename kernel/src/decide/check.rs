@@ -58,7 +58,7 @@ pub fn check(state: &impl StateRead, caller: &Caller, evaluate: &Evaluate, now: 
     }
     caller::check(state, &command)?;
     let ctx = Context { state, command: &command, now };
-    let decision = evaluate::evaluate(&ctx, evaluate)?.pop();
+    let decision = evaluate::evaluate(&ctx, evaluate, None)?.pop();
     match decision.map(|event| (event.body, event.payloads)) {
         Some((EventBody::Decision(body), mut payloads)) => {
             let obligations = with_params(&body.effects.obligations, &payloads);

@@ -35,15 +35,19 @@ use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
 use crate::stamp::Purpose;
 use crate::state::StateRead;
+use crate::value::Object;
 use crate::verdict::Verdict;
 
 use judgement::{ActingSubject, Judgement};
 pub use record::request_hash;
 
 /// Decides the command's own call.
-pub(super) fn evaluate<S: StateRead>(ctx: &Context<'_, S>, evaluate: &Evaluate) -> Result<Vec<Event>, Refusal> {
-    let Command { caller, request_id, .. } = ctx.command;
-    let asked = CallRequest { caller, request_id: *request_id, evaluate, again: None, approved_by: None };
+pub(super) fn evaluate<S: StateRead>(
+    ctx: &Context<'_, S>,
+    evaluate: &Evaluate,
+    arguments: Option<&Object>,
+) -> Result<Vec<Event>, Refusal> {
+    let asked = CallRequest { arguments, ..CallRequest::of(ctx.command, evaluate) };
     let mut events = Vec::with_capacity(1);
     if !approvals::decide_approved(ctx.state, (ctx.command, ctx.now), &asked, &mut events)? {
         decide_call(ctx, &asked, &mut events)?;
@@ -76,8 +80,7 @@ pub(super) fn decide_call<S: StateRead>(
 /// The recorded deny of a call on which the kernel failed, or whose decision cannot be recorded; `None` for commands of other kinds.
 pub fn fault(command: &Command, code: ReasonCode) -> Option<Event> {
     let CommandBody::Evaluate(evaluate) = &command.body else { return None };
-    let Command { caller, request_id, .. } = command;
-    let asked = CallRequest { caller, request_id: *request_id, evaluate, again: None, approved_by: None };
+    let asked = CallRequest::of(command, evaluate);
     let mut judged = Judgement::deny(code);
     // Nobody knows what Rego had taken by then: a policy must not get away with what it took.
     judged.effects.rego_units = REGO_UNITS_PER_CALL_MAX;

@@ -16,7 +16,7 @@ use super::control::killed;
 use super::evaluate::{identity, taint};
 use super::{runs, subjects};
 use crate::bundle::{Behaviour, CapabilityView, CompiledBundle, Constraints, Happening, Sensitivity, What, Work};
-use crate::command::{Agent, Command, Evaluate, GrantCommand, GrantTerms, Role};
+use crate::command::{Agent, Evaluate, GrantCommand, GrantTerms, Role};
 use crate::event::{
     CONSTRAINTS_ROLE, CapabilityDelegated, CapabilityExpired, CapabilityGranted, CapabilityRevoked, Event, EventBody,
     GrantRuled, JUSTIFICATION_ROLE, PayloadIntent,
@@ -109,8 +109,8 @@ fn asker<S: StateRead>(
     events: &mut Vec<Event>,
 ) -> Result<Result<Asker, ReasonCode>, Refusal> {
     let evaluate = stand_in(subject, terms);
-    let Command { caller, request_id, .. } = ctx.command;
-    let asked = CallRequest { caller, request_id: *request_id, evaluate: &evaluate, again: None, approved_by: None };
+    let asked = CallRequest::of(ctx.command, &evaluate);
+    let caller = asked.caller;
     if let Some(code) = identity::tenant(ctx, &asked)? {
         return Ok(Err(code));
     }

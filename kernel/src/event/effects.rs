@@ -121,10 +121,17 @@ object! {
 
 /// Effects with at most so many parts, counted over their lists, always fit an entry.
 const SMALL_PARTS_MAX: usize = 48;
+/// So many fit even if each of their texts is as long as the state could hold it.
+pub(super) const FEW_PARTS_MAX: usize = 8;
 
 impl Effects {
     /// Whether there are so few effects that they always fit an entry.
     pub(super) fn is_small(&self) -> bool {
+        self.has_at_most(SMALL_PARTS_MAX)
+    }
+
+    /// Whether its lists have at most so many parts together, and nothing has parameters.
+    pub(super) fn has_at_most(&self, most: usize) -> bool {
         let params: usize = self.obligations.iter().map(|known| known.params.len()).sum();
         let parts = [
             self.chain.len(),
@@ -135,6 +142,6 @@ impl Effects {
             self.shadow.len(),
             self.taint.len(),
         ];
-        params == 0 && self.constraints.is_empty() && parts.iter().sum::<usize>() <= SMALL_PARTS_MAX
+        params == 0 && self.constraints.is_empty() && parts.iter().sum::<usize>() <= most
     }
 }

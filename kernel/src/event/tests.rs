@@ -417,3 +417,35 @@ fn the_effects_json_is_frozen() {
         )
     );
 }
+
+/// Recording writes such a decision's leaf, and cannot refuse it any more.
+#[test]
+fn the_longest_short_decision_fits_a_leaf() {
+    use crate::limits::{NAME_BYTES_MAX, OBLIGATIONS_MAX, RULES_SHOWN_MAX, SUBJECT_BYTES_MAX, TEXT_BYTES_MAX};
+    let (name, escaped) = (|| Some("n".repeat(SUBJECT_BYTES_MAX)), "\u{1}".repeat(NAME_BYTES_MAX));
+    let reserved = Reservation { budget: "b".repeat(TEXT_BYTES_MAX), amount: u64::MAX };
+    let effects = Effects {
+        obligations: vec![Obligation { kind: escaped.clone(), required: false, params: Vec::new() }; OBLIGATIONS_MAX],
+        reserved: vec![reserved.clone(); effects::FEW_PARTS_MAX],
+        effect_key: name(),
+        parent: name(),
+        span_id: name(),
+        audience: name(),
+        replacement_tool: name(),
+        ..Effects::default()
+    };
+    let mut body = PolicyDecision {
+        agent: Agent { instance_id: name(), name: name(), version: name() },
+        asked_run_id: name(),
+        asked_subject: name(),
+        subject: name(),
+        codes: ReasonCode::ALL.to_vec(),
+        rules: Some(ShownRules { shown: vec![escaped; RULES_SHOWN_MAX], total: u32::MAX }),
+        effects,
+        ..decision()
+    };
+    let is_short = |body: &PolicyDecision| Event::new(TenantId::system(), None, body.clone()).is_short_decision();
+    assert!(is_short(&body) && body.to_value().to_bytes().unwrap().len() <= DECISION_BYTES_MAX);
+    body.effects.reserved.push(reserved);
+    assert!(!is_short(&body));
+}

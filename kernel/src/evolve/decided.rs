@@ -17,13 +17,19 @@ use crate::value::{Number, Object, parse_object};
 use crate::{counting, expiry};
 
 /// Takes a decision into the state.
-pub(super) fn decided(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &PolicyDecision) {
+pub(super) fn decided(
+    state: &mut impl StateWrite,
+    at: &EntryFacts,
+    event: &Event,
+    body: &PolicyDecision,
+    call: Option<CallDigest>,
+) {
     let (Some(run_id), Some(subject)) = (&event.run_id, &body.subject) else { return };
     keep_alive(state, at, event, run_id, subject);
     let key = StateKey::Run(event.tenant.clone(), run_id.clone());
     if let Some(Record::Run(known)) = state.get(&key).as_deref() {
         let mut run = known.clone();
-        advance(&mut run, at, event, body);
+        advance(&mut run, at, body, call.or_else(|| call_of(event, body)));
         state.put(key, Record::Run(run));
     }
     across_runs(state, event, subject, &body.effects.latches);
@@ -44,7 +50,7 @@ pub(super) fn keep_alive(state: &mut impl StateWrite, at: &EntryFacts, event: &E
     }
 }
 
-fn advance(run: &mut RunRecord, at: &EntryFacts, event: &Event, body: &PolicyDecision) {
+fn advance(run: &mut RunRecord, at: &EntryFacts, body: &PolicyDecision, call: Option<CallDigest>) {
     let effects = &body.effects;
     for name in &effects.counts {
         // What is only observed leads to a mode in the shadow state only.
@@ -57,7 +63,7 @@ fn advance(run: &mut RunRecord, at: &EntryFacts, event: &Event, body: &PolicyDec
     effects.taint.iter().for_each(|label| run.taint.join(label, at.time));
     in_run(run, &effects.latches);
     // What people have answered is the call that came before, once more decided.
-    let call = call_of(event, body).filter(|_| effects.replaces.is_none());
+    let call = call.filter(|_| effects.replaces.is_none());
     call.into_iter().for_each(|call| run.recent.take(call));
 }
 
@@ -133,11 +139,16 @@ fn add_number(record: &mut AccumulatorRecord, number: &Number) {
 /// What tells a call from others. The arguments are a payload; where they were erased, nothing does.
 fn call_of(event: &Event, body: &PolicyDecision) -> Option<CallDigest> {
     let input = event.payloads.iter().find(|payload| payload.role == INPUT_ROLE)?;
-    Some(match parse_object(&input.bytes) {
-        Ok(args) => digest_of_call(&body.tool, &args),
+    Some(digest_of_inputs(&body.tool, &input.bytes, parse_object(&input.bytes).ok().as_ref()))
+}
+
+/// The same from a call's inputs, and from its arguments if the inputs are a JSON object.
+pub(crate) fn digest_of_inputs(tool: &str, inputs: &[u8], args: Option<&Object>) -> CallDigest {
+    match args {
+        Some(args) => digest_of_call(tool, args),
         // No other text says the same.
-        Err(_) => call_digest(&sha256(&[b"assent call/2\n", body.tool.as_bytes(), &[1], &input.bytes])),
-    })
+        None => call_digest(&sha256(&[b"assent call/2\n", tool.as_bytes(), &[1], inputs])),
+    }
 }
 
 /// What tells a call from others, for finding loops: its tool and what its arguments say, however they are written.

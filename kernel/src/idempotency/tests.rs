@@ -35,7 +35,7 @@ fn beyond_the_cap_the_oldest_minutes_go() {
     let mut state = Overlay::new(&base);
     for n in 0..6u8 {
         let command = command(u64::from(n) / 2, n);
-        remember_capped(&mut state, &command, command.stamp.time, outcome(n), 4);
+        remember_capped(&mut state, (&command, command.content_hash()), command.stamp.time, outcome(n), 4);
     }
     let now = command(2, 0).stamp.time;
     assert_eq!(window(&state).count, 4);
@@ -56,7 +56,7 @@ fn one_minute_beyond_the_cap_is_dropped_rather_than_half_kept() {
     let mut state = Overlay::new(&base);
     for n in 0..3u8 {
         let command = command(0, n);
-        remember_capped(&mut state, &command, command.stamp.time, outcome(n), 2);
+        remember_capped(&mut state, (&command, command.content_hash()), command.stamp.time, outcome(n), 2);
     }
     assert_eq!(window(&state).count, 0);
     assert_eq!(lookup(&state, &command(0, 0), command(0, 0).stamp.time), Err(Refusal::RequestIdTooOld));

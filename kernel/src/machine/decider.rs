@@ -1,4 +1,4 @@
-//! The first stage of applying, and the serial one: all that the next decision depends on.
+//! The second stage of applying, and the serial one: all that the next decision depends on.
 //!
 //! A command is recorded wholly or not at all. Its entries are drafted apart, its state changes behind a savepoint of the overlay, and
 //! both are taken in only when everything has succeeded.
@@ -11,7 +11,8 @@ use assent_ledger::limits::SPAN_ENTRIES_MAX;
 use assent_ledger::seal::SpanSealed;
 
 use super::draft::Draft;
-use super::{CommandAnswer, LogPosition, decide_guarded};
+use super::read::{ReadBatch, Reading};
+use super::{CommandAnswer, LogPosition, guard};
 use crate::command::{Batch, Command, CommandBody, ControlCommand};
 use crate::decide::{self, Decision, SealIntent};
 use crate::event::{Event, EventBody};
@@ -38,7 +39,7 @@ pub(super) struct Chain {
     pub(super) opaque: Hash,
 }
 
-/// A batch between the stages: nothing of it can be refused any more, and nobody may be answered yet.
+/// A batch that waits to be recorded: nothing of it can be refused any more, and nobody may be answered yet.
 #[derive(Default)]
 pub struct DecidedBatch {
     /// Changed records, by key; `None` removes. The next batch is decided with them.
@@ -54,9 +55,9 @@ pub struct DecidedBatch {
 
 impl Decider {
     /// Decides a committed batch. `base` is the state as the batch before left it, recorded or not.
-    pub fn decide(&mut self, base: &dyn StateRead, batch: &Batch, at: &LogPosition) -> DecidedBatch {
+    pub fn decide(&mut self, base: &dyn StateRead, read: &ReadBatch, at: &LogPosition) -> DecidedBatch {
         let chain = |tenant: &TenantId| self.tenants.get(tenant).copied();
-        let decided = Deciding::new(&self.origin, self.size, &chain, base).batch(batch, at);
+        let decided = Deciding::new(&self.origin, self.size, &chain, base).batch(&read.batch, &read.readings, at);
         self.size.0 += decided.drafts.len() as u64;
         self.tenants.extend(decided.tenants.clone());
         decided
@@ -84,13 +85,18 @@ impl<'a> Deciding<'a> {
         Deciding { origin, start, chain, overlay: Overlay::new(base), decided: DecidedBatch::default() }
     }
 
-    pub(super) fn batch(mut self, batch: &Batch, at: &LogPosition) -> DecidedBatch {
+    pub(super) fn batch(
+        mut self,
+        batch: &Batch,
+        readings: &[Result<Reading, Refusal>],
+        at: &LogPosition,
+    ) -> DecidedBatch {
         self.decided.drafts.reserve(batch.commands.len());
         self.decided.answers.reserve(batch.commands.len());
-        for command in &batch.commands {
+        for (command, reading) in batch.commands.iter().zip(readings) {
             self.overlay.savepoint();
             let drafted = self.decided.drafts.len();
-            let answer = self.step(command, at).unwrap_or_else(|refusal| {
+            let answer = self.step(command, reading, at).unwrap_or_else(|refusal| {
                 self.overlay.rollback();
                 self.decided.drafts.truncate(drafted);
                 CommandAnswer::Refused(refusal)
@@ -107,24 +113,35 @@ impl<'a> Deciding<'a> {
     }
 
     /// One command: decided, drafted, remembered.
-    fn step(&mut self, command: &Command, at: &LogPosition) -> Result<CommandAnswer, Refusal> {
+    fn step(
+        &mut self,
+        command: &Command,
+        reading: &Result<Reading, Refusal>,
+        at: &LogPosition,
+    ) -> Result<CommandAnswer, Refusal> {
         self.check_room(command)?;
         if let CommandBody::Genesis(genesis) = &command.body
             && genesis.created.origin != *self.origin
         {
             return Err(Refusal::OtherOrigin);
         }
-        match decide_guarded(&self.overlay, command)? {
+        let reading = reading.as_ref().map_err(Refusal::clone)?;
+        let arguments = reading.call.as_ref().and_then(|call| call.arguments.as_ref());
+        let decision = match decide::prepare_checked(&self.overlay, command)? {
+            Some(row) => Decision::Repeat(Box::new(row)),
+            None => guard(command, || decide::decide_read(&self.overlay, command, arguments))?,
+        };
+        match decision {
             Decision::Repeat(row) => {
                 Ok(CommandAnswer::of(row.first_seq, row.count, row.decided.as_ref(), row.ruled.as_ref(), true))
             }
             Decision::Events(events) => {
                 check_members(&events, at)?;
-                self.draft(command, events)
+                self.draft(command, reading, events)
             }
             Decision::Seal(intent) => {
                 let actor = Some(format!("credential:{}", command.caller.credential));
-                self.draft(command, vec![Event::new(TenantId::system(), actor, self.seal_body(intent, at))])
+                self.draft(command, reading, vec![Event::new(TenantId::system(), actor, self.seal_body(intent, at))])
             }
         }
     }
@@ -136,7 +153,7 @@ impl<'a> Deciding<'a> {
         if left <= reserve(&self.overlay, &command.body) { Err(Refusal::SpanFull) } else { Ok(()) }
     }
 
-    /// A seal without its three digests: no record of the state depends on them, and the second stage fills them in.
+    /// A seal without its three digests: no record of the state depends on them, and recording fills them in.
     fn seal_body(&self, intent: SealIntent, at: &LogPosition) -> SpanSealed {
         let mut membership: BTreeSet<_> = at.membership.iter().copied().collect();
         if membership.is_empty() {

@@ -1,19 +1,20 @@
-//! From events to drafts of entries: nonces, ids and salts from the stamp, and the leaf's text without its links.
+//! From events to drafts of entries: positions, and ids and salts from the stamp.
 //!
-//! The text belongs to the first stage because a leaf that is too long refuses its command, which the next decision must know.
+//! A leaf that is too long refuses its command, which the next decision must know. So the leaf's text is written here, unless it is a short decision.
 
-use assent_ledger::entry::{DraftLeaf, Entry, PayloadCommitment};
+use assent_ledger::entry::{DraftLeaf, Entry, EntryError, PayloadCommitment};
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::{TenantId, TenantSeq, Time};
+use assent_ledger::ids::{Origin, TenantId, TenantSeq, Time};
 use assent_ledger::map::opaque_tenant_id;
 use assent_ledger::payload::commit;
 
 use super::CommandAnswer;
 use super::decider::{Chain, Deciding};
+use super::read::Reading;
 use crate::command::{Command, CommandBody};
 use crate::decide;
 use crate::event::{Event, EventBody, PayloadIntent, Ruling};
-use crate::evolve::{EntryFacts, evolve};
+use crate::evolve::{EntryFacts, evolve_read};
 use crate::idempotency::{self, Outcome};
 use crate::refusal::Refusal;
 use crate::stamp::{Purpose, Stamp};
@@ -24,27 +25,65 @@ use crate::verdict::Verdict;
 /// An entry that is not linked, hashed or encrypted yet.
 pub(super) struct Draft {
     pub(super) event: Event,
-    pub(super) leaf: DraftLeaf,
-    pub(super) time: Time,
+    pub(super) facts: EntryFacts,
+    /// Its place among the entries of its command.
+    number: u32,
+    /// Nothing where the text is left to recording.
+    pub(super) leaf: Option<DraftLeaf>,
     pub(super) verdict: Option<Verdict>,
     /// Its tenant's chain with it.
     pub(super) chain: Chain,
     pub(super) stamp: Stamp,
     /// Payloads are counted over the whole command, so that no two share a key.
     pub(super) first_payload: u32,
-    pub(super) payloads: Vec<PayloadCommitment>,
     /// Of a seal: what the batch has changed before it, which its digest of the state covers.
     pub(super) sealed_state: Changes,
 }
 
+impl Draft {
+    /// The leaf's text, with its links left blank.
+    pub(super) fn write(&self, origin: &Origin) -> Result<DraftLeaf, EntryError> {
+        let Draft { event, facts, .. } = self;
+        let committed = |(payload, (_, commitment)): (&PayloadIntent, &(_, Hash))| PayloadCommitment {
+            commitment: *commitment,
+            content_type: payload.content_type.clone(),
+            length: payload.bytes.len() as u64,
+            role: payload.role.to_owned(),
+        };
+        let entry = Entry {
+            origin: origin.clone(),
+            seq: facts.seq,
+            time: facts.time,
+            nonce: self.stamp.derive(Purpose::Nonce, self.number),
+            tenant: event.tenant.clone(),
+            tseq: TenantSeq(self.chain.count - 1),
+            prev: Hash::default(),
+            tprev: Hash::default(),
+            kind: event.body.kind().to_owned(),
+            event_id: facts.event_id.clone(),
+            run_id: event.run_id.clone(),
+            trace_id: event.trace_id.clone(),
+            actor: event.actor.clone(),
+            body: event.body.borrowed(),
+            payloads: event.payloads.iter().zip(&facts.payloads).map(committed).collect(),
+        };
+        entry.draft()
+    }
+}
+
 impl Deciding<'_> {
     /// Drafts a command's events and makes them so. On an error the caller undoes both.
-    pub(super) fn draft(&mut self, command: &Command, events: Vec<Event>) -> Result<CommandAnswer, Refusal> {
+    pub(super) fn draft(
+        &mut self,
+        command: &Command,
+        reading: &Reading,
+        events: Vec<Event>,
+    ) -> Result<CommandAnswer, Refusal> {
         let now = decide::now(&self.overlay, command);
         let mut outcome = Outcome { first_seq: self.next(), count: 0, decided: None, ruled: None };
         let first = self.decided.drafts.len();
         for event in events {
-            let draft = self.entry(&command.stamp, now, event, &mut outcome)?;
+            let draft = self.entry((command, reading), now, event, &mut outcome)?;
             self.decided.drafts.push(draft);
             outcome.count += 1;
         }
@@ -58,7 +97,7 @@ impl Deciding<'_> {
         }
         let Outcome { first_seq, count, decided, ruled } = &outcome;
         let answer = CommandAnswer::of(*first_seq, *count, decided.as_ref(), ruled.as_ref(), false);
-        idempotency::remember(&mut self.overlay, command, now, outcome);
+        idempotency::remember_read(&mut self.overlay, (command, reading.content), now, outcome);
         self.decided.tenant_keys.extend(match &command.body {
             CommandBody::CreateTenant(new) => Some((new.tenant.clone(), new.tenant_key)),
             // The system's own payloads (the sources of baselines) need a key too.
@@ -68,42 +107,45 @@ impl Deciding<'_> {
         Ok(answer)
     }
 
-    fn entry(&mut self, stamp: &Stamp, time: Time, event: Event, outcome: &mut Outcome) -> Result<Draft, Refusal> {
+    fn entry(
+        &mut self,
+        (command, reading): (&Command, &Reading),
+        time: Time,
+        event: Event,
+        outcome: &mut Outcome,
+    ) -> Result<Draft, Refusal> {
         let (seq, number, drafts) = (self.next(), outcome.count, &self.decided.drafts);
         let of_command = drafts.split_at(drafts.len() - number as usize).1;
         let chain = match of_command.iter().rfind(|draft| draft.event.tenant == event.tenant) {
             Some(draft) => draft.chain,
             None => self.chain_before(&event)?,
         };
-        let first_payload = of_command.last().map_or(0, |last| last.first_payload + last.payloads.len() as u32);
-        let entry = Entry {
-            origin: self.origin.clone(),
-            seq,
-            time,
-            nonce: stamp.derive(Purpose::Nonce, number),
-            tenant: event.tenant.clone(),
-            tseq: TenantSeq(chain.count),
-            prev: Hash::default(),
-            tprev: Hash::default(),
-            kind: event.body.kind().to_owned(),
-            event_id: stamp.derive_uuid(Purpose::Event, number),
-            run_id: event.run_id.clone(),
-            trace_id: event.trace_id.clone(),
-            actor: event.actor.clone(),
-            body: event.body.borrowed(),
-            payloads: event.payloads.iter().zip(first_payload..).map(|(one, n)| commitment(stamp, one, n)).collect(),
+        let first_payload = of_command.last().map_or(0, |last| last.first_payload + last.event.payloads.len() as u32);
+        let (stamp, call) = (&command.stamp, reading.call_of(command, &event));
+        let committed = |(payload, number): (&PayloadIntent, u32)| match call {
+            Some(call) if number == 0 => (payload.role, call.commitment),
+            _ => (payload.role, commit(&stamp.derive(Purpose::Salt, number), &payload.bytes)),
         };
-        // Shapes were checked, so that what does not encode is too long for a leaf: the same on every replica.
-        let leaf = entry.draft().map_err(|_| Refusal::LeafTooLarge)?;
-        let Entry { event_id, payloads, .. } = { entry };
-        let by_role = event.payloads.iter().zip(&payloads).map(|(payload, made)| (payload.role, made.commitment));
-        let facts = EntryFacts { seq, time, event_id, payloads: by_role.collect() };
+        let payloads = event.payloads.iter().zip(first_payload..).map(committed).collect();
+        let facts = EntryFacts { seq, time, event_id: stamp.derive_uuid(Purpose::Event, number), payloads };
         let is_seal = matches!(event.body, EventBody::SpanSealed(_));
-        let sealed_state = if is_seal { self.unhashed() } else { Changes::new() };
-        evolve(&mut self.overlay, &facts, &event);
-        let verdict = note_verdict(stamp, &event, facts, outcome);
-        let chain = Chain { count: chain.count + 1, ..chain };
-        Ok(Draft { event, leaf, time, verdict, chain, stamp: stamp.clone(), first_payload, payloads, sealed_state })
+        let mut draft = Draft {
+            verdict: note_verdict(stamp, &event, &facts, outcome),
+            event,
+            facts,
+            number,
+            leaf: None,
+            chain: Chain { count: chain.count + 1, ..chain },
+            stamp: stamp.clone(),
+            first_payload,
+            sealed_state: if is_seal { self.unhashed() } else { Changes::new() },
+        };
+        if call.is_none() || !draft.event.is_short_decision() {
+            // Shapes were checked, so that what does not encode is too long for a leaf: the same on every replica.
+            draft.leaf = Some(draft.write(self.origin).map_err(|_| Refusal::LeafTooLarge)?);
+        }
+        evolve_read(&mut self.overlay, &draft.facts, &draft.event, call.map(|call| call.digest));
+        Ok(draft)
     }
 
     fn unhashed(&mut self) -> Changes {
@@ -128,10 +170,10 @@ impl Deciding<'_> {
 }
 
 /// The verdict of an event that has one; the command is answered with it.
-fn note_verdict(stamp: &Stamp, event: &Event, facts: EntryFacts, outcome: &mut Outcome) -> Option<Verdict> {
+fn note_verdict(stamp: &Stamp, event: &Event, facts: &EntryFacts, outcome: &mut Outcome) -> Option<Verdict> {
     if let EventBody::Decision(body) = &event.body {
         outcome.decided = Some(DecidedRecord {
-            decision_id: facts.event_id,
+            decision_id: facts.event_id.clone(),
             run_id: event.run_id.clone(),
             verdict: body.verdict,
             codes: body.codes.clone(),
@@ -141,15 +183,6 @@ fn note_verdict(stamp: &Stamp, event: &Event, facts: EntryFacts, outcome: &mut O
         return Some(body.verdict);
     }
     let Ruling { verdict, codes, details } = event.body.ruling()?;
-    outcome.ruled = Some(RuledRecord { seq: facts.seq, event_id: facts.event_id, verdict, codes, details });
+    outcome.ruled = Some(RuledRecord { seq: facts.seq, event_id: facts.event_id.clone(), verdict, codes, details });
     Some(verdict)
-}
-
-fn commitment(stamp: &Stamp, payload: &PayloadIntent, number: u32) -> PayloadCommitment {
-    PayloadCommitment {
-        commitment: commit(&stamp.derive(Purpose::Salt, number), &payload.bytes),
-        content_type: payload.content_type.clone(),
-        length: payload.bytes.len() as u64,
-        role: payload.role.to_owned(),
-    }
 }

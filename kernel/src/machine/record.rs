@@ -1,8 +1,8 @@
-//! The second stage of applying: links, hashes, encryption, the tree and the state's digest. It reads no state, and refuses nothing.
+//! The third stage of applying: short decisions' leaves, links, hashes, encryption, the tree and the state's digest. It reads no state, and refuses nothing.
 
 use assent_ledger::chain::{TenantHead, link};
-use assent_ledger::entry::{DraftLeaf, PayloadCommitment};
-use assent_ledger::hash::{leaf_hash, sha256};
+use assent_ledger::entry::DraftLeaf;
+use assent_ledger::hash::{Hash, leaf_hash, sha256};
 use assent_ledger::ids::TenantId;
 use assent_ledger::payload::{Encrypt, encrypt_committed};
 use assent_ledger::seal::SpanSealed;
@@ -10,7 +10,7 @@ use assent_ledger::seal::SpanSealed;
 use super::draft::Draft;
 use super::place::place;
 use super::{AppliedBatch, AppliedEntry, DecidedBatch, Machine, SealFacts, SealedPayload, Tenant};
-use crate::event::EventBody;
+use crate::event::{EventBody, PayloadIntent};
 use crate::stamp::{Purpose, Stamp};
 use crate::state::{Changes, Record};
 
@@ -42,8 +42,12 @@ impl Machine {
         batch
     }
 
-    fn append(&mut self, draft: Draft, cipher: Encrypt, batch: &mut AppliedBatch) {
-        let Draft { mut event, mut leaf, time, verdict, chain, stamp, first_payload, payloads, sealed_state } = draft;
+    fn append(&mut self, mut draft: Draft, cipher: Encrypt, batch: &mut AppliedBatch) {
+        #[expect(clippy::expect_used, reason = "the decider writes every leaf that could be refused")]
+        let mut leaf =
+            draft.leaf.take().unwrap_or_else(|| draft.write(&self.origin).expect("a short decision fits a leaf"));
+        let Draft { mut event, facts, verdict, chain, stamp, first_payload, sealed_state, .. } = draft;
+        let time = facts.time;
         if let EventBody::SpanSealed(seal) = &mut event.body {
             self.hash_changes(&sealed_state);
             self.complete(seal, &mut leaf);
@@ -68,8 +72,8 @@ impl Machine {
             EventBody::PayloadErased(body) => batch.erased.push((event.tenant.clone(), body.commitment)),
             _ => {}
         }
-        let numbered = payloads.into_iter().zip(&event.payloads).zip(first_payload..);
-        let payloads = numbered.map(|((made, payload), n)| encrypt(cipher, &stamp, n, made, &payload.bytes)).collect();
+        let numbered = event.payloads.into_iter().zip(facts.payloads).zip(first_payload..);
+        let payloads = numbered.map(|((payload, (_, made)), n)| encrypt(cipher, &stamp, n, made, payload)).collect();
         batch.entries.push(AppliedEntry {
             seq: link.seq,
             tenant: event.tenant,
@@ -114,9 +118,9 @@ impl Machine {
     }
 }
 
-fn encrypt(cipher: Encrypt, stamp: &Stamp, number: u32, made: PayloadCommitment, bytes: &[u8]) -> SealedPayload {
-    let PayloadCommitment { commitment, content_type, length, role } = made;
+fn encrypt(cipher: Encrypt, stamp: &Stamp, number: u32, commitment: Hash, payload: PayloadIntent) -> SealedPayload {
+    let PayloadIntent { role, content_type, bytes } = payload;
     let data_key = stamp.derive(Purpose::PayloadKey, number);
-    let ciphertext = encrypt_committed(cipher, &data_key, &stamp.derive(Purpose::Salt, number), bytes, &commitment);
-    SealedPayload { commitment, content_type, role, length, ciphertext, data_key }
+    let ciphertext = encrypt_committed(cipher, &data_key, &stamp.derive(Purpose::Salt, number), &bytes, &commitment);
+    SealedPayload { commitment, content_type, role: role.to_owned(), length: bytes.len() as u64, ciphertext, data_key }
 }

@@ -24,7 +24,14 @@ impl<T> ByKind<T> {
         }
         let kind = self.0.get_mut(number)?;
         match value {
-            Some(value) => kind.insert(key.clone(), value),
+            // Each call brings these two anew. Most other changes are to a record that the batch has changed before, whose key needs no copy.
+            Some(value) if matches!(key, StateKey::Request(..) | StateKey::Outstanding(_)) => {
+                kind.insert(key.clone(), value)
+            }
+            Some(value) => match kind.get_mut(key) {
+                Some(known) => Some(std::mem::replace(known, value)),
+                None => kind.insert(key.clone(), value),
+            },
             None => kind.remove(key),
         }
     }

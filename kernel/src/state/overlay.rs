@@ -14,6 +14,9 @@ use crate::bundle::{CompiledBundle, RuntimeRules};
 /// Compiled runtime layers, by the hashes of bundle and source.
 type Runtimes = BTreeMap<(Hash, Hash), Option<Arc<RuntimeRules>>>;
 
+/// More records than one call replaces.
+const SPARE_MAX: usize = 16;
+
 /// A view of `base` with changes. Either all changes of a command stay or none: `savepoint`, then `rollback` to undo.
 pub struct Overlay<'a, S: StateRead + ?Sized> {
     base: &'a S,
@@ -22,8 +25,12 @@ pub struct Overlay<'a, S: StateRead + ?Sized> {
     /// What stood in `writes` before each change since the savepoint, in the order of the changes.
     undo: Vec<(StateKey, Option<Option<Arc<Record>>>)>,
     dropped_at_savepoint: usize,
+    /// Records that were replaced. New ones take their memory, which is still in the processor's cache.
+    spare: Vec<Arc<Record>>,
     /// Keys whose records changed since they were last taken into the state trie.
     unhashed: Vec<StateKey>,
+    /// Until keys are first taken, each key of `writes` is among them already.
+    were_taken: bool,
     /// Bundles whose source was written in this batch. A cache: what it holds follows from `writes`.
     compiled: RefCell<BTreeMap<Hash, Option<Arc<CompiledBundle>>>>,
     /// Runtime layers that this batch has asked for, by bundle and source. A cache too.
@@ -39,7 +46,9 @@ impl<'a, S: StateRead + ?Sized> Overlay<'a, S> {
             dropped_buckets: Vec::new(),
             undo: Vec::new(),
             dropped_at_savepoint: 0,
+            spare: Vec::new(),
             unhashed: Vec::new(),
+            were_taken: false,
             compiled: RefCell::new(BTreeMap::new()),
             runtimes: RefCell::new(BTreeMap::new()),
         }
@@ -47,7 +56,8 @@ impl<'a, S: StateRead + ?Sized> Overlay<'a, S> {
 
     /// Accepts all changes so far.
     pub fn savepoint(&mut self) {
-        self.undo.clear();
+        let replaced = self.undo.drain(..).filter_map(|(_, before)| before.flatten());
+        self.spare.extend(replaced.take(SPARE_MAX - self.spare.len()));
         self.dropped_at_savepoint = self.dropped_buckets.len();
     }
 
@@ -61,6 +71,7 @@ impl<'a, S: StateRead + ?Sized> Overlay<'a, S> {
 
     /// Takes the keys whose records changed since this was last asked, in their order. Those of undone changes are among them.
     pub fn take_unhashed(&mut self) -> BTreeSet<StateKey> {
+        self.were_taken = true;
         self.unhashed.drain(..).collect()
     }
 
@@ -71,7 +82,7 @@ impl<'a, S: StateRead + ?Sized> Overlay<'a, S> {
 
     fn write(&mut self, key: StateKey, record: Option<Arc<Record>>) {
         let before = self.writes.set(&key, Some(record));
-        if key.in_trie() {
+        if key.in_trie() && (before.is_none() || self.were_taken) {
             self.unhashed.push(key.clone());
         }
         self.undo.push((key, before));
@@ -115,7 +126,12 @@ impl<S: StateRead + ?Sized> StateRead for Overlay<'_, S> {
 
 impl<S: StateRead + ?Sized> StateWrite for Overlay<'_, S> {
     fn put(&mut self, key: StateKey, record: Record) {
-        self.write(key, Some(Arc::new(record)));
+        let mut spare = self.spare.pop();
+        match spare.as_mut().and_then(Arc::get_mut) {
+            Some(unshared) => *unshared = record,
+            None => spare = Some(Arc::new(record)),
+        }
+        self.write(key, spare);
     }
 
     fn delete(&mut self, key: StateKey) {

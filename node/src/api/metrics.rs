@@ -75,6 +75,7 @@ impl Metrics {
     /// The same with what a store counts.
     pub fn of(mut self, store: &Store) -> Self {
         let r = self.registry.sub_registry_with_prefix("assent");
+        r.register("reading_cpu_seconds", "Processor time of reading committed batches", store.reading.0.clone());
         r.register("deciding_cpu_seconds", "Processor time of the serial part of applying", store.deciding.0.clone());
         r.register("recording_cpu_seconds", "Processor time of the part behind it", store.recording.0.clone());
         self

@@ -1,10 +1,10 @@
-//! The state as the decider sees it: ahead of the database by the backlog, and mostly in memory.
+//! The state as the decider sees it: ahead of the database by what is decided of the backlog, and mostly in memory.
 //!
 //! One rule keeps it right: the decider takes a record from the database only if no entry of the backlog changes that key. So it forgets
 //! nothing before the backlog is written, and waits for the backlog where it keeps no copy.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
 
@@ -13,6 +13,7 @@ use assent_kernel::machine::DecidedBatch;
 use assent_kernel::state::{Compiled, Record, StateKey, StateRead};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
+use foldhash::HashSet;
 
 use super::View;
 use super::backlog::Backlog;
@@ -54,13 +55,13 @@ impl Ahead {
     pub(super) fn prepare(&mut self) {
         let records = self.records.get_mut();
         if std::mem::take(&mut self.is_blind) || records.is_full() || self.fingerprints > FINGERPRINTS_MAX {
-            self.backlog.wait();
+            self.backlog.wait_for_decided();
         }
         if records.is_full() {
             records.age();
         }
         // Each unwritten batch is an entry of the backlog.
-        self.outstanding.get_mut().keep(self.backlog.len());
+        self.outstanding.get_mut().keep(self.backlog.decided());
         while self.fingerprints > FINGERPRINTS_MAX
             && let Some((_, oldest)) = self.minutes.pop_first()
         {
@@ -91,7 +92,7 @@ impl Ahead {
     fn note_request(&mut self, minute: u64, key: &StateKey) {
         let fingerprint = self.fingerprint(key);
         let is_whole = !self.minutes.contains_key(&minute) && self.get(&StateKey::RequestBucket(minute)).is_none();
-        let known = self.minutes.entry(minute).or_insert_with(|| Minute { fingerprints: HashSet::new(), is_whole });
+        let known = self.minutes.entry(minute).or_insert_with(|| Minute { fingerprints: HashSet::default(), is_whole });
         self.fingerprints += usize::from(known.fingerprints.insert(fingerprint));
     }
 
@@ -101,7 +102,7 @@ impl Ahead {
 
     fn request(&self, minute: u64, key: &StateKey) -> Option<Arc<Record>> {
         match self.minutes.get(&minute) {
-            Some(known) if known.fingerprints.contains(&self.fingerprint(key)) => self.backlog.wait(),
+            Some(known) if known.fingerprints.contains(&self.fingerprint(key)) => self.backlog.wait_for_decided(),
             Some(known) if known.is_whole => return None,
             _ => {}
         }

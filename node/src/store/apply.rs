@@ -1,8 +1,8 @@
-//! The two stages of applying a committed Raft entry: decide, then record and write once.
+//! The three stages of applying a committed Raft entry: read, decide, then record and write once.
 //!
 //! Nothing here may fail and go on: an error that only this replica has would make its record differ.
 //!
-//! A crash in either stage or between them leaves the store before the entry, and nobody answered. The Raft log has the entry, and the next
+//! A crash in any stage or between two leaves the store before the entry, and nobody answered. The Raft log has the entry, and the next
 //! start decides it again, with the same result.
 
 use std::io;
@@ -11,8 +11,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use assent_kernel::codec::CodecError;
 use assent_kernel::command::{Batch, Command, CommandBody, Role};
-use assent_kernel::machine::{DecidedBatch, Decider, LogPosition};
+use assent_kernel::machine::{DecidedBatch, Decider, LogPosition, ReadBatch};
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::ids::NodeId;
 use openraft::EntryPayload;
@@ -29,21 +30,21 @@ use crate::raft::types::{BatchAnswer, Entry, LogId, StoredMembership};
 /// How long to wait for room on the disk before a write is tried again.
 pub(super) const ROOM_PAUSE: Duration = Duration::from_millis(500);
 
-/// What the first stage owns.
-pub(super) struct FirstStage {
+/// What deciding owns.
+pub(super) struct SerialStage {
     decider: Decider,
     state: Ahead,
     voters: Vec<NodeId>,
 }
 
-impl FirstStage {
+impl SerialStage {
     /// Goes on where a generation ends.
     pub(super) fn new(loaded: &Loaded, generation: View, backlog: Arc<Backlog>) -> Self {
         let voters = loaded.membership.voter_ids().map(NodeId).collect();
-        FirstStage { decider: loaded.machine.decider(), state: Ahead::new(generation, backlog), voters }
+        SerialStage { decider: loaded.machine.decider(), state: Ahead::new(generation, backlog), voters }
     }
 
-    fn decide(&mut self, batch: &Batch, log_id: &LogId) -> DecidedBatch {
+    fn decide(&mut self, batch: &ReadBatch, log_id: &LogId) -> DecidedBatch {
         let position = LogPosition {
             index: log_id.index,
             term: log_id.leader_id.term,
@@ -57,68 +58,89 @@ impl FirstStage {
     }
 }
 
-/// A Raft entry between the stages.
+/// A Raft entry that waits to be decided.
+pub(super) enum Read {
+    Blank,
+    Membership(StoredMembership),
+    Batch(ReadBatch),
+    TooLarge(CodecError),
+    Unreadable(CodecError),
+}
+
+/// A Raft entry that waits to be recorded.
 pub(super) enum Decided {
     Blank,
     Membership(StoredMembership),
-    Batch(Vec<Command>, DecidedBatch),
+    Batch(ReadBatch, DecidedBatch),
     TooLarge,
     PassedOver,
 }
 
 impl Store {
-    /// Both stages at once, where no Raft runs.
+    /// All stages at once. The backlog must be empty.
     pub(crate) fn apply_or_stop(&self, entry: Entry) -> io::Result<BatchAnswer> {
-        self.record(entry.log_id, self.decide(&entry))
+        let log_id = entry.log_id;
+        self.record(log_id, self.decide(log_id, self.read(entry)))
     }
 
-    /// The first stage. The caller has its result recorded, or put into the backlog, before the next entry is decided.
+    /// The first stage. It looks at no state.
+    pub(super) fn read(&self, entry: Entry) -> Read {
+        let bytes = match entry.payload {
+            EntryPayload::Blank => return Read::Blank,
+            EntryPayload::Membership(members) => {
+                return Read::Membership(StoredMembership::new(Some(entry.log_id), members));
+            }
+            EntryPayload::Normal(batch) => batch.bytes,
+        };
+        self.bytes_since_snapshot.fetch_add(bytes.len() as u64, Ordering::Relaxed);
+        if let Some(excess) = Batch::excess(&bytes) {
+            return Read::TooLarge(excess);
+        }
+        self.reading
+            .on(|| or_stop(|| Batch::decode(&bytes).map(ReadBatch::new).map_or_else(Read::Unreadable, Read::Batch)))
+    }
+
+    /// The second stage. The caller has its result recorded, or marked as decided in the backlog, before the next entry is decided.
     ///
     /// Once an entry could not be read, it and all that follow are passed over: openraft takes them for applied, so that it goes on to
     /// replicate and to vote, while the store's position stays before them. The next start goes on from that position; the log is purged
     /// only behind a snapshot, which cannot reach beyond it.
-    pub(super) fn decide(&self, entry: &Entry) -> Decided {
+    pub(super) fn decide(&self, log_id: LogId, read: Read) -> Decided {
         let decide = || {
-            let mut stage = self.first_stage();
+            let mut stage = self.serial_stage();
             if self.outdated.is_up() {
                 self.outdated.pass_over();
                 return Decided::PassedOver;
             }
-            match &entry.payload {
-                EntryPayload::Blank => Decided::Blank,
-                EntryPayload::Membership(membership) => {
+            match read {
+                Read::Blank => Decided::Blank,
+                Read::Membership(membership) => {
                     stage.voters = membership.voter_ids().map(NodeId).collect();
-                    Decided::Membership(StoredMembership::new(Some(entry.log_id), membership.clone()))
+                    Decided::Membership(membership)
                 }
-                EntryPayload::Normal(batch) => self.decide_batch(&mut stage, &batch.bytes, &entry.log_id),
+                Read::Batch(batch) => {
+                    let decided = stage.decide(&batch, &log_id);
+                    Decided::Batch(batch, decided)
+                }
+                Read::TooLarge(excess) => {
+                    // A rule of the record: every replica, of whatever release, passes over this batch and has the same ledger after it.
+                    tracing::error!(%log_id, %excess, "a committed batch is too large for every replica: nothing of it is recorded");
+                    Decided::TooLarge
+                }
+                Read::Unreadable(error) => {
+                    self.backlog.wait_for_decided();
+                    self.outdated.raise(log_id.index, &error);
+                    Decided::PassedOver
+                }
             }
         };
         self.deciding.on(|| or_stop(decide))
     }
 
-    fn decide_batch(&self, stage: &mut FirstStage, bytes: &[u8], log_id: &LogId) -> Decided {
-        self.bytes_since_snapshot.fetch_add(bytes.len() as u64, Ordering::Relaxed);
-        if let Some(excess) = Batch::excess(bytes) {
-            // A rule of the record: every replica, of whatever release, passes over this batch and has the same ledger after it.
-            tracing::error!(%log_id, %excess, "a committed batch is too large for every replica: nothing of it is recorded");
-            return Decided::TooLarge;
-        }
-        match Batch::decode(bytes) {
-            Ok(batch) => {
-                let decided = stage.decide(&batch, log_id);
-                Decided::Batch(batch.commands, decided)
-            }
-            Err(error) => {
-                self.backlog.wait();
-                self.outdated.raise(log_id.index, &error);
-                Decided::PassedOver
-            }
-        }
-    }
-
-    /// The second stage. After an error the caller applies nothing more.
+    /// The third stage. After an error the caller applies nothing more.
     pub(super) fn record(&self, log_id: LogId, decided: Decided) -> io::Result<BatchAnswer> {
         let recorded = self.recording.on(|| or_stop(|| self.write(log_id, decided)));
+        self.flush_in_time();
         recorded.inspect_err(|error| tracing::error!(%error, "a committed entry cannot be applied; stopping"))
     }
 
@@ -135,10 +157,10 @@ impl Store {
                 loaded.membership = membership;
                 BatchAnswer::Nothing
             }
-            Decided::Batch(commands, decided) => {
+            Decided::Batch(read, decided) => {
                 let applied = loaded.machine.record(decided, cipher::encrypt);
                 when_there_is_room(|| commit::commit(&generation, &self.storage_key, &applied, &log_id))?;
-                self.compare_cosigned(&generation, &commands);
+                self.compare_cosigned(&generation, read.commands());
                 BatchAnswer::Applied(Arc::new(applied))
             }
         };

@@ -1,4 +1,4 @@
-//! The entries that are decided and not written yet.
+//! The entries that openraft takes for applied, and that are not written yet.
 
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
@@ -12,6 +12,7 @@ pub(super) struct Backlog {
 #[derive(Default)]
 struct Counts {
     entered: u64,
+    decided: u64,
     left: u64,
 }
 
@@ -28,20 +29,38 @@ impl Backlog {
         Unwritten(self.clone())
     }
 
-    pub(super) fn len(&self) -> usize {
+    pub(super) fn is_empty(&self) -> bool {
         let counts = self.counts();
-        (counts.entered - counts.left) as usize
+        counts.entered == counts.left
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.len() == 0
+    /// How many of them are decided.
+    pub(super) fn decided(&self) -> usize {
+        let counts = self.counts();
+        counts.decided.saturating_sub(counts.left) as usize
     }
 
     /// Blocks until the entries that are here now are written, however many come meanwhile.
     pub(super) fn wait(&self) {
+        self.wait_for(|counts| counts.entered);
+    }
+
+    /// The same for the decider, which must not wait for its own work.
+    pub(super) fn wait_for_decided(&self) {
+        self.wait_for(|counts| counts.decided);
+    }
+
+    fn wait_for(&self, count: fn(&Counts) -> u64) {
         let counts = self.counts();
-        let entered = counts.entered;
-        drop(self.shrunk.wait_while(counts, |counts| counts.left < entered));
+        let wanted = count(&counts);
+        drop(self.shrunk.wait_while(counts, |counts| counts.left < wanted));
+    }
+}
+
+impl Unwritten {
+    /// Say so before the next entry is decided.
+    pub(super) fn decided(&self) {
+        self.0.counts().decided += 1;
     }
 }
 

@@ -137,9 +137,20 @@ impl Db {
 
     /// Writes what is in memory to tables. Batches may be written meanwhile.
     pub fn flush(&self) -> Result<(), DbError> {
+        self.flush_with(&FlushOptions::default())
+    }
+
+    /// The same without waiting for the tables.
+    pub fn begin_flush(&self) -> Result<(), DbError> {
+        let mut options = FlushOptions::default();
+        options.set_wait(false);
+        self.flush_with(&options)
+    }
+
+    fn flush_with(&self, options: &FlushOptions) -> Result<(), DbError> {
         let families = Column::ALL.iter().map(|column| self.family(*column)).collect::<Result<Vec<_>, _>>()?;
         let families: Vec<_> = families.iter().collect();
-        self.inner.flush_cfs_opt(&families, &FlushOptions::default()).map_err(|e| wrap(&self.path, e))
+        self.inner.flush_cfs_opt(&families, options).map_err(|e| wrap(&self.path, e))
     }
 
     /// Writes a column's tables anew: what was deleted stays in them until then.

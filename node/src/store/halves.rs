@@ -1,8 +1,7 @@
 //! A cache of two halves: what is used moves to the young one, and when that is full it becomes the old one.
 
-use std::collections::HashMap;
-
 use assent_kernel::state::StateKey;
+use foldhash::HashMap;
 
 /// Records in one half: some 32 MiB for both, at a thousand bytes each.
 const HALF_RECORDS: usize = 14_000;
@@ -14,7 +13,7 @@ pub(super) struct Halves<T> {
 
 impl<T> Default for Halves<T> {
     fn default() -> Self {
-        Halves { young: HashMap::new(), old: HashMap::new() }
+        Halves { young: HashMap::default(), old: HashMap::default() }
     }
 }
 

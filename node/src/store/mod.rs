@@ -7,14 +7,15 @@ pub mod columns;
 pub mod commit;
 pub mod compiled;
 pub mod db;
+pub mod flushing;
 pub mod generation;
 mod halves;
 mod indexes;
 pub mod load;
 mod outstanding;
 mod payloads;
+mod pipeline;
 mod read;
-mod recorder;
 pub mod seals;
 pub mod secrets;
 pub mod snapshot;
@@ -38,7 +39,7 @@ use tokio::sync::watch;
 use crate::fence::Fence;
 use crate::files;
 use crate::outdated::Outdated;
-use apply::FirstStage;
+use apply::SerialStage;
 use backlog::Backlog;
 use columns::{Column, meta};
 use compiled::CompiledBundles;
@@ -100,17 +101,21 @@ pub struct Store {
     snapshots: SnapshotStore,
     bundles: CompiledBundles,
     current: RwLock<View>,
-    first_stage: Mutex<FirstStage>,
+    serial_stage: Mutex<SerialStage>,
     backlog: Arc<Backlog>,
     bytes_since_snapshot: AtomicU64,
-    /// What the second stage owns: the machine as of the last written entry.
+    /// What recording owns: the machine as of the last written entry.
     applier: Mutex<Loaded>,
     progress: watch::Sender<Progress>,
     fence: Arc<Fence>,
     outdated: Outdated,
+    /// Seconds of applying as of the last flush that they caused.
+    flushed_at: Mutex<f64>,
+    /// What reading committed batches took.
+    pub reading: spent::Spent,
     /// What the serial part of applying took.
     pub deciding: spent::Spent,
-    /// What the second stage took.
+    /// What recording took.
     pub recording: spent::Spent,
 }
 
@@ -147,7 +152,7 @@ impl Store {
             storage_key,
             snapshots,
             bundles,
-            first_stage: Mutex::new(FirstStage::new(&loaded, generation.clone(), backlog.clone())),
+            serial_stage: Mutex::new(SerialStage::new(&loaded, generation.clone(), backlog.clone())),
             backlog,
             bytes_since_snapshot: AtomicU64::new(0),
             current: RwLock::new(generation),
@@ -155,6 +160,8 @@ impl Store {
             progress: watch::Sender::new(Progress::default()),
             fence,
             outdated: Outdated::default(),
+            flushed_at: Mutex::default(),
+            reading: spent::Spent::default(),
             deciding: spent::Spent::default(),
             recording: spent::Spent::default(),
         };
@@ -202,7 +209,7 @@ impl Store {
         self.view().db.sync()
     }
 
-    /// Waits until everything that is decided by now can be read.
+    /// Waits until everything that openraft takes for applied by now can be read.
     pub async fn written(&self) {
         if !self.backlog.is_empty() {
             let backlog = self.backlog.clone();
@@ -216,8 +223,8 @@ impl Store {
         self.bytes_since_snapshot.load(Ordering::Relaxed)
     }
 
-    fn first_stage(&self) -> MutexGuard<'_, FirstStage> {
-        self.first_stage.lock().unwrap_or_else(PoisonError::into_inner)
+    fn serial_stage(&self) -> MutexGuard<'_, SerialStage> {
+        self.serial_stage.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn applier(&self) -> MutexGuard<'_, Loaded> {
@@ -274,12 +281,12 @@ impl Store {
                 return Err(refused);
             }
         };
-        let (generation, mut first_stage) = (Arc::new(generation), self.first_stage());
         self.backlog.wait();
+        let (generation, mut serial_stage) = (Arc::new(generation), self.serial_stage());
         let mut applier = self.applier();
         write_active(&self.root, &name)
             .map_err(|source| SnapshotError::Io { path: self.root.join(ACTIVE_FILE), source })?;
-        *first_stage = FirstStage::new(&loaded, generation.clone(), self.backlog.clone());
+        *serial_stage = SerialStage::new(&loaded, generation.clone(), self.backlog.clone());
         *applier = loaded;
         self.outdated.clear();
         let old = {
@@ -287,7 +294,7 @@ impl Store {
             std::mem::replace(&mut *current, generation)
         };
         self.announce(&applier);
-        drop((applier, first_stage));
+        drop((applier, serial_stage));
         tracing::info!(index, size = folder.header.size, "snapshot installed");
         // Readers may still hold the old generation; its folder goes at the next start if it cannot go now.
         if let Some(old) = Arc::into_inner(old) {

@@ -11,15 +11,15 @@ use super::generation::Generation;
 const WALK_FROM: u64 = 8;
 const STRETCH: u64 = 64;
 
-/// By position; `None` where there is no decision.
-type Decisions = BTreeMap<u64, Option<Arc<Record>>>;
+/// `None` where there is no decision.
+type Decision = Option<Arc<Record>>;
 
 #[derive(Default)]
 pub(super) struct Outstanding {
-    /// What the latest batches have changed, the newest first.
-    unwritten: VecDeque<Decisions>,
+    /// What the latest batches have changed, the newest first; each by ascending position.
+    unwritten: VecDeque<Vec<(u64, Decision)>>,
     /// What this batch has read from the database. It may be stale where `unwritten` knows better.
-    read: Decisions,
+    read: BTreeMap<u64, Decision>,
 }
 
 impl Outstanding {
@@ -38,7 +38,9 @@ impl Outstanding {
     }
 
     pub(super) fn get(&mut self, generation: &Generation, seq: u64) -> Option<Arc<Record>> {
-        if let Some(known) = self.unwritten.iter().chain([&self.read]).find_map(|decisions| decisions.get(&seq)) {
+        let mut changed =
+            self.unwritten.iter().filter_map(|batch| batch.get(batch.binary_search_by_key(&seq, |(at, _)| *at).ok()?));
+        if let Some(known) = changed.next().map(|(_, known)| known).or_else(|| self.read.get(&seq)) {
             return known.clone();
         }
         if self.read.range(seq.saturating_sub(WALK_FROM)..seq).count() as u64 == WALK_FROM {

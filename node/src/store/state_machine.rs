@@ -1,6 +1,6 @@
 //! The state machine that openraft drives.
 //!
-//! openraft takes an entry for applied once it is decided. Answers wait until it is written, and so must a reader that goes by openraft's
+//! openraft takes an entry for applied once the pipeline has it. Answers wait until it is written, and so must a reader that goes by openraft's
 //! position: [`Store::written`].
 
 use std::io;
@@ -14,7 +14,7 @@ use openraft::{OptionalSend, RaftSnapshotBuilder};
 
 use super::Store;
 use super::apply::ROOM_PAUSE;
-use super::recorder::Recorder;
+use super::pipeline::Pipeline;
 use super::snapshot::{SnapshotError, SnapshotFolder};
 use crate::files;
 use crate::raft::types::{LogId, SnapshotMeta, StoredMembership, TypeConfig};
@@ -24,13 +24,13 @@ use crate::traces::Traces;
 pub struct StateMachine {
     store: Arc<Store>,
     traces: Traces,
-    recorder: Recorder,
+    pipeline: Pipeline,
 }
 
 impl StateMachine {
     /// Over a node's store.
     pub fn new(store: Arc<Store>) -> Self {
-        StateMachine { store, traces: Traces::default(), recorder: Recorder::default() }
+        StateMachine { store, traces: Traces::default(), pipeline: Pipeline::default() }
     }
 
     /// The same, which has a span for each entry of a trace.
@@ -87,8 +87,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                     responder.send(answer);
                 }
             });
-            let Self { store, recorder, .. } = self;
-            tokio::task::block_in_place(|| recorder.record(store, entry.log_id, store.decide(&entry), answer))?;
+            self.pipeline.apply(&self.store, entry, answer).await?;
         }
         Ok(())
     }

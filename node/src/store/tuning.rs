@@ -9,8 +9,8 @@ use super::columns::Column;
 
 /// Memory for cached blocks, in bytes, for all column families together.
 const BLOCK_CACHE_BYTES: usize = 64 << 20;
-/// Size of one memtable, in bytes.
-const MEMTABLE_BYTES: usize = 32 << 20;
+/// Size of one memtable, in bytes. Usual calls are flushed by their time before they fill one.
+const MEMTABLE_BYTES: usize = 48 << 20;
 /// Unflushed bytes over all column families after which RocksDB flushes: bounds what a restart replays.
 const UNFLUSHED_BYTES_MAX: usize = 128 << 20;
 /// File handles that one database keeps open, however many tables it has. A node that installs a snapshot has two databases open.
@@ -49,9 +49,11 @@ fn column_options(column: Column, cache: &Cache) -> Options {
     if matches!(column, Column::State | Column::Payloads | Column::PayloadKeys | Column::Nodes) {
         blocks.set_bloom_filter(10.0, false);
     }
-    if column == Column::Entries {
-        // Leaves are much alike, and compress only against others in their block.
-        blocks.set_block_size(32 << 10);
+    // Leaves are much alike, and so are requests, but they compress only against others in their block.
+    match column {
+        Column::Entries => blocks.set_block_size(32 << 10),
+        Column::State => blocks.set_block_size(16 << 10),
+        _ => {}
     }
     blocks.set_format_version(5);
     // Indexes and filters are cut into blocks and live in the cache: outside of it they would grow with the database.
@@ -76,8 +78,9 @@ fn column_options(column: Column, cache: &Cache) -> Options {
             options.set_compaction_style(DBCompactionStyle::Universal);
             options.set_level_zero_file_num_compaction_trigger(10);
         }
-        // Each flush overlaps all of the uppermost level, which therefore is small.
+        // Each flush overlaps all of the uppermost level, which therefore is small and is written anew seldom.
         Column::State => {
+            options.set_level_zero_file_num_compaction_trigger(8);
             options.set_max_bytes_for_level_base(TABLE_BYTES / 2);
             options.set_target_file_size_base(TABLE_BYTES / 8);
             options.set_memtable_whole_key_filtering(true);

@@ -64,7 +64,7 @@ pub(super) fn decide_anew<S: StateRead>(
     });
     let again = Some(EarlierAttempt { latches: &pending.latches, rates: &pending.rates, modified: modified.is_some() });
     let (caller, request_id) = (waited.caller, waited.request_id);
-    let asked = CallRequest { caller, request_id, evaluate: &agreed_to, again, approved_by };
+    let asked = CallRequest { caller, request_id, evaluate: &agreed_to, arguments: None, again, approved_by };
     evaluate::decide_call(ctx, &asked, events)?;
     let Some(event) = events.last_mut() else { return Ok(()) };
     let salt: [u8; 32] = ctx.command.stamp.derive(Purpose::RequestSalt, 0);

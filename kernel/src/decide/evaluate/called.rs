@@ -34,14 +34,14 @@ pub(super) fn tool<'b>(bundle: &'b CompiledBundle, name: &str) -> Result<&'b Too
 }
 
 /// The arguments of a call.
-pub(super) struct Arguments {
+pub(super) struct Arguments<'a> {
     /// As the caller wrote them.
-    pub(super) written: Object,
+    pub(super) written: Cow<'a, Object>,
     /// As the bundle compares them, where that is another form.
     other: Option<Object>,
 }
 
-impl Arguments {
+impl Arguments<'_> {
     /// As the bundle compares them.
     pub(super) fn compared(&self) -> &Object {
         self.other.as_ref().unwrap_or(&self.written)
@@ -49,13 +49,16 @@ impl Arguments {
 }
 
 /// The arguments: one strict JSON object that fits the tool.
-pub(super) fn arguments(
+pub(super) fn arguments<'a>(
     bundle: &CompiledBundle,
     tool: &Tool,
-    evaluate: &Evaluate,
+    (evaluate, parsed): (&Evaluate, Option<&'a Object>),
     work: &Work,
-) -> Result<Arguments, ReasonCode> {
-    let written = json(evaluate)?;
+) -> Result<Arguments<'a>, ReasonCode> {
+    let written = match parsed {
+        Some(parsed) => Cow::Borrowed(parsed),
+        None => Cow::Owned(json(evaluate)?),
+    };
     let other = match bundle.compared(&written) {
         Cow::Borrowed(_) => None,
         Cow::Owned(other) => Some(other),

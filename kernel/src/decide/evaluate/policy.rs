@@ -195,7 +195,7 @@ fn second_pass<S: StateRead>(
         return Err(ReasonCode::ComputeRejected);
     }
     let evaluate = Evaluate { tool: name.to_owned(), content_type: JSON.to_owned(), inputs, ..asked.evaluate.clone() };
-    let arguments = called::arguments(bundle, tool, &evaluate, called.work)?;
+    let arguments = called::arguments(bundle, tool, (&evaluate, None), called.work)?;
     let args = arguments.compared();
     run_mode::admits(called.mode, called.run, tool, args)?;
     kill_switch(facts, name)?;
@@ -203,7 +203,7 @@ fn second_pass<S: StateRead>(
     let unknown = |code| if called.work.is_exhausted() { ReasonCode::PolicyBudget } else { code };
     facts.cover = cover_of(tool, args).map_err(unknown)?;
     facts.replacing = true;
-    facts.written = Cow::Owned(arguments.written.clone());
+    facts.written = Cow::Owned(arguments.written.as_ref().clone());
     let call = Call { subject: called.subject, tool, args };
     let second = called.layers.evaluate(bundle, &call, &*facts, called.work);
     Ok((second, Replaced { evaluate, schema: Some(tool.schema_hash()) }))

@@ -117,15 +117,15 @@ fn payloads(evaluate: &Evaluate) -> Vec<PayloadIntent> {
 /// unknown), content type and exact bytes, each after its length in 32 bits; the chain is its subjects in the same way after their
 /// number. A subject that is not known counts as empty.
 pub fn request_hash(tenant: &TenantId, subject: Option<&str>, evaluate: &Evaluate, schema: Option<&Hash>) -> Hash {
-    let mut chain = Writer::new();
-    chain.count(evaluate.context.on_behalf_of.len());
-    evaluate.context.on_behalf_of.iter().for_each(|subject| chain.text(subject));
+    let chain = &evaluate.context.on_behalf_of;
     let mut asked = Writer::new();
     asked.fixed(b"assent request/2\n");
     asked.text(tenant.as_str());
     asked.text(&evaluate.environment);
     asked.text(subject.unwrap_or_default());
-    asked.bytes(&chain.finish());
+    asked.count(size_of::<u32>() + chain.iter().map(|subject| size_of::<u32>() + subject.len()).sum::<usize>());
+    asked.count(chain.len());
+    chain.iter().for_each(|subject| asked.text(subject));
     asked.text(&evaluate.tool);
     asked.bytes(schema.map_or(&[], |hash| hash.as_bytes()));
     asked.text(&evaluate.content_type);

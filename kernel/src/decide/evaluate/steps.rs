@@ -40,7 +40,7 @@ pub(super) fn steps<S: StateRead>(
     };
     judged.schema = Some(tool.schema_hash());
     let work = &Work::default();
-    let args = called::arguments(&bundle, tool, asked.evaluate, work)?;
+    let args = called::arguments(&bundle, tool, (asked.evaluate, asked.arguments), work)?;
     let layers = Layers::of(ctx, asked)?;
     layers.note(&mut judged.effects);
     rego::admit(ctx, &asked.caller.tenant, Some(&bundle), &layers, work);

@@ -39,8 +39,8 @@ impl RecentCalls {
     pub fn take(&mut self, call: CallDigest) {
         let count = self.count(&call).saturating_add(1);
         self.0.retain(|(known, _)| *known != call);
+        self.0.truncate(RECENT_CALLS_MAX - 1);
         self.0.insert(0, (call, count));
-        self.0.truncate(RECENT_CALLS_MAX);
     }
 }
 

@@ -1,7 +1,7 @@
 //! Invariant: deciding ahead of the store changes nothing, and neither does a crash that loses what was not flushed.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use assent_chaos_tests::support::commands::{Author, ENVIRONMENT, POLICY, SUBJECT, origin, tenant};
 use assent_chaos_tests::support::dice::Dice;
@@ -14,6 +14,9 @@ use assent_kernel::state::MemoryState;
 use assent_ledger::ids::{NodeId, Seq};
 use assent_node::raft::types::Entry;
 use assent_node::store::Store;
+use assent_node::store::db::Db;
+use assent_node::store::flushing::UNFLUSHED_SECONDS_MAX;
+use assent_node::store::load::last_applied;
 use assent_node::store::state_machine::StateMachine;
 use futures::stream;
 use openraft::storage::RaftStateMachine;
@@ -46,7 +49,7 @@ impl Oracle {
     }
 }
 
-/// Enough for the recorder's own thread.
+/// Enough for the stages' own threads.
 fn calls(author: &mut Author) -> Vec<Command> {
     (0..20).map(|_| author.evaluate()).collect()
 }
@@ -145,4 +148,23 @@ async fn a_torn_flush_leaves_all_columns_at_one_entry() {
         oracle.assert_same(&store, "applied again");
     }
     assert!(lost >= 2, "a loss of power that loses nothing tests nothing");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_took_long_to_apply_is_flushed_however_few_its_bytes() {
+    let (folder, mut author) = (tempfile::tempdir().unwrap(), Author::new(4));
+    let store = open_store(folder.path());
+    let database = folder.path().join("db").join(&store.view().name);
+    // A flush that ends meanwhile may make the opening fail.
+    let flushed = || Db::open_read_only(&database).ok().and_then(|db| last_applied(&db).unwrap()).map(|id| id.index);
+    apply(&store, commands_entry(1, author.founding(&[1]))).await;
+    assert_eq!(flushed(), None);
+    store.deciding.0.inc_by(UNFLUSHED_SECONDS_MAX);
+    apply(&store, commands_entry(2, vec![author.evaluate()])).await;
+    apply(&store, commands_entry(3, vec![author.evaluate()])).await;
+    let until = Instant::now() + Duration::from_secs(30);
+    while flushed().is_none() && Instant::now() < until {
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+    assert_eq!(flushed(), Some(2));
 }

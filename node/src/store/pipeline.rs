@@ -1,0 +1,99 @@
+//! Where the stages of applying run: each on a thread of its own, whenever that gains anything.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::mpsc::sync_channel;
+use std::thread::{Builder, JoinHandle};
+
+use assent_kernel::command::Batch;
+use openraft::EntryPayload;
+use tokio::sync::mpsc;
+
+use super::Store;
+use super::apply::Decided;
+use super::backlog::Unwritten;
+use crate::raft::types::{BatchAnswer, Entry, LogId};
+
+/// Fewer commands are applied where they arrive: waking other threads would take longer.
+const HANDED_OVER_FROM: usize = 16;
+
+/// Hears what an entry came to, once it is written.
+pub(super) type Answer = Box<dyn FnOnce(BatchAnswer) + Send>;
+
+/// An entry on its way through the stages.
+struct Job<T> {
+    work: T,
+    at: LogId,
+    answer: Answer,
+    unwritten: Unwritten,
+}
+
+impl<T> Job<T> {
+    fn through<U>(self, stage: impl FnOnce(T, LogId) -> U) -> Job<U> {
+        Job { work: stage(self.work, self.at), at: self.at, answer: self.answer, unwritten: self.unwritten }
+    }
+}
+
+/// Starts its threads with the first large batch. Dropping it waits for the backlog.
+#[derive(Default)]
+pub(super) struct Pipeline(Option<Running>);
+
+type Running = (mpsc::Sender<Job<Entry>>, [JoinHandle<()>; 3]);
+
+impl Pipeline {
+    /// Applies an entry behind all earlier ones. Waits while each stage is at work and has its next entry.
+    pub(super) async fn apply(&mut self, store: &Arc<Store>, entry: Entry, answer: Answer) -> io::Result<()> {
+        let is_large =
+            matches!(&entry.payload, EntryPayload::Normal(batch) if Batch::count(&batch.bytes) >= HANDED_OVER_FROM);
+        if !is_large && store.backlog.is_empty() {
+            return tokio::task::block_in_place(|| store.apply_or_stop(entry)).map(answer);
+        }
+        let (jobs, _) = match &mut self.0 {
+            Some(running) => running,
+            none => none.insert(start(store)?),
+        };
+        let room = jobs.reserve().await.map_err(|_| io::Error::other("the threads that apply have ended"))?;
+        room.send(Job { at: entry.log_id, work: entry, answer, unwritten: store.backlog.enter() });
+        Ok(())
+    }
+}
+
+fn start(store: &Arc<Store>) -> io::Result<Running> {
+    let (sender, mut committed) = mpsc::channel::<Job<Entry>>(1);
+    let ((to_decider, read), (to_recorder, decided)) = (sync_channel(0), sync_channel::<Job<Decided>>(1));
+    // A stage ends when the one before it does, and a panic in one ends the process: no job is left in between.
+    let reader = spawn("reader", store, move |store| {
+        let jobs = std::iter::from_fn(|| committed.blocking_recv());
+        let _ = jobs
+            .map(|job| job.through(|entry, _| store.read(entry)))
+            .try_for_each(|job| to_decider.send(job).map_err(drop));
+    })?;
+    let decider = spawn("decider", store, move |store| {
+        let jobs = read.into_iter().map(|job| job.through(|read, at| store.decide(at, read)));
+        let _ = jobs.inspect(|job| job.unwritten.decided()).try_for_each(|job| to_recorder.send(job).map_err(drop));
+    })?;
+    let recorder = spawn("recorder", store, move |store| {
+        for Job { work, at, answer, unwritten } in decided {
+            // openraft takes the entry for applied already, and cannot be told otherwise.
+            let Ok(recorded) = store.record(at, work) else { std::process::abort() };
+            drop(unwritten);
+            answer(recorded);
+        }
+    })?;
+    Ok((sender, [reader, decider, recorder]))
+}
+
+fn spawn(name: &str, store: &Arc<Store>, stage: impl FnOnce(&Store) + Send + 'static) -> io::Result<JoinHandle<()>> {
+    let store = store.clone();
+    Builder::new().name(name.to_owned()).spawn(move || stage(&store))
+}
+
+impl Drop for Pipeline {
+    fn drop(&mut self) {
+        if let Some((jobs, threads)) = self.0.take() {
+            drop(jobs);
+            // The panic hook has reported a panic.
+            threads.into_iter().for_each(|thread| drop(thread.join()));
+        }
+    }
+}
