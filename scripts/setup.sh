@@ -72,7 +72,10 @@ need() { # package, reason
 
 # The compiler is there and finds the standard headers.
 compiles() { # program, language, header
-    has "$1" && "$1" -E -x "$2" - >/dev/null 2>&1 <<<"#include <$3>"
+    # CC and CXX may name a wrapper first, as in "ccache c++".
+    local words=("$1")
+    has "$1" || read -ra words <<<"$1"
+    "${words[@]}" -E -x "$2" - >/dev/null 2>&1 <<<"#include <$3>"
 }
 
 # A libclang that bindgen can load, with the compiler's own headers beside it.

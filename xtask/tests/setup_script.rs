@@ -43,12 +43,17 @@ impl Machine {
 
     /// Exit code and output of the script.
     fn set_up(&self) -> (i32, String) {
+        self.set_up_with(&[])
+    }
+
+    fn set_up_with(&self, environment: &[(&str, &str)]) -> (i32, String) {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/setup.sh");
         let run = Command::new("/bin/bash")
             .arg(script)
             .env_clear()
             .env("PATH", &self.bin)
             .env("LIBCLANG_PATH", &self.bin)
+            .envs(environment.iter().copied())
             .output();
         let run = run.unwrap();
         let output = [run.stdout, run.stderr].map(|bytes| String::from_utf8(bytes).unwrap()).concat();
@@ -68,6 +73,16 @@ fn a_complete_machine_passes_without_installing() {
     machine.program("apt-get", "echo called; exit 9");
     let (code, output) = machine.set_up();
     assert_eq!((code, output.contains("called")), (0, false), "{output}");
+}
+
+#[test]
+fn a_compiler_behind_a_wrapper_is_found() {
+    for (missing, expected) in [(&[][..], 0), (&["c++"][..], 1)] {
+        let machine = Machine::without("wrapper", missing, false);
+        machine.program("ccache", "exec \"$@\"");
+        let (code, output) = machine.set_up_with(&[("CXX", "ccache c++")]);
+        assert_eq!(code, expected, "{output}");
+    }
 }
 
 #[test]
