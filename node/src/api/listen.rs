@@ -4,6 +4,7 @@
 //! its own, and a silent connection has a limit in each of its phases: the handshake, the wait for the first request, the pause after the
 //! last one. At the cap the connection that has been silent for longest makes room for the next one.
 
+mod outbox;
 mod traffic;
 
 use std::future::Future;
@@ -13,15 +14,15 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use axum::Router;
 use axum::body::Body;
 use axum::http::Request;
+use axum::{BoxError, Router};
 use futures::StreamExt;
 use hyper::body::Incoming;
-use hyper::rt::{Read, Write};
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
@@ -35,6 +36,7 @@ use tonic::transport::server::{Connected, TcpIncoming};
 pub use traffic::Traffic;
 
 use crate::tls::refused_certificate;
+use outbox::Outbox;
 
 /// How long a TLS handshake may take.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
@@ -164,7 +166,7 @@ impl Shared {
 async fn connection(shared: Arc<Shared>, stream: TcpStream, _slot: OwnedSemaphorePermit) {
     let Some(tls) = &shared.terms.tls else {
         let peer = stream.connect_info();
-        return exchange(&shared, TokioIo::new(stream), peer).await;
+        return exchange(&shared, stream, peer).await;
     };
     let peer = stream.peer_addr();
     let handshake = timeout(HANDSHAKE_MAX, TlsAcceptor::from(tls()).accept(stream));
@@ -176,7 +178,7 @@ async fn connection(shared: Arc<Shared>, stream: TcpStream, _slot: OwnedSemaphor
     match accepted {
         Ok(Ok(stream)) => {
             let peer = stream.connect_info();
-            exchange(&shared, TokioIo::new(stream), peer).await;
+            exchange(&shared, stream, peer).await;
         }
         Ok(Err(error)) => shared.refused(peer.ok(), &error),
         Err(_) => tracing::debug!("a connection was given up during its handshake"),
@@ -186,7 +188,7 @@ async fn connection(shared: Arc<Shared>, stream: TcpStream, _slot: OwnedSemaphor
 /// Answers the requests of one connection, each of which carries `peer`: who is at the other end.
 async fn exchange<Io, Peer>(shared: &Shared, io: Io, peer: Peer)
 where
-    Io: Read + Write + Unpin + Send + 'static,
+    Io: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     Peer: Clone + Send + Sync + 'static,
 {
     let traffic = Traffic::default();
@@ -198,16 +200,17 @@ where
             response.map(|response| response.map(|body| open.until_sent(of_all, body)))
         }
     });
-    let mut serving = pin!(shared.terms.http.serve_connection(io, service));
+    let [io, outbox] = Outbox::new(io);
+    let mut serving = pin!(shared.terms.http.serve_connection(TokioIo::new(io), service));
     tokio::select! {
         biased;
-        served = &mut serving => return ended(served),
+        served = outbox.sending(&mut serving) => return ended(served),
         () = shared.stopping.cancelled() => {}
         () = traffic.silence(FIRST_REQUEST_MAX, IDLE_MAX, &shared.crowded) => {}
     }
     serving.as_mut().graceful_shutdown();
     loop {
-        match timeout(GOODBYE_MAX, &mut serving).await {
+        match timeout(GOODBYE_MAX, outbox.sending(&mut serving)).await {
             Ok(served) => return ended(served),
             Err(_) if traffic.is_silent() => return,
             // A request came just before the goodbye, or the node is stopping: it is answered.
@@ -216,8 +219,8 @@ where
     }
 }
 
-fn ended(served: Result<(), impl std::fmt::Display>) {
-    if let Err(error) = served {
+fn ended(served: io::Result<Result<(), BoxError>>) {
+    if let Err(error) = served.unwrap_or_else(|broken| Err(broken.into())) {
         tracing::debug!(%error, "a connection ended");
     }
 }
