@@ -1,5 +1,5 @@
-//! Gathers commands into Raft entries. The next batch starts when an earlier one has been committed: under load batches grow by
-//! themselves, on an idle node a command goes out at once, and no timer adds latency.
+//! Gathers commands into Raft entries. A batch waits while earlier ones are under way: under load batches grow by themselves, on an idle
+//! node a command goes out at once, and no timer adds latency.
 
 mod fair;
 mod queue;
@@ -28,10 +28,8 @@ use crate::seal::recent::RecentSpans;
 use crate::store::Store;
 use queue::{Entrance, Exit, Proposal};
 
-/// Raft entries under way at once: one being flushed while the next is gathered.
-const BATCHES_IN_FLIGHT: usize = 2;
-/// The same while full batches wait: then replicating, deciding and recording each have one.
-const FULL_BATCHES_IN_FLIGHT: usize = 4;
+/// Raft entries under way at once while full batches wait: then replicating, deciding and recording each have one.
+const BATCHES_IN_FLIGHT_MAX: usize = 4;
 
 /// What a command came to, on the leader, once it was durable on a quorum.
 #[derive(Clone)]
@@ -170,18 +168,30 @@ impl Future for Waiting {
 
 /// One task for all batches. What arrives while enough of them are under way goes into the next one.
 async fn gather(raft: RaftHandle, signer: ReceiptSigner, proposer: Arc<Proposer>, mut exit: Exit) {
-    let mut in_flight = FuturesUnordered::new();
+    let (mut in_flight, mut last) = (FuturesUnordered::new(), 0);
     loop {
         let count = in_flight.len();
-        let next = async { if count < BATCHES_IN_FLIGHT { exit.batch().await } else { exit.full_batch().await } };
         tokio::select! {
             biased;
             Some(()) = in_flight.next() => {}
-            batch = next, if count < FULL_BATCHES_IN_FLIGHT => match batch {
-                Some(batch) => in_flight.push(propose(&raft, &signer, &proposer, batch)),
+            batch = exit.batch_of(worth_an_entry(count, last)), if count < BATCHES_IN_FLIGHT_MAX => match batch {
+                Some(batch) => {
+                    last = batch.iter().flat_map(Proposal::commands).count();
+                    in_flight.push(propose(&raft, &signer, &proposer, batch));
+                }
                 None => return in_flight.collect().await,
             }
         }
+    }
+}
+
+/// How many commands the next batch waits for, unless it is full sooner. Each entry costs every node a message and an fsync, so that a
+/// second one goes out only if it is as large as the one under way.
+const fn worth_an_entry(in_flight: usize, last: usize) -> usize {
+    match in_flight {
+        0 => 1,
+        1 => last,
+        _ => usize::MAX,
     }
 }
 

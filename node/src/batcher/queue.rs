@@ -138,24 +138,14 @@ fn encode(command: &Command) -> Result<Vec<u8>, ApiError> {
 }
 
 impl Exit {
-    /// Waits for a command and takes with it what is queued by then, up to the limits; `None` when every entrance is gone.
+    /// Waits until so many commands are queued, or more than one batch takes. Takes what is queued by then, up to the limits; `None` when
+    /// every entrance is gone and nothing is left.
     ///
     /// A command that alone is longer than a batch should be makes a batch of its own, which is within what replicas read.
-    pub async fn batch(&mut self) -> Option<Vec<Proposal>> {
-        while lock(&self.queue).proposals.held().commands == 0 {
-            self.bell.recv().await?;
-        }
-        Some(self.take())
-    }
-
-    /// The same, but it waits until more is queued than one batch takes.
-    pub async fn full_batch(&mut self) -> Option<Vec<Proposal>> {
-        while lock(&self.queue).proposals.held().fits(self.batch_max) {
-            if self.bell.recv().await.is_none() {
-                return self.batch().await;
-            }
-        }
-        Some(self.take())
+    pub async fn batch_of(&mut self, least: usize) -> Option<Vec<Proposal>> {
+        let is_short = |held: Size| held.commands < least && held.fits(self.batch_max);
+        while is_short(lock(&self.queue).proposals.held()) && self.bell.recv().await.is_some() {}
+        Some(self.take()).filter(|batch| !batch.is_empty())
     }
 
     fn take(&self) -> Vec<Proposal> {
@@ -179,6 +169,7 @@ mod tests {
     use assent_kernel::limits::COMMANDS_PER_BATCH_MAX;
     use assent_kernel::stamp::Stamp;
     use assent_ledger::ids::Time;
+    use futures::FutureExt;
 
     fn command(number: u64, input_bytes: usize) -> Command {
         let evaluate = Evaluate {
@@ -222,7 +213,7 @@ mod tests {
         commands.iter().for_each(|command| enter(&entrance, command).unwrap());
         drop(entrance);
         let mut left = Vec::new();
-        while let Some(batch) = exit.batch().await {
+        while let Some(batch) = exit.batch_of(1).await {
             let framed = Batch::frame(&batch.iter().map(|proposal| &proposal.command).collect::<Vec<_>>());
             assert!(framed.len() <= limits.batch_bytes_max, "{} bytes", framed.len());
             left.extend(Batch::decode(&framed).unwrap().commands);
@@ -240,7 +231,7 @@ mod tests {
         }
         drop(entrance);
         let mut left = Vec::new();
-        while let Some(batch) = exit.batch().await {
+        while let Some(batch) = exit.batch_of(1).await {
             let commands = batch.iter().flat_map(Proposal::commands);
             left.push(commands.map(|command| Command::decode(command).unwrap().stamp.time.0).collect::<Vec<_>>());
         }
@@ -251,8 +242,22 @@ mod tests {
     async fn batches_are_bounded_in_commands_too() {
         let (entrance, mut exit) = queue(&Limits { batch_commands_max: COMMANDS_PER_BATCH_MAX, ..Limits::default() });
         (0..5000).for_each(|n| enter(&entrance, &command(n, 0)).unwrap());
-        assert_eq!(exit.batch().await.unwrap().len(), COMMANDS_PER_BATCH_MAX.min(5000));
-        assert_eq!(exit.batch().await.unwrap().len(), 5000 - COMMANDS_PER_BATCH_MAX);
+        assert_eq!(exit.batch_of(1).await.unwrap().len(), COMMANDS_PER_BATCH_MAX.min(5000));
+        assert_eq!(exit.batch_of(1).await.unwrap().len(), 5000 - COMMANDS_PER_BATCH_MAX);
+    }
+
+    #[tokio::test]
+    async fn a_batch_waits_for_its_least_size_or_until_it_is_full_or_nobody_can_come() {
+        let (entrance, mut exit) = queue(&Limits { batch_commands_max: 4, ..Limits::default() });
+        let mut after = |commands, least| {
+            (0..commands).for_each(|n| enter(&entrance, &command(n, 0)).unwrap());
+            exit.batch_of(least).now_or_never().map(|batch| batch.unwrap().len())
+        };
+        assert_eq!([after(0, 1), after(2, 3), after(1, 3)], [None, None, Some(3)]);
+        assert_eq!([after(4, usize::MAX), after(1, usize::MAX)], [None, Some(4)]);
+        drop(entrance);
+        assert_eq!(exit.batch_of(usize::MAX).await.unwrap().len(), 1);
+        assert!(exit.batch_of(1).await.is_none());
     }
 
     #[tokio::test]
@@ -265,7 +270,7 @@ mod tests {
         let mut neighbours = command(4, 0);
         neighbours.caller.tenant = TenantId::new("globex").unwrap();
         enter(&entrance, &neighbours).unwrap();
-        drop(exit.batch().await.unwrap());
+        drop(exit.batch_of(1).await.unwrap());
         enter(&entrance, &command(5, 100_000)).unwrap();
     }
 
