@@ -19,6 +19,8 @@ pub(super) struct Collected {
     pub(super) hashes: Vec<Hash>,
     pub(super) tenants: BTreeMap<TenantId, Share>,
     bytes: usize,
+    /// Bytes of each tenant's bundle and payloads in the span before.
+    expected: BTreeMap<TenantId, [usize; 2]>,
 }
 
 /// What one tenant has in it.
@@ -36,6 +38,13 @@ impl Collected {
             next = collected.read_some(store, next, end)?;
         }
         Ok(collected)
+    }
+
+    /// The empty span behind this one. It expects as much of each tenant: a buffer that grows is copied again and again.
+    pub(super) fn next(&self) -> Collected {
+        let lengths = |share: &Share| [share.bundle.len(), share.payloads.len()];
+        let expected = self.tenants.iter().map(|(tenant, share)| (tenant.clone(), lengths(share))).collect();
+        Collected { expected, ..Collected::default() }
     }
 
     /// Of leaves and ciphertexts.
@@ -81,12 +90,19 @@ impl Collected {
     fn add_leaf(&mut self, tenant: &TenantId, leaf: &[u8], hash: Hash) -> Result<(), String> {
         self.hashes.push(hash);
         self.bytes += leaf.len();
-        append_leaf(&mut self.tenants.entry(tenant.clone()).or_default().bundle, leaf).map_err(|e| e.to_string())
+        append_leaf(&mut self.share(tenant).bundle, leaf).map_err(|e| e.to_string())
     }
 
     fn add_payload(&mut self, tenant: &TenantId, commitment: &Hash, ciphertext: &[u8]) -> Result<(), String> {
         self.bytes += ciphertext.len();
-        let share = self.tenants.entry(tenant.clone()).or_default();
-        append_payload(&mut share.payloads, commitment, ciphertext).map_err(|e| e.to_string())
+        append_payload(&mut self.share(tenant).payloads, commitment, ciphertext).map_err(|e| e.to_string())
+    }
+
+    fn share(&mut self, tenant: &TenantId) -> &mut Share {
+        self.tenants.entry(tenant.clone()).or_insert_with(|| {
+            let [bundle, payloads] = self.expected.get(tenant).copied().unwrap_or_default().map(|bytes| bytes * 5 / 4);
+            // The payloads follow the bundle into its pack.
+            Share { bundle: Vec::with_capacity(bundle + payloads), payloads: Vec::with_capacity(payloads) }
+        })
     }
 }

@@ -38,7 +38,8 @@ impl RecentSpans {
             let open = open.filter(|(next, span)| *next == entry.seq && span.bytes() < SPAN_BYTES_MAX);
             let mut open = open.and_then(|(_, mut span)| span.add(entry).ok().map(|()| span));
             if batch.sealed.iter().any(|seal| seal.seq == entry.seq) {
-                steps.sealed = open.replace(Collected::default()).map(|span| (end, span));
+                let next = open.as_ref().map(Collected::next).unwrap_or_default();
+                steps.sealed = open.replace(next).map(|span| (end, span));
             }
             steps.open = open.map(|span| (Seq(end.0), span));
         }
