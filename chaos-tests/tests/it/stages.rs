@@ -130,6 +130,32 @@ async fn a_tick_finds_each_decision_once_whether_it_is_written_or_not() {
     assert_eq!(store.outstanding(Seq(0), usize::MAX).unwrap().len(), 2);
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn a_lone_call_that_waits_for_the_store_lets_other_tasks_go_on() {
+    let (folder, mut author, mut oracle) = (tempfile::tempdir().unwrap(), Author::new(4), Oracle::new());
+    let store = open_store(folder.path());
+    apply(&store, oracle.commit(author.founding(&[1, 2, 3]))).await;
+    let [first, second] = [(); 2].map(|()| oracle.commit(vec![author.evaluate()]));
+    let (progress, runtime) = (store.progress(), tokio::runtime::Handle::current());
+    let ((tell, told), waiting) = (std::sync::mpsc::channel(), store.clone());
+    let (went_on, applying) = std::thread::scope(|scope| {
+        // The first call keeps the store to itself, as a snapshot does, until it can be announced.
+        let held = progress.borrow();
+        scope.spawn(|| runtime.block_on(apply(&store, first)));
+        while store.entry(Seq(held.size.0)).unwrap().is_none() {
+            std::thread::sleep(Duration::from_millis(1));
+        }
+        let applying = tokio::spawn(async move {
+            tokio::spawn(async move { tell.send(()) });
+            apply(&waiting, second).await;
+        });
+        (told.recv_timeout(Duration::from_secs(30)), applying)
+    });
+    applying.await.unwrap();
+    assert_eq!(went_on, Ok(()));
+    oracle.assert_same(&store, "two calls");
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_torn_flush_leaves_all_columns_at_one_entry() {
     let (folder, mut author, mut oracle) = (tempfile::tempdir().unwrap(), Author::new(2), Oracle::new());

@@ -19,6 +19,7 @@ use assent_ledger::ids::NodeId;
 use openraft::EntryPayload;
 
 use super::ahead::Ahead;
+use super::aside::aside;
 use super::backlog::Backlog;
 use super::commit::{self, CommitError};
 use super::generation::Generation;
@@ -215,7 +216,7 @@ fn when_there_is_room(write: impl Fn() -> Result<(), CommitError>) -> io::Result
                     tracing::error!(%error, "the database has no room: applying waits until there is some");
                     told = true;
                 }
-                std::thread::sleep(ROOM_PAUSE);
+                aside(|| std::thread::sleep(ROOM_PAUSE));
             }
             written => return written.map_err(io::Error::other),
         }

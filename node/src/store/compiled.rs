@@ -11,6 +11,8 @@ use assent_kernel::rules::Rules;
 use assent_kernel::state::Compiled;
 use assent_ledger::hash::Hash;
 
+use super::aside::aside;
+
 /// Bytes in memory after which the half that was not used lately is dropped.
 const HALF_BYTES_MAX: usize = 256 << 20;
 /// What a bundle takes besides its source and its patterns.
@@ -111,8 +113,8 @@ impl CompiledBundles {
         if let Some(known) = slot.compiled.get() {
             return known.clone();
         }
-        let compiled =
-            slot.compiled.get_or_init(|| compile_named(hash, source).map(Arc::new).map_err(Arc::new)).clone();
+        let compile = || compile_named(hash, source).map(Arc::new).map_err(Arc::new);
+        let compiled = aside(|| slot.compiled.get_or_init(compile).clone());
         // Only now is it known what it takes: a few kilobytes can hold patterns of many megabytes.
         let patterns = compiled.as_ref().map_or(0, |bundle| bundle.pattern_bytes());
         self.halves().weigh(hash, weight(source, patterns));

@@ -6,16 +6,19 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use rocksdb::{
-    BottommostLevelCompaction, CompactOptions, DB, FlushOptions, IteratorMode, Options, ReadOptions, WriteBatch,
-    WriteOptions,
+    BottommostLevelCompaction, CompactOptions, DB, ErrorKind, FlushOptions, IteratorMode, Options, ReadOptions,
+    WriteBatch, WriteOptions,
 };
 
+use super::aside::aside;
 use super::columns::Column;
 use super::tuning::{self, OPEN_FILES_MAX, families};
 
 /// How long a process that ends may keep its database open, and how often that is looked at.
 const CLOSES_WITHIN: Duration = Duration::from_secs(10);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// Copying a batch of this length takes less time than stepping aside for its write.
+const SHORT_BATCH_BYTES: usize = 64 << 10;
 
 /// A storage error: the node cannot go on.
 #[derive(Debug, thiserror::Error)]
@@ -219,9 +222,19 @@ impl<'a> Batch<'a> {
     /// The batch is in memory only: the Raft log has what it came from. A crash leaves all of it, the position included, if it was
     /// flushed, and otherwise nothing of it.
     pub fn write(self) -> Result<(), DbError> {
-        let mut options = WriteOptions::default();
-        options.disable_wal(true);
-        self.db.inner.write_opt(self.inner, &options).map_err(|e| wrap(&self.db.path, e))
+        let write = |batch, may_wait: bool| {
+            let mut options = WriteOptions::default();
+            options.disable_wal(true);
+            options.set_no_slowdown(!may_wait);
+            self.db.inner.write_opt(batch, &options)
+        };
+        // RocksDB holds writers up while flushes or compactions are behind. It writes nothing of a batch that must not wait then.
+        let is_short = self.inner.size_in_bytes() <= SHORT_BATCH_BYTES;
+        let at_once = is_short.then(|| write(WriteBatch::from_data(self.inner.data()), false));
+        at_once
+            .filter(|written| !matches!(written, Err(error) if error.kind() == ErrorKind::Incomplete))
+            .unwrap_or_else(|| aside(|| write(self.inner, true)))
+            .map_err(|e| wrap(&self.db.path, e))
     }
 }
 
@@ -264,6 +277,37 @@ mod tests {
         batch.write().unwrap();
         db.compact(Column::PayloadKeys).unwrap();
         assert_eq!(copied("after"), 0);
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn a_write_that_rocksdb_holds_up_lets_other_tasks_go_on_and_is_not_lost() {
+        let folder = tempfile::tempdir().unwrap();
+        let db = std::sync::Arc::new(Db::open(folder.path(), true).unwrap());
+        let put = |db: &Db, key: &[u8]| {
+            let mut batch = db.batch();
+            batch.put(Column::Nodes, key, b"written").unwrap();
+            batch.write().unwrap();
+        };
+        let stop_at = |db: &Db, tables| {
+            let at = ["file_num_compaction", "slowdown_writes", "stop_writes"].map(|at| format!("level0_{at}_trigger"));
+            let options = at.each_ref().map(|trigger| (trigger.as_str(), tables));
+            db.inner.set_options_cf(db.family(Column::Nodes).unwrap(), &options).unwrap();
+        };
+        put(&db, b"first");
+        db.flush().unwrap();
+        // No compaction of this column makes one table fewer.
+        stop_at(&db, "1");
+        let ((tell, told), held_up) = (std::sync::mpsc::channel(), db.clone());
+        let writer = tokio::spawn(async move {
+            tokio::spawn(async move { tell.send(()) });
+            put(&held_up, b"second");
+        });
+        let went_on = told.recv_timeout(Duration::from_secs(30));
+        let early = db.get(Column::Nodes, b"second").unwrap();
+        stop_at(&db, "10");
+        writer.await.unwrap();
+        assert_eq!((went_on, early), (Ok(()), None));
+        assert_eq!(db.get(Column::Nodes, b"second").unwrap().unwrap(), b"written");
     }
 
     #[test]

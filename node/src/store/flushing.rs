@@ -4,6 +4,7 @@
 use std::sync::PoisonError;
 
 use super::Store;
+use super::aside::aside;
 
 /// Seconds of processor time that applying may take between two flushes.
 pub const UNFLUSHED_SECONDS_MAX: f64 = 0.6;
@@ -21,7 +22,7 @@ impl Store {
         if now - *flushed_at >= UNFLUSHED_SECONDS_MAX {
             *flushed_at = now;
             // The next write meets whatever is wrong with the database, and knows what to do about it.
-            if let Err(error) = self.view().db.begin_flush() {
+            if let Err(error) = aside(|| self.view().db.begin_flush()) {
                 tracing::warn!(%error, "the database is flushed later");
             }
         }

@@ -12,6 +12,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 use assent_ledger::map::opaque_tenant_id;
 
+use super::aside::aside;
 use super::columns::{Column, last_u64};
 use super::compiled::CompiledBundles;
 use super::db::{Db, DbError};
@@ -160,7 +161,7 @@ impl StateRead for Generation {
         }
         // Not under the lock: compiling a layer asks for its bundle.
         let bundle = self.bundle(&rules.bundle)?;
-        let compiled = Arc::new(bundle::compile_runtime(&rules.source, &bundle).ok()?);
+        let compiled = Arc::new(aside(|| bundle::compile_runtime(&rules.source, &bundle)).ok()?);
         let mut runtimes = self.runtimes.lock().unwrap_or_else(PoisonError::into_inner);
         if runtimes.len() >= CACHED_RUNTIMES_MAX {
             runtimes.clear();

@@ -2,6 +2,7 @@
 
 mod ahead;
 mod apply;
+mod aside;
 mod backlog;
 pub mod columns;
 pub mod commit;
@@ -229,7 +230,9 @@ impl Store {
 
     fn applier(&self) -> MutexGuard<'_, Loaded> {
         // A panic while applying ends the process (see `apply`), so a poisoned lock is never seen by anyone who goes on.
-        self.applier.lock().unwrap_or_else(PoisonError::into_inner)
+        let wait = || self.applier.lock().unwrap_or_else(PoisonError::into_inner);
+        // A snapshot holds it while it links the tables.
+        self.applier.try_lock().unwrap_or_else(|_| aside::aside(wait))
     }
 
     fn announce(&self, loaded: &Loaded) {

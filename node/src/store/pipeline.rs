@@ -5,17 +5,20 @@ use std::sync::Arc;
 use std::sync::mpsc::sync_channel;
 use std::thread::{Builder, JoinHandle};
 
-use assent_kernel::command::Batch;
+use assent_kernel::command::{Batch, Command, CommandBody};
 use openraft::EntryPayload;
 use tokio::sync::mpsc;
 
 use super::Store;
-use super::apply::Decided;
+use super::apply::{Decided, Read};
+use super::aside::aside;
 use super::backlog::Unwritten;
 use crate::raft::types::{BatchAnswer, Entry, LogId};
 
 /// Fewer commands are applied where they arrive: waking other threads would take longer.
 const HANDED_OVER_FROM: usize = 16;
+/// Longest batch that is applied on the runtime's own thread.
+const BRIEF_BYTES_MAX: usize = 16 << 10;
 
 /// Hears what an entry came to, once it is written.
 pub(super) type Answer = Box<dyn FnOnce(BatchAnswer) + Send>;
@@ -46,7 +49,10 @@ impl Pipeline {
         let is_large =
             matches!(&entry.payload, EntryPayload::Normal(batch) if Batch::count(&batch.bytes) >= HANDED_OVER_FROM);
         if !is_large && store.backlog.is_empty() {
-            return tokio::task::block_in_place(|| store.apply_or_stop(entry)).map(answer);
+            apply_here(store, entry).map(answer)?;
+            // A follower that catches up has thousands of these in a row.
+            tokio::task::yield_now().await;
+            return Ok(());
         }
         let (jobs, _) = match &mut self.0 {
             Some(running) => running,
@@ -56,6 +62,18 @@ impl Pipeline {
         room.send(Job { at: entry.log_id, work: entry, answer, unwritten: store.backlog.enter() });
         Ok(())
     }
+}
+
+/// All stages on this thread. Stepping aside would cost a lone call a tenth of its time, and the kernel bounds what a call may take.
+fn apply_here(store: &Store, entry: Entry) -> io::Result<BatchAnswer> {
+    if !matches!(&entry.payload, EntryPayload::Normal(batch) if batch.bytes.len() <= BRIEF_BYTES_MAX) {
+        return aside(|| store.apply_or_stop(entry));
+    }
+    let (at, read) = (entry.log_id, store.read(entry));
+    let is_call = |command: &Command| matches!(command.body, CommandBody::Evaluate(_) | CommandBody::Execution(_));
+    let is_brief = matches!(&read, Read::Batch(batch) if batch.commands().iter().all(is_call));
+    let rest = || store.record(at, store.decide(at, read));
+    if is_brief { rest() } else { aside(rest) }
 }
 
 fn start(store: &Arc<Store>) -> io::Result<Running> {
