@@ -13,6 +13,7 @@ use assent_fleet_demo::binaries::Binaries;
 use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
 use assent_fleet_demo::error::{DemoError, Result};
 
+use crate::drive::Stranger;
 use crate::options::{Options, Peer};
 use crate::pace::{self, Count, Phase, Writer};
 use crate::spread::spread;
@@ -23,7 +24,10 @@ use postgres::Postgres;
 /// Requests a second in the open loop, unless `--rate` says otherwise.
 const RATE: u32 = 2_000;
 const SINGLE: Phase = Phase { clients: 64, batch: 1, rate: None };
+const LONE: Phase = Phase { clients: 1, ..SINGLE };
 const BATCHED: Phase = Phase { batch: 32, ..SINGLE };
+/// What a node's figure for requests that it refuses at once is called, and the figure for writes that it bounds.
+const REFUSED: [(Phase, &str, &str); 2] = [(LONE, "refused, p50 ms", "p50 ms"), (SINGLE, "refusals/s", "writes/s")];
 
 /// What one turn came to, by the name of the figure.
 type Figures = BTreeMap<String, f64>;
@@ -45,7 +49,7 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options) -> Result
 
 /// The phases with one write to a request.
 fn unbatched(options: &Options) -> [Phase; 3] {
-    [Phase { clients: 1, ..SINGLE }, Phase { rate: Some(options.rate.unwrap_or(RATE)), ..SINGLE }, SINGLE]
+    [LONE, Phase { rate: Some(options.rate.unwrap_or(RATE)), ..SINGLE }, SINGLE]
 }
 
 async fn turn(peer: &Peer, folder: &Path, keys: &Path, options: &Options) -> Result<Figures> {
@@ -85,6 +89,14 @@ async fn assent(folder: &Path, binaries: &Binaries, options: &Options) -> Result
     for phase in unbatched(options) {
         note(&mut figures, phase, &drive::run(&mut cluster, phase, options).await?.count)?;
     }
+    for (phase, what, _) in REFUSED {
+        let agents = drive::agents(&cluster, drive::CREDENTIAL, phase, options)?;
+        let mut strangers = agents.into_iter().map(Stranger::instead_of).collect::<Result<_>>()?;
+        pace::run(&mut strangers, phase, options.warm_up()).await?;
+        let count = pace::run(&mut strangers, phase, options.measured()).await?;
+        count.check()?;
+        figures.insert(name(phase, what), main_figure(phase, &count).1);
+    }
     drive::remove(cluster).await?;
 
     // Bytes count until the nodes have anchored everything and stopped: a write that is put off is no saving.
@@ -107,11 +119,15 @@ async fn assent(folder: &Path, binaries: &Binaries, options: &Options) -> Result
     Ok(figures)
 }
 
-fn note(figures: &mut Figures, phase: Phase, count: &Count) -> Result<()> {
-    let (what, figure) = match phase {
+fn main_figure(phase: Phase, count: &Count) -> (&'static str, f64) {
+    match phase {
         Phase { clients: 1, .. } | Phase { rate: Some(_), .. } => ("p50 ms", count.millis(500)),
         _ => ("writes/s", count.rate()),
-    };
+    }
+}
+
+fn note(figures: &mut Figures, phase: Phase, count: &Count) -> Result<()> {
+    let (what, figure) = main_figure(phase, count);
     figures.extend([(name(phase, what), figure), (name(phase, "p99 ms"), count.millis(990))]);
     count.check()
 }
@@ -140,6 +156,10 @@ fn tables(ours: &[Figures], theirs: &[(&Peer, Vec<Figures>)]) -> String {
         divided += &ratios(name, name, name);
     }
     divided += &ratios("64 × 32 ÷ their 64 × 1: writes/s", &name(BATCHED, "writes/s"), &name(SINGLE, "writes/s"));
+    for (phase, refused, written) in REFUSED {
+        let (refused, label) = (name(phase, refused), format!(" ÷ their {written}"));
+        divided += &ratios(&(refused.clone() + &label), &refused, &name(phase, written));
+    }
     format!(
         "Medians of {} rounds, with the least and the greatest. Costs are of one decision.\n\n{plain}\n{divided}",
         ours.len()

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use assent_benches::policy::{BenchCall, acme_call};
-use assent_client::{Client, Deadline, v1};
+use assent_client::{Client, ClientError, Deadline, v1};
 use assent_fleet_demo::binaries::Binaries;
 use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
 use assent_fleet_demo::error::{DemoError, Result};
@@ -190,5 +190,26 @@ impl Writer for Agent {
             count.not_allowed += u64::from(answer.as_ref().is_ok_and(|decision| !decision.is_allowed()));
             count.add(1, answer);
         }
+    }
+}
+
+/// A client without a credential. The node reads its request and refuses it at once: no write can be quicker than that.
+pub struct Stranger(Agent);
+
+impl Stranger {
+    /// The same calls over the same connection.
+    pub fn instead_of(agent: Agent) -> Result<Stranger> {
+        Ok(Stranger(Agent { client: agent.client.with_token("none", None)?, ..agent }))
+    }
+}
+
+impl Writer for Stranger {
+    async fn write(&mut self, _: usize, count: &mut Count) {
+        let refused = match self.0.client.evaluate(self.0.calls.next(), Deadline::after(REQUEST_MAX)).await {
+            Err(ClientError::Refused { code, .. }) if code == "UNAUTHENTICATED" => Ok(()),
+            Err(error) => Err(error.to_string()),
+            Ok(_) => Err("a call without a credential was decided".to_owned()),
+        };
+        count.add(1, refused);
     }
 }
