@@ -228,7 +228,10 @@ impl PeerConnection {
         let sent = Arc::new(AtomicU64::new(0));
         let (counter, traces) = (sent.clone(), self.network.traces.clone());
         let more = notices::together(more, |request| request.entries.is_empty());
-        let requests = futures::stream::iter([first]).chain(more).map(move |request| {
+        let mut told = notices::Told::default();
+        let requests = futures::stream::iter([first]).chain(more).map(move |mut request| {
+            let last = request.entries.last().map(|entry| entry.log_id);
+            request.leader_commit = told.commit(request.leader_commit, last, Instant::now());
             counter.fetch_add(1, Ordering::AcqRel);
             let traced = traces.told_of(&request.entries);
             RaftMessage { body: wire::encode_append(&request).into(), traced, ..RaftMessage::default() }
