@@ -19,7 +19,9 @@ impl<Io: AsyncWrite + Unpin> Outbox<Io> {
         [Outbox(shared.clone()), Outbox(shared)]
     }
 
-    /// Runs `work`, and sends what it has written whenever it waits or ends. Fails when the connection is broken.
+    /// Runs `work`, and sends what it has written whenever it waits. Fails when the connection is broken.
+    ///
+    /// Work that ends must shut the connection down first, as hyper does: otherwise only what the socket takes at once is sent.
     pub(super) async fn sending<T>(&self, work: impl Future<Output = T>) -> io::Result<T> {
         let mut work = pin!(work);
         poll_fn(|cx| match (work.as_mut().poll(cx), self.with(|io| io.poll_flush(cx))) {
