@@ -85,6 +85,20 @@ impl Writer {
         writer
     }
 
+    /// The bytes that `write` appends to nothing.
+    pub fn bytes_of(write: impl FnOnce(&mut Writer)) -> Vec<u8> {
+        let mut writer = Writer::new();
+        write(&mut writer);
+        writer.finish()
+    }
+
+    /// The same in place of what this writer held: one writer serves all values of a batch.
+    pub fn anew(&mut self, write: impl FnOnce(&mut Writer)) -> &[u8] {
+        self.out.clear();
+        write(self);
+        &self.out
+    }
+
     /// The bytes.
     pub fn finish(self) -> Vec<u8> {
         self.out

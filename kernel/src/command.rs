@@ -108,13 +108,18 @@ impl Command {
     /// retry may come after the credential was replaced. Whether the subject was proven stays in: who merely states a subject is not
     /// told what was answered to it.
     pub fn content_hash(&self) -> Hash {
-        let mut writer = Writer::new();
-        writer.text(self.caller.tenant.as_str());
-        writer.text_opt(self.subject());
-        writer.bool(self.caller.attested && self.caller.subject.is_some());
-        writer.u8(self.caller.role.number());
-        self.body.without_randomness().write(&mut writer);
-        sha256(&[b"assent command/2\n", &writer.finish()])
+        self.content_hash_in(&mut Writer::new())
+    }
+
+    pub(crate) fn content_hash_in(&self, scratch: &mut Writer) -> Hash {
+        let content = scratch.anew(|writer| {
+            writer.text(self.caller.tenant.as_str());
+            writer.text_opt(self.subject());
+            writer.bool(self.caller.attested && self.caller.subject.is_some());
+            writer.u8(self.caller.role.number());
+            self.body.without_randomness().write(writer);
+        });
+        sha256(&[b"assent command/2\n", content])
     }
 
     /// Whose request ids this command's id lives among: the effective subject, or the credential where there is none.

@@ -21,6 +21,9 @@ use crate::bundle::{BundleError, CompiledBundle, RuntimeRules, compile_named};
 /// Changed records, by key; `None` removes.
 pub type Changes = Vec<(StateKey, Option<Arc<Record>>)>;
 
+/// A kind of key that consists of a tenant and a name, such as `StateKey::Run`.
+pub type NamedKey = fn(TenantId, String) -> StateKey;
+
 /// A compiled bundle, or all that is wrong with its source.
 pub type Compiled = Result<Arc<CompiledBundle>, Arc<Vec<BundleError>>>;
 
@@ -29,6 +32,10 @@ pub type Compiled = Result<Arc<CompiledBundle>, Arc<Vec<BundleError>>>;
 pub trait StateRead {
     /// The record under a key.
     fn get(&self, key: &StateKey) -> Option<Arc<Record>>;
+    /// The record of a tenant under a name, which `parts` spell together. A decision asks for twenty of these and keeps none of their keys.
+    fn named(&self, key: NamedKey, tenant: &TenantId, parts: &[&str]) -> Option<Arc<Record>> {
+        self.get(&key(tenant.clone(), parts.concat()))
+    }
     /// What compiling a source gives, which the state need not hold. `hash` names it with its meaning. Compiles; a store keeps what it compiled
     /// before the source came here, so that a decision does not wait for it.
     fn compiled(&self, hash: &Hash, source: &[u8]) -> Compiled {

@@ -2,7 +2,7 @@
 
 use core::fmt;
 use core::str::FromStr;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use serde::{Deserialize, Serialize};
 
@@ -217,7 +217,8 @@ text_newtype!(
 impl TenantId {
     /// The tenant of the system's own entries, readable by all.
     pub fn system() -> Self {
-        TenantId("-".into())
+        static SYSTEM: LazyLock<TenantId> = LazyLock::new(|| TenantId("-".into()));
+        SYSTEM.clone()
     }
 
     /// Whether this is the system tenant.
@@ -304,8 +305,9 @@ impl Time {
     }
 }
 
-impl fmt::Display for Time {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Time {
+    /// As it is shown, in ASCII.
+    pub(crate) fn text(self) -> [u8; 27] {
         let micros = self.0.min(TIME_END - 1);
         let (seconds, fraction) = (micros / 1_000_000, micros % 1_000_000);
         let (year, month, day) = civil_from_days(seconds / DAY_SECONDS);
@@ -320,7 +322,13 @@ impl fmt::Display for Time {
                 number /= 10;
             }
         }
-        f.write_str(core::str::from_utf8(&text).map_err(|_| fmt::Error)?)
+        text
+    }
+}
+
+impl fmt::Display for Time {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(core::str::from_utf8(&self.text()).map_err(|_| fmt::Error)?)
     }
 }
 

@@ -179,12 +179,22 @@ pub fn unwrap_key(tenant_key: &[u8; 32], commitment: &Hash, wrapped: &[u8]) -> R
     Ok(Zeroizing::new(*key))
 }
 
-fn payload_aad(commitment: &Hash) -> Vec<u8> {
-    [b"assent/payload/1".as_slice(), commitment.as_bytes()].concat()
+fn payload_aad(commitment: &Hash) -> [u8; 48] {
+    aad(b"assent/payload/1", commitment)
 }
 
-fn wrap_aad(commitment: &Hash) -> Vec<u8> {
-    [b"assent/wrap/1".as_slice(), commitment.as_bytes()].concat()
+fn wrap_aad(commitment: &Hash) -> [u8; 45] {
+    aad(b"assent/wrap/1", commitment)
+}
+
+/// A label, and the commitment behind it.
+fn aad<const LABEL: usize, const BOTH: usize>(label: &[u8; LABEL], commitment: &Hash) -> [u8; BOTH] {
+    const { assert!(BOTH == LABEL + size_of::<Hash>()) };
+    let mut both = [0; BOTH];
+    let (first, second) = both.split_at_mut(LABEL);
+    first.copy_from_slice(label);
+    second.copy_from_slice(commitment.as_bytes());
+    both
 }
 
 fn wrap_nonce(commitment: &Hash) -> [u8; 24] {

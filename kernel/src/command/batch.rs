@@ -183,6 +183,8 @@ pub(super) fn walk<'a>(
 #[derive(Default)]
 struct Expanded {
     envelope: Vec<u8>,
+    /// Where the next envelope is put together.
+    spare: Vec<u8>,
     command: Vec<u8>,
     /// Of all calls so far. A short batch must not stand for more than a long one may hold.
     bytes: usize,
@@ -194,7 +196,9 @@ impl Expanded {
         let last = before.len().checked_sub(call.last).and_then(|from| before.get(from..));
         let (first, last) =
             before.get(..call.first).zip(last).ok_or(CodecError::Invalid { what: "a call's envelope" })?;
-        self.envelope = [first, call.between, last].concat();
+        self.spare.clear();
+        [first, call.between, last].into_iter().for_each(|part| self.spare.extend_from_slice(part));
+        core::mem::swap(&mut self.envelope, &mut self.spare);
         let whole = CallBytes { head: call.head, envelope: &self.envelope, inputs: call.inputs, context: call.context };
         whole.write_over(&mut self.command);
         self.bytes += self.command.len();

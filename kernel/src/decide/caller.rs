@@ -27,7 +27,7 @@ pub(super) fn check(state: &impl StateRead, command: &Command) -> Result<(), Ref
 
 /// A revocation holds from its entry on, also for commands that were accepted before it and are committed behind it.
 fn check_credential(state: &impl StateRead, caller: &Caller) -> Result<(), Refusal> {
-    let name = state.get(&StateKey::CredentialName(caller.tenant.clone(), caller.credential.clone()));
+    let name = state.named(StateKey::CredentialName, &caller.tenant, &[&caller.credential]);
     let Some(Record::CredentialName(name)) = name.as_deref() else { return Err(Refusal::CredentialNotValid) };
     match state.get(&StateKey::Credential(name.token_hash)).as_deref() {
         Some(Record::Credential(known))

@@ -119,7 +119,7 @@ fn is_engaged(state: &impl StateRead, tenant: &TenantId, target: &KillTarget<imp
 }
 
 fn switch(state: &impl StateRead, tenant: &TenantId, target: &KillTarget<impl AsRef<str>>) -> Option<KillSwitchRecord> {
-    match state.get(&StateKey::KillSwitch(tenant.clone(), target.key())).as_deref() {
+    match state.named(StateKey::KillSwitch, tenant, &target.key_parts()).as_deref() {
         Some(Record::KillSwitch(known)) => Some(known.clone()),
         _ => None,
     }

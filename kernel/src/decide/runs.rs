@@ -36,7 +36,7 @@ pub(super) fn open<S: StateRead>(ctx: &Context<'_, S>, run: &RunRequest) -> Resu
 
 /// The run that causes another: any of the tenant that is open.
 fn parent_of<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, run_id: &str) -> Result<ParentRun, Refusal> {
-    match ctx.state.get(&StateKey::Run(tenant.clone(), run_id.to_owned())).as_deref() {
+    match ctx.state.named(StateKey::Run, tenant, &[run_id]).as_deref() {
         Some(Record::Run(known)) if known.is_closed() => Err(Refusal::RunClosed),
         Some(Record::Run(known)) => {
             // Whoever acts in the parent may act upon a message that it has read.
@@ -105,7 +105,7 @@ pub(super) fn of_call<'a, S: StateRead>(
             Ok(implicit(ctx, asked, subject, events))
         };
     };
-    match ctx.state.get(&StateKey::Run(tenant.clone(), run_id.to_owned())).as_deref() {
+    match ctx.state.named(StateKey::Run, tenant, &[run_id]).as_deref() {
         // Another subject's run does not get an entry that it did not cause.
         Some(Record::Run(known)) if known.subject != subject => Err((ReasonCode::RunNotOwned, None)),
         Some(Record::Run(known)) if known.is_closed() => Err((ReasonCode::RunClosed, Some(run_id.to_owned()))),
@@ -120,7 +120,7 @@ pub(super) fn of_call<'a, S: StateRead>(
 
 /// What the state holds of a run.
 pub(super) fn stored<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, run_id: &str) -> Option<Arc<Record>> {
-    ctx.state.get(&StateKey::Run(tenant.clone(), run_id.to_owned()))
+    ctx.state.named(StateKey::Run, tenant, &[run_id])
 }
 
 /// The run as it is before the call, by what the state holds of it; one that the call opens is empty.

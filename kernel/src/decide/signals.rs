@@ -71,7 +71,7 @@ pub(super) fn adjustment_of<'a, S: StateRead>(
 }
 
 fn held(state: &impl StateRead, tenant: &TenantId, scope: &SignalScope<&str>, now: Time) -> Signals {
-    match state.get(&StateKey::Signal(tenant.clone(), scope.key())).as_deref() {
+    match state.named(StateKey::Signal, tenant, &scope.key_parts()).as_deref() {
         Some(Record::Signal(record)) => record.signals(now),
         _ => Signals::default(),
     }

@@ -13,7 +13,7 @@ use crate::state::{Record, StateKey, StateRead};
 
 /// What holds for all runs of a subject.
 pub(super) fn of_subject(state: &impl StateRead, tenant: &TenantId, subject: &str) -> SubjectStateRecord {
-    match state.get(&StateKey::SubjectState(tenant.clone(), subject.to_owned())).as_deref() {
+    match state.named(StateKey::SubjectState, tenant, &[subject]).as_deref() {
         Some(Record::SubjectState(known)) => known.clone(),
         _ => SubjectStateRecord::default(),
     }

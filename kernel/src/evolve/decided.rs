@@ -43,10 +43,9 @@ pub(super) fn decided(
 
 /// A decision keeps its subject's implicit run alive.
 pub(super) fn keep_alive(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, run_id: &str, subject: &str) {
-    let key = StateKey::ImplicitRun(event.tenant.clone(), subject.to_owned());
-    if is_implicit_run(state, &key, run_id) {
+    if is_implicit_run(state, &event.tenant, subject, run_id) {
         let record = ImplicitRunRecord { run_id: run_id.to_owned(), last: at.time };
-        state.put(key, Record::ImplicitRun(record));
+        state.put(StateKey::ImplicitRun(event.tenant.clone(), subject.to_owned()), Record::ImplicitRun(record));
     }
 }
 

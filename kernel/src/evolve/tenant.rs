@@ -70,12 +70,12 @@ pub(super) fn run_closed(state: &mut impl StateWrite, at: &EntryFacts, event: &E
         state.put(key, Record::Run(record));
         scoped::closed(state, at.time, &event.tenant, run_id);
     }
-    let implicit = StateKey::ImplicitRun(event.tenant.clone(), body.subject.clone());
-    if is_implicit_run(state, &implicit, run_id) {
-        state.delete(implicit);
+    if is_implicit_run(state, &event.tenant, &body.subject, run_id) {
+        state.delete(StateKey::ImplicitRun(event.tenant.clone(), body.subject.clone()));
     }
 }
 
-pub(super) fn is_implicit_run(state: &impl StateWrite, key: &StateKey, run_id: &str) -> bool {
-    matches!(state.get(key).as_deref(), Some(Record::ImplicitRun(known)) if known.run_id == run_id)
+pub(super) fn is_implicit_run(state: &impl StateWrite, tenant: &TenantId, subject: &str, run_id: &str) -> bool {
+    let known = state.named(StateKey::ImplicitRun, tenant, &[subject]);
+    matches!(known.as_deref(), Some(Record::ImplicitRun(known)) if known.run_id == run_id)
 }

@@ -2,8 +2,9 @@
 //!
 //! A leaf that is too long refuses its command, which the next decision must know. So the leaf's text is written here, unless it is a short decision.
 
-use assent_ledger::entry::{DraftLeaf, Entry, EntryError, PayloadCommitment};
-use assent_ledger::hash::Hash;
+use std::borrow::Cow;
+
+use assent_ledger::entry::{DraftLeaf, EntryError, Envelope, PayloadView};
 use assent_ledger::ids::{Origin, TenantId, TenantSeq, Time};
 use assent_ledger::map::opaque_tenant_id;
 use assent_ledger::payload::commit;
@@ -44,30 +45,26 @@ impl Draft {
     /// The leaf's text, with its links left blank.
     pub(super) fn write(&self, origin: &Origin) -> Result<DraftLeaf, EntryError> {
         let Draft { event, facts, .. } = self;
-        let committed = |(payload, (_, commitment)): (&PayloadIntent, &(_, Hash))| PayloadCommitment {
+        let payloads = event.payloads.iter().zip(&facts.payloads).map(|(payload, (role, commitment))| PayloadView {
             commitment: *commitment,
-            content_type: payload.content_type.clone(),
+            content_type: Cow::Borrowed(&payload.content_type),
             length: payload.bytes.len() as u64,
-            role: payload.role.to_owned(),
-        };
-        let entry = Entry {
-            origin: origin.clone(),
+            role: Cow::Borrowed(role),
+        });
+        let envelope = Envelope {
+            origin,
             seq: facts.seq,
             time: facts.time,
             nonce: self.stamp.derive(Purpose::Nonce, self.number),
-            tenant: event.tenant.clone(),
+            tenant: &event.tenant,
             tseq: TenantSeq(self.chain.count - 1),
-            prev: Hash::default(),
-            tprev: Hash::default(),
-            kind: event.body.kind().to_owned(),
-            event_id: facts.event_id.clone(),
-            run_id: event.run_id.clone(),
-            trace_id: event.trace_id.clone(),
-            actor: event.actor.clone(),
-            body: event.body.borrowed(),
-            payloads: event.payloads.iter().zip(&facts.payloads).map(committed).collect(),
+            kind: event.body.kind(),
+            event_id: &facts.event_id,
+            run_id: event.run_id.as_deref(),
+            trace_id: event.trace_id.as_deref(),
+            actor: event.actor.as_deref(),
         };
-        entry.draft()
+        envelope.draft(&event.body.borrowed(), payloads)
     }
 }
 

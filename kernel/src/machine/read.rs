@@ -3,6 +3,7 @@
 use assent_ledger::hash::Hash;
 use assent_ledger::payload::commit;
 
+use crate::codec::Writer;
 use crate::command::{Batch, Command, CommandBody, Evaluate};
 use crate::event::{Event, EventBody, INPUT_ROLE};
 use crate::evolve::digest_of_inputs;
@@ -49,11 +50,12 @@ pub(super) struct CallReading {
 
 /// One reading for each command, or why its shape is refused.
 pub(super) fn read(batch: &Batch) -> Vec<Result<Reading, Refusal>> {
-    batch.commands.iter().map(Reading::of).collect()
+    let mut scratch = Writer::new();
+    batch.commands.iter().map(|command| Reading::of(command, &mut scratch)).collect()
 }
 
 impl Reading {
-    fn of(command: &Command) -> Result<Reading, Refusal> {
+    fn of(command: &Command, scratch: &mut Writer) -> Result<Reading, Refusal> {
         command.check()?;
         let call = evaluate(command).map(|Evaluate { tool, inputs, .. }| {
             let arguments = parse_object(inputs).ok();
@@ -63,7 +65,7 @@ impl Reading {
                 commitment: commit(&command.stamp.derive(Purpose::Salt, 0), inputs),
             }
         });
-        Ok(Reading { content: command.content_hash(), call })
+        Ok(Reading { content: command.content_hash_in(scratch), call })
     }
 
     /// The reading of the command's call, if the event decides that very call. An approver may have changed the arguments.

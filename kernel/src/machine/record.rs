@@ -10,6 +10,7 @@ use assent_ledger::seal::SpanSealed;
 use super::draft::Draft;
 use super::place::place;
 use super::{AppliedBatch, AppliedEntry, DecidedBatch, Machine, SealFacts, SealedPayload, Tenant};
+use crate::codec::Writer;
 use crate::event::{EventBody, PayloadIntent};
 use crate::stamp::{Purpose, Stamp};
 use crate::state::{Changes, Record};
@@ -102,6 +103,7 @@ impl Machine {
 
     /// Takes changes into the state trie.
     fn hash_changes(&mut self, changes: &Changes) {
+        let mut scratch = Writer::new();
         for (key, record) in changes.iter().filter(|(key, _)| key.in_trie()) {
             let place = place(key, self.in_order_from);
             let Some(record) = record else {
@@ -113,7 +115,7 @@ impl Machine {
                 Record::InOrder(order) => self.in_order_from = Some(order.from),
                 _ => {}
             }
-            self.trie.insert_digests(place, sha256(&[&record.encode()]));
+            self.trie.insert_digests(place, sha256(&[scratch.anew(|writer| record.write(writer))]));
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The changes of one batch on top of the state before it, with a savepoint per command.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 
 use super::by_kind::ByKind;
-use super::{Changes, Compiled, Record, StateKey, StateRead, StateWrite, compile_runtime};
+use super::{Changes, Compiled, NamedKey, Record, StateKey, StateRead, StateWrite, compile_runtime};
 use crate::bundle::{CompiledBundle, RuntimeRules};
 
 /// Compiled runtime layers, by the hashes of bundle and source.
@@ -27,6 +27,8 @@ pub struct Overlay<'a, S: StateRead + ?Sized> {
     dropped_at_savepoint: usize,
     /// Records that were replaced. New ones take their memory, which is still in the processor's cache.
     spare: Vec<Arc<Record>>,
+    /// Holds the name of each key that is only asked for, so that asking allocates nothing.
+    name: Cell<String>,
     /// Keys whose records changed since they were last taken into the state trie.
     unhashed: Vec<StateKey>,
     /// Until keys are first taken, each key of `writes` is among them already.
@@ -47,6 +49,7 @@ impl<'a, S: StateRead + ?Sized> Overlay<'a, S> {
             undo: Vec::new(),
             dropped_at_savepoint: 0,
             spare: Vec::new(),
+            name: Cell::new(String::new()),
             unhashed: Vec::new(),
             were_taken: false,
             compiled: RefCell::new(BTreeMap::new()),
@@ -95,6 +98,16 @@ impl<S: StateRead + ?Sized> StateRead for Overlay<'_, S> {
             Some(record) => record.clone(),
             None => self.base.get(key),
         }
+    }
+
+    fn named(&self, key: NamedKey, tenant: &TenantId, parts: &[&str]) -> Option<Arc<Record>> {
+        let mut name = self.name.take();
+        name.clear();
+        name.extend(parts.iter().copied());
+        let key = key(tenant.clone(), name);
+        let record = self.get(&key);
+        self.name.set(key.into_name().unwrap_or_default());
+        record
     }
 
     fn compiled(&self, hash: &Hash, source: &[u8]) -> Compiled {

@@ -38,14 +38,22 @@ use crate::terms::request_id::RequestId;
 
 /// A record with its version.
 pub(super) trait Stored: Sized {
-    fn encode(&self) -> Vec<u8>;
+    fn store(&self, w: &mut Writer);
     fn decode(bytes: &[u8]) -> Result<Self, CodecError>;
+
+    #[cfg(test)]
+    fn encode(&self) -> Vec<u8> {
+        Writer::bytes_of(|w| self.store(w))
+    }
 }
 
 /// A part of a key. `last` says that nothing follows it.
 trait KeyPart: Sized {
     fn write(&self, last: bool, w: &mut Writer);
     fn read(last: bool, r: &mut Reader<'_>) -> Result<Self, CodecError>;
+    fn into_name(self) -> Option<String> {
+        None
+    }
 }
 
 macro_rules! state {
@@ -73,18 +81,28 @@ macro_rules! state {
                 }
             }
 
+            /// The text among its parts, if there is one.
+            pub(super) fn into_name(self) -> Option<String> {
+                match self {
+                    $(StateKey::$name $(($($part),+))? => None$($(.or(KeyPart::into_name($part)))+)?,)*
+                }
+            }
+
             /// The key's bytes.
             pub fn encode(&self) -> Vec<u8> {
-                let mut w = Writer::new();
+                Writer::bytes_of(|w| self.write(w))
+            }
+
+            /// Appends them.
+            pub fn write(&self, w: &mut Writer) {
                 w.u8(self.number());
                 match self {
                     $(StateKey::$name $(($($part),+))? => {
                         $(let mut left = [$(stringify!($part)),+].len();
                         $(left -= 1;
-                        KeyPart::write($part, left == 0, &mut w);)+)?
+                        KeyPart::write($part, left == 0, w);)+)?
                     })*
                 }
-                w.finish()
             }
 
             /// Reads a key strictly; any bytes are safe.
@@ -107,8 +125,13 @@ macro_rules! state {
         impl Record {
             /// The record's bytes.
             pub fn encode(&self) -> Vec<u8> {
+                Writer::bytes_of(|w| self.write(w))
+            }
+
+            /// Appends them.
+            pub fn write(&self, w: &mut Writer) {
                 match self {
-                    $(Record::$name(record) => record.encode(),)*
+                    $(Record::$name(record) => record.store(w),)*
                 }
             }
 
@@ -121,10 +144,9 @@ macro_rules! state {
         }
 
         $($(impl Stored for $record {
-            fn encode(&self) -> Vec<u8> {
-                let mut writer = Writer::versioned($version);
-                self.write(&mut writer);
-                writer.finish()
+            fn store(&self, w: &mut Writer) {
+                w.u8($version);
+                self.write(w);
             }
 
             fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
@@ -273,6 +295,10 @@ impl KeyPart for String {
 
     fn read(_: bool, r: &mut Reader<'_>) -> Result<String, CodecError> {
         r.rest_text("a name", 2 * TEXT_BYTES_MAX)
+    }
+
+    fn into_name(self) -> Option<String> {
+        Some(self)
     }
 }
 

@@ -390,3 +390,20 @@ fn leases_and_approvals_round_trip() {
         assert_eq!(ApprovalStatus::from_name(status.name()), Some(status));
     }
 }
+
+#[test]
+fn a_name_finds_what_its_key_finds_whatever_was_asked_before() {
+    let (acme, other) = (TenantId::new("acme").unwrap(), TenantId::new("other").unwrap());
+    let key = |environment: &str| StateKey::ActiveBundle(acme.clone(), environment.to_owned());
+    let active = |byte| Record::ActiveBundle(ActiveBundleRecord { bundle: Hash([byte; 32]) });
+    let mut base = MemoryState::new();
+    base.commit(&[("production", 1), ("test", 2)].map(|(name, byte)| (key(name), Some(Arc::new(active(byte))))), &[]);
+    let mut overlay = Overlay::new(&base);
+    overlay.put(key("prod"), active(3));
+    overlay.delete(key("test"));
+    let find = |tenant, parts: &[&str]| overlay.named(StateKey::ActiveBundle, tenant, parts).as_deref().cloned();
+    assert_eq!(find(&acme, &["prod", "uction"]), Some(active(1)));
+    assert_eq!(find(&acme, &["prod"]), Some(active(3)));
+    assert_eq!([find(&acme, &["uction"]), find(&acme, &["test"]), find(&other, &["prod"])], [None, None, None]);
+    assert_eq!(base.named(StateKey::ActiveBundle, &acme, &["te", "st"]).as_deref(), Some(&active(2)));
+}

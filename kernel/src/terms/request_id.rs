@@ -60,7 +60,7 @@ impl Json for RequestId {
     const EXPECTED: &'static str = "a version 7 UUID";
 
     fn to_json(&self) -> Borrowed<'_> {
-        Borrowed::owned(self.to_string())
+        Borrowed::owned(uuid_text(&self.0))
     }
 
     fn from_json(value: &Value) -> Option<RequestId> {

@@ -37,7 +37,11 @@ macro_rules! targets {
 
             /// The text in the state's key: kind, colon, name.
             pub fn key(&self) -> String {
-                [self.kind(), ":", self.name()].concat()
+                self.key_parts().concat()
+            }
+
+            pub(crate) fn key_parts(&self) -> [&str; 3] {
+                [self.kind(), ":", self.name()]
             }
         }
 

@@ -6,7 +6,7 @@
 mod encode;
 mod view;
 
-pub use encode::DraftLeaf;
+pub use encode::{DraftLeaf, Envelope, PayloadViews};
 pub use view::{EntryView, PayloadView, Payloads};
 
 use crate::alphabet::Alphabet;
@@ -20,7 +20,7 @@ pub const ENTRY_VERSION: &str = "assent/entry/1";
 
 /// One entry of the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Entry<B = Value> {
+pub struct Entry {
     /// The ledger that it belongs to.
     pub origin: Origin,
     /// Its position, which is also its leaf index.
@@ -48,7 +48,7 @@ pub struct Entry<B = Value> {
     /// Who acted, if anybody: printable ASCII, as a rule a SPIFFE id.
     pub actor: Option<String>,
     /// The typed body: an object.
-    pub body: B,
+    pub body: Value,
     /// Commitments to the payloads, in the order of their roles in the event.
     pub payloads: Vec<PayloadCommitment>,
 }

@@ -1,5 +1,6 @@
 //! The one write: everything that a Raft entry came to, in one RocksDB batch, the position included.
 
+use assent_kernel::codec::Writer;
 use assent_kernel::event::EventBody;
 use assent_kernel::machine::{AppliedBatch, encode_tenant_head};
 use assent_kernel::rules::{Rules, version_in_force};
@@ -48,10 +49,12 @@ pub fn commit(
         let to = StateKey::request_prefix(bucket.saturating_add(1));
         batch.delete_range(Column::State, &from, &to)?;
     }
+    let (mut keys, mut records) = (Writer::new(), Writer::new());
     for (key, record) in &applied.state {
+        let key = keys.anew(|writer| key.write(writer));
         match record {
-            Some(record) => batch.put(Column::State, &key.encode(), &record.encode())?,
-            None => batch.delete(Column::State, &key.encode())?,
+            Some(record) => batch.put(Column::State, key, records.anew(|writer| record.write(writer)))?,
+            None => batch.delete(Column::State, key)?,
         }
     }
     for (tenant, key) in &applied.tenant_keys {

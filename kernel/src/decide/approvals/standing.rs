@@ -37,7 +37,7 @@ impl StandingApproval {
         }
         let (tenant, subject) = (&asked.caller.tenant, asked.subject()?);
         // Most subjects wait for nobody. Then their arguments need not be read for this.
-        ctx.state.get(&StateKey::LeaseIndex(tenant.clone(), subject.to_owned()))?;
+        ctx.state.named(StateKey::LeaseIndex, tenant, &[subject])?;
         let call = digest_of_approved(subject, asked.evaluate)?;
         let standing = ctx.state.get(&StateKey::StandingApproval(tenant.clone(), call));
         let Some(Record::StandingApproval(standing)) = standing.as_deref() else { return None };

@@ -15,8 +15,7 @@ use crate::value::{Object, parse_object};
 
 /// Hash of the bundle that is active for the call.
 pub(super) fn active<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Result<Hash, ReasonCode> {
-    let key = StateKey::ActiveBundle(asked.caller.tenant.clone(), asked.evaluate.environment.clone());
-    match ctx.state.get(&key).as_deref() {
+    match ctx.state.named(StateKey::ActiveBundle, &asked.caller.tenant, &[&asked.evaluate.environment]).as_deref() {
         Some(Record::ActiveBundle(active)) => Ok(active.bundle),
         _ => Err(ReasonCode::NoActiveBundle),
     }

@@ -38,7 +38,7 @@ pub(in crate::decide) fn subject<'a, S: StateRead>(
         (Some(subject), _) | (None, Some(subject)) => subject,
         (None, None) => return Err(ReasonCode::PrincipalUnknown),
     };
-    match ctx.state.get(&StateKey::Principal(asked.caller.tenant.clone(), subject.to_owned())).as_deref() {
+    match ctx.state.named(StateKey::Principal, &asked.caller.tenant, &[subject]).as_deref() {
         Some(Record::Principal(principal)) if principal.disabled => Err(ReasonCode::PrincipalDisabled),
         Some(Record::Principal(_)) => Ok(subject),
         _ => Err(ReasonCode::PrincipalUnknown),

@@ -26,7 +26,7 @@ impl Layers {
     pub(super) fn of<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Result<Layers, ReasonCode> {
         let (tenant, environment) = (&asked.caller.tenant, &asked.evaluate.environment);
         let layers = Layers::of_baseline(ctx, asked)?;
-        if ctx.state.get(&StateKey::RuntimeRules(tenant.clone(), environment.clone())).is_none() {
+        if ctx.state.named(StateKey::RuntimeRules, tenant, &[environment]).is_none() {
             return Ok(layers);
         }
         let runtime = Some(ctx.state.runtime(tenant, environment).ok_or(ReasonCode::PolicyError)?);
@@ -72,7 +72,7 @@ impl Layers {
 }
 
 fn baseline(state: &impl StateRead, system: &TenantId, environment: &str) -> Option<Hash> {
-    match state.get(&StateKey::ActiveBundle(system.clone(), environment.to_owned())).as_deref() {
+    match state.named(StateKey::ActiveBundle, system, &[environment]).as_deref() {
         Some(Record::ActiveBundle(active)) => Some(active.bundle),
         _ => None,
     }

@@ -49,7 +49,7 @@ pub(super) fn record<S: StateRead>(
 ) {
     let Some(body) = judged.adjusted.take() else { return };
     let tenant = &asked.caller.tenant;
-    let known = ctx.state.get(&StateKey::Adjustment(tenant.clone(), run_id.to_owned()));
+    let known = ctx.state.named(StateKey::Adjustment, tenant, &[run_id]);
     match known.as_deref() {
         Some(Record::Adjustment(known)) if known.digest == body.digest() => {
             judged.effects.adjusted = Some(known.entry.clone());

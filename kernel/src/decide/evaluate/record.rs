@@ -51,12 +51,12 @@ pub(super) fn decision(stamp: &Stamp, asked: &CallRequest<'_>, judged: Judgement
     }
     payloads.extend(obligations::detail(&effects.obligations, &outcome));
     let total = u32::try_from(outcome.rules.len()).unwrap_or(u32::MAX);
-    let shown = outcome.rules.iter().take(RULES_SHOWN_MAX).map(|id| id.to_string()).collect();
+    let shown = outcome.rules.iter().take(RULES_SHOWN_MAX).map(|id| String::from(&**id)).collect();
     let ratio = u64::from(outcome.contract_passed) * 1_000 / u64::from(outcome.contract_total.max(1));
     let body = PolicyDecision {
         agent: evaluate.agent.clone(),
-        asked_run_id: evaluate.run_id.clone().filter(|asked| run_id.as_ref() != Some(asked)),
-        asked_subject: evaluate.subject.clone().filter(|asked| subject.as_ref() != Some(asked)),
+        asked_run_id: evaluate.run_id.as_ref().filter(|_| evaluate.run_id != run_id).cloned(),
+        asked_subject: evaluate.subject.as_ref().filter(|_| evaluate.subject != subject).cloned(),
         attested: caller.attested && caller.subject.is_some(),
         bundle,
         codes: outcome.codes,

@@ -52,9 +52,9 @@ const FIRST: u8 = 1;
 const UPGRADED: u8 = 2;
 
 impl Stored for LedgerRecord {
-    fn encode(&self) -> Vec<u8> {
+    fn store(&self, writer: &mut Writer) {
         let upgraded = self.first_kernel_version != self.kernel_version;
-        let mut writer = Writer::versioned(if upgraded { UPGRADED } else { FIRST });
+        writer.u8(if upgraded { UPGRADED } else { FIRST });
         Parameters {
             origin: self.origin.clone(),
             root_key: self.root_key,
@@ -66,11 +66,10 @@ impl Stored for LedgerRecord {
             created: self.created,
             signature: self.signature,
         }
-        .write(&mut writer);
+        .write(writer);
         if upgraded {
             writer.u32(self.first_kernel_version);
         }
-        writer.finish()
     }
 
     fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
