@@ -28,6 +28,12 @@ const LONE: Phase = Phase { clients: 1, ..SINGLE };
 const BATCHED: Phase = Phase { batch: 32, ..SINGLE };
 /// What a node's figure for requests that it refuses at once is called, and the figure for writes that it bounds.
 const REFUSED: [(Phase, &str, &str); 2] = [(LONE, "refused, p50 ms", "p50 ms"), (SINGLE, "refusals/s", "writes/s")];
+/// The same for a node without replicas, as PostgreSQL has none: it shows what replicating costs, and sharing the cores.
+const ONE_NODE: [(Phase, &str, &str); 3] = [
+    (LONE, "one node, p50 ms", "p50 ms"),
+    (SINGLE, "one node, writes/s", "writes/s"),
+    (BATCHED, "one node, writes/s", "writes/s"),
+];
 
 /// What one turn came to, by the name of the figure.
 type Figures = BTreeMap<String, f64>;
@@ -39,7 +45,9 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options) -> Result
     let mut theirs: Vec<(&Peer, Vec<Figures>)> = options.beside.iter().map(|peer| (peer, Vec::new())).collect();
     for round in 1..=options.rounds {
         eprintln!("round {round} of {}", options.rounds);
-        ours.push(assent(&folder.join("turn"), &binaries, options).await?);
+        let mut figures = assent(&folder.join("turn"), &binaries, options).await?;
+        figures.extend(one_node(&folder.join("turn"), &binaries, options).await?);
+        ours.push(figures);
         for (peer, rounds) in &mut theirs {
             rounds.push(turn(peer, &folder.join("turn"), &keys, options).await.map_err(|e| e.during(peer.name()))?);
         }
@@ -119,6 +127,18 @@ async fn assent(folder: &Path, binaries: &Binaries, options: &Options) -> Result
     Ok(figures)
 }
 
+async fn one_node(folder: &Path, binaries: &Binaries, options: &Options) -> Result<Figures> {
+    let mut figures = Figures::new();
+    let mut cluster = drive::cluster_of(1, folder, binaries.clone(), options).await?;
+    for (phase, what, _) in ONE_NODE {
+        let count = drive::run(&mut cluster, phase, options).await?.count;
+        count.check()?;
+        figures.insert(name(phase, what), main_figure(phase, &count).1);
+    }
+    drive::remove(cluster).await?;
+    Ok(figures)
+}
+
 fn main_figure(phase: Phase, count: &Count) -> (&'static str, f64) {
     match phase {
         Phase { clients: 1, .. } | Phase { rate: Some(_), .. } => ("p50 ms", count.millis(500)),
@@ -156,9 +176,9 @@ fn tables(ours: &[Figures], theirs: &[(&Peer, Vec<Figures>)]) -> String {
         divided += &ratios(name, name, name);
     }
     divided += &ratios("64 × 32 ÷ their 64 × 1: writes/s", &name(BATCHED, "writes/s"), &name(SINGLE, "writes/s"));
-    for (phase, refused, written) in REFUSED {
-        let (refused, label) = (name(phase, refused), format!(" ÷ their {written}"));
-        divided += &ratios(&(refused.clone() + &label), &refused, &name(phase, written));
+    for (phase, bound, written) in REFUSED.into_iter().chain(ONE_NODE) {
+        let (bound, label) = (name(phase, bound), format!(" ÷ their {written}"));
+        divided += &ratios(&(bound.clone() + &label), &bound, &name(phase, written));
     }
     format!(
         "Medians of {} rounds, with the least and the greatest. Costs are of one decision.\n\n{plain}\n{divided}",

@@ -70,9 +70,14 @@ impl Measured {
 
 /// A new cluster with the example fleet.
 pub async fn cluster(folder: &Path, binaries: Binaries, options: &Options) -> Result<Cluster> {
+    cluster_of(options.nodes, folder, binaries, options).await
+}
+
+/// The same with so many nodes.
+pub async fn cluster_of(nodes: usize, folder: &Path, binaries: Binaries, options: &Options) -> Result<Cluster> {
     let spec = ClusterSpec {
         origin: "assent.example/load".to_owned(),
-        nodes: options.nodes,
+        nodes,
         environment: options.node_env.iter().cloned().collect(),
         otlp: options.otlp.clone(),
         patience: Duration::from_secs(120),
