@@ -106,3 +106,30 @@ impl Collected {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_span_as_large_as_the_one_before_it_fits_its_first_buffers() {
+        let tenant = TenantId::new("acme").unwrap();
+        let fill = |span: &mut Collected| {
+            for _ in 0..100 {
+                span.add_leaf(&tenant, &[b'l'; 1_000], Hash::default()).unwrap();
+                span.add_payload(&tenant, &Hash::default(), &[0; 500]).unwrap();
+            }
+        };
+        let room =
+            |span: &mut Collected| [span.share(&tenant).bundle.capacity(), span.share(&tenant).payloads.capacity()];
+        let mut first = Collected::default();
+        fill(&mut first);
+        let mut second = first.next();
+        assert!(second.tenants.is_empty() && second.hashes.is_empty() && second.bytes() == 0);
+        let reserved = room(&mut second);
+        fill(&mut second);
+        assert_eq!(room(&mut second), reserved);
+        let Share { bundle, payloads } = second.share(&tenant);
+        assert!(bundle.len() + payloads.len() <= bundle.capacity());
+    }
+}
