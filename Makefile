@@ -18,8 +18,8 @@ STEP := scripts/step.sh
 # `assent-verify replay` and `what-if`, which the short audit build of the verifier leaves out (cargo build -p assent-verifier --no-default-features).
 FEATURES := --features assent-verifier/replay
 PROGRAMS := -p assent-node -p assent-client -p assent-verifier
-# The programs that the demo runs, and nothing else.
-DEMO := $(PROGRAMS) -p assent-fleet-demo $(FEATURES)
+# The programs that the demo runs, and nothing else: it does not wait for jemalloc to compile.
+DEMO := $(PROGRAMS) -p assent-fleet-demo $(FEATURES) --no-default-features --features assent-client/policy,assent-verifier/timestamps
 # What `make bench` measures beside; a folder with the programs of another build may be among them.
 BESIDE := etcd,postgres
 # The tests compare their kernel with one of this profile. Before a release, give `release`.

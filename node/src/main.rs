@@ -11,9 +11,10 @@ use assent_node::{backup, dev, serve};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use tracing_subscriber::EnvFilter;
 
-/// Most of what one thread of the commit path allocates, another one frees: the system's allocator is slow at that.
+/// Most of what one thread of the commit path allocates, another one frees: jemalloc does both without reading the block.
+#[cfg(all(feature = "jemalloc", target_os = "linux", target_env = "gnu"))]
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 /// How long the process waits for what is still at work when the node has stopped.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(2);

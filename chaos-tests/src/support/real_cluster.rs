@@ -48,9 +48,7 @@ impl RealCluster {
         let dir = std::env::temp_dir().join(format!("assent-chaos-{name}-{}", std::process::id()));
         let mut spec = ClusterSpec::new(&dir);
         spec.origin = "assent.test/chaos".to_owned();
-        // `cap` counts addresses, of which the allocator would set a gigabyte aside at once.
-        let environment = [("ASSENT_LOG", "info"), ("MIMALLOC_ARENA_RESERVE", "32MiB")];
-        spec.environment = environment.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
+        spec.environment = [("ASSENT_LOG".to_owned(), "info".to_owned())].into();
         adjust(&mut spec);
         let cluster = Cluster::create(spec, programs).await;
         let cluster = cluster.unwrap_or_else(|error| panic!("{error}; the nodes' logs are in {}", dir.display()));
