@@ -3,7 +3,8 @@
 
     commit-profile.py PROGRAMS CLIENTS BATCH
 
-Runs `assent-load` of the folder PROGRAMS under Linux's perf, which must be allowed to sample the kernel. Run it in the checkout.
+Runs `assent-load` of the folder PROGRAMS under Linux's perf, which must be allowed to sample the kernel.
+Run it in the checkout.
 """
 
 import re
