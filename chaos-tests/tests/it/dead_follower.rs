@@ -3,8 +3,11 @@
 
 use std::time::{Duration, Instant};
 
+use assent_chaos_tests::support::raw_client::RawClient;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster};
 use assent_client::Deadline;
+use assent_client::v1::StandingRequest;
+use assent_client::v1::peer_client::PeerClient;
 use assent_fleet_demo::commands::Program;
 
 /// Longest time until the leader says that the node is dead.
@@ -39,6 +42,28 @@ async fn a_dead_follower_is_reported_once_and_comes_back_by_snapshot() {
     real.cluster.wait_converged(size).await.unwrap();
     assert!(real.log_of(1).contains("snapshot"), "it came back by a snapshot");
     assert!(real.log_of(0)[before..].contains("the node answers again"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_first_question_of_a_started_node_ends_the_pause_of_its_leader() {
+    let log = "info,openraft=error,openraft::replication::backoff_consumer=info";
+    let mut real =
+        RealCluster::create("pause", |spec| spec.environment = [("ASSENT_LOG".into(), log.into())].into()).await;
+    real.make_leader(0).await;
+    real.kill_at_once(&[1]);
+    let (before, load) = (real.log_of(0).len(), real.load(1));
+    load.more(20).await;
+    // The node stays dead and the test asks in its name: a live one might be reached just before it asks.
+    let (keys, port) = (real.keys_dir(), real.cluster.node(0).unwrap().ports.peer);
+    let mut leader =
+        PeerClient::new(RawClient::connect_as(&keys, Some(&keys), "node-n2", port).await.unwrap().channel());
+    let until = Instant::now() + REPORTED_WITHIN;
+    while !real.log_of(0)[before..].contains("Backoff is reset") {
+        assert!(Instant::now() < until, "the leader goes on pausing");
+        leader.standing(StandingRequest { ledger: real.cluster.origin().to_string() }).await.unwrap();
+        load.more(5).await;
+    }
+    load.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -40,7 +40,7 @@ pub fn raft_config(
         broadcast_submitted_on_append: Some(true),
         snapshot_policy: openraft::SnapshotPolicy::LogsSinceLast(timing.snapshot_entries),
         max_in_snapshot_log_to_keep: timing.keep_entries,
-        // A node that has started again is not ready before the leader tries it.
+        // The pause before a lost node is tried again. It doubles up to a second.
         backoff: "50ms".to_owned(),
         max_payload_entries: 64,
         install_snapshot_timeout: 60_000,

@@ -94,6 +94,9 @@ pub async fn standing(node: &Node) -> StandingResponse {
     if !node.is_leader() || node.catch_up().await.is_err() {
         return StandingResponse::default();
     }
+    // The asking node has just started and waits for entries, while Raft pauses for up to a second between its tries. The question names no
+    // node, so all pauses end. This fails only when Raft has stopped.
+    let _ = node.raft().trigger().reset_backoff([]).await;
     let reason = node.gate().held().unwrap_or_default();
     let applied_index = node.store().progress().borrow().applied_index;
     StandingResponse { writes: node.gate().is_open(), applied_index, reason }
