@@ -12,6 +12,7 @@ use super::db::{Batch, DbError};
 use super::generation::Generation;
 use super::seals::{AnchoredRow, CosignedRow, SealRow};
 use super::secrets::StorageKey;
+use super::tenant_keys::TenantKeyring;
 use super::{indexes, load, payloads, tree};
 use crate::raft::types::{LogId, StoredMembership};
 
@@ -64,7 +65,8 @@ pub fn commit(
         batch.put(Column::Entries, &entry_key(entry.seq), &entry.leaf)?;
     }
     let rules = Rules::of(version_in_force(generation));
-    payloads::put(&mut batch, (&generation.db, storage_key), applied, rules.payloads_share_rows)?;
+    let keyring = TenantKeyring { generation, storage_key, new: &applied.tenant_keys };
+    payloads::put(&mut batch, &keyring, applied, rules.payloads_share_rows)?;
     if rules.entries_share_rows {
         indexes::put(&mut batch, &applied.entries)?;
         tree::put(&mut batch, &applied.nodes, tree::READ_FROM_LEVEL)?;

@@ -17,6 +17,7 @@ use super::columns::{Column, last_u64};
 use super::compiled::CompiledBundles;
 use super::db::{Db, DbError};
 use super::halves::Halves;
+use super::tenant_keys::OpenedKeys;
 
 /// Compiled runtime layers kept in memory.
 const CACHED_RUNTIMES_MAX: usize = 4_096;
@@ -31,6 +32,7 @@ pub struct Generation {
     bundles: CompiledBundles,
     /// Compiled runtime layers, by the bundle that they were accepted for and their own hash.
     runtimes: Mutex<HashMap<(Hash, Hash), Arc<RuntimeRules>>>,
+    pub(super) tenant_keys: OpenedKeys,
 }
 
 /// For readers; the decider has its own. It knows absent records too.
@@ -39,7 +41,8 @@ type RecordCache = Halves<Option<Arc<Record>>>;
 impl Generation {
     /// Around an open database; what was compiled outlasts a generation.
     pub fn new(name: String, db: Db, bundles: CompiledBundles) -> Self {
-        Generation { name, db, cache: Mutex::default(), bundles, runtimes: Mutex::default() }
+        let (cache, runtimes, tenant_keys) = Default::default();
+        Generation { name, db, cache, bundles, runtimes, tenant_keys }
     }
 
     fn cache(&self) -> std::sync::MutexGuard<'_, RecordCache> {

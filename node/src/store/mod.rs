@@ -22,6 +22,7 @@ pub mod secrets;
 pub mod snapshot;
 pub mod spent;
 pub mod state_machine;
+mod tenant_keys;
 mod tree;
 mod tuning;
 

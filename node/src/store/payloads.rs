@@ -7,13 +7,12 @@ use assent_kernel::machine::{AppliedBatch, AppliedEntry};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId};
 use assent_ledger::payload::{WRAPPED_KEY_BYTES, unwrap_key, wrap_key_with};
-use zeroize::Zeroizing;
 
 use super::StoreError;
 use super::columns::{Column, entry_key};
 use super::commit::{CommitError, inconsistent};
 use super::db::{Batch, Db};
-use super::secrets::StorageKey;
+use super::tenant_keys::TenantKeyring;
 use crate::cipher;
 
 /// A row takes further entries while it is shorter. Whoever asks for one payload reads all of its row.
@@ -69,11 +68,10 @@ impl<'a> KeyRow<'a> {
 /// Writes a batch's payloads, and destroys the keys of those that it erases.
 pub(super) fn put(
     batch: &mut Batch<'_>,
-    (db, storage_key): (&Db, &StorageKey),
+    keys: &TenantKeyring<'_>,
     applied: &AppliedBatch,
     share_rows: bool,
 ) -> Result<(), CommitError> {
-    let mut keys = TenantKeyring { db, storage_key, new: &applied.tenant_keys, last: None };
     let mut row = share_rows.then(SharedRow::default);
     for entry in &applied.entries {
         for payload in &entry.payloads {
@@ -82,8 +80,9 @@ pub(super) fn put(
                 Some(row) => Some(row.add(entry, &payload.ciphertext)),
                 None => batch.put(Column::Payloads, commitment.as_bytes(), &payload.ciphertext).map(|()| None)?,
             };
-            let wrapped = wrap_key_with(cipher::encrypt, &*keys.get(&entry.tenant)?, &payload.data_key, commitment)
-                .map_err(inconsistent)?;
+            let wrapped =
+                wrap_key_with(cipher::encrypt, keys.get(&entry.tenant)?.as_ref(), &payload.data_key, commitment)
+                    .map_err(inconsistent)?;
             let is_erased =
                 applied.erased.iter().any(|(tenant, erased)| erased == commitment && *tenant == entry.tenant);
             KeyRow { wrapped: Some(&wrapped).filter(|_| !is_erased), place }.put(batch, commitment)?;
@@ -91,19 +90,19 @@ pub(super) fn put(
         row.iter_mut().filter(|row| row.bytes.len() >= ROW_BYTES).try_for_each(|row| row.put(batch))?;
     }
     row.iter_mut().try_for_each(|row| row.put(batch))?;
-    applied.erased.iter().try_for_each(|(tenant, commitment)| erase(batch, &mut keys, tenant, commitment))
+    applied.erased.iter().try_for_each(|(tenant, commitment)| erase(batch, keys, tenant, commitment))
 }
 
 /// Destroys a key that an earlier batch has written. The commitment of another tenant's payload destroys nothing: its key does not open.
 fn erase(
     batch: &mut Batch<'_>,
-    keys: &mut TenantKeyring<'_>,
+    keys: &TenantKeyring<'_>,
     tenant: &TenantId,
     commitment: &Hash,
 ) -> Result<(), CommitError> {
-    let stored = keys.db.get(Column::PayloadKeys, commitment.as_bytes())?.unwrap_or_default();
+    let stored = keys.generation.db.get(Column::PayloadKeys, commitment.as_bytes())?.unwrap_or_default();
     let KeyRow { wrapped: Some(wrapped), place } = KeyRow::decode(&stored) else { return Ok(()) };
-    if unwrap_key(&*keys.get(tenant)?, commitment, wrapped).is_ok() {
+    if unwrap_key(keys.get(tenant)?.as_ref(), commitment, wrapped).is_ok() {
         KeyRow { wrapped: None, place }.put(batch, commitment)?;
     }
     Ok(())
@@ -130,30 +129,6 @@ impl SharedRow {
             self.bytes.clear();
         }
         Ok(())
-    }
-}
-
-/// Tenants' keys while a batch is being written; most batches are about few tenants.
-struct TenantKeyring<'a> {
-    db: &'a Db,
-    storage_key: &'a StorageKey,
-    new: &'a [(TenantId, [u8; 32])],
-    last: Option<(TenantId, Zeroizing<[u8; 32]>)>,
-}
-
-impl TenantKeyring<'_> {
-    fn get(&mut self, tenant: &TenantId) -> Result<Zeroizing<[u8; 32]>, CommitError> {
-        if let Some((_, key)) = self.new.iter().find(|(t, _)| t == tenant) {
-            return Ok(Zeroizing::new(*key));
-        }
-        if let Some((_, key)) = self.last.as_ref().filter(|(t, _)| t == tenant) {
-            return Ok(key.clone());
-        }
-        let wrapped = self.db.get(Column::TenantKeys, tenant.as_str().as_bytes())?;
-        let wrapped = wrapped.ok_or_else(|| CommitError::Inconsistent(format!("tenant {tenant} has no key")))?;
-        let key = self.storage_key.unwrap(tenant, &wrapped).map_err(inconsistent)?;
-        self.last = Some((tenant.clone(), key.clone()));
-        Ok(key)
     }
 }
 
