@@ -23,6 +23,8 @@ const ROOM_PAUSE: Duration = Duration::from_millis(100);
 const RESERVED_BELOW_BYTES: usize = 16 << 10;
 /// Small groups that must follow a large one before zeros are written again: Marks and seals come between large groups too.
 const RESERVED_AFTER_GROUPS: u8 = 16;
+/// What is written ahead at once.
+static ZEROS: [u8; 16 << 10] = [0; _];
 
 /// Called when an operation is durable, or when it is not known to be and never will be.
 pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
@@ -334,8 +336,7 @@ impl Writer {
         let is_small = group.bytes.len() < RESERVED_BELOW_BYTES;
         self.reserves_in = if is_small { self.reserves_in.saturating_sub(1) } else { RESERVED_AFTER_GROUPS };
         if end > self.active.reserved && self.reserves_in == 0 {
-            self.active.reserved = end.max((end + self.config.reserve_bytes).min(self.config.segment_bytes_max));
-            group.bytes.append(&mut vec![0; (self.active.reserved - end) as usize]);
+            self.reserve(end)?;
         }
         // The same bytes at the same place, however often: they are encrypted once.
         when_there_is_room(&self.closing, || self.active.file.write_at(self.active.len, &group.bytes))?;
@@ -356,6 +357,15 @@ impl Writer {
         self.delete_segments()?;
         self.purged_durable = self.state.purged.as_ref().map(|purged| purged.index);
         Ok(())
+    }
+
+    /// Writes zeros ahead, in short steps: Linux caches one long write in one piece, and would go through all of it for each small group.
+    fn reserve(&mut self, from: u64) -> io::Result<()> {
+        self.active.reserved = from.max((from + self.config.reserve_bytes).min(self.config.segment_bytes_max));
+        (from..self.active.reserved).step_by(ZEROS.len()).try_for_each(|at| {
+            let zeros = ZEROS.get(..(self.active.reserved - at) as usize).unwrap_or(&ZEROS);
+            when_there_is_room(&self.closing, || self.active.file.write_at(at, zeros))
+        })
     }
 
     /// Starts the next segment. All of the present one is durable: its groups were synced one by one.

@@ -191,9 +191,9 @@ fn a_committed_id_goes_to_the_disk_with_the_next_group() {
 #[test]
 fn zeros_are_written_ahead_of_small_groups_and_not_between_large_ones() {
     let (disk, mut roomy) = (SimDisk::new(), options());
-    roomy.config.reserve_bytes = 8_000;
+    roomy.config.reserve_bytes = 40_000;
     let (log, _) = open(&disk, roomy).unwrap();
-    let ends_in_zeros = || disk.contents(&disk.list().unwrap()[0]).ends_with(&[0; 1_000]);
+    let ends_in_zeros = || disk.contents(&disk.list().unwrap()[0]).ends_with(&[0; 39_000]);
     append(&log, 0..1, &"large".repeat(10_000)).unwrap();
     wait(|done| log.mark(done)).unwrap();
     assert!(!ends_in_zeros());
