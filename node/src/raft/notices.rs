@@ -8,10 +8,10 @@ use futures::{Stream, StreamExt, stream};
 
 use super::types::LogId;
 
-/// A follower hears of the last commit this much later, and a tick of the timer.
-const NOTICE_WAITS: Duration = Duration::from_millis(2);
-/// While entries keep coming, it hears of commits this often.
-const TOLD_EVERY: Duration = Duration::from_millis(10);
+/// A follower hears of the last commit this much later. A client that asks again at once is back before that, on a slow machine too.
+const NOTICE_WAITS: Duration = Duration::from_millis(10);
+/// While entries keep coming, it hears of commits this often. The entry that brings the news is acknowledged later, so few should.
+const TOLD_EVERY: Duration = Duration::from_millis(50);
 
 /// The commit that a follower was last told of, and when.
 #[derive(Default)]
