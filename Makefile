@@ -100,6 +100,7 @@ bench: bench-kernel ## Run all benches: the pure crates, a node while a bundle i
 	@$(STEP) "release" cargo build --release --workspace $(FEATURES) --bin assentd --bin assent --bin assent-verify --bin assent-load
 	@$(STEP) "a node under load" "$(RELEASE)/assent-load" --activation --clients 8 --seconds 4
 	@$(STEP) "beside etcd and PostgreSQL" "$(RELEASE)/assent-load" --beside $(BESIDE)
+	@$(STEP) "a lone client beside them" "$(RELEASE)/assent-load" --lone --beside $(BESIDE)
 	@echo "Criterion keeps its results in $(CARGO_TARGET_DIR)/criterion; figures worth keeping go to docs/performance.md."
 	@echo 'Three nodes under load: "$(RELEASE)/assent-load" --help'
 

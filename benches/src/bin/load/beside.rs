@@ -3,6 +3,7 @@
 //! Each system starts empty for its turn and is gone afterwards, so that none works in another's time. A ratio is of one round.
 
 mod etcd;
+mod lone;
 mod postgres;
 
 use std::collections::BTreeMap;
@@ -45,14 +46,26 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options) -> Result
     let mut theirs: Vec<(&Peer, Vec<Figures>)> = options.beside.iter().map(|peer| (peer, Vec::new())).collect();
     for round in 1..=options.rounds {
         eprintln!("round {round} of {}", options.rounds);
-        let mut figures = assent(&folder.join("turn"), &binaries, options).await?;
-        figures.extend(one_node(&folder.join("turn"), &binaries, options).await?);
-        ours.push(figures);
-        for (peer, rounds) in &mut theirs {
-            rounds.push(turn(peer, &folder.join("turn"), &keys, options).await.map_err(|e| e.during(peer.name()))?);
-        }
+        let figures = if options.lone {
+            lone::round(&folder.join("turn"), &binaries, &keys, options).await?
+        } else {
+            whole_round(&folder.join("turn"), &binaries, &keys, options).await?
+        };
+        let systems = std::iter::once(&mut ours).chain(theirs.iter_mut().map(|(_, rounds)| rounds));
+        systems.zip(figures).for_each(|(rounds, figures)| rounds.push(figures));
     }
     Ok(tables(&ours, &theirs))
+}
+
+/// Gives Assent's figures, then those of each peer.
+async fn whole_round(folder: &Path, binaries: &Binaries, keys: &Path, options: &Options) -> Result<Vec<Figures>> {
+    let mut ours = assent(folder, binaries, options).await?;
+    ours.extend(one_node(folder, binaries, options).await?);
+    let mut all = vec![ours];
+    for peer in &options.beside {
+        all.push(turn(peer, folder, keys, options).await.map_err(|e| e.during(peer.name()))?);
+    }
+    Ok(all)
 }
 
 /// The phases with one write to a request.
@@ -165,6 +178,9 @@ fn tables(ours: &[Figures], theirs: &[(&Peer, Vec<Figures>)]) -> String {
         format!("| {first} | {} |\n", cells.join(" | "))
     };
     let ratios = |label: &str, our: &str, their: &str| {
+        if !ours.iter().any(|round| round.contains_key(our)) {
+            return String::new();
+        }
         row(label, &|_, rounds| spread(ours.iter().zip(rounds).filter_map(|(a, b)| Some(a.get(our)? / b.get(their)?))))
     };
     let mut plain = row("clients × writes a request | Assent", &|peer, _| peer.name().to_owned());

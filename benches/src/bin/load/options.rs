@@ -36,6 +36,9 @@ pub struct Options {
     /// Measure instead by turns with other systems: `etcd`, `postgres`, or a folder with the programs of another build.
     #[arg(long, value_delimiter = ',', value_parser = peer, group = "instead")]
     pub beside: Vec<Peer>,
+    /// With `--beside`: one client only, in turns of a tenth of a second while all systems run.
+    #[arg(long, requires = "beside")]
+    pub lone: bool,
     /// Measure instead what one tenant's flood does to the queue and to a neighbour.
     #[arg(long, group = "instead")]
     pub overload: bool,

@@ -56,6 +56,14 @@ impl Count {
         }
     }
 
+    /// Adds the writes and latencies of another count.
+    pub fn merge(&mut self, other: &Count) {
+        self.written += other.written;
+        self.not_allowed += other.not_allowed;
+        self.failed += other.failed;
+        self.latency.merge(&other.latency);
+    }
+
     /// Writes a second.
     pub fn rate(&self) -> f64 {
         self.written as f64 / self.elapsed.as_secs_f64()
@@ -99,10 +107,7 @@ pub async fn run<W: Writer>(writers: &mut Vec<W>, phase: Phase, time: Duration) 
     while let Some(done) = clients.join_next().await {
         let (writer, count) = done.map_err(|e| DemoError::new(format!("a client failed: {e}")))?;
         writers.push(writer);
-        sum.written += count.written;
-        sum.not_allowed += count.not_allowed;
-        sum.failed += count.failed;
-        sum.latency.merge(&count.latency);
+        sum.merge(&count);
     }
     Ok(Count { elapsed: begun.elapsed(), ..sum })
 }
