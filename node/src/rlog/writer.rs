@@ -360,6 +360,8 @@ impl Writer {
     }
 
     /// Writes zeros ahead, in short steps: Linux caches one long write in one piece, and would go through all of it for each small group.
+    ///
+    /// A crash in between leaves zeros behind the last group, which recovery passes over.
     fn reserve(&mut self, from: u64) -> io::Result<()> {
         self.active.reserved = from.max((from + self.config.reserve_bytes).min(self.config.segment_bytes_max));
         (from..self.active.reserved).step_by(ZEROS.len()).try_for_each(|at| {

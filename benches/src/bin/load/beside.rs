@@ -1,6 +1,7 @@
 //! Assent beside other systems: the same clients and payloads, by turns, in several rounds.
 //!
-//! Each system starts empty for its turn and is gone afterwards, so that none works in another's time. A ratio is of one round.
+//! Each system starts empty for its turn and is gone afterwards, so that none works in another's time. Only with `--lone` do all run
+//! throughout. A ratio is of one round.
 
 mod etcd;
 mod lone;
