@@ -311,6 +311,23 @@ mod tests {
     }
 
     #[test]
+    fn a_merged_table_of_the_state_has_one_kind_of_record() {
+        let folder = tempfile::tempdir().unwrap();
+        let db = Db::open(folder.path(), true).unwrap();
+        for name in [b'a', b'b'] {
+            let mut batch = db.batch();
+            [14, 21, 22].into_iter().for_each(|kind| batch.put(Column::State, &[kind, name], b"record").unwrap());
+            batch.write().unwrap();
+            db.flush().unwrap();
+        }
+        db.compact(Column::State).unwrap();
+        let tables = db.inner.live_files().unwrap().into_iter();
+        let mut ranges: Vec<_> = tables.map(|table| [table.start_key.unwrap(), table.end_key.unwrap()]).collect();
+        ranges.sort();
+        assert_eq!(ranges, [14, 21, 22].map(|kind| [vec![kind, b'a'], vec![kind, b'b']]));
+    }
+
+    #[test]
     fn open_tables_are_bounded_however_many_there_are() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().canonicalize().unwrap().join("db");

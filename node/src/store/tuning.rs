@@ -20,6 +20,8 @@ pub(super) const OPEN_FILES_MAX: i32 = 256;
 const TABLE_BYTES: u64 = 64 << 20;
 /// Size of RocksDB's list of tables, in bytes, from which on it is written anew. Unlike a table it differs in every snapshot.
 const MANIFEST_BYTES: usize = 1 << 20;
+/// A compaction ends a table where the first byte of the keys changes, which in the state is a record's kind.
+const TABLES_OF_ONE_KIND: &str = "sst_partitioner_factory={id=SstPartitionerFixedPrefixFactory;length=1}";
 
 /// For a database that is written to.
 pub(super) fn options() -> Options {
@@ -63,6 +65,10 @@ fn column_options(column: Column, cache: &Cache) -> Options {
     blocks.set_pin_l0_filter_and_index_blocks_in_cache(true);
     blocks.set_pin_top_level_index_and_filter(true);
     let mut options = Options::default();
+    if column == Column::State {
+        // The crate has no setter for it. A test notices when RocksDB no longer reads the text.
+        options = options.get_options_from_string(TABLES_OF_ONE_KIND).unwrap_or_default();
+    }
     options.set_block_based_table_factory(&blocks);
     options.set_target_file_size_base(TABLE_BYTES);
     options.set_target_file_size_multiplier(2);
@@ -74,15 +80,16 @@ fn column_options(column: Column, cache: &Cache) -> Options {
     });
     match column {
         // Each flush spreads over all keys, and levels would write the old ones again and again.
-        Column::Payloads | Column::PayloadKeys | Column::Nodes | Column::RunIndex | Column::TenantIndex => {
-            options.set_compaction_style(DBCompactionStyle::Universal);
-            options.set_level_zero_file_num_compaction_trigger(10);
-        }
-        // Each flush overlaps all of the uppermost level, which therefore is small and is written anew seldom.
+        Column::Payloads | Column::Nodes | Column::RunIndex | Column::TenantIndex => merge_at(&mut options, 10),
+        // Each call has a row here, and few are read. Twice the sorted runs halve how often a row is written anew.
+        Column::PayloadKeys => merge_at(&mut options, 20),
+        // Each flush overlaps all of the uppermost level, which therefore is small. Requests and decisions arrive in their order: their short
+        // tables move down from there without being written anew. Two levels hold a full window of requests.
         Column::State => {
             options.set_level_zero_file_num_compaction_trigger(8);
             options.set_max_bytes_for_level_base(TABLE_BYTES / 2);
-            options.set_target_file_size_base(TABLE_BYTES / 8);
+            options.set_max_bytes_for_level_multiplier(25.0);
+            options.set_target_file_size_base(TABLE_BYTES / 16);
             options.set_memtable_whole_key_filtering(true);
             options.set_memtable_prefix_bloom_ratio(0.01);
         }
@@ -91,4 +98,12 @@ fn column_options(column: Column, cache: &Cache) -> Options {
     // A ciphertext is written once, beside the tables: compaction moves its key only.
     options.set_enable_blob_files(column == Column::Payloads);
     options
+}
+
+/// Keeps a column in sorted runs, and merges some when it has so many. Writers wait only when merging is far behind.
+fn merge_at(options: &mut Options, runs: i32) {
+    options.set_compaction_style(DBCompactionStyle::Universal);
+    options.set_level_zero_file_num_compaction_trigger(runs);
+    options.set_level_zero_slowdown_writes_trigger(runs + 10);
+    options.set_level_zero_stop_writes_trigger(runs + 26);
 }
