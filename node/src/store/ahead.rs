@@ -17,12 +17,15 @@ use foldhash::HashSet;
 
 use super::View;
 use super::backlog::Backlog;
+use super::columns::Column;
 use super::generation::is_cached;
 use super::halves::Halves;
 use super::outstanding::Outstanding;
 
 /// Fingerprints of requests in memory, of five to ten bytes each.
 const FINGERPRINTS_MAX: usize = 2_000_000;
+/// Most requests of the newest minute that a start reads. With more, each call of that minute asks the database instead.
+const RECALLED_MAX: u64 = 65_536;
 
 pub(super) struct Ahead {
     generation: View,
@@ -48,7 +51,27 @@ struct Minute {
 impl Ahead {
     pub(super) fn new(generation: View, backlog: Arc<Backlog>) -> Self {
         let (records, outstanding, minutes, hasher) = Default::default();
-        Ahead { generation, backlog, records, outstanding, minutes, fingerprints: 0, hasher, is_blind: false }
+        let mut ahead =
+            Ahead { generation, backlog, records, outstanding, minutes, fingerprints: 0, hasher, is_blind: false };
+        if let Some((minute, fingerprints)) = ahead.newest_minute() {
+            ahead.fingerprints = fingerprints.len();
+            ahead.minutes.insert(minute, Minute { fingerprints, is_whole: true });
+        }
+        ahead
+    }
+
+    /// The newest minute in the database with all its requests, unless they are too many or one cannot be read.
+    fn newest_minute(&self) -> Option<(u64, HashSet<u32>)> {
+        let window = self.generation.read(&StateKey::RequestWindow)?;
+        let Record::RequestWindow(window) = window.as_ref() else { return None };
+        match self.generation.read(&StateKey::RequestBucket(window.newest)).as_deref() {
+            Some(Record::RequestBucket(bucket)) if bucket.count <= RECALLED_MAX => {}
+            _ => return None,
+        }
+        let prefix = StateKey::request_prefix(window.newest);
+        let rows = self.generation.db.scan(Column::State, &prefix, &prefix).ok()?;
+        let fingerprints = rows.map(|row| Some(self.fingerprint(&StateKey::decode(&row.ok()?.0).ok()?)));
+        Some((window.newest, fingerprints.collect::<Option<_>>()?))
     }
 
     /// Makes ready for the next batch; the last one is written or in the backlog by now.
@@ -135,5 +158,52 @@ impl StateRead for Ahead {
 
     fn runtime(&self, tenant: &TenantId, environment: &str) -> Option<Arc<RuntimeRules>> {
         self.generation.runtime(tenant, environment)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use assent_kernel::command::RequestId;
+    use assent_kernel::state::keys::{RequestBucketRecord, RequestRecord, RequestWindowRecord};
+    use assent_ledger::ids::Seq;
+
+    use super::*;
+    use crate::store::db::Db;
+    use crate::store::generation::Generation;
+
+    fn request(minute: u64, number: u8) -> (StateKey, Record) {
+        let id = RequestId::new(minute * 60_000, [number; 10]);
+        let (content, first_seq) = (Hash::default(), Seq(0));
+        let row = RequestRecord { content, first_seq, count: 1, order: 0, decided: None, ruled: None };
+        (StateKey::Request(minute, TenantId::system(), id, "caller".to_owned()), Record::Request(row))
+    }
+
+    fn put(db: &Db, rows: &[(StateKey, Record)]) {
+        let mut batch = db.batch();
+        rows.iter().for_each(|(key, record)| batch.put(Column::State, &key.encode(), &record.encode()).unwrap());
+        batch.write().unwrap();
+    }
+
+    #[test]
+    fn after_a_start_every_request_is_found_and_new_ones_of_a_short_minute_need_no_database() {
+        for (count, asks_the_database) in [(2, false), (RECALLED_MAX + 1, true)] {
+            let folder = tempfile::tempdir().unwrap();
+            let db = Db::open(folder.path(), true).unwrap();
+            let bucket = || Record::RequestBucket(RequestBucketRecord { count, digest: Hash::default() });
+            let window = Record::RequestWindow(RequestWindowRecord { oldest: 7, newest: 8, count });
+            let earlier = [request(7, 1), request(8, 1), request(8, 2)];
+            put(&db, &earlier);
+            put(&db, &[7, 8].map(|minute| (StateKey::RequestBucket(minute), bucket())));
+            put(&db, &[(StateKey::RequestWindow, window)]);
+            let generation = Arc::new(Generation::new(String::new(), db, Default::default()));
+            let mut ahead = Ahead::new(generation.clone(), Arc::default());
+            [7, 8].into_iter().for_each(|minute| ahead.note_request(minute, &request(minute, 3).0));
+            for (key, record) in &earlier {
+                assert_eq!(ahead.get(key).as_deref(), Some(record));
+            }
+            // Only a decider that asks the database sees a row that was written behind its back.
+            put(&generation.db, &[request(8, 4)]);
+            assert_eq!(ahead.get(&request(8, 4).0).is_some(), asks_the_database);
+        }
     }
 }
