@@ -1,5 +1,7 @@
 //! What a large ledger costs: filled under load, killed and started, and measured by turns with a small one.
 
+mod turns;
+
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -34,25 +36,13 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options, entries: 
     let busy = restarts(&mut large, Some(PHASE), options).await?;
     tokio::time::sleep(TOKENS_EXPIRE).await;
     let quiet = restarts(&mut large, None, options).await?;
-    let mut ratios = Vec::new();
-    for _ in 0..options.rounds {
-        let of_large = drive::run(&mut large, PHASE, options).await?.count;
-        (0..options.nodes).try_for_each(|node| large.pause(node))?;
-        let mut small = drive::cluster(&folder.join("small"), binaries.clone(), options).await?;
-        fill(&mut small, SMALL_ENTRIES, options).await?;
-        let of_small = drive::run(&mut small, PHASE, options).await?.count;
-        drive::remove(small).await?;
-        (0..options.nodes).try_for_each(|node| large.resume(node))?;
-        of_large.check().and(of_small.check())?;
-        ratios.push(of_large.rate() / of_small.rate());
-    }
+    let ratios = turns::beside_small(&mut large, &folder.join("small"), &binaries, options).await?;
     let size = large.leader_info().await?.size;
     large.wait_anchored(size).await?;
     large.stop_all().await?;
     Ok(format!(
         "{table}\n- ready after SIGKILL right behind full load, with a minute's tokens outstanding: {busy} s\n- when they have expired: {quiet} s\n\
-         - decisions/s ÷ those of a ledger of {SMALL_ENTRIES} entries: {}\n- the last snapshot under load: {snapshot}\n",
-        spread(ratios)
+         - decisions/s ÷ those of a ledger of {SMALL_ENTRIES} entries: {ratios}\n- the last snapshot under load: {snapshot}\n"
     ))
 }
 

@@ -64,6 +64,12 @@ impl Count {
         self.latency.merge(&other.latency);
     }
 
+    /// Adds a count that came after this one, with its time.
+    pub fn append(&mut self, later: &Count) {
+        self.merge(later);
+        self.elapsed += later.elapsed;
+    }
+
     /// Writes a second.
     pub fn rate(&self) -> f64 {
         self.written as f64 / self.elapsed.as_secs_f64()
@@ -137,6 +143,14 @@ mod tests {
             tokio::time::sleep(std::mem::take(&mut self.0)).await;
             count.written += batch as u64;
         }
+    }
+
+    #[test]
+    fn the_rate_of_several_turns_is_that_of_their_whole_time() {
+        let turn = |written, seconds| Count { written, elapsed: Duration::from_secs(seconds), ..Count::default() };
+        let mut all = turn(900, 1);
+        all.append(&turn(100, 3));
+        assert_eq!((all.written, all.rate() as u64), (1_000, 250));
     }
 
     #[tokio::test]
