@@ -9,18 +9,22 @@ use rustix::io::Errno;
 use rustix::process;
 use zeroize::Zeroizing;
 
+use crate::runtime::aside;
+
 /// Replaces `path` with `bytes`; `mode` are the permission bits.
 ///
 /// A crash before the rename leaves the old file (and a `.tmp` beside it, overwritten next time); after it, the new one. The folder is
 /// synced last, so that the rename itself cannot be lost after this returns.
 pub fn write_durably(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
-    let tmp = path.with_extension("tmp");
-    let mut file = OpenOptions::new().write(true).create(true).truncate(true).mode(mode).open(&tmp)?;
-    file.write_all(bytes)?;
-    file.sync_all()?;
-    drop(file);
-    fs::rename(&tmp, path)?;
-    sync_folder_of(path)
+    aside(|| {
+        let tmp = path.with_extension("tmp");
+        let mut file = OpenOptions::new().write(true).create(true).truncate(true).mode(mode).open(&tmp)?;
+        file.write_all(bytes)?;
+        file.sync_all()?;
+        drop(file);
+        fs::rename(&tmp, path)?;
+        sync_folder_of(path)
+    })
 }
 
 /// Makes a rename, creation or removal in the folder that holds `path` durable.
@@ -116,6 +120,21 @@ mod tests {
         assert!(refused.to_string().contains("another assentd runs on this folder"), "{refused}");
         drop(first);
         keep_to_oneself(folder.path()).unwrap();
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn a_write_that_the_disk_holds_up_lets_other_tasks_go_on() {
+        let folder = tempfile::tempdir().unwrap();
+        let (path, pipe) = (folder.path().join("cosigned"), folder.path().join("cosigned.tmp"));
+        // Opening a pipe waits for its reader.
+        assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+        let (tell, told) = std::sync::mpsc::channel();
+        tokio::spawn(async move {
+            tokio::spawn(async move { tell.send(()) });
+            write_durably(&path, b"promise", 0o600)
+        });
+        let went_on = told.recv_timeout(std::time::Duration::from_secs(30));
+        assert_eq!((fs::read(pipe).unwrap().as_slice(), went_on), (b"promise".as_slice(), Ok(())));
     }
 
     #[test]

@@ -25,6 +25,7 @@ pub mod receipts;
 pub mod renewal;
 pub mod rlog;
 pub mod room;
+pub mod runtime;
 pub mod seal;
 pub mod serve;
 pub mod store;

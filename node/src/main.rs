@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use assent_node::config::Config;
 use assent_node::identity::NodeIdentity;
-use assent_node::{backup, dev, serve};
+use assent_node::{backup, dev, runtime, serve};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use tracing_subscriber::EnvFilter;
 
@@ -151,11 +151,7 @@ fn run(cli: Cli) -> Result<(), String> {
             block_on(serve::run(config))
         }
         Some(Command::Init { config, out }) => init(&config, out.as_deref()),
-        Some(Command::Restore(args)) => {
-            let runtime =
-                tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(|e| e.to_string())?;
-            runtime.block_on(restore(&args))
-        }
+        Some(Command::Restore(args)) => runtime::start()?.block_on(restore(&args)),
         Some(Command::Config { command: ConfigCommand::Check { config } }) => check(&config),
         None if cli.dev.dev => {
             let DevArgs { data, port, idle_exit, detach, .. } = cli.dev;
@@ -184,7 +180,7 @@ fn check(path: &Path) -> Result<(), String> {
 }
 
 fn block_on(work: impl Future<Output = Result<(), assent_node::node::StartError>>) -> Result<(), String> {
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(|e| e.to_string())?;
+    let runtime = runtime::start()?;
     let done = runtime.block_on(work).map_err(|e| e.to_string());
     // A read of the archive that hangs, or a write that waits for room on the disk, must not keep the process: what counts is durable by now.
     runtime.shutdown_timeout(SHUTDOWN_MAX);

@@ -19,7 +19,6 @@ use assent_ledger::ids::NodeId;
 use openraft::EntryPayload;
 
 use super::ahead::Ahead;
-use super::aside::aside;
 use super::backlog::Backlog;
 use super::commit::{self, CommitError};
 use super::generation::Generation;
@@ -27,6 +26,7 @@ use super::load::Loaded;
 use super::{Store, View};
 use crate::cipher;
 use crate::raft::types::{BatchAnswer, Entry, LogId, StoredMembership};
+use crate::runtime::aside;
 
 /// How long to wait for room on the disk before a write is tried again.
 pub(super) const ROOM_PAUSE: Duration = Duration::from_millis(500);

@@ -11,7 +11,7 @@ use assent_kernel::rules::Rules;
 use assent_kernel::state::Compiled;
 use assent_ledger::hash::Hash;
 
-use super::aside::aside;
+use crate::runtime::aside;
 
 /// Bytes in memory after which the half that was not used lately is dropped.
 const HALF_BYTES_MAX: usize = 256 << 20;

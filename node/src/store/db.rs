@@ -10,9 +10,9 @@ use rocksdb::{
     WriteBatch, WriteOptions,
 };
 
-use super::aside::aside;
 use super::columns::Column;
 use super::tuning::{self, OPEN_FILES_MAX, families};
+use crate::runtime::aside;
 
 /// How long a process that ends may keep its database open, and how often that is looked at.
 const CLOSES_WITHIN: Duration = Duration::from_secs(10);

@@ -4,7 +4,7 @@
 use std::sync::PoisonError;
 
 use super::Store;
-use super::aside::aside;
+use crate::runtime::aside;
 
 /// Seconds of processor time that applying may take between two flushes.
 pub const UNFLUSHED_SECONDS_MAX: f64 = 0.6;

@@ -12,12 +12,12 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 use assent_ledger::map::opaque_tenant_id;
 
-use super::aside::aside;
 use super::columns::{Column, last_u64};
 use super::compiled::CompiledBundles;
 use super::db::{Db, DbError};
 use super::halves::Halves;
 use super::tenant_keys::OpenedKeys;
+use crate::runtime::aside;
 
 /// Compiled runtime layers kept in memory.
 const CACHED_RUNTIMES_MAX: usize = 4_096;

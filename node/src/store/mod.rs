@@ -2,7 +2,6 @@
 
 mod ahead;
 mod apply;
-mod aside;
 mod backlog;
 pub mod columns;
 pub mod commit;
@@ -233,7 +232,7 @@ impl Store {
         // A panic while applying ends the process (see `apply`), so a poisoned lock is never seen by anyone who goes on.
         let wait = || self.applier.lock().unwrap_or_else(PoisonError::into_inner);
         // A snapshot holds it while it links the tables.
-        self.applier.try_lock().unwrap_or_else(|_| aside::aside(wait))
+        self.applier.try_lock().unwrap_or_else(|_| crate::runtime::aside(wait))
     }
 
     fn announce(&self, loaded: &Loaded) {

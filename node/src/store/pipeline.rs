@@ -11,9 +11,9 @@ use tokio::sync::mpsc;
 
 use super::Store;
 use super::apply::{Decided, Read};
-use super::aside::aside;
 use super::backlog::Unwritten;
 use crate::raft::types::{BatchAnswer, Entry, LogId};
+use crate::runtime::aside;
 
 /// Fewer commands are applied where they arrive: waking other threads would take longer.
 const HANDED_OVER_FROM: usize = 16;

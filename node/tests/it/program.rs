@@ -100,3 +100,17 @@ fn a_node_without_its_files_ends_and_names_the_first() {
     let said = text(&output.stderr);
     assert!(said.contains("assentd: no node identity in data/node; run `assentd init` first"), "{said}");
 }
+
+#[test]
+fn a_wrong_number_of_threads_is_named() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("n1.toml"), CONFIG).unwrap();
+    for wrong in ["0", "-1", "two", "1.5", "500m", "100000"] {
+        let mut node = Command::new(env!("CARGO_BIN_EXE_assentd"));
+        node.current_dir(folder.path()).env("TOKIO_WORKER_THREADS", wrong).args(["run", "--config", "n1.toml"]);
+        let output = node.output().unwrap();
+        assert_eq!(output.status.code(), Some(1), "{output:?}");
+        let said = text(&output.stderr);
+        assert!(said.contains(&format!("TOKIO_WORKER_THREADS is \"{wrong}\"; set it to a whole number")), "{said}");
+    }
+}
