@@ -10,7 +10,7 @@ const THREADS: &str = "TOKIO_WORKER_THREADS";
 /// Above the cores of any machine. tokio panics when the system refuses a thread.
 const THREADS_MAX: usize = 4_096;
 
-/// The runtime of `assentd`. Errors: the environment names no number of threads, or the system gives none.
+/// The runtime of `assentd`. Errors: the environment names no number of threads, or no file handle is left.
 pub fn start() -> Result<Runtime, String> {
     let cores = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let threads = threads(&std::env::var_os(THREADS).unwrap_or_default().to_string_lossy(), cores)?;
