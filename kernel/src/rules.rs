@@ -39,6 +39,8 @@ pub struct Rules {
     pub payloads_share_rows: bool,
     /// A leader may propose batches that leave out what calls repeat. Programs without version 10 cannot read them.
     pub batches_are_compact: bool,
+    /// A store may keep new requests and outstanding decisions apart from the other records. Programs without version 11 cannot open it.
+    pub state_is_split: bool,
 }
 
 impl Rules {
@@ -58,6 +60,7 @@ impl Rules {
             entries_share_rows: version >= 9,
             payloads_share_rows: version >= 10,
             batches_are_compact: version >= 10,
+            state_is_split: version >= 11,
         }
     }
 }

@@ -1,5 +1,7 @@
 //! Invariant: deciding ahead of the store changes nothing, and neither does a crash that loses what was not flushed.
 
+mod split;
+
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 

@@ -1,9 +1,9 @@
-//! The column families: what is kept where, and how its keys are written. Names and key layouts are persisted: append only.
+//! The columns: what is kept where, and how its keys are written. Names and key layouts are persisted: append only.
 
 use assent_ledger::ids::{Seq, TenantId, TenantSeq, TreeSize};
 use assent_ledger::tree::NodeAddress;
 
-/// A column family.
+/// Rows of one sort, in the order of their keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Column {
     /// Last applied log id, membership, the ledger's head.
@@ -31,7 +31,7 @@ pub enum Column {
 }
 
 impl Column {
-    /// Every column family.
+    /// Every column.
     pub const ALL: [Column; 11] = [
         Column::Meta,
         Column::Entries,
@@ -46,7 +46,7 @@ impl Column {
         Column::Seals,
     ];
 
-    /// Its name in RocksDB.
+    /// The name of its family in RocksDB.
     pub const fn name(self) -> &'static str {
         match self {
             Column::Meta => "meta",
@@ -74,6 +74,8 @@ pub mod meta {
     pub const HEAD: &[u8] = b"head";
     /// The ledger's origin: a node refuses another ledger's data.
     pub const ORIGIN: &[u8] = b"origin";
+    /// From where on requests and outstanding decisions lie in families of their own; absent before kernel version 11.
+    pub const SPLIT: &[u8] = b"split";
 }
 
 /// `Column::Entries`.

@@ -4,11 +4,12 @@ use assent_kernel::codec::Writer;
 use assent_kernel::event::EventBody;
 use assent_kernel::machine::{AppliedBatch, encode_tenant_head};
 use assent_kernel::rules::{Rules, version_in_force};
-use assent_kernel::state::StateKey;
+use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::TreeSize;
 
 use super::columns::{Column, entry_key, meta, seal_key};
 use super::db::{Batch, DbError};
+use super::families::Split;
 use super::generation::Generation;
 use super::seals::{AnchoredRow, CosignedRow, SealRow};
 use super::secrets::StorageKey;
@@ -45,6 +46,12 @@ pub fn commit(
     log_id: &LogId,
 ) -> Result<(), CommitError> {
     let mut batch = generation.db.batch_of(applied.entries.len() * USUAL_ENTRY_BYTES);
+    let rules = Rules::of(version_in_force(generation));
+    if !rules.state_is_split
+        && let Some(split) = split_by(applied, generation)
+    {
+        batch.split(split)?;
+    }
     for bucket in &applied.dropped_buckets {
         let from = StateKey::request_prefix(*bucket);
         let to = StateKey::request_prefix(bucket.saturating_add(1));
@@ -64,7 +71,6 @@ pub fn commit(
     for entry in &applied.entries {
         batch.put(Column::Entries, &entry_key(entry.seq), &entry.leaf)?;
     }
-    let rules = Rules::of(version_in_force(generation));
     let keyring = TenantKeyring { generation, storage_key, new: &applied.tenant_keys };
     payloads::put(&mut batch, &keyring, applied, rules.payloads_share_rows)?;
     if rules.entries_share_rows {
@@ -83,6 +89,18 @@ pub fn commit(
     batch.write()?;
     generation.remember(&applied.state);
     Ok(())
+}
+
+/// The split, if this batch brings a version into force that has one. It lies behind every request and decision that is stored.
+fn split_by(applied: &AppliedBatch, before: &Generation) -> Option<Split> {
+    applied.state.iter().find(|(_, record)| {
+        matches!(record.as_deref(), Some(Record::Ledger(ledger)) if Rules::of(ledger.kernel_version).state_is_split)
+    })?;
+    let minute = match before.get(&StateKey::RequestWindow).as_deref() {
+        Some(Record::RequestWindow(window)) => window.newest + 1,
+        _ => 0,
+    };
+    Some(Split::at(minute, applied.entries.first()?.seq.0))
 }
 
 /// Records that a Raft entry without commands was applied.

@@ -7,6 +7,7 @@ pub mod columns;
 pub mod commit;
 pub mod compiled;
 pub mod db;
+mod families;
 pub mod flushing;
 pub mod generation;
 mod halves;

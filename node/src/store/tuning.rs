@@ -1,11 +1,9 @@
 //! RocksDB's settings, by how each column's keys arrive.
 
-use rocksdb::{
-    BlockBasedIndexType, BlockBasedOptions, Cache, ColumnFamilyDescriptor, DBCompactionStyle, DBCompressionType,
-    Options,
-};
+use rocksdb::{BlockBasedIndexType, BlockBasedOptions, Cache, DBCompactionStyle, DBCompressionType, Options};
 
 use super::columns::Column;
+use super::families::Family;
 
 /// Memory for cached blocks, in bytes, for all column families together.
 const BLOCK_CACHE_BYTES: usize = 64 << 20;
@@ -38,10 +36,24 @@ pub(super) fn options() -> Options {
     options
 }
 
-/// The column families with one cache for all.
-pub(super) fn families() -> [ColumnFamilyDescriptor; Column::ALL.len()] {
-    let cache = Cache::new_lru_cache(BLOCK_CACHE_BYTES);
-    Column::ALL.map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(column, &cache)))
+/// One for all families of a database.
+pub(super) fn cache() -> Cache {
+    Cache::new_lru_cache(BLOCK_CACHE_BYTES)
+}
+
+pub(super) fn family_options(family: Family, cache: &Cache) -> Options {
+    let mut options = column_options(if let Family::Of(column) = family { column } else { Column::State }, cache);
+    match family {
+        Family::Of(_) => {}
+        // Tenants interleave within a minute, and only there. One compaction takes about a minute of full load, and so writes a row once.
+        Family::Requests => {
+            compact_at(&mut options, 48);
+            options.set_max_bytes_for_level_base(TABLE_BYTES * 3 / 2);
+        }
+        // A start reads all of these, with the deleted ones that no compaction has met yet.
+        Family::Outstanding => compact_at(&mut options, 16),
+    }
+    options
 }
 
 fn column_options(column: Column, cache: &Cache) -> Options {
@@ -83,7 +95,7 @@ fn column_options(column: Column, cache: &Cache) -> Options {
         Column::Payloads | Column::Nodes | Column::RunIndex | Column::TenantIndex => merge_at(&mut options, 10),
         // Each call has a row here, and few are read. Twice the sorted runs halve how often a row is written anew.
         Column::PayloadKeys => merge_at(&mut options, 20),
-        // Each flush overlaps all of the uppermost level, which therefore is small. Requests and decisions arrive in their order: their short
+        // Flushes overlap the uppermost level, which therefore is small. Requests and decisions arrive in their order: their short
         // tables move down from there without being written anew. Two levels hold a full window of requests.
         Column::State => {
             options.set_level_zero_file_num_compaction_trigger(8);
@@ -100,9 +112,14 @@ fn column_options(column: Column, cache: &Cache) -> Options {
     options
 }
 
-/// Keeps a column in sorted runs, and merges some when it has so many. Writers wait only when merging is far behind.
+/// Keeps a column in sorted runs, and merges some when it has so many.
 fn merge_at(options: &mut Options, runs: i32) {
     options.set_compaction_style(DBCompactionStyle::Universal);
+    compact_at(options, runs);
+}
+
+/// Writers wait only when compaction is far behind.
+fn compact_at(options: &mut Options, runs: i32) {
     options.set_level_zero_file_num_compaction_trigger(runs);
     options.set_level_zero_slowdown_writes_trigger(runs + 10);
     options.set_level_zero_stop_writes_trigger(runs + 26);
