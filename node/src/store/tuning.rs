@@ -18,6 +18,9 @@ pub(super) const OPEN_FILES_MAX: i32 = 256;
 const TABLE_BYTES: u64 = 64 << 20;
 /// Size of RocksDB's list of tables, in bytes, from which on it is written anew. Unlike a table it differs in every snapshot.
 const MANIFEST_BYTES: usize = 1 << 20;
+/// Age from which a table of outstanding decisions is written anew. Calls that all end before their flush leave a table of deletions that
+/// overlaps no other: RocksDB would move it down as it is, and keep it for ever.
+const OUTSTANDING_TABLE_SECONDS: u64 = 600;
 /// A compaction ends a table where the first byte of the keys changes, which in the state is a record's kind.
 const TABLES_OF_ONE_KIND: &str = "sst_partitioner_factory={id=SstPartitionerFixedPrefixFactory;length=1}";
 
@@ -51,7 +54,10 @@ pub(super) fn family_options(family: Family, cache: &Cache) -> Options {
             options.set_max_bytes_for_level_base(TABLE_BYTES * 3 / 2);
         }
         // A start reads all of these, with the deleted ones that no compaction has met yet.
-        Family::Outstanding => compact_at(&mut options, 16),
+        Family::Outstanding => {
+            compact_at(&mut options, 16);
+            options.set_periodic_compaction_seconds(OUTSTANDING_TABLE_SECONDS);
+        }
     }
     options
 }

@@ -1,3 +1,5 @@
+//! What RocksDB does under our settings, and that a split state is one column.
+
 use assent_kernel::state::StateKey;
 
 use super::*;
@@ -177,4 +179,31 @@ fn a_database_that_has_lost_a_family_of_its_split_is_not_opened() {
     db.inner.drop_cf(Family::Outstanding.name()).unwrap();
     drop(db);
     assert_eq!(Db::open(folder.path(), false).err().unwrap().message, "column family outstanding is missing");
+}
+
+#[test]
+fn decisions_that_end_before_their_flush_leave_no_table_for_long() {
+    let folder = tempfile::tempdir().unwrap();
+    let db = Db::open(folder.path(), true).unwrap();
+    write_split(&db, &[]);
+    for seq in 1..=20 {
+        let mut batch = db.batch();
+        batch.delete(Column::State, &StateKey::Outstanding(seq).encode()).unwrap();
+        batch.write().unwrap();
+        db.flush().unwrap();
+    }
+    let files = std::fs::read_dir(folder.path()).unwrap().map(|file| file.unwrap().path());
+    let newest = files.filter(|path| path.file_name().unwrap().to_string_lossy().starts_with("OPTIONS-")).max();
+    let settings = std::fs::read_to_string(newest.unwrap()).unwrap();
+    let mut own = settings.lines().skip_while(|line| *line != r#"[CFOptions "outstanding"]"#).map(str::trim);
+    assert_eq!(own.find_map(|line| line.strip_prefix("periodic_compaction_seconds=")), Some("600"));
+    let deletions = || db.inner.live_files().unwrap().iter().map(|table| table.num_deletions).sum::<u64>();
+    assert!(deletions() > 0);
+    // The test cannot wait ten minutes. RocksDB looks at the age of tables when settings or tables change.
+    let (family, until) = (db.handle(Family::Outstanding).unwrap(), Instant::now() + Duration::from_secs(30));
+    while deletions() > 0 && Instant::now() < until {
+        db.inner.set_options_cf(&family, &[("periodic_compaction_seconds", "1")]).unwrap();
+        sleep(Duration::from_millis(200));
+    }
+    assert_eq!(deletions(), 0);
 }
