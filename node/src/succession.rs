@@ -10,7 +10,7 @@ use openraft::RaftMetrics;
 use openraft::async_runtime::watch::WatchReceiver;
 
 use crate::node::Node;
-use crate::raft::types::TypeConfig;
+use crate::raft::types::{TypeConfig, Vote};
 
 /// How long a handed-over leadership may take to be taken up.
 const TAKEN_WITHIN: Duration = Duration::from_secs(3);
@@ -22,6 +22,9 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// Why nobody can take over.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NoSuccessor {
+    /// The node that is to hand over does not lead.
+    #[error("this node does not lead any more; look who leads before trying again")]
+    Follows,
     /// The node leads.
     #[error("node {0} leads already")]
     Leads(NodeId),
@@ -38,7 +41,7 @@ pub enum NoSuccessor {
 
 /// Who is to lead next: the asked voter, or else the one that is furthest. Only one that is `fit` is chosen: a leader that hands over takes
 /// no more writes, whether the other takes up or not.
-pub fn successor(
+fn successor(
     metrics: &RaftMetrics<TypeConfig>,
     asked: Option<NodeId>,
     fit: impl Fn(u64) -> bool,
@@ -59,10 +62,29 @@ pub fn successor(
 }
 
 impl Node {
-    /// Whether a node can take over, as far as this one knows.
-    pub fn is_fit_to_lead(&self, node: u64) -> bool {
-        let peers = self.network().peers();
-        peers.answered_within(node, self.config().raft.lately()) && !peers.declines(node)
+    /// Who is to lead after this node: the asked voter, or else the furthest that would.
+    ///
+    /// The leader asks its choice first. The last heartbeat may be older than that node's fence or restart, and a handover that is refused
+    /// stops all writes until the next election.
+    pub async fn choose_successor(&self, asked: Option<NodeId>) -> Result<u64, NoSuccessor> {
+        let (network, timing) = (self.network(), &self.config().raft);
+        let mut unfit = BTreeSet::new();
+        loop {
+            let metrics = self.raft_metrics();
+            if metrics.current_leader != Some(self.id().0) {
+                return Err(NoSuccessor::Follows);
+            }
+            let fit = |node| !unfit.contains(&node) && network.peers().answered_within(node, timing.lately());
+            let to = successor(&metrics, asked, fit)?;
+            let member = metrics.membership_config.get_node(&to).ok_or(NoSuccessor::NoVoter(NodeId(to)))?;
+            let (connection, patience) = (network.connect(to, member), Duration::from_millis(timing.election_ms_max));
+            // The vote in the metrics is the one on disk, which may still be that of the leader before.
+            let vote = Vote::new_committed(metrics.current_term, metrics.id);
+            if tokio::time::timeout(patience, connection.would_lead(vote)).await == Ok(true) {
+                return Ok(to);
+            }
+            unfit.insert(to);
+        }
     }
 
     /// Whether this node leads and has heard from a majority of the voters lately.
@@ -89,12 +111,9 @@ impl Node {
 
     /// Whether another voter is asked next.
     async fn hand_over_once(&self) -> bool {
-        let metrics = self.raft_metrics();
-        if metrics.current_leader != Some(self.id().0) {
-            return false;
-        }
-        let to = match successor(&metrics, None, |node| self.is_fit_to_lead(node)) {
+        let to = match self.choose_successor(None).await {
             Ok(to) => to,
+            Err(NoSuccessor::Follows) => return false,
             Err(error) => {
                 tracing::warn!(%error, "leadership is not handed over");
                 return false;

@@ -7,16 +7,22 @@ use assent_chaos_tests::support::health;
 use assent_chaos_tests::support::hosted_node::HostedNode;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster};
 use assent_client::Deadline;
+use assent_node::succession::NoSuccessor;
+
+/// Restarts a node with the mark of a fence.
+async fn fence(real: &mut RealCluster, node: usize) {
+    let mark = real.cluster.node(node).unwrap().data_dir.join("node/fenced");
+    real.cluster.stop(node).await.unwrap();
+    std::fs::write(mark, "a test\n").unwrap();
+    real.cluster.start(node).unwrap();
+    real.cluster.wait_node_answering(node).await.unwrap();
+}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nobody_hands_over_to_a_fenced_node() {
     let mut real = RealCluster::create("fenced-heir", |_| ()).await;
-    let fenced = real.cluster.node(1).unwrap();
-    let (mark, id) = (fenced.data_dir.join("node/fenced"), fenced.id.to_string());
-    real.cluster.stop(1).await.unwrap();
-    std::fs::write(mark, "a test\n").unwrap();
-    real.cluster.start(1).unwrap();
-    real.cluster.wait_node_answering(1).await.unwrap();
+    let id = real.cluster.node(1).unwrap().id.to_string();
+    fence(&mut real, 1).await;
 
     for leader in [0, 2, 0, 2] {
         real.make_leader(leader).await;
@@ -29,6 +35,7 @@ async fn nobody_hands_over_to_a_fenced_node() {
         let handed = log.lines().rfind(|line| line.contains("leadership handed over")).expect(&log);
         assert!(!handed.contains(&id), "{handed}");
         real.cluster.start(leader).unwrap();
+        health::wait(real.cluster.node(leader).unwrap().ports.http, "/health/ready", "\"ready\":true").await;
         load.more(50).await;
         load.stop().await;
     }
@@ -45,6 +52,28 @@ async fn refuses_to_transfer(real: &RealCluster, id: &str) {
         }
         assert!(Instant::now() < until, "{error}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_asks_its_successor_and_does_not_go_by_the_last_heartbeat() {
+    let mut real = RealCluster::create("asked-heir", |_| ()).await;
+    let [fenced, healthy] = [1, 2].map(|node| real.cluster.node(node).unwrap().id);
+    real.cluster.stop(0).await.unwrap();
+    let hosted = HostedNode::start(&real.cluster.node(0).unwrap().config).await;
+    fence(&mut real, 1).await;
+    real.make_leader(0).await;
+    let load = real.load(1);
+    load.more(10).await;
+    load.stop().await;
+
+    let peers = hosted.node.network().peers();
+    for (asked, chosen) in [(Some(fenced), Err(NoSuccessor::Unfit(fenced))), (None, Ok(healthy.0))] {
+        // What both may have said before a restart.
+        peers.set_declines(fenced.0, false);
+        peers.set_declines(healthy.0, true);
+        assert_eq!(hosted.node.choose_successor(asked).await, chosen);
+    }
+    hosted.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

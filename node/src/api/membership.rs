@@ -21,7 +21,6 @@ use super::place::Place;
 use super::{Api, auth, convert, forward, must_be_operator};
 use crate::outcome::ApiError;
 use crate::raft::types::{Member, StoredMembership, TypeConfig};
-use crate::succession::successor;
 
 /// A node may become a voter when it lacks at most this many Raft entries: a voter without data would hold up every commit.
 const VOTER_LAG_MAX: u64 = 1000;
@@ -154,10 +153,8 @@ impl Api {
     async fn transfer_to(&self, asked: Option<NodeId>) -> Result<MembershipResponse, ApiError> {
         let raft = self.node.raft();
         let mut watched = raft.metrics();
-        let metrics = self.node.raft_metrics();
-        let fit = |node| self.node.is_fit_to_lead(node);
-        let to = successor(&metrics, asked, fit).map_err(|error| ApiError::conflict(error.to_string()))?;
-        let log_index = metrics.last_log_index.unwrap_or(0);
+        let to = self.node.choose_successor(asked).await.map_err(|error| ApiError::conflict(error.to_string()))?;
+        let log_index = self.node.raft_metrics().last_log_index.unwrap_or(0);
         raft.trigger()
             .transfer_leader(to)
             .await

@@ -215,6 +215,12 @@ impl PeerConnection {
         self.checked(&vote, answer)
     }
 
+    /// Whether the node answers a heartbeat of the leader that `vote` made, and says that it would lead.
+    pub async fn would_lead(&self, vote: Vote) -> bool {
+        let beat = AppendEntriesRequest { vote, prev_log_id: None, entries: Vec::new(), leader_commit: None };
+        matches!(self.heartbeat(beat).await, Ok(Ok(_))) && !self.network.peers.declines(self.target)
+    }
+
     /// Opens the stream of log entries. Its answers say when one is owed for too long.
     async fn append_stream<S>(
         &self,
