@@ -18,6 +18,8 @@ pub(super) const OPEN_FILES_MAX: i32 = 256;
 const TABLE_BYTES: u64 = 64 << 20;
 /// Size of RocksDB's list of tables, in bytes, from which on it is written anew. Unlike a table it differs in every snapshot.
 const MANIFEST_BYTES: usize = 1 << 20;
+/// RocksDB tells of every flush in its file `LOG`, and without a limit begins a new one only at a start.
+const DIAGNOSTICS_BYTES: usize = 8 << 20;
 /// Age from which a table of outstanding decisions is written anew. Calls that all end before their flush leave a table of deletions that
 /// overlaps no other: RocksDB would move it down as it is, and keep it for ever.
 const OUTSTANDING_TABLE_SECONDS: u64 = 600;
@@ -34,6 +36,7 @@ pub(super) fn options() -> Options {
     options.set_db_write_buffer_size(UNFLUSHED_BYTES_MAX);
     options.set_max_background_jobs(2);
     options.set_keep_log_file_num(4);
+    options.set_max_log_file_size(DIAGNOSTICS_BYTES);
     options.set_max_open_files(OPEN_FILES_MAX);
     options.set_max_manifest_file_size(MANIFEST_BYTES);
     options
