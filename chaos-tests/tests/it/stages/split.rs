@@ -49,6 +49,29 @@ fn has_new_families(store: &Store, data_dir: &Path) -> bool {
     std::fs::read(folder.join(current.trim_end())).unwrap().windows(8).any(|name| name == b"requests")
 }
 
+/// Whether a family has rows on disk. RocksDB writes the family's name into each table.
+fn has_table_of(family: &str, store: &Store, data_dir: &Path) -> bool {
+    store.sync().unwrap();
+    let files = std::fs::read_dir(data_dir.join("db").join(&store.view().name)).unwrap();
+    let tables = files.map(|file| file.unwrap().path()).filter(|path| path.extension().is_some_and(|e| e == "sst"));
+    // A compaction may have removed a table since it was listed.
+    let mut tables = tables.filter_map(|path| std::fs::read(path).ok());
+    tables.any(|bytes| bytes.windows(family.len()).any(|name| name == family.as_bytes()))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_next_decision_and_the_requests_of_the_next_minute_lie_in_the_new_families() {
+    let (folder, mut author, mut oracle) = (tempfile::tempdir().unwrap(), Author::new(12), Oracle::new());
+    let store = open_store(folder.path());
+    let filled = || ["outstanding", "requests"].map(|family| has_table_of(family, &store, folder.path()));
+    let founding = author.founding_under(10, &[1, 2, 3]);
+    apply(&store, oracle.commit([founding, vec![allowed(&mut author, 0)]].concat())).await;
+    apply(&store, oracle.commit(vec![activation(&mut author)])).await;
+    assert_eq!(filled(), [false, false]);
+    apply(&store, oracle.commit(vec![allowed(&mut author, 1)])).await;
+    assert_eq!(filled(), [true, true]);
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn requests_and_decisions_of_both_sides_are_found_and_forgotten() {
     let (folder, mut author, mut oracle) = (tempfile::tempdir().unwrap(), Author::new(11), Oracle::new());
