@@ -4904,6 +4904,10 @@ pub struct CallContext {
     /// The agent enforces in its own process.
     #[prost(bool, tag = "14")]
     pub cooperative: bool,
+    /// Absolute directories that all name the directory against which the enforcement point resolves relative paths: at most 4, of
+    /// at most 1,024 bytes each. Cannot be combined with token_audience. Kernel version 12.
+    #[prost(string, repeated, tag = "15")]
+    pub path_roots: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// Where data came from.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

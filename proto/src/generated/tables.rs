@@ -647,6 +647,7 @@ Field { name: "tool_idempotency_key", number: 11, kind: Kind::String, label: Lab
 Field { name: "claims", number: 12, kind: Kind::Message(&CLAIM), label: Label::Repeated, choice: None, doc: "Digests of what the agent consists of." },
 Field { name: "fulfils", number: 13, kind: Kind::Message(&OBLIGATIONS), label: Label::Single, choice: None, doc: "Obligations that the enforcement point can fulfil; absent when it does not say." },
 Field { name: "cooperative", number: 14, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The agent enforces in its own process." },
+Field { name: "path_roots", number: 15, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Absolute directories that all name the directory against which the enforcement point resolves relative paths: at most 4, of at most 1,024 bytes each. Cannot be combined with token_audience. Kernel version 12." },
 ] };
 /// `TaintLabel`.
 pub static TAINT_LABEL: Message = Message {

@@ -137,6 +137,7 @@ class CallContext(TypedDict, total=False):
     on_behalf_of: list[str]
     orm_risk_score_milli: int
     parent_decision: str
+    path_roots: list[str]
     source_labels: list[str]
     span_id: str
     taint: list[TaintLabel]
