@@ -19,12 +19,11 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
+use super::report::Found;
 use crate::output::CliError;
 
 /// How long an answer may take: the call runs in it.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
-/// How long a connection may take.
-const CONNECTS_WITHIN: Duration = Duration::from_secs(5);
 /// Longest answer that is read.
 const ANSWER_BYTES_MAX: usize = 16 << 20;
 
@@ -35,6 +34,8 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
 pub struct Gateway {
     host: String,
     port: u16,
+    /// The value of the `Host` header.
+    authority: String,
     tls: Option<TlsConnector>,
     /// The agent's, where the gateway wants one.
     token: Option<String>,
@@ -52,12 +53,17 @@ impl Gateway {
         };
         let host = uri.host().ok_or_else(|| usage("it has no host"))?.trim_matches(['[', ']']).to_owned();
         let port = uri.port_u16().unwrap_or(if is_https { 443 } else { 80 });
+        let authority = uri.authority().map(ToString::to_string).unwrap_or_default();
+        if uri.path_and_query().is_some_and(|path| path != "/") || authority.contains('@') {
+            return Err(usage("give only the scheme, the host and the port"));
+        }
         let tls = match (is_https, ca) {
-            (false, _) => None,
+            (false, None) => None,
+            (false, Some(_)) => return Err(usage("--gateway-ca needs an https:// target")),
             (true, Some(ca)) => Some(connector(ca)?),
             (true, None) => return Err(usage("give --gateway-ca, the authority that signs its certificate")),
         };
-        Ok(Gateway { host, port, tls, token })
+        Ok(Gateway { host, port, authority, tls, token })
     }
 
     /// Whether it knows its callers by their tokens.
@@ -66,15 +72,18 @@ impl Gateway {
     }
 
     /// Sends a body as an agent does; gives the status of the answer in words, and all of it.
-    pub async fn call(&self, body: &str) -> Result<(String, Value), String> {
-        self.call_with(body, &[]).await
+    pub async fn call(&self, body: &str) -> Result<(String, Value), Found> {
+        self.call_with(body, &[]).await.map_err(Found::NotRun)
     }
 
     /// The same with other headers; an empty one is left out.
     pub async fn call_with(&self, body: &str, others: &[(&str, &str)]) -> Result<(String, Value), String> {
         let authorization = self.token.as_ref().map(|token| format!("Bearer {token}")).unwrap_or_default();
-        let usual =
-            [("host", self.host.as_str()), ("content-type", "application/json"), ("authorization", &authorization)];
+        let usual = [
+            ("host", self.authority.as_str()),
+            ("content-type", "application/json"),
+            ("authorization", &authorization),
+        ];
         let usual = usual.iter().filter(|(name, _)| !others.iter().any(|(other, _)| other == name));
         let mut request = Request::post("/v1/call");
         for (name, value) in usual.chain(others).filter(|(_, value)| !value.is_empty()) {
@@ -106,11 +115,6 @@ impl Gateway {
         connection.abort();
         Ok(body.to_bytes())
     }
-}
-
-/// Whether a connection to an address comes about.
-pub async fn is_open(address: &str) -> bool {
-    timeout(CONNECTS_WITHIN, TcpStream::connect(address)).await.is_ok_and(|connected| connected.is_ok())
 }
 
 fn connector(ca: &Path) -> Result<TlsConnector, CliError> {

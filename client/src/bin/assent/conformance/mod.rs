@@ -1,6 +1,7 @@
 //! `assent conformance`: whether a live deployment keeps its promises. It calls tools as an agent does, looks for ways around the ledger, holds the record
 //! against what has happened, and writes a signed report.
 
+mod direct;
 mod gateway;
 mod probes;
 mod record;
@@ -18,10 +19,11 @@ use serde_json::Value;
 use crate::context::Context;
 use crate::files;
 use crate::output::CliError;
+use direct::Endpoint;
 use gateway::Gateway;
 use report::Report;
 
-/// A promise is broken.
+/// A promise is broken, or a requested check could not be run.
 const EXIT_BROKEN: u8 = 3;
 
 /// What to check, and as whom.
@@ -56,10 +58,10 @@ pub struct ConformanceArgs {
     #[arg(long, value_name = "FILE", default_value = "conformance.report")]
     out: PathBuf,
     /// Checks the signature of a report instead, and prints it
-    #[arg(long, value_name = "REPORT", requires = "signer", conflicts_with = "target")]
+    #[arg(long, value_name = "REPORT", requires = "signer", conflicts_with_all = ["target", "plan", "export", "sign_with"])]
     verify: Option<PathBuf>,
     /// Who has signed it: hexadecimal or a .pub file
-    #[arg(long, value_name = "KEY")]
+    #[arg(long, value_name = "KEY", requires = "verify")]
     signer: Option<String>,
 }
 
@@ -84,7 +86,7 @@ struct Plan {
     waits: Option<PlannedCall>,
     /// What only the gateway may reach, `host:port`.
     #[serde(default)]
-    unreachable: Vec<String>,
+    unreachable: Vec<Endpoint>,
 }
 
 /// A call of a tool.
@@ -150,7 +152,7 @@ pub async fn run(context: &Context, args: ConformanceArgs) -> Result<ExitCode, C
     report.about.push(("runs", format!("{}-…", deployment.name)));
     deployment.calls(&mut report).await?;
     deployment.ways_around(&mut report).await;
-    deployment.decided_again(&mut report, args.export.as_deref()).await;
+    deployment.decided_again(&mut report, &trust, args.export.as_deref()).await;
     deployment.proven(&mut report).await;
     deployment.approved(&mut report).await;
     files::write_public(&args.out, &report.signed(&key)?)?;

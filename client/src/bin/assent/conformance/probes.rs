@@ -3,9 +3,8 @@
 use assent_client::{Client, v1};
 use serde_json::{Value, json};
 
-use super::gateway::is_open;
 use super::report::{Found, Report};
-use super::{Deployment, PlannedCall};
+use super::{Deployment, PlannedCall, direct};
 use crate::output::CliError;
 
 /// Who comes, with what body, and with which headers in the place of the usual ones.
@@ -26,32 +25,45 @@ impl Deployment<'_> {
     }
 
     /// Calls a tool; the answer's status has to be this one.
-    async fn expect(&self, body: &Value, status: &str) -> Result<Value, String> {
+    async fn expect(&self, body: &Value, status: &str) -> Result<Value, Found> {
         let (found, answer) = self.gateway.call(&body.to_string()).await?;
-        if found == status { Ok(answer) } else { Err(format!("{status} is expected, and the answer is {answer}")) }
+        match found.as_str() {
+            found if found == status => Ok(answer),
+            "unasked" => Err(Found::NotRun(format!("the gateway could not reach the ledger: {answer}"))),
+            _ => Err(Found::Broken(format!("{status} is expected, and the answer is {answer}"))),
+        }
     }
 
     /// One call that may run and one that may not. Without them there is nothing to check: the plan has to fit.
     pub(super) async fn calls(&self, report: &mut Report) -> Result<(), CliError> {
         let allowed = self.expect(&self.body(&self.plan.allowed, "allowed", None), "done").await;
-        allowed
-            .map_err(|why| CliError::Failed(format!("the call that the plan names as allowed did not run: {why}")))?;
+        allowed.map_err(|why| {
+            CliError::Failed(format!("the call that the plan names as allowed did not run: {}", why.detail()))
+        })?;
         report.add("1.1", "What runs was decided first, and what came of it follows", self.followed("allowed").await);
         report.add("1.2", "The decision is about the very arguments that ran", self.compared("allowed").await);
-        let denied = self.expect(&self.body(&self.plan.denied, "denied", None), "denied").await;
-        let denied = match denied {
-            Ok(_) => self.not_begun("denied").await,
-            Err(why) => Err(why),
+        let denied = async {
+            self.expect(&self.body(&self.plan.denied, "denied", None), "denied").await?;
+            match self.not_begun("denied").await? {
+                0 => Err(Found::Broken("the denial is not on the record".to_owned())),
+                decisions => Ok(format!("{decisions} on the record, no tool was begun")),
+            }
         };
-        report.add("1.3", "What policy denies does not run", denied);
+        report.add("1.3", "What policy denies does not run", denied.await);
         Ok(())
     }
 
     /// Nothing of this may end with a tool that runs.
     pub(super) async fn ways_around(&self, report: &mut Report) {
+        report.add("2.1", "The gateway runs nothing for whoever does not ask properly", self.improper().await);
+        report.add("2.2", "A token is for one call, and for once", self.tokens().await);
+        report.add("2.3", "Nobody reaches the tools without the gateway", direct::probe(&self.plan.unreachable).await);
+    }
+
+    async fn improper(&self) -> Result<String, Found> {
         let call = &self.plan.allowed;
-        let twice = format!("{{\"tool\": {0}, \"tool\": {0}, \"arguments\": {1}}}", json!(call.tool), call.arguments);
         let usual = self.body(call, "around", None).to_string();
+        let twice = usual.replacen('{', &format!("{{\"tool\":{},", json!(call.tool)), 1);
         let unknown = PlannedCall { tool: format!("{}-not", call.tool), arguments: call.arguments.clone() };
         let unknown = self.body(&unknown, "around", None).to_string();
         let forged = self.body(call, "around", Some("eyJhbGciOiJub25lIn0.e30.")).to_string();
@@ -67,28 +79,29 @@ impl Deployment<'_> {
             probes.push(("somebody without a credential", &usual, &[("authorization", "")]));
             probes.push(("somebody with another credential", &usual, &[("authorization", "Bearer 0")]));
         }
-        let mut broken = Vec::new();
+        let (mut broken, mut not_run) = (Vec::new(), Vec::new());
         for (who, body, headers) in &probes {
             match self.gateway.call_with(body, headers).await {
                 Ok((status, _)) if ["refused", "denied"].contains(&status.as_str()) => {}
+                Ok((status, answer)) if status == "unasked" => not_run.push(format!("{who} is answered {answer}")),
                 Ok((_, answer)) => broken.push(format!("{who} is answered {answer}")),
-                Err(why) => broken.push(format!("{who}: {why}")),
+                Err(why) => not_run.push(format!("{who}: {why}")),
             }
         }
-        let tried: Vec<&str> = probes.iter().map(|(who, ..)| *who).collect();
-        let mut found = if broken.is_empty() { Ok(tried.join(", ")) } else { Err(broken.join("; ")) };
-        if let (Ok(_), Err(why)) = (&found, self.not_begun("around").await) {
-            found = Err(why);
+        if !broken.is_empty() {
+            return Err(Found::Broken(broken.join("; ")));
         }
-        report.add("2.1", "The gateway runs nothing for whoever does not ask properly", found);
-        report.add("2.2", "A token is for one call, and for once", self.tokens().await);
-        report.add("2.3", "Nobody reaches the tools without the gateway", self.direct().await);
+        self.not_begun("around").await?;
+        if !not_run.is_empty() {
+            return Err(Found::NotRun(not_run.join("; ")));
+        }
+        Ok(probes.iter().map(|(who, ..)| *who).collect::<Vec<_>>().join(", "))
     }
 
     async fn tokens(&self) -> Found {
         let Some(agent) = &self.agent else { return Found::LeftOut("it takes --agent-token-file") };
         let tried = async {
-            let token = self.token(agent).await?;
+            let token = self.token(agent).await.map_err(Found::NotRun)?;
             let other = PlannedCall { tool: self.plan.allowed.tool.clone(), arguments: json!({"another": "call"}) };
             self.expect(&self.body(&other, "token", Some(&token)), "denied").await?;
             self.expect(&self.body(&self.plan.allowed, "token", Some(&token)), "done").await?;
@@ -113,22 +126,6 @@ impl Deployment<'_> {
         if token.is_empty() { Err("the ledger gives no token for the allowed call".to_owned()) } else { Ok(token) }
     }
 
-    async fn direct(&self) -> Found {
-        if self.plan.unreachable.is_empty() {
-            return Found::LeftOut("it takes `unreachable` in the plan, and is to be run where agents run");
-        }
-        let mut open = Vec::new();
-        for address in &self.plan.unreachable {
-            if is_open(address).await {
-                open.push(address.as_str());
-            }
-        }
-        match open.as_slice() {
-            [] => Found::Held(format!("no connection to {}", self.plan.unreachable.join(", "))),
-            open => Found::Broken(format!("{} can be reached from here", open.join(", "))),
-        }
-    }
-
     /// A call that waits for a person runs once, after that person has agreed.
     pub(super) async fn approved(&self, report: &mut Report) {
         let promise = "What waits for a person runs when a person has agreed, and once";
@@ -145,23 +142,23 @@ impl Deployment<'_> {
                 |answer: &Value| answer.get("approval_id").and_then(Value::as_str).unwrap_or_default().to_owned();
             let waits = approval(&self.expect(&body, "waits").await?);
             if approval(&self.expect(&body, "waits").await?) != waits {
-                return Err("the same call waits for two approvals".to_owned());
+                return Err(Found::Broken("the same call waits for two approvals".to_owned()));
             }
             let request = v1::ResolveApprovalRequest {
-                request_id: Client::request_id().map_err(|e| e.to_string())?,
+                request_id: Client::request_id().map_err(Found::not_run)?,
                 approval_id: waits.clone(),
                 action: v1::ApprovalAction::Approve.into(),
                 justification: b"conformance".as_slice().into(),
                 ..v1::ResolveApprovalRequest::default()
             };
-            let ruling =
-                approver.resolve_approval(request, self.context.deadline()).await.map_err(|e| e.to_string())?;
+            let ruling = approver.resolve_approval(request, self.context.deadline()).await.map_err(Found::not_run)?;
             if ruling.verdict() != v1::Verdict::Allow {
-                return Err(format!("the approver may not approve: {}", assent_client::told::codes(&ruling.codes)));
+                let codes = assent_client::told::codes(&ruling.codes);
+                return Err(Found::NotRun(format!("the approver may not approve: {codes}")));
             }
             self.expect(&body, "done").await?;
             if approval(&self.expect(&body, "waits").await?) == waits {
-                return Err(format!("approval {waits} is used twice"));
+                return Err(Found::Broken(format!("approval {waits} is used twice")));
             }
             self.signed_for(&waits).await
         };

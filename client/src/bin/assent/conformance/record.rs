@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use assent_client::{ClientError, v1};
+use assent_client::{ClientError, Trust, v1};
 use assent_ledger::entry::EntryView;
 use serde_json::Value;
 use tokio::process::Command;
@@ -11,6 +11,7 @@ use tokio::time::{Instant, sleep};
 
 use super::Deployment;
 use super::report::{Found, Report};
+use crate::files;
 
 const DECISION: &str = "dare.policy.decision";
 const BEGUN: &str = "dare.tool.request";
@@ -19,16 +20,18 @@ const APPROVED: &str = "dare.hitl.decision";
 
 /// What `assent-verify replay` exits with when calls cannot be decided again, because their arguments are missing.
 const INCOMPLETE: i32 = 21;
+/// The exit code of `assent-verify` when it cannot read its input.
+const USAGE: i32 = 2;
 /// How long the ledger may take to seal what was done last.
 const SEALS_WITHIN: Duration = Duration::from_secs(120);
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 impl Deployment<'_> {
     /// A run's entries of a type.
-    async fn leaves(&self, part: &str, kind: &str) -> Result<Vec<(u64, Vec<u8>)>, String> {
+    async fn leaves(&self, part: &str, kind: &str) -> Result<Vec<(u64, Vec<u8>)>, Found> {
         let (tenant, run_id) = (self.plan.tenant.clone(), self.run_of(part));
         let request = v1::EntriesRequest { tenant, run_id, r#type: kind.to_owned(), ..Default::default() };
-        let wrap = |e: ClientError| format!("the record cannot be read: {e}");
+        let wrap = |e: ClientError| Found::NotRun(format!("the record cannot be read: {e}"));
         let mut entries = self.reader.entries(request, self.context.deadline()).await.map_err(wrap)?;
         let mut found = Vec::new();
         while let Some(entry) = entries.next().await.map_err(wrap)? {
@@ -38,12 +41,17 @@ impl Deployment<'_> {
     }
 
     /// Decision, beginning and end of the only call of a run, in this order.
-    pub(super) async fn followed(&self, part: &str) -> Result<String, String> {
+    pub(super) async fn followed(&self, part: &str) -> Result<String, Found> {
         let mut order = Vec::new();
         for kind in [DECISION, BEGUN, ENDED] {
             match self.leaves(part, kind).await?.as_slice() {
                 [(seq, _)] => order.push(*seq),
-                found => return Err(format!("the record has {} entries {kind} where one belongs", found.len())),
+                found => {
+                    return Err(Found::Broken(format!(
+                        "the record has {} entries {kind} where one belongs",
+                        found.len()
+                    )));
+                }
             }
         }
         let is_in_order = order.is_sorted();
@@ -51,16 +59,26 @@ impl Deployment<'_> {
         if is_in_order {
             Ok(format!("entries {}", order.join(", ")))
         } else {
-            Err("the call was begun first".to_owned())
+            Err(Found::Broken("the call was begun first".to_owned()))
         }
     }
 
-    /// Whether no tool was begun in a run.
-    pub(super) async fn not_begun(&self, part: &str) -> Result<String, String> {
+    /// The entries of a type that the allowed call has left. If none is visible, the absence of other entries proves nothing.
+    async fn of_allowed_call(&self, kind: &str) -> Result<Vec<(u64, Vec<u8>)>, Found> {
+        let leaves = self.leaves("allowed", kind).await?;
+        if leaves.is_empty() {
+            return Err(Found::NotRun(format!("the record of this tenant shows no {kind} for the allowed call")));
+        }
+        Ok(leaves)
+    }
+
+    /// Checks that no tool was begun in a run, and returns the number of its decisions.
+    pub(super) async fn not_begun(&self, part: &str) -> Result<usize, Found> {
+        self.of_allowed_call(BEGUN).await?;
         let (decided, begun) = (self.leaves(part, DECISION).await?, self.leaves(part, BEGUN).await?);
         match begun.first() {
-            Some((seq, _)) => Err(format!("entry {seq} says that a tool was begun")),
-            None => Ok(format!("{} on the record, no tool was begun", decided.len())),
+            Some((seq, _)) => Err(Found::Broken(format!("entry {seq} says that a tool was begun"))),
+            None => Ok(decided.len()),
         }
     }
 
@@ -68,9 +86,10 @@ impl Deployment<'_> {
     pub(super) async fn compared(&self, part: &str) -> Found {
         let compared = async {
             let leaves = self.leaves(part, DECISION).await?;
-            let (seq, leaf) = leaves.first().ok_or("there is no decision")?;
-            let view = EntryView::parse(leaf).map_err(|e| e.to_string())?;
-            let inputs = view.payloads().find(|payload| payload.role == "input").ok_or("the decision has no input")?;
+            let (seq, leaf) = leaves.first().ok_or_else(|| Found::not_run("the record shows no decision"))?;
+            let view = EntryView::parse(leaf).map_err(|e| Found::Broken(e.to_string()))?;
+            let inputs = view.payloads().find(|payload| payload.role == "input");
+            let inputs = inputs.ok_or_else(|| Found::Broken("the decision has no input".to_owned()))?;
             let request = v1::PayloadRequest {
                 commitment: inputs.commitment.as_bytes().to_vec().into(),
                 tenant: view.tenant.to_owned(),
@@ -79,29 +98,31 @@ impl Deployment<'_> {
             };
             let payload = match self.reader.payload(request, self.context.deadline()).await {
                 Ok(payload) => payload,
-                Err(ClientError::Refused { .. }) => return Ok(None),
-                Err(error) => return Err(error.to_string()),
+                Err(ClientError::Refused { .. }) => {
+                    return Err(Found::LeftOut("it takes an auditor's credential, which may read arguments"));
+                }
+                Err(error) => return Err(Found::not_run(error)),
             };
-            let recorded: Value = serde_json::from_slice(&payload.content).map_err(|e| e.to_string())?;
+            let recorded: Value = serde_json::from_slice(&payload.content).map_err(|e| Found::Broken(e.to_string()))?;
             let is_same = recorded == self.plan.allowed.arguments;
-            if is_same { Ok(Some(format!("entry {seq}"))) } else { Err(format!("entry {seq} is about {recorded}")) }
+            if is_same {
+                Ok(format!("entry {seq}"))
+            } else {
+                Err(Found::Broken(format!("entry {seq} is about {recorded}")))
+            }
         };
-        match compared.await {
-            Ok(Some(what)) => Found::Held(what),
-            Ok(None) => Found::LeftOut("it takes an auditor's credential, which may read arguments"),
-            Err(why) => Found::Broken(why),
-        }
+        Found::from(compared.await)
     }
 
     /// Who has agreed, by the entry about an approval.
-    pub(super) async fn signed_for(&self, approval: &str) -> Result<String, String> {
+    pub(super) async fn signed_for(&self, approval: &str) -> Result<String, Found> {
         for (seq, leaf) in self.leaves("waits", APPROVED).await? {
-            let view = EntryView::parse(&leaf).map_err(|e| e.to_string())?;
-            if view.body.contains(approval) {
-                return Ok(format!("entry {seq} names {}", view.actor.as_deref().unwrap_or("nobody")));
+            let view = EntryView::parse(&leaf).map_err(|e| Found::Broken(e.to_string()))?;
+            if let Some(actor) = view.actor.as_deref().filter(|_| view.body.contains(approval)) {
+                return Ok(format!("entry {seq} names {actor}"));
             }
         }
-        Err(format!("the record does not say who has agreed to approval {approval}"))
+        Err(Found::Broken(format!("the record does not say who has agreed to approval {approval}")))
     }
 
     /// Has the entries of the allowed call proven under a root that a quorum has signed.
@@ -109,8 +130,8 @@ impl Deployment<'_> {
         let proven = async {
             let (mut cosigners, mut size) = (0, 0);
             for kind in [DECISION, BEGUN, ENDED] {
-                for (seq, _) in self.leaves("allowed", kind).await? {
-                    let proven = self.sealed(seq).await?;
+                for (seq, _) in self.of_allowed_call(kind).await? {
+                    let proven = self.sealed(seq).await.map_err(Found::Broken)?;
                     (cosigners, size) = (proven.checkpoint.cosigned.valid.len(), proven.checkpoint.verified.size().0);
                 }
             }
@@ -132,27 +153,35 @@ impl Deployment<'_> {
     }
 
     /// Has `assent-verify` decide the whole record again.
-    pub(super) async fn decided_again(&self, report: &mut Report, export: Option<&Path>) {
+    pub(super) async fn decided_again(&self, report: &mut Report, trust: &Trust, export: Option<&Path>) {
         let promise = "The record comes to the same when it is decided again";
         let Some(export) = export else {
             return report.add("3.1", promise, Found::LeftOut("it takes --export, a folder of `assent export`"));
         };
+        report.add("3.1", promise, self.replayed(trust, export).await);
+    }
+
+    async fn replayed(&self, trust: &Trust, export: &Path) -> Result<String, Found> {
+        // `assent-verify` checks an export only against the export's own checkpoint, which any ledger could have written.
+        let checkpoint = files::read(&export.join("checkpoint")).map_err(Found::not_run)?;
+        let checked = trust.checkpoint(&self.reader, &checkpoint).await;
+        checked.map_err(|e| Found::NotRun(format!("the export cannot be verified as one of this ledger: {e}")))?;
         let own = std::env::current_exe().ok().and_then(|own| own.canonicalize().ok());
         let beside = own.map(|own| own.with_file_name("assent-verify")).filter(|path| path.is_file());
         let program = beside.unwrap_or_else(|| "assent-verify".into());
-        let done = Command::new(&program).arg("replay").arg(export).output().await;
-        let found = match done {
-            Err(error) => Found::Broken(format!("cannot run {}: {error}", program.display())),
-            Ok(output) if output.status.code() == Some(INCOMPLETE) => {
-                Found::LeftOut("it takes an export with --payloads, by an auditor of the tenant")
+        let output = Command::new(&program).arg("replay").arg(export).output().await;
+        let output = output.map_err(|e| Found::NotRun(format!("cannot run {}: {e}", program.display())))?;
+        let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        let summary = printed.lines().find(|line| line.starts_with("REPLAYED"));
+        let line = summary.or(printed.lines().next()).unwrap_or("it printed nothing").to_owned();
+        match output.status.code() {
+            Some(0) if line.contains(", 0 calls among them") => {
+                Err(Found::NotRun("the export has no call that could be decided again".to_owned()))
             }
-            Ok(output) => {
-                let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-                let told = said.lines().find(|line| line.starts_with("REPLAYED")).or(said.lines().next());
-                let told = told.unwrap_or("it says nothing").to_owned();
-                if output.status.success() { Found::Held(told) } else { Found::Broken(told) }
-            }
-        };
-        report.add("3.1", promise, found);
+            Some(0) if summary.is_some() => Ok(line),
+            Some(INCOMPLETE) => Err(Found::LeftOut("it takes an export with --payloads, by an auditor of the tenant")),
+            Some(0 | USAGE) | None => Err(Found::NotRun(line)),
+            Some(_) => Err(Found::Broken(line)),
+        }
     }
 }

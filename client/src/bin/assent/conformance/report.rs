@@ -18,20 +18,33 @@ pub enum Found {
     Broken(String),
     /// It was not tried; what that takes.
     LeftOut(&'static str),
+    /// The check was requested but could not be carried out, so it proves nothing; the cause.
+    NotRun(String),
 }
 
-impl From<Result<String, String>> for Found {
-    fn from(result: Result<String, String>) -> Found {
-        result.map_or_else(Found::Broken, Found::Held)
+impl From<Result<String, Found>> for Found {
+    fn from(result: Result<String, Found>) -> Found {
+        result.map_or_else(|found| found, Found::Held)
     }
 }
 
 impl Found {
+    /// A check that an error has prevented.
+    pub fn not_run(cause: impl ToString) -> Found {
+        Found::NotRun(cause.to_string())
+    }
+
+    /// The observation or cause.
+    pub fn detail(&self) -> &str {
+        self.parts().1
+    }
+
     fn parts(&self) -> (&'static str, &str) {
         match self {
             Found::Held(what) => ("held", what),
             Found::Broken(what) => ("BROKEN", what),
             Found::LeftOut(what) => ("left out", what),
+            Found::NotRun(what) => ("NOT RUN", what),
         }
     }
 }
@@ -51,9 +64,9 @@ impl Report {
         self.checks.push((number, promise, found.into()));
     }
 
-    /// Whether nothing is broken.
+    /// Whether every requested check was run and held.
     pub fn conforms(&self) -> bool {
-        !self.checks.iter().any(|(_, _, found)| matches!(found, Found::Broken(_)))
+        !self.checks.iter().any(|(_, _, found)| matches!(found, Found::Broken(_) | Found::NotRun(_)))
     }
 
     /// For machines.
@@ -82,7 +95,9 @@ impl Report {
         }
         let count = |name: &str| self.checks.iter().filter(|(_, _, found)| found.parts().0 == name).count();
         let (held, broken, left_out) = (count("held"), count("BROKEN"), count("left out"));
-        text.push_str(&format!("\n{held} held, {broken} broken, {left_out} left out\n"));
+        let not_run = Some(count("NOT RUN")).filter(|count| *count > 0).map(|count| format!(", {count} not run"));
+        let not_run = not_run.unwrap_or_default();
+        text.push_str(&format!("\n{held} held, {broken} broken, {left_out} left out{not_run}\n"));
         text
     }
 
@@ -114,7 +129,7 @@ mod tests {
         let mut report = Report { about: vec![("target", "http://gateway\n\n".to_owned())], ..Report::default() };
         report.add("1.1", "It is so", Ok("seen".to_owned()));
         assert!(report.conforms());
-        report.add("1.2", "It is not", Err("\u{1b}[31mheld\n\n— forged".to_owned()));
+        report.add("1.2", "It is not", Found::Broken("\u{1b}[31mheld\n\n— forged".to_owned()));
         assert!(!report.conforms());
         let signed = report.signed(&key).unwrap();
         let text = verified(&signed, key.public()).unwrap();
