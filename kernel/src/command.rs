@@ -11,6 +11,7 @@ mod grant;
 mod layout;
 mod memory;
 mod message;
+mod path_roots;
 mod rows;
 mod run;
 mod signal;

@@ -4,11 +4,11 @@ use assent_ledger::limits as ledger;
 
 /// Versions whose decisions this code can make, ascending. What tells them apart is in `rules.rs`. There is no version 3: a frozen history asks for it
 /// in vain (`testdata/vectors/kernel/worlds/random`).
-pub const KERNEL_VERSIONS: &[u32] = &[1, 2, 4, 5, 6, 7, 8, 9, 10, 11];
+pub const KERNEL_VERSIONS: &[u32] = &[1, 2, 4, 5, 6, 7, 8, 9, 10, 11, 12];
 /// The version before any ledger says which one is in force.
 pub const FIRST_VERSION: u32 = 1;
 /// The version that a new ledger begins with. A ledger says itself which one is in force.
-pub const KERNEL_VERSION: u32 = 11;
+pub const KERNEL_VERSION: u32 = 12;
 /// Longest retention class, in days: a hundred years, which is the most that S3 locks by default.
 pub const RETENTION_DAYS_MAX: u32 = 36_500;
 /// Most nodes of a cluster.
@@ -69,6 +69,10 @@ pub const ACCUMULATIONS_MAX: usize = 2_048;
 pub const CHAIN_MAX: usize = 8;
 /// Most `source_labels` and obligation types in one context.
 pub const LABELS_MAX: usize = 32;
+/// Most path roots in one context.
+pub const PATH_ROOTS_MAX: usize = 4;
+/// Longest path root, in bytes.
+pub const PATH_ROOT_BYTES_MAX: usize = 1_024;
 /// Most claims in one context.
 pub const CLAIMS_MAX: usize = 16;
 /// Most budgets or rates that one call is charged to.
@@ -171,6 +175,7 @@ pub const IMPLICIT_RUN_IDLE_MICROS: u64 = 30 * 60 * 1_000_000;
 const _: () = assert!(BATCH_BYTES_MAX == 16 << 20 && COMMANDS_PER_BATCH_MAX == 4_096);
 const _: () = assert!(COMMANDS_PER_BATCH_MAX as u64 * 3 <= ledger::RECEIPT_BATCH_MAX);
 const _: () = assert!(INPUTS_BYTES_MAX <= PAYLOAD_BYTES_MAX && PAYLOAD_BYTES_MAX + TEXT_BYTES_MAX < BATCH_BYTES_MAX);
+const _: () = assert!(PATH_ROOTS_MAX < LABELS_MAX && PATH_ROOT_BYTES_MAX + NAME_BYTES_MAX <= TEXT_BYTES_MAX);
 const _: () = assert!(BUNDLE_BYTES_MAX + TEXT_BYTES_MAX < BATCH_BYTES_MAX);
 const _: () = assert!(BEHAVIOUR_ID_BYTES_MAX + BEHAVIOUR_PART_BYTES_MAX <= NAME_BYTES_MAX);
 const _: () =

@@ -4,7 +4,7 @@
 //! the version, on all replicas at once. Which version is in force is committed state, never a matter of the program that runs.
 
 use crate::bundle::Meaning;
-use crate::command::CommandBody;
+use crate::command::{CommandBody, RunCommand};
 use crate::limits::FIRST_VERSION;
 use crate::refusal::Refusal;
 use crate::state::{Record, StateKey, StateRead};
@@ -41,6 +41,13 @@ pub struct Rules {
     pub batches_are_compact: bool,
     /// A store may keep new requests and outstanding decisions apart from the other records. Programs without version 11 cannot open it.
     pub state_is_split: bool,
+    /// A call is denied if the name of an argument differs only by letter case from a name that the policy uses for the tool.
+    pub case_variants_are_denied: bool,
+    /// A release applies the quarantine, expiry, classification and labels that were recorded when an item was written, and the record of an
+    /// external item outlives its expiry. Before version 12 a release relied on the caller's description of the item.
+    pub release_honours_writes: bool,
+    /// A step opens its run as a call does, may use the implicit run, and keeps that run from becoming idle.
+    pub steps_open_runs: bool,
 }
 
 impl Rules {
@@ -61,6 +68,9 @@ impl Rules {
             payloads_share_rows: version >= 10,
             batches_are_compact: version >= 10,
             state_is_split: version >= 11,
+            case_variants_are_denied: version >= 12,
+            release_honours_writes: version >= 12,
+            steps_open_runs: version >= 12,
         }
     }
 }
@@ -70,6 +80,12 @@ pub fn admits(state: &impl StateRead, body: &CommandBody) -> Result<(), Refusal>
     let since = body.since_version();
     if since > FIRST_VERSION && since > version_in_force(state) {
         return Err(Refusal::NeedsKernel { version: since });
+    }
+    if let CommandBody::Run(asked) = body
+        && matches!(&**asked, RunCommand::RecordStep { run_id, .. } if run_id.is_empty())
+        && !Rules::of(version_in_force(state)).steps_open_runs
+    {
+        return Err(Refusal::Malformed { field: "run_id", expected: "1 to 128 letters, digits or . _ : / @ # -" });
     }
     Ok(())
 }

@@ -17,5 +17,7 @@ pub(crate) fn digest_of_approved(subject: &str, evaluate: &Evaluate) -> Option<H
     call.count(evaluate.context.on_behalf_of.len());
     evaluate.context.on_behalf_of.iter().for_each(|subject| call.text(subject));
     call.text(&evaluate.tool);
+    // Other roots make it another call: a decision under an agent's own roots must not answer a gateway's request.
+    evaluate.context.path_roots().for_each(|root| call.text(root));
     Some(sha256(&[&call.finish(), &args.canonical_bytes()]))
 }

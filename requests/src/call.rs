@@ -12,6 +12,10 @@ const CONFIDENCE_DEFAULT_MILLI: u16 = 1000;
 
 impl Ask for v1::EvaluateRequest {
     fn ask(self) -> CommandParts {
+        // The holder of a token chooses the request, and the executor that accepts the token may resolve paths elsewhere.
+        if !self.token_audience.is_empty() && self.context.as_ref().is_some_and(|of| !of.path_roots.is_empty()) {
+            return Err(wrong("context.path_roots", "is given together with token_audience", "empty for a token"));
+        }
         let agent = self.agent.unwrap_or_default();
         let evaluate = Evaluate {
             environment: self.environment,
@@ -46,7 +50,7 @@ fn context(context: v1::CallContext) -> Result<CallContext, Malformed> {
     let claimed = context.claimed.unwrap_or_default();
     let claims =
         context.claims.into_iter().map(|claim| Ok((claim.name, hash("context.claims.digest", &claim.digest)?)));
-    Ok(CallContext {
+    let mut read = CallContext {
         span_id: text_opt(context.span_id),
         parent_decision: text_opt(context.parent_decision),
         on_behalf_of: context.on_behalf_of,
@@ -71,7 +75,12 @@ fn context(context: v1::CallContext) -> Result<CallContext, Malformed> {
         claims: claims.collect::<Result<_, Malformed>>()?,
         fulfils: context.fulfils.map(|fulfils| fulfils.types),
         cooperative: context.cooperative,
-    })
+    };
+    if read.path_roots().next().is_some() {
+        return Err(wrong("context.fulfils", "lists a path root", "names of obligations"));
+    }
+    context.path_roots.iter().for_each(|root| read.add_path_root(root));
+    Ok(read)
 }
 
 /// What something uses; nothing when it does not say.
@@ -157,6 +166,25 @@ mod tests {
         assert_eq!((evaluate.content_type.as_str(), evaluate.inputs.as_slice()), ("application/json", &b"{}"[..]));
         assert_eq!((evaluate.run_id, evaluate.trace_id, evaluate.subject), (None, None, None));
         assert_eq!(evaluate.agent, Agent::default());
+    }
+
+    #[test]
+    fn path_roots_are_bounded_and_never_come_with_a_token() {
+        let with = |roots: &[&str]| {
+            let path_roots = roots.iter().map(|root| (*root).to_owned()).collect();
+            v1::EvaluateRequest { context: Some(v1::CallContext { path_roots, ..Default::default() }), ..request() }
+        };
+        let (_, CommandBody::Evaluate(call)) = with(&["/", "/srv/a b"]).ask().unwrap() else { panic!("no call") };
+        assert_eq!(call.context.path_roots().collect::<Vec<_>>(), ["/", "/srv/a b"]);
+        let long = "/x".repeat(513);
+        for roots in [&["srv"][..], &[""], &["/a/../b"], &["/a/."], &["/a\0"], &[&long], &["/"; 5]] {
+            assert!(refusal(with(roots).ask()).starts_with("path_roots must be "), "{roots:?}");
+        }
+        let token = v1::EvaluateRequest { token_audience: "gateway".to_owned(), ..with(&["/"]) };
+        assert!(refusal(token.ask()).starts_with("context.path_roots is given together with token_audience"));
+        let fulfils = call.context.fulfils.map(|types| v1::Obligations { types });
+        let error = context(v1::CallContext { fulfils, ..Default::default() }).unwrap_err();
+        assert!(error.0.starts_with("context.fulfils lists a path root"), "{}", error.0);
     }
 
     #[test]

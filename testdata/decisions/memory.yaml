@@ -160,3 +160,43 @@ scenarios:
       - {memory_query: {namespace: open, query: prices, run: r1}, save: q, expect: {verdict: allow}}
       - {advance: {seconds: 600}}
       - {memory_release: {namespace: open, query: q, run: r1, items: [{id: a}]}, expect: {verdict: deny, codes: [MEMORY_EXPIRED]}}
+  - name: release-of-a-quarantined-write
+    bundle: bundles/world.yaml
+    observe: same
+    steps:
+      - {memory_write: {namespace: notes, key: a, value: reference, external: true, run: w1}, expect: {verdict: allow}}
+      - {memory_write: {namespace: notes, key: a, value: reference, external: true, run: w2, taint: ["web:evil.example"]}, expect: {verdict: allow}}
+      - {memory_query: {namespace: notes, query: all, run: r1}, save: q, expect: {verdict: allow}}
+      - {memory_release: {namespace: notes, query: q, run: r1, items: [{id: a}]}, expect: {verdict: deny, codes: [MEMORY_QUARANTINED]}}
+      - {memory_quarantine: {namespace: notes, key: a, quarantined: false}}
+      - {memory_query: {namespace: notes, query: all, run: r1}, save: q2, expect: {verdict: allow}}
+      - {memory_release: {namespace: notes, query: q2, run: r1, items: [{id: a}]}, expect: {verdict: allow, run: {id: r1, taint: [web]}}}
+  - name: release-of-an-expired-write
+    bundle: bundles/world.yaml
+    observe: same
+    steps:
+      - {memory_write: {namespace: notes, key: a, value: reference, external: true, run: w1, ttl_seconds: 60}, expect: {verdict: allow}}
+      - {advance: {seconds: 60}}
+      - {memory_query: {namespace: notes, query: all, run: r1}, save: q, expect: {verdict: allow}}
+      - {memory_release: {namespace: notes, query: q, run: r1, items: [{id: a}]}, expect: {verdict: deny, codes: [MEMORY_EXPIRED]}}
+      - {advance: {seconds: 600}}
+      - {tick: {}}
+      - {memory_query: {namespace: notes, query: all, run: r1}, save: q2, expect: {verdict: allow}}
+      - {memory_release: {namespace: notes, query: q2, run: r1, items: [{id: a}]}, expect: {verdict: deny, codes: [MEMORY_EXPIRED]}}
+      - {memory_write: {namespace: notes, key: a, value: reference, external: true, run: w1}, expect: {verdict: allow}}
+      - {memory_query: {namespace: notes, query: all, run: r1}, save: q3, expect: {verdict: allow}}
+      - {memory_release: {namespace: notes, query: q3, run: r1, items: [{id: a}]}, expect: {verdict: allow}}
+  - name: release-of-a-classified-write
+    bundle: bundles/world.yaml
+    observe: same
+    steps:
+      - {memory_write: {namespace: notes, key: a, value: reference, external: true, run: w1, classification: internal}, expect: {verdict: allow}}
+      - {memory_query: {namespace: notes, query: all, run: r1, clearance: none}, save: q, expect: {verdict: allow}}
+      - {memory_release: {namespace: notes, query: q, run: r1, items: [{id: a}, {id: never-written}]}, expect: {verdict: allow, details: {released: "1", withheld: "0:605"}}, in_observe: {verdict: allow, codes: [MEMORY_CLASSIFICATION], details: {released: "0,1"}}}
+  - name: release-of-a-labelled-write
+    bundle: bundles/world.yaml
+    observe: same
+    steps:
+      - {memory_write: {namespace: open, key: a, value: reference, external: true, run: w1, taint: ["email:inbox"]}, expect: {verdict: allow}}
+      - {memory_query: {namespace: open, query: all, run: r1}, save: q, expect: {verdict: allow}}
+      - {memory_release: {namespace: open, query: q, run: r1, items: [{id: a}]}, expect: {verdict: allow, run: {id: r1, taint: [email, rag]}}}

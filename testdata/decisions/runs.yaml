@@ -101,8 +101,19 @@ scenarios:
         expect: {run: {id: r1, taint: [rag]}, recorded: {type: assent.run.step, body: {kind: retrieval}}}
       - {record_step: {run: r1, kind: model-output, taint: ["model-generated:m"], content: said something}, expect: {run: {id: r1, taint: [model-generated, rag]}}}
       - {record_step: {run: r1, kind: final-output, content: done}, expect: {run: {id: r1, taint: [model-generated, rag]}}}
-      - {record_step: {run: r9, kind: final-output, content: done}, expect: {refusal: RUN_UNKNOWN}}
       - {record_step: {as: admin, run: r1, kind: final-output, content: done}, expect: {refusal: ROLE_NOT_PERMITTED}}
+  - name: steps-open-their-run
+    bundle: bundles/world.yaml
+    observe: soft
+    steps:
+      - {record_step: {run: r9, kind: retrieval, taint: ["rag:kb"], content: found}, expect: {run: {id: r9, taint: [rag], counters: {calls: 0, strikes: 0}}}}
+      - {record_step: {kind: retrieval, taint: ["web:a.example"], content: found}}
+      - {request_capability: {class: shell, actions: [exec], calls: 1, seconds: 60}, expect: {verdict: deny, codes: [LEASE_TAINTED]}}
+      - {close_run: {run: r9}}
+      - {record_step: {run: r9, kind: final-output, content: done}, expect: {refusal: RUN_CLOSED}}
+      - {configure: {opened_runs: true}}
+      - {record_step: {run: r8, kind: retrieval, content: found}, expect: {refusal: RUN_UNKNOWN}}
+      - {record_step: {kind: retrieval, content: found}, expect: {refusal: RUN_UNKNOWN}}
   - name: taint-of-an-output-at-redeem
     bundle: bundles/world.yaml
     observe: soft

@@ -340,6 +340,7 @@ fn context(step: &EvaluateStep, saved: &BTreeMap<String, Answer>) -> Result<v1::
         tool_idempotency_key: step.idempotency_key.clone().unwrap_or_default(),
         approval_id: step.approval.as_ref().map(|name| approval_of(saved, name)).unwrap_or_default(),
         fulfils: step.fulfils.clone().map(|types| v1::Obligations { types }),
+        path_roots: step.path_roots.clone(),
         ..Default::default()
     })
 }

@@ -326,6 +326,8 @@ pub struct EvaluateStep {
     pub approval: Option<String>,
     /// Obligations that the enforcement point can fulfil.
     pub fulfils: Option<Vec<String>>,
+    /// Names of the directory against which relative paths are resolved.
+    pub path_roots: Vec<String>,
     /// Asks what would be decided, without a record.
     pub check_only: bool,
 }

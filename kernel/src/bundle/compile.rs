@@ -21,6 +21,7 @@ use super::rules::Rule;
 use super::settings::{ApprovalSettings, LeaseSettings};
 use super::sieve::Sieve;
 use super::source::{self, Node};
+use super::spelling::Spellings;
 use super::tool::Tool;
 use super::undeclared::Undeclared;
 use super::{behaviour, budgets, counted, lint, memory, opa, orchestration};
@@ -139,6 +140,7 @@ fn read_bundle(root: &Node, source: &[u8], files: &Files, d: &mut Diagnostics) -
         observe,
         observe_unknown,
         tools,
+        spellings: Spellings::of_policy(&rules, &contracts, &principals),
         principals,
         contracts,
         sieve: Sieve::of(&rules),

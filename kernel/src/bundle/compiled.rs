@@ -21,6 +21,7 @@ use super::rego::RegoPolicy;
 use super::rules::Rule;
 use super::settings::{ApprovalSettings, LeaseSettings};
 use super::sieve::{Answers, Sieve};
+use super::spelling::Spellings;
 use super::tool::Tool;
 use super::undeclared::Undeclared;
 use super::work::Work;
@@ -44,6 +45,8 @@ pub struct CompiledBundle {
     /// In the order they are asked: by layer, then by priority, then by position in the source.
     pub(super) rules: Vec<Rule>,
     pub(super) sieve: Sieve,
+    /// The argument names that its rules, contract and capabilities use.
+    pub(super) spellings: Spellings,
     pub(super) budgets: Vec<Budget>,
     pub(super) rates: Vec<Rate>,
     pub(super) rego: Option<RegoPolicy>,

@@ -30,6 +30,11 @@ impl Compute {
         Some(Replacement { tool: self.tool.as_ref().map(|(_, tool)| tool.clone()), args })
     }
 
+    /// The arguments that are removed or set.
+    pub(super) fn selectors(&self) -> impl Iterator<Item = &Selector> {
+        self.remove.iter().chain(self.set.iter().map(|(selector, _)| selector))
+    }
+
     /// Reads the mapping under `compute`.
     pub(super) fn read(node: &Node, d: &mut Diagnostics) -> Option<Compute> {
         let fields = Fields::open(node, "compute", &["tool", "set", "remove"], &[], d)?;

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use super::error::{BundleErrorKind, Diagnostics};
 use super::fields::{number, one_or_many, scalar, text, wrong_type};
 use super::host::{Host, HostPattern, url_host};
-use super::path::{Directory, segments};
+use super::path::{Directory, Path};
 use super::pattern::Pattern;
 use super::source::{Node, NodeKind};
 use super::work::Work;
@@ -128,9 +128,9 @@ impl Condition {
             Condition::HostIn(hosts) => {
                 memo.host(value).map_or(Check::Odd, |host| Check::of(hosts.iter().any(|pattern| pattern.matches(host))))
             }
-            Condition::Within(directories) => memo
-                .path(value)
-                .map_or(Check::Odd, |path| Check::of(directories.iter().any(|directory| directory.holds(&path)))),
+            Condition::Within(directories) => memo.path(value).map_or(Check::Odd, |path| {
+                Check::of(directories.iter().any(|directory| directory.contains(&path, &memo.work.roots)))
+            }),
         }
     }
 }
@@ -139,7 +139,7 @@ impl Condition {
 /// still spend. Values are told apart by where they are; nothing depends on the order of places.
 pub(super) struct Scratch<'a> {
     hosts: RefCell<BTreeMap<usize, Option<Host<'a>>>>,
-    paths: RefCell<BTreeMap<usize, Option<Rc<[&'a str]>>>>,
+    paths: RefCell<BTreeMap<usize, Option<Rc<Path<'a>>>>>,
     pub(super) work: &'a Work,
 }
 
@@ -154,8 +154,8 @@ impl<'a> Scratch<'a> {
         *self.hosts.borrow_mut().entry(core::ptr::from_ref(value).addr()).or_insert_with(read)
     }
 
-    fn path(&self, value: &'a Value) -> Option<Rc<[&'a str]>> {
-        let read = || value.as_str().and_then(segments).map(Rc::from);
+    fn path(&self, value: &'a Value) -> Option<Rc<Path<'a>>> {
+        let read = || value.as_str().and_then(|text| Path::parse(text, &self.work.roots)).map(Rc::new);
         self.paths.borrow_mut().entry(core::ptr::from_ref(value).addr()).or_insert_with(read).clone()
     }
 }

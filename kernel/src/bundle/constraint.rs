@@ -7,6 +7,7 @@ use super::fields::{Fields, list, one_or_many, text};
 use super::meaning::Meaning;
 use super::pattern::Patterns;
 use super::source::{Key, Node, NodeKind};
+use super::spelling::SpellingsBuilder;
 use super::work::Work;
 use crate::value::{Object, Value, parse_object};
 
@@ -86,6 +87,18 @@ impl Constraints {
     /// The arguments that are constrained, for lint.
     pub(super) fn arguments(&self) -> impl Iterator<Item = &str> {
         self.0.iter().map(Constraint::argument)
+    }
+
+    /// Adds the names that are constrained.
+    pub(super) fn add_spellings(&self, builder: &mut SpellingsBuilder) {
+        for constraint in &self.0 {
+            match constraint {
+                Constraint::Argument(test) => {
+                    test.selector().iter().for_each(|selector| builder.path(selector.steps()))
+                }
+                well_known => builder.path(&[well_known.argument()]),
+            }
+        }
     }
 
     /// Reads the mapping under `constraints`.

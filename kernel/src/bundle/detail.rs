@@ -8,6 +8,7 @@ use super::contract::Contract;
 use super::facts::NoFacts;
 use super::rules::Rule;
 use super::work::Work;
+use crate::command::CallContext;
 use crate::reason::ReasonCode;
 use crate::refusal::beginning;
 use crate::value::{Object, parse_object};
@@ -24,6 +25,16 @@ pub fn detail(
     codes: &[ReasonCode],
     rules: &[String],
 ) -> Option<String> {
+    detail_in_context(bundle, (tool, inputs, &CallContext::default()), codes, rules)
+}
+
+/// [`detail`] for a call whose context is known, so that its path roots apply.
+pub fn detail_in_context(
+    bundle: Option<&CompiledBundle>,
+    (tool, inputs, context): (&str, &[u8], &CallContext),
+    codes: &[ReasonCode],
+    rules: &[String],
+) -> Option<String> {
     let args = match parse_object(inputs) {
         Ok(args) => args,
         Err(error) => return codes.contains(&ReasonCode::InputsNotJson).then(|| short(error.to_string())),
@@ -33,7 +44,7 @@ pub fn detail(
     if codes.contains(&ReasonCode::ArgumentsInvalid) {
         return tool.check_arguments(&args).err().map(|error| short(error.to_string()));
     }
-    let said: Vec<String> = rules.iter().filter_map(|id| bundle.said_by(id, tool, &args)).collect();
+    let said: Vec<String> = rules.iter().filter_map(|id| bundle.said_by(id, tool, &args, context)).collect();
     if said.is_empty() && codes.contains(&ReasonCode::ContractViolated) {
         // What does not hold is about earlier calls, too.
         return rules.first().map(|id| short(format!("{id} does not hold after what was done before")));
@@ -43,21 +54,22 @@ pub fn detail(
 
 impl CompiledBundle {
     /// What a rule or contract of this id says against the call by itself.
-    fn said_by(&self, id: &str, tool: &Tool, args: &Object) -> Option<String> {
+    fn said_by(&self, id: &str, tool: &Tool, args: &Object, context: &CallContext) -> Option<String> {
         let args = &self.meaning.arguments(args);
         let contract = self.contracts.iter().find(|contract| *contract.id == *id);
         if let Some(contract) = contract {
-            return broken(contract, args);
+            return broken(contract, args, context);
         }
         let denies = |rule: &&Rule| *rule.id == *id && rule.verdict == Verdict::Deny && rule.concerns(tool);
         self.rules.iter().find(denies).map(said)
     }
 }
 
-fn broken(contract: &Contract, args: &Object) -> Option<String> {
+fn broken(contract: &Contract, args: &Object, context: &CallContext) -> Option<String> {
     let holds = |args| {
         move |predicate: &&super::contract::Predicate| {
-            !predicate.holds(args, &NoFacts, &Scratch::new(&Work::default()), &mut Vec::new())
+            let work = Work::with_path_roots(context.path_roots());
+            !predicate.holds(args, &NoFacts, &Scratch::new(&work), &mut Vec::new())
         }
     };
     let failing = contract.predicates.iter().filter(holds(args)).filter_map(|predicate| predicate.selector());

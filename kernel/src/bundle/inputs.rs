@@ -151,6 +151,11 @@ impl Inputs {
         self.0.iter().find(|input| &*input.name == argument).map(|input| input.required)
     }
 
+    /// The names of the arguments.
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(|input| &*input.name)
+    }
+
     /// The type of an argument; nothing when there is none.
     pub(super) fn types(&self, argument: &str) -> Vec<&'static str> {
         self.0.iter().filter(|input| &*input.name == argument).map(|input| input.shape.kind.name()).collect()

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use assent_ledger::hash::{Hash, sha256};
 
 use super::call::{Call, Seen, at};
+use super::capability::Principals;
 use super::combine::Votes;
 use super::compiled::CompiledBundle;
 use super::condition::Scratch;
@@ -18,6 +19,7 @@ use super::names::{check_ids, check_tool_names};
 use super::outcome::{Outcome, Per};
 use super::pattern::Patterns;
 use super::rules::{Layer, Rule};
+use super::spelling::Spellings;
 use super::tool::Tool;
 use super::work::Work;
 use super::{counted, source};
@@ -34,6 +36,8 @@ pub struct RuntimeRules {
     pub(super) meaning: Meaning,
     /// In the order they are asked: by priority, then by position in the source.
     pub(super) rules: Vec<Rule>,
+    /// The argument names that the rules use.
+    pub(super) spellings: Spellings,
     lints: Vec<Lint>,
 }
 
@@ -109,7 +113,8 @@ pub fn compile_runtime(source: &[u8], bundle: &CompiledBundle) -> Result<Runtime
     }
     rules.sort_by_key(|rule| rule.priority);
     d.lints.sort_by_key(|lint| (lint.line, lint.column, lint.kind));
-    Ok(RuntimeRules { hash: runtime_hash(source), meaning: bundle.meaning, rules, lints: d.lints })
+    let spellings = Spellings::of_policy(&rules, &[], &Principals::default());
+    Ok(RuntimeRules { hash: runtime_hash(source), meaning: bundle.meaning, rules, spellings, lints: d.lints })
 }
 
 /// Facts as the baseline sees them: what it adds up is kept apart from what the tenant's bundle adds up.

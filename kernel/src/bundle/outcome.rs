@@ -37,7 +37,7 @@ pub struct Outcome {
     pub granted: Option<ApprovalNeed>,
     /// What is to run instead; present exactly when the verdict is compute.
     pub replacement: Option<Replacement>,
-    /// What a policy in Rego says about its vote, in its own words. They may repeat arguments: they belong into a payload.
+    /// What a policy in Rego says about its vote, in its own words, or which argument is a case variant. They may repeat arguments: they belong into a payload.
     pub reasons: Vec<String>,
     /// What is to be added up if the call takes effect, for predicates across steps.
     pub accumulate: Vec<Accumulate>,

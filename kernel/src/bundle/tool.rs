@@ -14,6 +14,7 @@ use super::pattern::Patterns;
 use super::schema::Schema;
 use super::sensitivity::{Resource, by_default_patterns};
 use super::source::Node;
+use super::spelling::{Spellings, SpellingsBuilder};
 use super::work::Work;
 use crate::command::Usage;
 use crate::limits::TAINT_LABELS_MAX;
@@ -44,6 +45,8 @@ pub struct Tool {
     category: Option<&'static str>,
     risk_tier: Option<&'static str>,
     accepts: Accepts,
+    /// The names that its inputs, schema and resources use.
+    pub(super) spellings: Spellings,
     schema_hash: Hash,
     pin: Option<Hash>,
     output_labels: Vec<TaintLabel>,
@@ -188,6 +191,7 @@ impl Tool {
             category: None,
             risk_tier: None,
             accepts: Accepts::Inputs(Inputs::default()),
+            spellings: Spellings::default(),
             schema_hash: Hash::default(),
             pin: None,
             output_labels: Vec::new(),
@@ -249,6 +253,7 @@ impl Tool {
             category,
             risk_tier,
             accepts: accepts?,
+            spellings: Spellings::default(),
             schema_hash: Hash::default(),
             pin: fields.get("pin").and_then(|node| read_pin(node, d)),
             output_labels: fields
@@ -265,8 +270,18 @@ impl Tool {
             contracts: Vec::new(),
             charged: (Vec::new(), Vec::new()),
         };
-        tool.schema_hash = tool.hash_schema();
+        (tool.schema_hash, tool.spellings) = (tool.hash_schema(), tool.collect_spellings());
         Some(tool)
+    }
+
+    fn collect_spellings(&self) -> Spellings {
+        let mut builder = SpellingsBuilder::new();
+        match &self.accepts {
+            Accepts::Inputs(inputs) => inputs.names().for_each(|name| builder.path(&[name])),
+            Accepts::Schema(schema) => schema.add_spellings(&mut builder),
+        }
+        self.resources.iter().for_each(|resource| builder.path(resource.selector.steps()));
+        builder.finish()
     }
 
     fn hash_schema(&self) -> Hash {

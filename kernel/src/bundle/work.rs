@@ -7,9 +7,10 @@
 use core::cell::Cell;
 
 use super::limits::{CONDITION_STEPS_MAX, PATTERN_UNITS_PER_CALL_MAX};
+use super::path::Roots;
 use super::rego::limits::BUDGET_DEFAULT as REGO_UNITS_PER_CALL_MAX;
 
-/// The budgets of one decision. The default is full.
+/// The budgets of one decision, and the path roots that all its conditions share. The default is full and has no roots.
 #[derive(Debug)]
 pub struct Work {
     /// Units that patterns may still take; nothing when there were not enough.
@@ -19,6 +20,7 @@ pub struct Work {
     /// Units that Rego may still take.
     rego: Cell<u64>,
     rego_spent: Cell<u64>,
+    pub(super) roots: Roots,
 }
 
 impl Default for Work {
@@ -28,11 +30,17 @@ impl Default for Work {
             steps: Cell::new(CONDITION_STEPS_MAX),
             rego: Cell::new(REGO_UNITS_PER_CALL_MAX),
             rego_spent: Cell::new(0),
+            roots: Roots::default(),
         }
     }
 }
 
 impl Work {
+    /// Full budgets for a call whose relative paths are resolved against these [roots](crate::command::CallContext::path_roots).
+    pub fn with_path_roots<'a>(roots: impl IntoIterator<Item = &'a str>) -> Work {
+        Work { roots: Roots::new(roots), ..Work::default() }
+    }
+
     /// Pays for looking for a pattern. Once something could not be paid for, nothing can.
     pub(super) fn spend_pattern(&self, units: usize) -> bool {
         let left = self.pattern.get().and_then(|left| left.checked_sub(units));

@@ -242,6 +242,9 @@ impl CommandBody {
         {
             return 6;
         }
+        if matches!(self, CommandBody::Evaluate(call) if call.context.path_roots().next().is_some()) {
+            return 12;
+        }
         self.known_since()
     }
 

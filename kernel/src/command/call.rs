@@ -4,6 +4,7 @@
 use assent_ledger::hash::Hash;
 
 use super::field::{Inputs, MediaType, Milli, Name, Stated, Subject, part};
+use super::path_roots::{ObligationOrRoot, check_root_count};
 use crate::codec::{CodecError, Coded, List, Pair, Plain, Reader, Writer};
 use crate::limits::{CHAIN_MAX, CLAIMS_MAX, LABELS_MAX};
 use crate::taint::{Labels, TaintLabel};
@@ -71,11 +72,12 @@ part! {
         pub idempotency_key: Option<String> as Name,
         /// Digests of what the agent consists of, by name (`image_digest`, `config_hash`, …).
         pub claims: Vec<(String, Hash)> as List<Pair<Name, Plain>, CLAIMS_MAX>,
-        /// Obligations that the enforcement point can fulfil; `None` when it did not say.
-        pub fulfils: Option<Vec<String>> as List<Name, LABELS_MAX>,
+        /// Obligations that the enforcement point can fulfil, then its [path roots](CallContext::path_roots); `None` when it specified neither.
+        pub fulfils: Option<Vec<String>> as List<ObligationOrRoot, LABELS_MAX>,
         /// Whether the agent enforces in its own process.
         pub cooperative: bool,
     }
+    where check_root_count;
 
     /// DARE's `context.budgets`: what remains, as the caller says.
     #[derive(Debug, Clone, PartialEq, Eq, Default)]

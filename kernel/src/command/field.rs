@@ -48,6 +48,8 @@ pub trait FieldRule<T>: Form<T> {
 pub struct Name;
 /// A name, or `*` for every one.
 pub struct NameOrAny;
+/// A name, or the empty string for none.
+pub struct NameOrEmpty;
 /// A subject: the same, but up to 256 of them.
 pub struct Subject;
 /// The subject for whom a tenant-wide credential acts.
@@ -93,6 +95,8 @@ forms! {
         "1 to 128 letters, digits or . _ : / @ # -";
     NameOrAny(String) as Text<TEXT_BYTES_MAX>: |text| text == "*" || is_name(text, NAME_BYTES_MAX),
         "1 to 128 letters, digits or . _ : / @ # -, or * alone";
+    NameOrEmpty(String) as Text<TEXT_BYTES_MAX>: |text| text.is_empty() || is_name(text, NAME_BYTES_MAX),
+        "1 to 128 letters, digits or . _ : / @ # -";
     Subject(String) as Text<TEXT_BYTES_MAX>: |text| is_name(text, SUBJECT_BYTES_MAX),
         "1 to 256 letters, digits or . _ : / @ # -";
     MediaType(String) as Text<TEXT_BYTES_MAX>: |text| is_media_type(text),

@@ -2,7 +2,7 @@
 
 use assent_ledger::ids::TenantId;
 
-use super::field::{MediaType, Name, Payload, Stated};
+use super::field::{MediaType, Name, NameOrEmpty, Payload, Stated};
 use super::rows::commands;
 use crate::refusal::Refusal;
 use crate::taint::{Labels, TaintLabel};
@@ -44,8 +44,8 @@ commands! {
         };
         /// Records what a run did besides calls.
         27 "record-step" [Agent] RecordStep {
-            /// The run.
-            run_id: String as Name,
+            /// The run; from kernel version 12 on, empty for the subject's implicit run.
+            run_id: String as NameOrEmpty,
             /// The asserted subject; only honoured for tenant-wide credentials.
             subject: Option<String> as Stated,
             /// What it was.

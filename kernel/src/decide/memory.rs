@@ -247,6 +247,11 @@ fn forget<S: StateRead>(checks: &mut Checks<'_, '_, S>, key: &str) -> Result<(),
     checks.actor.admits(false)?;
     checks.writer()?;
     checks.not_quarantined(key)?;
+    // Nothing else removes the record of an external item, even if the item has expired or its payload is erased.
+    let is_kept = || [checks.entry(key), checks.aside_entry(key)].iter().flatten().any(|entry| entry.external);
+    if checks.honours_writes() && !checks.aside(key) && is_kept() {
+        return Ok(());
+    }
     checks.live_entry(key).map(|_| ()).map_err(|code| checks.unless_aside(key, code))
 }
 

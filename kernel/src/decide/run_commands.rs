@@ -3,12 +3,13 @@
 use assent_ledger::ids::TenantId;
 
 use super::context::Context;
-use super::subjects;
+use super::{principals, runs, subjects};
 use crate::command::RunCommand;
 use crate::event::{
     Event, EventBody, JUSTIFICATION_ROLE, ModeTrigger, PayloadIntent, RunModeChanged, RunStep, STEP_ROLE, TaintAttached,
 };
 use crate::refusal::Refusal;
+use crate::rules::{Rules, version_in_force};
 use crate::state::keys::{RunCounters, RunMode, RunRecord};
 use crate::state::{Record, StateKey, StateRead};
 
@@ -44,14 +45,36 @@ pub(super) fn run<S: StateRead>(ctx: &Context<'_, S>, asked: &RunCommand) -> Res
             let body = TaintAttached { labels: labels.clone(), subject: known.subject };
             Ok(vec![in_run(ctx.event(tenant, body), run_id)])
         }
-        RunCommand::RecordStep { run_id, kind, source, labels, content_type, content, .. } => {
-            let (tenant, known) = own_run(ctx, asked)?;
-            let body = RunStep { kind: *kind, labels: labels.clone(), source: source.clone(), subject: known.subject };
-            let mut event = in_run(ctx.event(tenant, body), run_id);
+        RunCommand::RecordStep { kind, source, labels, content_type, content, .. } => {
+            let mut events = Vec::with_capacity(1);
+            let (subject, run_id) = run_of_step(ctx, asked, &mut events)?;
+            let body = RunStep { kind: *kind, labels: labels.clone(), source: source.clone(), subject };
+            let mut event = in_run(ctx.event(&ctx.command.caller.tenant, body), &run_id);
             let (content_type, bytes) = (content_type.clone(), content.clone());
             event.payloads.push(PayloadIntent { role: STEP_ROLE, content_type, bytes });
-            Ok(vec![event])
+            events.push(event);
+            Ok(events)
         }
+    }
+}
+
+/// The subject and the run of a step. Events that open the run, or close an idle implicit run, are appended.
+fn run_of_step<S: StateRead>(
+    ctx: &Context<'_, S>,
+    asked: &RunCommand,
+    events: &mut Vec<Event>,
+) -> Result<(String, String), Refusal> {
+    match own_run(ctx, asked) {
+        Err(Refusal::RunUnknown) if Rules::of(version_in_force(ctx.state)).steps_open_runs => {}
+        found => return found.map(|(_, known)| (known.subject, asked.run_id().to_owned())),
+    }
+    let (tenant, subject) = runs::owner(ctx, asked.asserted_subject())?;
+    principals::require_enabled(ctx, tenant, subject)?;
+    let run_id = Some(asked.run_id()).filter(|run_id| !run_id.is_empty());
+    match runs::of_call(ctx, runs::RunAsk { tenant, run_id, trace_id: None }, subject, events) {
+        Ok(run_id) => Ok((subject.to_owned(), run_id)),
+        // The run does not exist, so the only obstacle is a tenant that requires opened runs.
+        Err(_) => Err(Refusal::RunUnknown),
     }
 }
 

@@ -20,7 +20,7 @@ use crate::state::{Record, StateKey, StateRead};
 
 /// Opens a run.
 pub(super) fn open<S: StateRead>(ctx: &Context<'_, S>, run: &RunRequest) -> Result<Vec<Event>, Refusal> {
-    let (tenant, subject) = owner(ctx, run)?;
+    let (tenant, subject) = owner(ctx, run.subject.as_deref())?;
     principals::require_enabled(ctx, tenant, subject)?;
     if ctx.state.get(&StateKey::Run(tenant.clone(), run.run_id.clone())).is_some() {
         return Err(Refusal::RunExists);
@@ -50,7 +50,7 @@ fn parent_of<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, run_id: &str
 
 /// Closes a run.
 pub(super) fn close<S: StateRead>(ctx: &Context<'_, S>, run: &RunRequest) -> Result<Vec<Event>, Refusal> {
-    let (tenant, subject) = owner(ctx, run)?;
+    let (tenant, subject) = owner(ctx, run.subject.as_deref())?;
     match ctx.state.get(&StateKey::Run(tenant.clone(), run.run_id.clone())).as_deref() {
         Some(Record::Run(known)) if known.subject != subject => Err(Refusal::RunNotOwned),
         Some(Record::Run(known)) if known.is_closed() => Err(Refusal::RunClosed),
@@ -59,11 +59,15 @@ pub(super) fn close<S: StateRead>(ctx: &Context<'_, S>, run: &RunRequest) -> Res
     }
 }
 
-fn owner<'a, S: StateRead>(ctx: &Context<'a, S>, run: &'a RunRequest) -> Result<(&'a TenantId, &'a str), Refusal> {
+/// The caller's tenant, and the subject of its credential or the stated one.
+pub(super) fn owner<'a, S: StateRead>(
+    ctx: &Context<'a, S>,
+    stated: Option<&'a str>,
+) -> Result<(&'a TenantId, &'a str), Refusal> {
     let caller = &ctx.command.caller;
     ctx.enabled_tenant(&caller.tenant)?;
     subjects::proven(ctx)?;
-    match (caller.subject.as_deref(), run.subject.as_deref()) {
+    match (caller.subject.as_deref(), stated) {
         (Some(own), Some(asserted)) if own != asserted => Err(Refusal::SubjectMismatch),
         (Some(subject), _) | (None, Some(subject)) => Ok((&caller.tenant, subject)),
         (None, None) => Err(Refusal::SubjectMissing),

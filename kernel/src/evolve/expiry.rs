@@ -2,6 +2,7 @@
 
 use super::approvals;
 use super::entry::EntryFacts;
+use super::memory;
 use super::scoped::{self, Look};
 use super::standing;
 use crate::event::ExpirySwept;
@@ -48,7 +49,7 @@ fn forget(state: &mut impl StateWrite, at: &EntryFacts, item: StateKey) {
             }
             true
         }
-        Some(Record::Memory(record)) => record.expires().is_some_and(|expires| expires <= at.time),
+        Some(Record::Memory(record)) => !record.lives_at(at.time) && !memory::is_retained(state, at.time, &item),
         Some(Record::Signal(known)) => known.signals(at.time).is_empty(),
         Some(Record::Accumulator(known)) => known.expires <= at.time,
         _ => false,

@@ -9,6 +9,7 @@ use super::run::strike;
 use crate::bundle::Sensitivity;
 use crate::event::{Event, MemoryAccess, MemoryOp, VALUE_ROLE};
 use crate::expiry::schedule;
+use crate::rules::{Rules, version_in_force};
 use crate::state::keys::{MemoryEntry, MemoryKey, MemoryQuery, MemoryRecord};
 use crate::state::{Record, StateKey, StateRead, StateWrite};
 use crate::verdict::Verdict;
@@ -62,7 +63,12 @@ fn change(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &Me
                 state.delete(query_key(tenant, id));
             }
         }
-        MemoryOp::Forget => entry.into_iter().for_each(|key| state.delete(key)),
+        MemoryOp::Forget => {
+            entry.into_iter().for_each(|key| state.delete(key));
+            if let Some(aside) = aside.filter(|aside| is_retained(state, at.time, aside)) {
+                state.delete(aside);
+            }
+        }
         MemoryOp::Quarantine => {
             if let Some(mark) = mark {
                 state.put(mark, Record::Memory(MemoryRecord::Quarantine(at.time)));
@@ -80,13 +86,20 @@ fn change(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &Me
 
 /// Lets a value that was kept aside take its name's place, as its next version. One that has expired meanwhile takes nothing's place.
 fn restore(state: &mut impl StateWrite, now: Time, aside: StateKey, entry: StateKey) {
-    let Some(value) = kept_at(state, &aside) else { return };
+    let Some(value) = kept_at(state, &aside).filter(|_| !is_retained(state, now, &aside)) else { return };
     let version = kept_at(state, &entry).map_or(1, |known| known.version.saturating_add(1));
     state.delete(aside);
     let record = MemoryRecord::Entry(MemoryEntry { version, ..value });
     if record.lives_at(now) {
         keep(state, entry, record);
     }
+}
+
+/// Whether a record is that of an expired external item, which stays until the item is forgotten or written again. The external store may still
+/// return the item, and without the record a release would treat it as never written.
+pub(super) fn is_retained(state: &impl StateRead, now: Time, key: &StateKey) -> bool {
+    Rules::of(version_in_force(state)).release_honours_writes
+        && kept_at(state, key).is_some_and(|entry| entry.external && entry.expires <= now)
 }
 
 fn kept_at(state: &impl StateRead, key: &StateKey) -> Option<MemoryEntry> {

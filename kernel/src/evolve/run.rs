@@ -2,10 +2,12 @@
 
 use assent_ledger::ids::TenantId;
 
+use super::decided::keep_alive;
 use super::entry::EntryFacts;
 use super::grants;
 use crate::event::{Event, ModeTrigger, RunModeChanged, RunStep, TaintAttached};
 use crate::reason::ReasonCode;
+use crate::rules::{Rules, version_in_force};
 use crate::state::keys::{RunMode, RunRecord, SubjectStateRecord};
 use crate::state::{Record, StateKey, StateWrite};
 use crate::taint::TaintLabel;
@@ -64,6 +66,10 @@ pub(super) fn taint_attached(state: &mut impl StateWrite, at: &EntryFacts, event
 }
 
 pub(super) fn step(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &RunStep) {
+    // Otherwise the implicit run could become idle and take the step's labels with it before the next call.
+    if let Some(run_id) = event.run_id.as_ref().filter(|_| Rules::of(version_in_force(state)).steps_open_runs) {
+        keep_alive(state, at, event, run_id, &body.subject);
+    }
     join(state, at, event, &body.labels);
 }
 

@@ -148,7 +148,9 @@ fn body_of(
         | EventBody::RunClosed(_)
         | EventBody::RunModeChanged(_)
         | EventBody::TaintAttached(_)
-        | EventBody::RunStep(_) => runs::command(recorded, body, payloads).map_or(Read::Follows, Read::Command),
+        | EventBody::RunStep(_) => {
+            runs::command(recorded, body, implicit, payloads).map_or(Read::Follows, Read::Command)
+        }
         EventBody::TenantCreated(created) if created.named.is_none() => Read::Elsewhere,
         EventBody::LedgerCreated(_)
         | EventBody::KeyEndorsed(_)
@@ -193,6 +195,7 @@ fn root_of(window: &[Recorded]) -> usize {
                 EventBody::Decision(_)
                 | EventBody::AgentMessage(_)
                 | EventBody::MemoryAccess(_)
+                | EventBody::RunStep(_)
                 | EventBody::CapabilityGranted(_)
                 | EventBody::CapabilityDelegated(_),
             ) if same && of_call && at > 0 => return at,

@@ -100,6 +100,7 @@ mod sums;
 mod tick_bounds;
 mod version_10;
 mod version_11;
+mod version_12;
 mod version_4;
 mod version_5;
 mod version_6;

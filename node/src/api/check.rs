@@ -31,7 +31,10 @@ impl Api {
         };
         let (mut detail, mut closed) = (None, false);
         if found.verdict == Verdict::Deny {
-            detail = self.detail_for(found, &evaluate.inputs);
+            // The decision is the last event.
+            let payloads = events.last().map(|event| event.payloads.as_slice()).unwrap_or_default();
+            let payload = |role: &str| Some(payloads.iter().find(|payload| payload.role == role)?.bytes.clone());
+            detail = self.detail_for(found, payload);
             let bundle = found.bundle.and_then(|hash| self.node.store().view().bundle(&hash));
             let listed = evaluate.context.claimed.tool_schema;
             closed = !found.observe && bundle.is_some_and(|bundle| bundle.is_closed(subject, &found.tool, listed));

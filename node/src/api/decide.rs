@@ -1,6 +1,6 @@
 //! Evaluations: one, many at once, or as they come; decided here or at the leader.
 
-use assent_kernel::command::Caller;
+use assent_kernel::command::{Caller, Command};
 use assent_kernel::machine::CommandAnswer;
 use assent_kernel::refusal::Refusal;
 use assent_kernel::rules;
@@ -126,18 +126,29 @@ impl Api {
     }
 
     fn queue_as_it_is(&self, mut request: EvaluateRequest, caller: Caller) -> Result<Asked, ApiError> {
-        let token_audience = std::mem::take(&mut request.token_audience);
+        let token_audience = request.token_audience.clone();
         let Some(redeem) = request.redeem.take() else {
-            let evaluation = self.queue(&convert::command(request, caller, self.node.stamp())?)?;
+            let evaluation = self.queue(&self.evaluation(request, caller)?)?;
             return Ok(Asked { evaluation, redemption: None, token_audience, untraced: None });
         };
         let (evaluated, subject) = (request.request_id.clone(), request.subject.clone());
         let asked = RedeemEvaluated { evaluated, subject, redeem: redeem.clone() };
         let redemption = convert::command(asked, caller.clone(), self.node.stamp())?;
         rules::admits(self.node.store().view().as_ref(), &redemption.body).map_err(|e| errors::refused(&e))?;
-        let evaluation = convert::command(request, caller, self.node.stamp())?;
+        let evaluation = self.evaluation(request, caller)?;
         let [evaluation, redemption] = self.queue_both(&evaluation, &redemption)?;
         Ok(Asked { evaluation, redemption: Some((redeem, redemption)), token_audience, untraced: None })
+    }
+
+    /// The command of an evaluation, if the kernel version in force accepts it.
+    fn evaluation(&self, request: EvaluateRequest, caller: Caller) -> Result<Command, ApiError> {
+        // Only path roots depend on the version; other calls need no view of the store.
+        let has_roots = request.context.as_ref().is_some_and(|context| !context.path_roots.is_empty());
+        let command = convert::command(request, caller, self.node.stamp())?;
+        if has_roots {
+            rules::admits(self.node.store().view().as_ref(), &command.body).map_err(|e| errors::refused(&e))?;
+        }
+        Ok(command)
     }
 
     async fn decided(&self, mut asked: Asked) -> Result<EvaluateResponse, ApiError> {

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use assent_kernel::command::{Command, RequestId};
 use assent_kernel::decide::successor_of_answered;
-use assent_kernel::event::{EventBody, INPUT_ROLE, REPLACEMENT_ROLE};
+use assent_kernel::event::{EventBody, REPLACEMENT_ROLE};
 use assent_kernel::machine::{AppliedEntry, CommandAnswer};
 use assent_kernel::reason::ReasonCode;
 use assent_kernel::state::keys::DecisionTerms;
@@ -85,7 +85,7 @@ impl Api {
                 let response = convert::answers::response(id, &settled.answer, receipt, replacement)?;
                 let detail = match (verdict, made_now(settled, *seq, *replayed)) {
                     (Verdict::Deny, Some((entry, EventBody::Decision(decision)))) => {
-                        payload_of(entry, INPUT_ROLE).and_then(|inputs| self.detail_for(decision, &inputs))
+                        self.detail_for(decision, |role| payload_of(entry, role))
                     }
                     (Verdict::Deny, _) => self.detail_of_stored(*seq),
                     _ => None,

@@ -9225,6 +9225,7 @@ pub struct AttachTaintRequest {
 pub struct RecordStepRequest {
     #[prost(string, tag = "1")]
     pub request_id: ::prost::alloc::string::String,
+    /// From kernel version 12 on, a run that does not exist is opened, and empty means the principal's implicit run.
     #[prost(string, tag = "2")]
     pub run_id: ::prost::alloc::string::String,
     /// Asserted; only with tenant-wide credentials.

@@ -1331,7 +1331,7 @@ Field { name: "labels", number: 4, kind: Kind::Message(&TAINT_LABEL), label: Lab
 pub static RECORD_STEP_REQUEST: Message = Message {
 name: "RecordStepRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "run_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "run_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "From kernel version 12 on, a run that does not exist is opened, and empty means the principal's implicit run." },
 Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted; only with tenant-wide credentials." },
 Field { name: "kind", number: 4, kind: Kind::Enumeration(&STEP_KIND), label: Label::Single, choice: None, doc: "" },
 Field { name: "source", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "What made it, such as a model or a collection: a name." },

@@ -271,6 +271,8 @@ export interface CallContext {
   orm_risk_score_milli?: number;
   /** The decision in whose execution this call is made. */
   parent_decision?: string;
+  /** Absolute directories that all name the directory against which the enforcement point resolves relative paths: at most 4, of at most 1,024 bytes each. Cannot be combined with token_audience. Kernel version 12. */
+  path_roots?: Array<string>;
   /** Labels of the sources, such as user_input. */
   source_labels?: Array<string>;
   span_id?: string;

@@ -40,6 +40,9 @@ pub struct EnvelopeArgs {
     /// An obligation that the enforcement point can fulfil; may be repeated; `none` alone: it can fulfil none
     #[arg(long, value_name = "KIND")]
     fulfils: Vec<String>,
+    /// An absolute name of the directory against which relative paths in the arguments are resolved; may be repeated
+    #[arg(long = "path-root", value_name = "DIRECTORY")]
+    path_roots: Vec<String>,
     /// The agent enforces in its own process
     #[arg(long)]
     cooperative: bool,
@@ -60,6 +63,7 @@ impl EnvelopeArgs {
             claims: self.claims.iter().map(|text| claim(text)).collect::<Result<_, _>>()?,
             fulfils: fulfils(self.fulfils),
             cooperative: self.cooperative,
+            path_roots: self.path_roots,
             ..v1::CallContext::default()
         };
         Ok((context != v1::CallContext::default()).then_some(context))

@@ -26,6 +26,7 @@ pub(super) fn write(scenario: &Scenario, step: &MemoryWriteStep) -> Box<dyn Step
         key: step.key.clone(),
         content_type: TEXT.to_owned(),
         value: step.value.clone().into(),
+        external: step.external,
         ttl_seconds: step.ttl_seconds,
         labels: labels(&step.taint),
         classification: step.classification.clone().unwrap_or_default(),

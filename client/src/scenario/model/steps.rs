@@ -194,6 +194,8 @@ steps! {
         key: String,
         /// The value.
         value: String,
+        /// Whether the value is a reference to an item of an external store.
+        external: bool,
         /// How long it lives.
         ttl_seconds: Option<u64>,
         /// Its labels.
@@ -245,7 +247,7 @@ steps! {
     }
     /// What a run did besides calls.
     RecordStepStep {
-        /// The run.
+        /// The run; the subject's implicit run when absent.
         run: String,
         /// `retrieval`, `model-output` or `final-output`.
         kind: String,

@@ -8,6 +8,7 @@ mod check;
 mod eval;
 mod lex;
 mod parse;
+mod spellings;
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;

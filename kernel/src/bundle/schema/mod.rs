@@ -2,6 +2,7 @@
 
 mod place;
 mod read;
+mod spellings;
 
 use core::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -212,8 +213,7 @@ impl Subschema {
         let argument = || at.text();
         if !self.types.is_empty() && !self.types.iter().any(|name| is_of(value, name)) {
             let expected = self.types.iter().find(|name| **name != "null").or(self.types.first());
-            let expected = expected.copied().unwrap_or_default();
-            return Err(ArgumentError::Type { argument: argument(), expected });
+            return Err(ArgumentError::Type { argument: argument(), expected: expected.copied().unwrap_or_default() });
         }
         if self.allowed.as_ref().is_some_and(|allowed| !allowed.contains(value)) {
             return Err(ArgumentError::Enum { argument: argument() });

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use assent_ledger::hash::Hash;
 
-use crate::bundle::{CompiledBundle, Meaning, Tool, Work};
+use crate::bundle::{CompiledBundle, Meaning, Outcome, SpellingError, Tool, Work};
 use crate::command::Evaluate;
 use crate::decide::call::CallRequest;
 use crate::decide::context::Context;
@@ -69,6 +69,19 @@ pub(super) fn arguments<'a>(
         Err(_) if work.is_exhausted() => Err(ReasonCode::PolicyBudget),
         Err(_) => Err(ReasonCode::ArgumentsInvalid),
     }
+}
+
+/// The reason for denying a call whose spelling is not accepted. It is structural, as for any other invalid argument.
+pub(super) const fn spelling_code(error: &SpellingError) -> ReasonCode {
+    match error {
+        SpellingError::Variant { .. } => ReasonCode::ArgumentsInvalid,
+        SpellingError::Budget => ReasonCode::PolicyBudget,
+    }
+}
+
+/// The denial itself, with a message that names the argument.
+pub(super) fn misspelled(error: &SpellingError) -> Outcome {
+    Outcome { reasons: error.message().into_iter().collect(), ..Outcome::deny(spelling_code(error)) }
 }
 
 /// The arguments: one strict JSON object.

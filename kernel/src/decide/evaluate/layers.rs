@@ -5,17 +5,22 @@ use std::sync::Arc;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 
-use crate::bundle::{Call, CompiledBundle, Facts, Outcome, RuntimeRules, Work};
+use super::called::Arguments;
+use crate::bundle::{Call, CompiledBundle, Facts, Outcome, RuntimeRules, SpellingError, Tool, Work};
 use crate::decide::call::CallRequest;
 use crate::decide::context::Context;
 use crate::event::Effects;
 use crate::reason::ReasonCode;
+use crate::rules::{Rules, version_in_force};
 use crate::state::{Record, StateKey, StateRead};
+use crate::value::Object;
 
 /// What votes besides the active bundle.
 pub(super) struct Layers {
     baseline: Option<Arc<CompiledBundle>>,
     runtime: Option<Arc<RuntimeRules>>,
+    /// Whether [`Rules::case_variants_are_denied`] applies.
+    checks_spelling: bool,
 }
 
 /// The environment of a baseline that holds wherever none is active for the environment itself.
@@ -45,7 +50,8 @@ impl Layers {
             Some(hash) => Some(ctx.state.bundle(&hash).ok_or(ReasonCode::PolicyError)?),
             None => None,
         };
-        Ok(Layers { baseline, runtime: None })
+        let checks_spelling = Rules::of(version_in_force(ctx.state)).case_variants_are_denied;
+        Ok(Layers { baseline, runtime: None, checks_spelling })
     }
 
     /// The baseline.
@@ -57,6 +63,31 @@ impl Layers {
     pub(super) fn note(&self, effects: &mut Effects) {
         effects.baseline = self.baseline.as_ref().map(|bundle| bundle.hash());
         effects.runtime = self.runtime.as_ref().map(|rules| rules.hash());
+    }
+
+    /// Searches a call for a case variant of a name that the bundle or a layer uses.
+    pub(super) fn check_spelling(
+        &self,
+        bundle: &CompiledBundle,
+        tool: &Tool,
+        args: &Arguments<'_>,
+        work: &Work,
+    ) -> Result<(), SpellingError> {
+        if self.checks_spelling {
+            bundle.check_spelling((tool, args.compared()), self.runtime.as_deref(), work)?;
+        }
+        self.check_baseline_spelling(tool, &args.written, work)
+    }
+
+    /// The same for the baseline alone.
+    pub(super) fn check_baseline_spelling(
+        &self,
+        tool: &Tool,
+        written: &Object,
+        work: &Work,
+    ) -> Result<(), SpellingError> {
+        let baseline = self.baseline().filter(|_| self.checks_spelling);
+        baseline.map_or(Ok(()), |baseline| baseline.check_baseline_spelling((tool, written), work))
     }
 
     /// What the bundle says about a call together with its layers; the capability is the caller's to ask for.

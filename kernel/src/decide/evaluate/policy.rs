@@ -196,6 +196,10 @@ fn second_pass<S: StateRead>(
     }
     let evaluate = Evaluate { tool: name.to_owned(), content_type: JSON.to_owned(), inputs, ..asked.evaluate.clone() };
     let arguments = called::arguments(bundle, tool, (&evaluate, None), called.work)?;
+    called
+        .layers
+        .check_spelling(bundle, tool, &arguments, called.work)
+        .map_err(|error| called::spelling_code(&error))?;
     let args = arguments.compared();
     run_mode::admits(called.mode, called.run, tool, args)?;
     kill_switch(facts, name)?;

@@ -39,10 +39,14 @@ pub(super) fn steps<S: StateRead>(
         found => found?,
     };
     judged.schema = Some(tool.schema_hash());
-    let work = &Work::default();
+    let work = &Work::with_path_roots(asked.evaluate.context.path_roots());
     let args = called::arguments(&bundle, tool, (asked.evaluate, asked.arguments), work)?;
     let layers = Layers::of(ctx, asked)?;
     layers.note(&mut judged.effects);
+    if let Err(error) = layers.check_spelling(&bundle, tool, &args, work) {
+        judged.outcome = called::misspelled(&error);
+        return Ok(None);
+    }
     rego::admit(ctx, &asked.caller.tenant, Some(&bundle), &layers, work);
     let reported = orchestration::signals(ctx, asked, who);
     let adjustment = &orchestration::adjust(who, (&active, &bundle), reported, judged);

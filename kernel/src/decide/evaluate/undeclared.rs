@@ -20,7 +20,7 @@ pub(super) fn observe<S: StateRead>(
     bundle: &CompiledBundle,
     judged: &mut Judgement,
 ) -> Result<(), ReasonCode> {
-    let work = &Work::default();
+    let work = &Work::with_path_roots(asked.evaluate.context.path_roots());
     let args = called::json(asked.evaluate)?;
     let layers = Layers::of_baseline(ctx, asked)?;
     layers.note(&mut judged.effects);
@@ -32,6 +32,10 @@ pub(super) fn observe<S: StateRead>(
         return Err(ReasonCode::DelegationInvalid);
     }
     let tool = bundle.undeclared(&asked.evaluate.tool);
+    if let Err(error) = layers.check_baseline_spelling(&tool, &args, work) {
+        judged.outcome = called::misspelled(&error);
+        return Ok(());
+    }
     charges::effect(ctx, asked, &tool, judged)?;
     (judged.observe, judged.soft) = (true, true);
     let charged = charges::charge_undeclared(ctx, asked, who, (bundle, &tool), judged);

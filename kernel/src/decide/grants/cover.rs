@@ -8,6 +8,7 @@ use crate::decide::control::killed;
 use crate::decide::subjects::of_subject;
 use crate::limits::CHAIN_MAX;
 use crate::reason::ReasonCode;
+use crate::rules::{Rules, version_in_force};
 use crate::state::keys::{LeaseConstraints, LeaseIndexRecord, LeaseRecord};
 use crate::state::{Record, StateKey, StateRead};
 use crate::value::Object;
@@ -77,7 +78,7 @@ pub(in crate::decide) fn cover<S: StateRead>(
     let mut lacking = if delegated { ReasonCode::DelegationInvalid } else { ReasonCode::LeaseRequired };
     for id in ids {
         let Some(known) = lease(ctx, call.tenant, id).filter(|known| is_about(known, call)) else { continue };
-        match links(ctx, call.tenant, &known).and_then(|links| admits(bundle, call, (&known, &links), work)) {
+        match links(ctx, call.tenant, &known).and_then(|links| admits(ctx, bundle, call, (&known, &links), work)) {
             // What could not have been granted now is not used now either.
             Ok(_) if call.tainted && is_risky(bundle, call.tool) => lacking = ReasonCode::LeaseTainted,
             Ok(leased) => {
@@ -138,7 +139,8 @@ pub(super) fn links<S: StateRead>(
 
 /// Whether the arguments satisfy every link, and the origin's capability covers the call now. Answers whether a lease was granted at
 /// the origin: only then it stands in where the bundle asks for one.
-fn admits(
+fn admits<S: StateRead>(
+    ctx: &Context<'_, S>,
     bundle: &CompiledBundle,
     call: &Covered<'_>,
     (lease, links): (&LeaseRecord, &[LeaseRecord]),
@@ -147,7 +149,7 @@ fn admits(
     let granted = links.last().is_some_and(|root| root.chain.is_empty());
     for link in links {
         if !link.covers(call.tool.class(), call.tool.actions())
-            || !satisfied(bundle, &link.constraints, call.args, work)
+            || !satisfied(ctx, bundle, (&link.constraints, call), work)
         {
             return Err(ReasonCode::CapabilityConstraint);
         }
@@ -160,10 +162,18 @@ fn admits(
     Ok(granted)
 }
 
-fn satisfied(bundle: &CompiledBundle, constraints: &LeaseConstraints, args: &Object, work: &Work) -> bool {
+fn satisfied<S: StateRead>(
+    ctx: &Context<'_, S>,
+    bundle: &CompiledBundle,
+    (constraints, call): (&LeaseConstraints, &Covered<'_>),
+    work: &Work,
+) -> bool {
     match constraints {
         LeaseConstraints::None => true,
-        LeaseConstraints::Json(json) => bundle.meets(json, args, work),
+        LeaseConstraints::Json(json) if Rules::of(version_in_force(ctx.state)).case_variants_are_denied => {
+            bundle.meets_as_spelled(json, (call.tool, call.args), work)
+        }
+        LeaseConstraints::Json(json) => bundle.meets(json, call.args, work),
         LeaseConstraints::Unknown => false,
     }
 }

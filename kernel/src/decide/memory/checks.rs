@@ -11,6 +11,7 @@ use crate::decide::acting::Actor;
 use crate::decide::conduct::{Conduct, Place};
 use crate::decide::context::Context;
 use crate::decide::control::{is_erased, settings};
+use crate::rules::{Rules, version_in_force};
 
 /// An access under way.
 pub(super) struct Checks<'c, 'a, S: StateRead> {
@@ -113,6 +114,19 @@ impl<'c, 'a, S: StateRead> Checks<'c, 'a, S> {
     pub(super) fn aside(&self, key: &str) -> bool {
         let aside = self.record(MemoryKey::Aside(&self.act.environment, &self.act.namespace, key));
         aside.is_some_and(|record| record.lives_at(self.ctx.now))
+    }
+
+    /// The value of this name that was kept aside, expired or not.
+    pub(super) fn aside_entry(&self, key: &str) -> Option<MemoryEntry> {
+        match self.record(MemoryKey::Aside(&self.act.environment, &self.act.namespace, key)) {
+            Some(MemoryRecord::Entry(entry)) => Some(entry),
+            _ => None,
+        }
+    }
+
+    /// Whether [`Rules::release_honours_writes`] applies.
+    pub(super) fn honours_writes(&self) -> bool {
+        Rules::of(version_in_force(self.ctx.state)).release_honours_writes
     }
 
     /// Why a name has no value: it may have one that waits aside.

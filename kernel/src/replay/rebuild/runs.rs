@@ -6,8 +6,13 @@ use crate::event::{EventBody, JUSTIFICATION_ROLE, ModeTrigger, RunCloseReason, S
 use crate::replay::recorded::{Payloads, Recorded};
 
 /// The command about a run that an entry records; `None` for what a call does to its run. No decision reads a justification or the
-/// content of a step: one that is gone is as good as any other of its length.
-pub(super) fn command(recorded: &Recorded, body: &EventBody, payloads: &impl Payloads) -> Option<CommandBody> {
+/// content of a step: one that is gone is as good as any other of its length. `implicit` is set if an implicit run was opened for the entry.
+pub(super) fn command(
+    recorded: &Recorded,
+    body: &EventBody,
+    implicit: bool,
+    payloads: &impl Payloads,
+) -> Option<CommandBody> {
     let (tenant, run_id) = (recorded.entry.tenant.clone(), recorded.entry.run_id.clone()?);
     let justification = || stand_in(recorded, JUSTIFICATION_ROLE, payloads).unwrap_or_default();
     let command = match body {
@@ -32,7 +37,7 @@ pub(super) fn command(recorded: &Recorded, body: &EventBody, payloads: &impl Pay
         EventBody::RunStep(body) => {
             let committed = recorded.entry.payloads.iter().find(|payload| payload.role == STEP_ROLE);
             RunCommand::RecordStep {
-                run_id,
+                run_id: if implicit { String::new() } else { run_id },
                 subject: Some(body.subject.clone()),
                 kind: body.kind,
                 source: body.source.clone(),

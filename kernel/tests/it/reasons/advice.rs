@@ -68,7 +68,10 @@ const ADVICE: &[(ReasonCode, &str)] = &[
         "The tool server offers another declaration than was reviewed: review it and pin its new digest.",
     ),
     (InputsNotJson, "Send one JSON object in UTF-8, without duplicate keys and with numbers that compare exactly."),
-    (ArgumentsInvalid, "Compare the arguments with the tool's schema in the bundle."),
+    (
+        ArgumentsInvalid,
+        "Compare the arguments with the tool's schema in the bundle, and spell each name in the letter case that the policy uses.",
+    ),
     (DecisionUnknown, "Redeem the decision id that the evaluation answered with, under the same tenant."),
     (AlreadyRedeemed, "Do not act: somebody has acted on this decision already. Evaluate again for another call."),
     (TokenExpired, "Evaluate again under a new request id and redeem at once."),

@@ -1,0 +1,216 @@
+//! Case variants: arguments whose names differ only by letter case from a name that the policy uses.
+//!
+//! Many servers match member names case-insensitively, so they read `Amount` where the policy has checked `amount`. Each tool, bundle and runtime
+//! layer keeps its names in a graph that mirrors the nesting of the arguments. A bundle's graph is shared by all its tools: an edge lists the scopes
+//! of the rules that use it, and these are only evaluated when two spellings conflict.
+
+mod fold;
+mod search;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::capability::Principals;
+use super::compiled::CompiledBundle;
+use super::constraint::Constraints;
+use super::contract::Contract;
+use super::layers::RuntimeRules;
+use super::rules::Rule;
+use super::tool::Tool;
+use super::work::Work;
+use crate::value::{INPUT_DEPTH_MAX, Object};
+
+use fold::fold;
+use search::Search;
+pub(crate) use search::SpellingError;
+
+/// A node of a graph: a place in the arguments.
+pub(super) type Place = usize;
+
+/// The place of the arguments themselves.
+pub(super) const ROOT: Place = 0;
+
+/// The names that a part of a policy uses.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Spellings {
+    /// The edges from each place, sorted by step.
+    places: Vec<Box<[Edge]>>,
+    scopes: Vec<Scope>,
+}
+
+#[derive(Debug, Clone)]
+struct Edge {
+    step: Step,
+    to: Place,
+    /// Positions in [`Spellings::scopes`].
+    scopes: Box<[usize]>,
+}
+
+/// A step from a value to another place.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Step {
+    /// The same value is at this place too (`$ref`).
+    Alias(Place),
+    AnyElement,
+    AnyMember,
+    /// A member, or the element whose index is `name`.
+    Member {
+        folded: Box<str>,
+        name: Box<str>,
+    },
+}
+
+/// The tools for which a name is used. `None` does not restrict.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Scope {
+    tools: Option<BTreeSet<Arc<str>>>,
+    classes: Option<BTreeSet<Arc<str>>>,
+    actions: Option<BTreeSet<Arc<str>>>,
+}
+
+impl Scope {
+    fn includes(&self, tool: &Tool) -> bool {
+        self.tools.as_ref().is_none_or(|tools| tools.contains(&tool.name))
+            && self.classes.as_ref().is_none_or(|classes| classes.contains(&tool.class))
+            && self.actions.as_ref().is_none_or(|actions| tool.actions.iter().any(|action| actions.contains(action)))
+    }
+}
+
+/// A graph under construction. Names are for every tool until a scope is set.
+pub(super) struct SpellingsBuilder {
+    places: usize,
+    edges: BTreeMap<(Place, Step), (Place, Vec<usize>)>,
+    scopes: BTreeMap<Scope, usize>,
+    scope: usize,
+}
+
+impl SpellingsBuilder {
+    pub(super) fn new() -> SpellingsBuilder {
+        SpellingsBuilder { places: 1, edges: BTreeMap::new(), scopes: [(Scope::default(), 0)].into(), scope: 0 }
+    }
+
+    /// A new place that no edge leads to yet.
+    pub(super) const fn place(&mut self) -> Place {
+        self.places += 1;
+        self.places - 1
+    }
+
+    /// Adds a name, and returns the place of its value.
+    pub(super) fn member(&mut self, from: Place, name: &str) -> Place {
+        self.step(from, Step::Member { folded: fold(name).into(), name: name.into() })
+    }
+
+    /// The place of all members' values.
+    pub(super) fn any_member(&mut self, from: Place) -> Place {
+        self.step(from, Step::AnyMember)
+    }
+
+    /// The place of all elements.
+    pub(super) fn any_element(&mut self, from: Place) -> Place {
+        self.step(from, Step::AnyElement)
+    }
+
+    /// Makes the names at `to` apply at `from` as well.
+    pub(super) fn alias(&mut self, from: Place, to: Place) {
+        self.edges.insert((from, Step::Alias(to)), (to, Vec::new()));
+    }
+
+    /// Adds the names on the path from the root to a value, as deep as arguments can be.
+    pub(super) fn path(&mut self, steps: &[impl AsRef<str>]) {
+        steps.iter().take(INPUT_DEPTH_MAX + 1).fold(ROOT, |from, name| self.member(from, name.as_ref()));
+    }
+
+    fn step(&mut self, from: Place, step: Step) -> Place {
+        let (to, scopes) = self.edges.entry((from, step)).or_insert_with(|| {
+            self.places += 1;
+            (self.places - 1, Vec::new())
+        });
+        scopes.push(self.scope);
+        *to
+    }
+
+    fn set_scope(&mut self, scope: Scope) {
+        let next = self.scopes.len();
+        self.scope = *self.scopes.entry(scope).or_insert(next);
+    }
+
+    pub(super) fn finish(self) -> Spellings {
+        let mut places = vec![Vec::new(); self.places];
+        for ((from, step), (to, mut scopes)) in self.edges {
+            scopes.sort_unstable();
+            scopes.dedup();
+            if let Some(edges) = places.get_mut(from) {
+                edges.push(Edge { step, to, scopes: scopes.into() });
+            }
+        }
+        let by_position: BTreeMap<usize, Scope> = self.scopes.into_iter().map(|(scope, at)| (at, scope)).collect();
+        Spellings { places: places.into_iter().map(Into::into).collect(), scopes: by_position.into_values().collect() }
+    }
+}
+
+impl Spellings {
+    /// The names that rules, contract rules and capabilities use. Shadow rules are never enforced, so their names do not count.
+    pub(super) fn of_policy(rules: &[Rule], contracts: &[Contract], principals: &Principals) -> Spellings {
+        let set = |names: &Vec<Arc<str>>| names.iter().cloned().collect();
+        let tool_set = |tools: &Vec<(_, Arc<str>)>| tools.iter().map(|(_, name)| name.clone()).collect();
+        let mut builder = SpellingsBuilder::new();
+        for rule in rules.iter().filter(|rule| !rule.shadow) {
+            let (classes, actions) = (rule.classes.as_ref().map(set), rule.actions.as_ref().map(set));
+            builder.set_scope(Scope { tools: rule.tools.as_ref().map(tool_set), classes, actions });
+            let selectors = rule.parameters.iter().map(|parameter| &parameter.selector).chain(rule.compute.selectors());
+            selectors.for_each(|selector| builder.path(selector.steps()));
+            rule.condition.iter().for_each(|condition| condition.add_spellings(&mut builder));
+        }
+        for contract in contracts.iter().filter(|contract| !contract.shadow) {
+            builder.set_scope(if contract.tools.is_empty() {
+                Scope { classes: Some(set(&contract.classes)), ..Scope::default() }
+            } else {
+                Scope { tools: Some(tool_set(&contract.tools)), ..Scope::default() }
+            });
+            let selectors = contract.predicates.iter().filter_map(|predicate| predicate.selector());
+            selectors.for_each(|selector| builder.path(selector.steps()));
+        }
+        for capability in principals.all().filter(|capability| capability.constraints().arguments().next().is_some()) {
+            let actions = capability.actions().map(|actions| actions.map(Into::into).collect());
+            builder.set_scope(Scope { tools: None, classes: Some([capability.class().into()].into()), actions });
+            capability.constraints().add_spellings(&mut builder);
+        }
+        builder.finish()
+    }
+}
+
+impl CompiledBundle {
+    /// Searches a call for a case variant of a name that the tool, this bundle or the runtime layer uses. `args` are [`CompiledBundle::compared`].
+    pub(crate) fn check_spelling(
+        &self,
+        (tool, args): (&Tool, &Object),
+        runtime: Option<&RuntimeRules>,
+        work: &Work,
+    ) -> Result<(), SpellingError> {
+        let none = Spellings::default();
+        let runtime = runtime.map_or(&none, |runtime| &runtime.spellings);
+        Search::of_policy(&[&tool.spellings, &self.spellings, runtime], tool, work).run(args)
+    }
+
+    /// The same for the names of this bundle as the operator's baseline. A tenant cannot hide an argument from the baseline by declaring another
+    /// spelling: only the baseline's own spellings are exempt.
+    pub(crate) fn check_baseline_spelling(
+        &self,
+        (tool, written): (&Tool, &Object),
+        work: &Work,
+    ) -> Result<(), SpellingError> {
+        let none = Spellings::default();
+        let (tool, declared) = self.tool(tool.name()).map_or((tool, &none), |own| (own, &own.spellings));
+        Search::of_policy(&[declared, &self.spellings], tool, work).run(&self.compared(written))
+    }
+
+    /// [`CompiledBundle::meets`] for a call that also has no case variant of a name in the lease's constraints.
+    pub(crate) fn meets_as_spelled(&self, constraints: &[u8], (tool, args): (&Tool, &Object), work: &Work) -> bool {
+        let Ok(constraints) = Constraints::read_json_as(constraints, self.meaning, work) else { return false };
+        let mut builder = SpellingsBuilder::new();
+        constraints.add_spellings(&mut builder);
+        let args = self.compared(args);
+        constraints.hold(&args, work)
+            && Search::of_lease(&[&builder.finish(), &tool.spellings, &self.spellings], tool, work).run(&args).is_ok()
+    }
+}
