@@ -18,6 +18,8 @@ mod config;
 mod deadline;
 mod endpoints;
 mod error;
+pub mod guard;
+pub mod json;
 mod many;
 pub mod mcp;
 mod prove;

@@ -1,12 +1,12 @@
 //! The obligation `redact`: takes out of a tool's output what policy does not want an agent to read.
 
 use std::borrow::Cow;
+use std::ops::Range;
 
 use assent_ledger::hash::sha256;
 use regex::Regex;
-use serde_json::json;
-use serde_json::value::RawValue;
 
+use crate::json::{self, TokenKind};
 use crate::v1;
 
 /// What the obligation is called.
@@ -17,8 +17,25 @@ const IN_ITS_PLACE: &str = "[redacted]";
 /// What is said of a call that runs as a task of an MCP server: its result would come past the redaction.
 pub const NO_TASK: &str =
     "policy takes something out of its result, which cannot be done for a task; call it without one";
-/// What a client needs to read the rest of a result of the Model Context Protocol.
-const KINDS: [&str; 5] = ["text", "image", "audio", "resource", "resource_link"];
+/// The text that replaces content which cannot be decoded, and so cannot be redacted.
+pub const WITHHELD: &str = "[withheld: binary content cannot be redacted]";
+/// Values that a client needs to read an MCP message, by the name of their member.
+const KEYWORDS: [(&str, &str); 4] = [
+    ("type", "text image audio resource resource_link"),
+    ("role", "user assistant"),
+    ("level", "debug info notice warning error critical alert emergency"),
+    ("resultType", "complete input_required task"),
+];
+/// Member names that a client needs to read a result.
+const STRUCTURE: [&str; 16] = [
+    "type", "text", "role", "content", "resource", "uri", "name", "mimeType", "method", "params", "status", "body",
+    "output", "errors", "rows", "withheld",
+];
+/// Top-level numbers that describe a message rather than carry its data.
+const COUNTERS: [&str; 9] =
+    ["code", "status", "progress", "total", "maxTokens", "ttlMs", "changed", "withheld", "bytes"];
+/// How many levels of JSON inside strings are decoded.
+const NESTING_MAX: usize = 3;
 
 /// What the agent may not read.
 #[derive(Debug, Clone, Default)]
@@ -60,10 +77,15 @@ impl Redaction {
         if self.is_empty() {
             return None;
         }
-        let is_json = serde_json::from_str::<&RawValue>(output).is_ok();
-        let text = if is_json { self.json(output) } else { self.text(output).into_owned() };
+        let text = if json::is_valid(output) { self.json(output, 0) } else { self.text(output).into_owned() };
         let proof = sha256(&[text.as_bytes()]).as_bytes().to_vec().into();
         Some(Shown { text, fulfilled: v1::FulfilledObligation { kind: REDACT.to_owned(), proof } })
+    }
+
+    /// Adds what another redaction removes.
+    pub fn extend(&mut self, other: &Redaction) {
+        self.all |= other.all;
+        self.patterns.extend(other.patterns.iter().cloned());
     }
 
     fn text<'a>(&self, text: &'a str) -> Cow<'a, str> {
@@ -74,45 +96,111 @@ impl Redaction {
             Cow::Borrowed(_) => text,
             Cow::Owned(other) => other.into(),
         };
-        self.patterns.iter().fold(text.into(), without)
+        let text = self.patterns.iter().fold(text.into(), without);
+        // UTF-16 without a byte order mark is valid UTF-8, with zero bytes between the characters.
+        let is_hidden = text.contains('\0') && {
+            let joined = text.replace('\0', "");
+            self.patterns.iter().any(|pattern| pattern.is_match(&joined.replace(IN_ITS_PLACE, "")))
+        };
+        if is_hidden { WITHHELD.into() } else { text }
     }
 
-    /// Looks through the texts of a JSON value; names, numbers and all white space stay as they are.
-    fn json(&self, json: &str) -> String {
-        let (mut shown, mut rest, mut name) = (String::with_capacity(json.len()), json, String::new());
-        while let Some((before, text)) = rest.find('"').and_then(|start| rest.split_at_checked(start)) {
-            let (literal, after) = text.split_at_checked(end_of(text)).unwrap_or((text, ""));
-            shown.push_str(before);
-            rest = after;
-            let value: String = serde_json::from_str(literal).unwrap_or_default();
-            if after.trim_start().starts_with(':') {
-                shown.push_str(literal);
-                name = value;
-            } else if name == "type" && KINDS.contains(&value.as_str()) {
-                shown.push_str(literal);
-            } else {
-                match self.text(&value) {
-                    same if same == value => shown.push_str(literal),
-                    other => shown.push_str(&json!(other).to_string()),
+    /// Redacts the strings, numbers and member names of a JSON text, except those that a client needs to read the rest.
+    fn json(&self, text: &str, nesting: usize) -> String {
+        let (mut name, mut depth, mut renamed) = (String::new(), 0_usize, 0_u32);
+        let is_ours = |depth: usize| nesting == 0 && depth == 1;
+        json::rewrite(&without_binary(text), |token| {
+            let redacted = match token.kind {
+                TokenKind::Open | TokenKind::Close | TokenKind::Literal => {
+                    depth = (depth + usize::from(token.kind == TokenKind::Open))
+                        .saturating_sub(usize::from(token.kind == TokenKind::Close));
+                    name.clear();
+                    None
                 }
-            }
+                TokenKind::Name => {
+                    name = token.string();
+                    let is_kept = self.all || is_ours(depth) || STRUCTURE.contains(&name.as_str());
+                    // The counter keeps the names of an object distinct.
+                    self.changed(&name).filter(|_| !is_kept).map(|redacted| {
+                        renamed += 1;
+                        format!("{redacted} {renamed}")
+                    })
+                }
+                _ if is_ours(depth) && name == "progressToken" => None,
+                TokenKind::Number if is_ours(depth) && COUNTERS.contains(&name.as_str()) => None,
+                TokenKind::Number => self.changed(token.text),
+                TokenKind::String => self.string(&name, &token.string(), nesting),
+            };
+            redacted.as_deref().map(json::quoted)
+        })
+    }
+
+    fn string(&self, name: &str, value: &str, nesting: usize) -> Option<String> {
+        if KEYWORDS.iter().any(|(member, words)| *member == name && words.split(' ').any(|word| word == value)) {
+            return None;
         }
-        shown + rest
+        // Tools often return JSON inside a string, where escapes would hide a match.
+        let is_json = !self.all && nesting < NESTING_MAX && value.trim_start().starts_with(['{', '[']);
+        if is_json && json::is_valid(value) {
+            // The plain text goes first, because a pattern may span members, as `"ssn": "[^"]*"` does.
+            let plain = self.text(value);
+            let inner = self.json(if json::is_valid(&plain) { &plain } else { value }, nesting + 1);
+            return Some(self.text(&inner).into_owned()).filter(|redacted| redacted != value);
+        }
+        self.changed(value)
+    }
+
+    fn changed(&self, text: &str) -> Option<String> {
+        let redacted = self.text(text);
+        (redacted != text).then(|| redacted.into_owned())
     }
 }
 
-/// Where a text that begins with its quotation mark ends.
-fn end_of(text: &str) -> usize {
-    let mut is_escaped = false;
-    for (at, byte) in text.bytes().enumerate().skip(1) {
-        match byte {
-            _ if is_escaped => is_escaped = false,
-            b'\\' => is_escaped = true,
-            b'"' => return at.saturating_add(1),
+impl PartialEq for Redaction {
+    fn eq(&self, other: &Redaction) -> bool {
+        self.all == other.all && self.patterns.iter().map(Regex::as_str).eq(other.patterns.iter().map(Regex::as_str))
+    }
+}
+
+/// JSON without the binary content that no pattern can read: the gateway's `base64`, and the images, audio and blobs of MCP.
+fn without_binary(text: &str) -> Cow<'_, str> {
+    let note = json::quoted(WITHHELD);
+    // For each open array or object: its offset, whether its type is image or audio, and whether it has `data`.
+    let (mut open, mut edits, mut name) = (Vec::new(), Vec::<(Range<usize>, String)>::new(), None);
+    for token in json::tokens(text) {
+        let member: Option<(String, usize)> = name.take();
+        match (token.kind, member.as_ref().map(|(name, start)| (name.as_str(), *start)), open.last_mut()) {
+            (TokenKind::Name, ..) => name = Some((token.string(), token.start)),
+            (TokenKind::Open, ..) => open.push((token.start, false, false)),
+            (TokenKind::Close, ..) => {
+                if let Some((start, true, true)) = open.pop() {
+                    edits.truncate(edits.partition_point(|(range, _)| range.start < start));
+                    edits.push((start..token.end(), format!(r#"{{"type":"text","text":{note}}}"#)));
+                }
+            }
+            (TokenKind::String, Some(("type", _)), Some((_, is_media, _))) => {
+                *is_media |= ["image", "audio"].contains(&token.string().as_str());
+            }
+            (TokenKind::String, Some(("data", _)), Some((_, _, has_data))) => *has_data = true,
+            (TokenKind::String, Some(("blob", start)), _) => {
+                edits.push((start..token.end(), format!(r#""text":{note}"#)))
+            }
+            (TokenKind::String, Some(("base64", start)), _) => {
+                edits.push((start..token.end(), format!(r#""withheld":{note}"#)))
+            }
             _ => {}
         }
     }
-    text.len()
+    if edits.is_empty() {
+        return text.into();
+    }
+    let (mut kept, mut copied) = (String::new(), 0);
+    for (range, replacement) in edits {
+        kept.push_str(text.get(copied..range.start).unwrap_or_default());
+        kept.push_str(&replacement);
+        copied = range.end;
+    }
+    (kept + text.get(copied..).unwrap_or_default()).into()
 }
 
 #[cfg(test)]
@@ -129,11 +217,32 @@ mod tests {
     #[test]
     fn only_what_matches_is_taken_out_of_texts() {
         let output = r#"{"type":"text", "4111":1.50,"t\u0065xt":"card 4111 of Zo\u00eb \"","n":4111,"a":["4111","b"]}"#;
-        let expected =
-            r#"{"type":"text", "4111":1.50,"t\u0065xt":"card [redacted] of Zoë \"","n":4111,"a":["[redacted]","b"]}"#;
+        let expected = r#"{"type":"text", "4111":1.50,"t\u0065xt":"card [redacted] of Zoë \"","n":"[redacted]","a":["[redacted]","b"]}"#;
         assert_eq!(shown(&["4[0-9]{3}"], output).unwrap(), expected);
         assert_eq!(shown(&["4[0-9]{3}", "x+"], "it broke at 4111 xx").unwrap(), "it broke at [redacted] [redacted]");
         assert_eq!(Redaction::default().shown(output), None);
+    }
+
+    #[test]
+    fn names_numbers_and_escapes_hide_nothing() {
+        let output = r#"{"code":4111,"data":{"4111":4111,"4112":{"code":4113}},"text":"{\"n\": \"Zo\\u00eb\"}"}"#;
+        let expected = r#"{"code":4111,"data":{"[redacted] 1":"[redacted]","[redacted] 2":{"code":"[redacted]"}},"text":"{\"n\": \"[redacted]\"}"}"#;
+        assert_eq!(shown(&["4[0-9]{3}", "Zoë"], output).unwrap(), expected);
+        assert_eq!(shown(&["4[0-9]{3}"], "4\u{0}1\u{0}1\u{0}1\u{0}").unwrap(), WITHHELD);
+        assert_eq!(shown(&["4[0-9]{3}"], "a\u{0}4111\u{0}").unwrap(), "a\u{0}[redacted]\u{0}");
+    }
+
+    #[test]
+    fn binary_content_is_withheld() {
+        let output = r#"{"body":{"base64":"NDEx"},"content":[{"data":"NDEx","x":{"blob":"NDEx"},"type":"image"},
+            {"type":"resource","resource":{"uri":"a:b","blob":"NDEx"}},{"type":"text","data":"kept"}]}"#;
+        let shown: serde_json::Value = serde_json::from_str(&shown(&["4[0-9]{3}"], output).unwrap()).unwrap();
+        let content = serde_json::json!([
+            {"type": "text", "text": WITHHELD},
+            {"type": "resource", "resource": {"uri": "a:b", "text": WITHHELD}},
+            {"type": "text", "data": "kept"},
+        ]);
+        assert_eq!(shown, serde_json::json!({"body": {"withheld": WITHHELD}, "content": content}));
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use assent_ledger::ids::Origin;
 use assent_ledger::keys::PublicKey;
@@ -89,6 +89,14 @@ impl Settings {
         }
     }
 
+    fn file_versions(&self) -> Vec<FileVersion> {
+        [&self.ca, &self.cert, &self.key, &self.token_file]
+            .into_iter()
+            .flatten()
+            .map(|path| FileVersion::of(path))
+            .collect()
+    }
+
     /// A client that verifies when a root key and an origin are pinned. It connects with its first call.
     pub fn client(&self) -> Result<Client, SettingsError> {
         let pinned = self.pinned()?;
@@ -113,6 +121,45 @@ impl Settings {
             Some((origin, root_key)) => client.with_trust(Arc::new(Trust::new(origin, root_key))),
             None => client,
         })
+    }
+}
+
+/// A file's identity and times, which change when the file is rewritten or replaced. Links are followed, as Kubernetes swaps them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct FileVersion(Option<(u64, u64, [i64; 4])>);
+
+impl FileVersion {
+    /// The current version; a missing file has one too.
+    pub fn of(path: &Path) -> FileVersion {
+        let times = |file: &fs::Metadata| [file.mtime(), file.mtime_nsec(), file.ctime(), file.ctime_nsec()];
+        FileVersion(fs::metadata(path).ok().map(|file| (file.ino(), file.len(), times(&file))))
+    }
+}
+
+/// A client that is rebuilt when its token, certificate, key or CA file changes.
+pub struct ReloadingClient {
+    settings: Settings,
+    current: Mutex<(Vec<FileVersion>, Client)>,
+}
+
+impl ReloadingClient {
+    /// Reads the files, which must be valid now.
+    pub fn new(settings: Settings) -> Result<ReloadingClient, SettingsError> {
+        let current = Mutex::new((settings.file_versions(), settings.client()?));
+        Ok(ReloadingClient { settings, current })
+    }
+
+    /// The client for the current files. While they are invalid, as between the rotation of a certificate and that of its key, it is the last valid one.
+    pub fn client(&self) -> Client {
+        let versions = self.settings.file_versions();
+        let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
+        if current.0 != versions {
+            current.0 = versions;
+            if let Ok(client) = self.settings.client() {
+                current.1 = client;
+            }
+        }
+        current.1.clone()
     }
 }
 

@@ -10,10 +10,17 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::message::Unreadable;
+use crate::guard::policy_name;
 use crate::{Client, ClientError, Deadline, v1};
 
 /// Tools about which the ledger is asked at once.
 const AT_ONCE: usize = 16;
+/// Most tools that are remembered of one server.
+const TOOLS_MAX: usize = 10_000;
+/// Longest name of a tool that is remembered, in bytes.
+const NAME_BYTES_MAX: usize = 1_024;
+/// Longest declaration that is parsed, in bytes. A longer one has no digest, so it matches no pin.
+const DECLARATION_BYTES_MAX: usize = 1 << 20;
 
 /// What is kept of a tool's declaration.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,13 +79,48 @@ pub fn declared(result: &str) -> BTreeMap<String, Declared> {
     let listed = serde_json::from_str(result).map_or_else(|_| Vec::new(), |listed: Listed<'_>| listed.tools);
     let tools = listed.into_iter().filter_map(|declaration| {
         let tool: Tool<'_> = serde_json::from_str(declaration.get()).ok()?;
+        if tool.name.len() > NAME_BYTES_MAX || declaration.get().len() > DECLARATION_BYTES_MAX {
+            return Some((tool.name.chars().take(NAME_BYTES_MAX).collect(), Declared::by_name("")));
+        }
         // Maps are sorted by their keys.
         let value: Value = serde_json::from_str(declaration.get()).ok()?;
         let digest = sha256(&[value.to_string().as_bytes()]).to_string();
         let guess = guess(&tool.name, &tool.annotations.unwrap_or_default());
         Some((tool.name.into_owned(), Declared { digest, guess }))
     });
-    tools.collect()
+    tools.take(TOOLS_MAX).collect()
+}
+
+/// The difference between a list of tools and those that were known before.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct ListChanges {
+    /// Whether the list has a tool that was not known.
+    pub has_new: bool,
+    /// The tools whose declaration changed.
+    pub changed: Vec<String>,
+}
+
+impl ListChanges {
+    /// Adds the `listed` tools to the `known` ones, and reports what differs.
+    pub fn merge(known: &mut BTreeMap<String, Declared>, listed: BTreeMap<String, Declared>) -> ListChanges {
+        if known.len() > TOOLS_MAX {
+            known.retain(|tool, _| listed.contains_key(tool));
+        }
+        let mut changes = ListChanges::default();
+        for (tool, now) in listed {
+            match known.insert(tool.clone(), now.clone()) {
+                None => changes.has_new = true,
+                Some(before) if before.digest != now.digest => changes.changed.push(tool),
+                Some(_) => {}
+            }
+        }
+        changes
+    }
+
+    /// Whether the list has to be recorded.
+    pub const fn is_any(&self) -> bool {
+        self.has_new || !self.changed.is_empty()
+    }
 }
 
 fn guess(name: &str, annotations: &Annotations) -> Guess {
@@ -120,12 +162,12 @@ pub async fn closed(
     envelope: &v1::EvaluateRequest,
     deadline: Deadline,
 ) -> Result<BTreeSet<String>, ClientError> {
-    let asked = tools.into_iter().map(|(tool, declared)| async move {
+    let asked = tools.into_iter().filter(|(tool, _)| !tool.is_empty()).map(|(tool, declared)| async move {
         let digest = hex::decode(&declared.digest).unwrap_or_default();
         let claimed = v1::ClaimedTool { tool_schema_hash: digest.into(), ..v1::ClaimedTool::default() };
         let context = v1::CallContext { claimed: Some(claimed), ..v1::CallContext::default() };
         let request = v1::EvaluateRequest {
-            tool: tool.clone(),
+            tool: policy_name(&tool).into_owned(),
             inputs: b"{}".as_slice().into(),
             context: Some(context),
             ..envelope.clone()

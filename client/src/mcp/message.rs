@@ -1,5 +1,5 @@
-//! Reads messages of JSON-RPC, and writes the few answers of our own. What cannot be read is nothing that a server may be given: it could
-//! read something in it that was not seen here.
+//! Reads JSON-RPC messages. A message that two parsers could read differently is refused: the receiver could find something in it that was not
+//! decided here.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -8,8 +8,18 @@ use serde::Deserialize;
 use serde_json::json;
 use serde_json::value::RawValue;
 
+use crate::json;
+
 /// Numbers up to here are the same to every reader of JSON.
 const INTEGER_MAX: u64 = 1 << 53;
+/// Most messages in a batch.
+const BATCH_MAX: usize = 1_000;
+/// The members of a message.
+const ENVELOPE: [&str; 6] = ["jsonrpc", "id", "method", "params", "result", "error"];
+/// The parameters of `tools/call`.
+const CALL_PARAMS: [&str; 6] = ["name", "arguments", "_meta", "task", "inputResponses", "requestState"];
+/// Methods whose spelling decides how a message is governed.
+const GOVERNED: [&str; 4] = ["tools/call", "tools/list", "sampling/createMessage", "elicitation/create"];
 
 /// Why a line cannot be read; for standard error and for the client.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -73,21 +83,6 @@ pub enum Kind<'a> {
     },
 }
 
-/// A field that is named twice is an error: which of the two counts differs from reader to reader.
-#[derive(Deserialize)]
-struct Fields<'a> {
-    #[serde(borrow)]
-    id: Option<&'a RawValue>,
-    #[serde(borrow)]
-    method: Option<Cow<'a, str>>,
-    #[serde(borrow)]
-    params: Option<&'a RawValue>,
-    #[serde(borrow)]
-    result: Option<&'a RawValue>,
-    #[serde(borrow)]
-    error: Option<&'a RawValue>,
-}
-
 impl Unreadable {
     /// With a reason.
     pub fn new(why: impl std::fmt::Display) -> Unreadable {
@@ -108,6 +103,10 @@ impl<'a> Line<'a> {
         if !text.trim_start().starts_with('[') {
             return Ok(Line { is_batch: false, messages: vec![Message::read(text)?] });
         }
+        // Counting first allocates nothing.
+        if serde_json::from_str::<Vec<serde::de::IgnoredAny>>(text).map_err(Unreadable::new)?.len() > BATCH_MAX {
+            return Err(Unreadable::new(format!("a batch has more than {BATCH_MAX} messages")));
+        }
         let elements: Vec<&'a RawValue> = serde_json::from_str(text).map_err(Unreadable::new)?;
         let messages = elements.into_iter().map(|element| Message::read(element.get())).collect::<Result<_, _>>()?;
         Ok(Line { is_batch: true, messages })
@@ -115,21 +114,63 @@ impl<'a> Line<'a> {
 }
 
 impl<'a> Message<'a> {
-    fn read(text: &'a str) -> Result<Message<'a>, Unreadable> {
-        let fields: Fields<'a> = serde_json::from_str(text).map_err(Unreadable::new)?;
-        let id = fields.id.map(Id::read).transpose()?;
-        let raw = |value: Option<&'a RawValue>| value.map(RawValue::get);
-        let kind = match (fields.method, id) {
-            (Some(method), Some(id)) => Kind::Request { id, method, params: raw(fields.params) },
-            (Some(method), None) => Kind::Notification { method, params: raw(fields.params) },
-            (None, id) => Kind::Answer { id, result: raw(fields.result), error: raw(fields.error) },
+    /// Reads one message that is not framed by lines, such as an HTTP body.
+    ///
+    /// # Errors
+    /// When parsers could disagree about what it says.
+    pub fn read(text: &'a str) -> Result<Message<'a>, Unreadable> {
+        json::check_names(text, &ENVELOPE).map_err(Unreadable::new)?;
+        let members = json::members(text).map_err(Unreadable::new)?;
+        let member = |name: &str| members.iter().find(|(known, _)| known == name).map(|(_, value)| *value);
+        let given = |name: &str| member(name).filter(|value| value.get() != "null");
+        let id = given("id").map(Id::read).transpose()?;
+        let [params, result, error] = ["params", "result", "error"].map(|name| given(name).map(RawValue::get));
+        let Some(method) = given("method") else {
+            let result = result.or(member("result").filter(|_| error.is_none()).map(RawValue::get));
+            if result.is_some() == error.is_some() {
+                return Err(Unreadable::new("it must have a method, a result or an error, and only one of them"));
+            }
+            return Ok(Message { text, kind: Kind::Answer { id, result, error } });
+        };
+        if result.or(error).is_some() {
+            return Err(Unreadable::new("it has a method, and also a result or an error"));
+        }
+        let method: String = serde_json::from_str(method.get()).map_err(Unreadable::new)?;
+        check_method(&method, params)?;
+        let kind = match id {
+            Some(id) => Kind::Request { id, method: method.into(), params },
+            None => Kind::Notification { method: method.into(), params },
         };
         Ok(Message { text, kind })
     }
+
+    /// Whether this is a structured log line that only resembles a message: it has no `jsonrpc`, and members that no message has.
+    pub fn is_log_line(&self) -> bool {
+        let members = json::members(self.text).unwrap_or_default();
+        let is_odd = |(name, value): &(String, &RawValue)| {
+            !ENVELOPE.contains(&name.as_str()) || (name == "error" && value.get().starts_with('"'))
+        };
+        !members.iter().any(|(name, _)| name == "jsonrpc") && members.iter().any(is_odd)
+    }
+}
+
+/// Refuses a method or parameter that a lenient server would take for another one.
+fn check_method(method: &str, params: Option<&str>) -> Result<(), Unreadable> {
+    let folded = json::fold(method);
+    if let Some(known) = GOVERNED.iter().find(|known| **known != method && known.eq_ignore_ascii_case(folded.trim())) {
+        return Err(Unreadable::new(format!("its method must be written exactly as {known}")));
+    }
+    let known: &[&str] = match method {
+        "tools/call" => &CALL_PARAMS,
+        "notifications/cancelled" => &["requestId"],
+        _ => &["_meta"],
+    };
+    let object = params.filter(|params| params.starts_with('{'));
+    object.map_or(Ok(()), |params| json::check_names(params, known)).map_err(Unreadable::new)
 }
 
 impl Id {
-    fn read(value: &RawValue) -> Result<Id, Unreadable> {
+    pub(super) fn read(value: &RawValue) -> Result<Id, Unreadable> {
         #[derive(Deserialize)]
         #[serde(untagged)]
         enum Either {
@@ -143,7 +184,8 @@ impl Id {
         }
     }
 
-    fn json(&self) -> serde_json::Value {
+    /// The id as JSON.
+    pub fn json(&self) -> serde_json::Value {
         match self {
             Id::Number(number) => json!(number),
             Id::Text(text) => json!(text),
@@ -172,7 +214,9 @@ impl Call {
             #[serde(borrow)]
             arguments: Option<&'a RawValue>,
         }
-        let params: Params<'_> = serde_json::from_str(params.unwrap_or("{}")).map_err(Unreadable::new)?;
+        let params = params.unwrap_or("{}");
+        json::check_names(params, &CALL_PARAMS).map_err(Unreadable::new)?;
+        let params: Params<'_> = serde_json::from_str(params).map_err(Unreadable::new)?;
         let arguments = params.arguments.map_or("{}", RawValue::get).to_owned();
         Ok(Call { tool: params.name, arguments })
     }
@@ -201,147 +245,6 @@ pub fn text_of(line: &[u8]) -> Result<&str, Unreadable> {
     let line = line.strip_suffix(b"\n").unwrap_or(line);
     let text = core::str::from_utf8(line.strip_suffix(b"\r").unwrap_or(line));
     text.map_err(Unreadable::new)
-}
-
-/// An answer with another result, or with another error if it has one.
-///
-/// # Errors
-/// When one of the two is no JSON.
-pub fn with_result(answer: &str, result: String) -> Result<String, Unreadable> {
-    let mut fields: BTreeMap<String, Box<RawValue>> = serde_json::from_str(answer).map_err(Unreadable::new)?;
-    let name = if fields.contains_key("error") { "error" } else { "result" };
-    fields.insert(name.to_owned(), RawValue::from_string(result).map_err(Unreadable::new)?);
-    serde_json::to_string(&fields).map_err(Unreadable::new)
-}
-
-/// What a server asks its client for before a call can go on, as the protocol does it from 2026-07-28 on: methods and their parameters.
-pub fn inner_requests(result: &str) -> Vec<(String, Option<String>)> {
-    #[derive(Deserialize)]
-    struct Asking<'a> {
-        #[serde(borrow, rename = "inputRequests")]
-        requests: BTreeMap<String, Asked<'a>>,
-    }
-    #[derive(Deserialize)]
-    struct Asked<'a> {
-        method: String,
-        #[serde(borrow)]
-        params: Option<&'a RawValue>,
-    }
-    let asking: Result<Asking<'_>, _> = serde_json::from_str(result);
-    let requests = asking.map(|asking| asking.requests).unwrap_or_default().into_values();
-    requests.map(|asked| (asked.method, asked.params.map(|params| params.get().to_owned()))).collect()
-}
-
-/// The request that a `notifications/cancelled` is about.
-pub fn cancelled(params: Option<&str>) -> Option<Id> {
-    #[derive(Deserialize)]
-    struct Params<'a> {
-        #[serde(borrow, rename = "requestId")]
-        request_id: &'a RawValue,
-    }
-    let params: Params<'_> = serde_json::from_str(params?).ok()?;
-    Id::read(params.request_id).ok()
-}
-
-/// The caller's place in a trace, as a request's `_meta` says it.
-pub fn traceparent(request: &str) -> Option<String> {
-    #[derive(Deserialize)]
-    struct Request {
-        params: Params,
-    }
-    #[derive(Deserialize)]
-    struct Params {
-        #[serde(rename = "_meta")]
-        meta: Meta,
-    }
-    #[derive(Deserialize)]
-    struct Meta {
-        traceparent: String,
-    }
-    serde_json::from_str(request).ok().map(|request: Request| request.params.meta.traceparent)
-}
-
-/// Name and version of the client, as its `initialize` says them.
-pub fn client_info(params: Option<&str>) -> Option<(String, String)> {
-    #[derive(Deserialize)]
-    struct Params {
-        #[serde(rename = "clientInfo")]
-        client_info: Info,
-    }
-    #[derive(Deserialize)]
-    struct Info {
-        name: String,
-        #[serde(default)]
-        version: String,
-    }
-    let params: Params = serde_json::from_str(params?).ok()?;
-    Some((params.client_info.name, params.client_info.version))
-}
-
-/// Whether a result says that the tool has done what it was called for. One that failed, still works or asks something first may have done
-/// anything.
-pub fn is_done(result: &str) -> bool {
-    #[derive(Deserialize)]
-    struct Outcome<'a> {
-        #[serde(rename = "isError")]
-        is_error: Option<bool>,
-        #[serde(borrow, rename = "resultType")]
-        result_type: Option<Cow<'a, str>>,
-        #[serde(borrow)]
-        task: Option<&'a RawValue>,
-    }
-    let outcome: Result<Outcome<'_>, _> = serde_json::from_str(result);
-    outcome.is_ok_and(|outcome| {
-        let complete = outcome.result_type.is_none_or(|kind| kind == "complete");
-        complete && outcome.task.is_none() && outcome.is_error != Some(true)
-    })
-}
-
-/// Whether a call, by its request or its result, runs as a task: what comes of it is then fetched by another request.
-pub fn is_task(message: &str) -> bool {
-    #[derive(Deserialize)]
-    struct Fields<'a> {
-        #[serde(borrow)]
-        task: Option<&'a RawValue>,
-        #[serde(borrow, rename = "resultType")]
-        result_type: Option<Cow<'a, str>>,
-        #[serde(borrow)]
-        params: Option<&'a RawValue>,
-    }
-    let fields: Result<Fields<'_>, _> = serde_json::from_str(message);
-    fields.is_ok_and(|fields| {
-        let asked = fields.params.is_some_and(|params| is_task(params.get()));
-        asked || fields.task.is_some() || fields.result_type.is_some_and(|kind| kind == "task")
-    })
-}
-
-/// Whether an error says that the request was not taken up at all. Of invalid parameters a tool may also complain halfway.
-pub fn is_not_begun(error: &str) -> bool {
-    #[derive(Deserialize)]
-    struct Error {
-        code: i64,
-    }
-    serde_json::from_str(error).is_ok_and(|error: Error| matches!(error.code, -32700 | -32600 | -32601))
-}
-
-/// A tool's answer that says why it did not run, for the model to read.
-pub fn tool_error(id: &Id, text: &str) -> String {
-    let result = json!({"content": [{"type": "text", "text": text}], "isError": true});
-    json!({"jsonrpc": "2.0", "id": id.json(), "result": result}).to_string()
-}
-
-/// What a server hears that may not ask the model or the person at the client.
-pub fn refusal(id: &Id, method: &str, text: &str) -> String {
-    const REJECTED: i32 = -1;
-    if method == "elicitation/create" {
-        return json!({"jsonrpc": "2.0", "id": id.json(), "result": {"action": "decline"}}).to_string();
-    }
-    protocol_error(Some(id), REJECTED, text)
-}
-
-/// An error of the protocol; without an id it is about a line whose id could not be read.
-pub fn protocol_error(id: Option<&Id>, code: i32, text: &str) -> String {
-    json!({"jsonrpc": "2.0", "id": id.map(Id::json), "error": {"code": code, "message": text}}).to_string()
 }
 
 #[cfg(test)]
@@ -383,13 +286,32 @@ mod tests {
             r#"{"id":[1],"method":"x"}"#,
             "{\"params\":\r{\"method\":\"tools/call\"}\r}",
             r#"[[{"method":"x"}]]"#,
+            r#"[[1,"tools/call",{"name":"a"},null,null]]"#,
+            r#"{"id":1,"method":"ping","Method":"tools/call"}"#,
+            r#"{"id":1,"Method":"tools/call"}"#,
+            r#"{"id":1,"method":"Tools/Call"}"#,
+            r#"{"id":1,"method":"tools/call","params":{"name":"a","Name":"b"}}"#,
+            r#"{"id":1,"method":"tools/call","params":{"name":"a","argument\u017f":{}}}"#,
+            r#"{"id":1,"method":"ping","method\u0000":"tools/call"}"#,
+            r#"{"id":1,"result":{},"error":{}}"#,
+            r#"{"id":1,"result":{},"method":"x"}"#,
+            r#"{"id":3,"level":"info"}"#,
             r#"{"method":"x"} {"method":"y"}"#,
         ] {
             assert!(Line::read(text).is_err(), "{text}");
         }
         assert!(Call::read(Some(r#"{"name":"a","name":"b"}"#)).is_err());
         assert!(Call::read(Some(r#"{"name":"a","arguments":{},"arguments":{"x":1}}"#)).is_err());
-        assert!(Call::read(None).is_err());
+        assert!(Call::read(None).is_err() && Call::read(Some(r#"["a",{}]"#)).is_err());
+    }
+
+    #[test]
+    fn a_log_line_is_no_message() {
+        let is_log_line = |text| Message::read(text).unwrap().is_log_line();
+        assert!(is_log_line(r#"{"level":"warn","id":3,"result":"ok"}"#) && is_log_line(r#"{"id":3,"error":"no"}"#));
+        assert!(
+            !is_log_line(r#"{"id":3,"result":null}"#) && !is_log_line(r#"{"jsonrpc":"2.0","id":3,"result":1,"x":1}"#)
+        );
     }
 
     #[test]
@@ -402,53 +324,5 @@ mod tests {
             call.written_into(request).unwrap(),
             r#"{"id":3,"jsonrpc":"2.0","method":"tools/call","params":{"_meta":{"progressToken":1e2},"arguments":{"y": 2.0},"name":"b\""}}"#
         );
-    }
-
-    #[test]
-    fn only_a_finished_call_is_done() {
-        assert!(is_done(r#"{"content":[]}"#) && is_done(r#"{"resultType":"complete","isError":false}"#));
-        for open in
-            [r#"{"isError":true}"#, r#"{"isError":"no"}"#, r#"{"task":{}}"#, r#"{"resultType":"input_required"}"#, "7"]
-        {
-            assert!(!is_done(open), "{open}");
-        }
-        for task in [r#"{"method":"tools/call","params":{"task":{}}}"#, r#"{"task":{}}"#, r#"{"resultType":"task"}"#] {
-            assert!(is_task(task) && !is_task(r#"{"params":{"name":"task"}}"#), "{task}");
-        }
-        assert!(is_not_begun(r#"{"code":-32601,"message":""}"#));
-        assert!(!is_not_begun(r#"{"code":-32602}"#) && !is_not_begun("{}"));
-    }
-
-    #[test]
-    fn what_a_server_wants_first_is_found_in_its_result() {
-        let result = r#"{"resultType":"input_required","requestState":"x","inputRequests":{
-            "a":{"method":"elicitation/create","params":{"message":"who?"}},"b":{"method":"roots/list"}}}"#;
-        let params = Some(r#"{"message":"who?"}"#.to_owned());
-        assert_eq!(
-            inner_requests(result),
-            [("elicitation/create".to_owned(), params), ("roots/list".to_owned(), None)]
-        );
-        assert!(inner_requests(r#"{"content":[]}"#).is_empty());
-        let answer = with_result(r#"{"id":1.0,"result":{"a":1}}"#, "{\"b\": 2.0}".to_owned());
-        assert_eq!(answer.unwrap(), r#"{"id":1.0,"result":{"b": 2.0}}"#);
-    }
-
-    #[test]
-    fn a_request_may_name_its_place_in_a_trace() {
-        let request = r#"{"method":"x","params":{"name":"a","_meta":{"progressToken":1,"traceparent":"00-a"}}}"#;
-        assert_eq!(traceparent(request).as_deref(), Some("00-a"));
-        assert_eq!(traceparent(r#"{"method":"x","params":{"traceparent":"00-a"}}"#), None);
-    }
-
-    #[test]
-    fn others_words_stay_text_in_our_answers() {
-        let id = Id::Text("\"},{".to_owned());
-        for answer in [tool_error(&id, "a\"b\n"), protocol_error(Some(&id), -32601, "\n")] {
-            assert!(!answer.contains('\n'));
-            assert!(
-                matches!(&Line::read(&answer).unwrap().messages[0].kind, Kind::Answer { id: Some(of), .. } if *of == id)
-            );
-        }
-        assert_eq!(cancelled(Some(r#"{"requestId":"x","reason":"y"}"#)), Some(Id::Text("x".to_owned())));
     }
 }

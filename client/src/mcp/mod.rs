@@ -1,15 +1,22 @@
 //! The Model Context Protocol, as far as somebody who stands between a client and a server has to understand it.
 
+mod content;
 mod declared;
+mod mediator;
 mod mend;
 mod message;
+mod redactions;
+mod request;
 
-pub use declared::{Declared, Guess, closed, declared, without};
-pub use mend::{without_halves, without_nan};
-pub use message::{
-    Call, Id, Kind, Line, Message, Unreadable, cancelled, client_info, inner_requests, is_done, is_not_begun, is_task,
-    protocol_error, refusal, text_of, tool_error, traceparent, with_result,
+pub use content::{
+    SALVAGED_BYTES, cancelled, client_info, inner_requests, is_done, is_not_begun, is_task, protocol_error, refusal,
+    salvaged_id, tool_error, traceparent, with_result,
 };
+pub use declared::{Declared, Guess, ListChanges, closed, declared, without};
+pub use mediator::{Admission, Delivery, Mediator, Pending};
+pub use mend::{without_halves, without_nan};
+pub use message::{Call, Id, Kind, Line, Message, Unreadable, text_of};
+pub use request::ClientMessage;
 
 /// What clients may send besides calls, of all versions of the protocol.
 const OF_CLIENTS: &[&str] = &[
@@ -45,6 +52,8 @@ pub const PARSE_ERROR: i32 = -32700;
 pub const METHOD_NOT_FOUND: i32 = -32601;
 /// The parameters are not those of the method.
 pub const INVALID_PARAMS: i32 = -32602;
+/// The request got no usable response.
+pub const INTERNAL_ERROR: i32 = -32603;
 
 /// Whether a client's method passes without a question. Policy decides about all others, and about calls of tools.
 pub fn passes(method: &str) -> bool {

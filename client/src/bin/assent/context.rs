@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use assent_client::certificate::date;
-use assent_client::settings::Settings;
+use assent_client::settings::{ReloadingClient, Settings};
 use assent_client::{Client, Deadline, Trust};
 use assent_ledger::ids::Origin;
 use assent_ledger::keys::PublicKey;
@@ -130,7 +130,16 @@ impl Context {
         self.client_of(Some(endpoint))
     }
 
+    /// A client for a long-running command: it picks up rotated credentials.
+    pub fn reloading_client(&self) -> Result<ReloadingClient, CliError> {
+        Ok(ReloadingClient::new(self.settings_of(None)?)?)
+    }
+
     fn client_of(&self, endpoint: Option<&str>) -> Result<Client, CliError> {
+        Ok(self.settings_of(endpoint)?.client()?)
+    }
+
+    fn settings_of(&self, endpoint: Option<&str>) -> Result<Settings, CliError> {
         if let Some(node) = self.own_node() {
             // It ends when it was idle, and may come back at another port.
             tokio::task::block_in_place(|| Handle::current().block_on(node.wake()))?;
@@ -142,7 +151,7 @@ impl Context {
         if let Some(cert) = &settings.cert {
             warn_of_end(cert, &files::read(cert)?);
         }
-        Ok(settings.client()?)
+        Ok(settings)
     }
 
     /// A client for commands that are nothing without verification.

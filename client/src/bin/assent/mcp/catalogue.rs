@@ -8,13 +8,12 @@ use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use assent_client::mcp::{Declared, closed, declared, without};
+use assent_client::guard::policy_name;
+use assent_client::mcp::{Declared, ListChanges, Mediator, declared};
 use assent_client::{Client, v1};
 use serde::{Deserialize, Serialize};
 use tokio::sync::OnceCell;
 
-use super::decisions::{Decisions, recordable};
-use super::ledger::Ledger;
 use super::local::{LocalNode, SERVERS, SERVERS_ELSEWHERE, TENANT};
 use super::policy::first_policy;
 use super::say;
@@ -30,54 +29,37 @@ struct Known {
 }
 
 /// The tools of one server.
-#[derive(Default)]
 pub struct Catalogue {
+    /// Whether the ledger is the user's local node.
+    is_local: bool,
     listed: Mutex<BTreeMap<String, Declared>>,
     /// Whether the environment was looked after, so that a call finds a policy.
     is_ready: OnceCell<()>,
 }
 
 impl Catalogue {
+    /// An empty catalogue.
+    pub fn new(is_local: bool) -> Catalogue {
+        Catalogue { is_local, listed: Mutex::default(), is_ready: OnceCell::new() }
+    }
+
     /// A tool as the server has listed it.
     pub fn listed(&self, tool: &str) -> Option<Declared> {
         self.listed.lock().unwrap_or_else(PoisonError::into_inner).get(tool).cloned()
     }
 
     /// Makes sure that there is a policy when a client calls without a look at the list.
-    pub async fn prepare(&self, decisions: &Decisions) {
-        let prepared = self.is_ready.get_or_try_init(|| compare(decisions, "{}")).await;
+    pub async fn prepare(&self, mediator: &Mediator) {
+        let prepared = self.is_ready.get_or_try_init(|| compare(mediator, self.is_local, "{}")).await;
         if let Err(error) = prepared {
             say(&format!("cannot look after the policy: {error}"));
         }
     }
 
-    /// A list without the tools that the agent may not call in any way; nothing when it can stay as it is.
-    pub async fn open_part(&self, decisions: &Decisions, result: &str) -> Option<String> {
-        let place = decisions.place();
-        let ask = |client: Client, deadline| {
-            let envelope = v1::EvaluateRequest {
-                environment: place.environment.clone(),
-                subject: place.subject.clone(),
-                ..v1::EvaluateRequest::default()
-            };
-            let tools = declared(result);
-            async move { closed(&client, tools, &envelope, deadline).await }
-        };
-        match decisions.ledger().ask(ask).await {
-            Ok(closed) if closed.is_empty() => None,
-            Ok(closed) => without(result, &closed).ok(),
-            Err(error) => {
-                say(&format!("the list of tools is not held against the policy, their calls are: {error}"));
-                None
-            }
-        }
-    }
-
     /// Takes in the result of a `tools/list`.
-    pub async fn learn(&self, decisions: &Decisions, result: &str) {
-        let tools = declared(result);
-        self.listed.lock().unwrap_or_else(PoisonError::into_inner).extend(tools);
-        match compare(decisions, result).await {
+    pub async fn learn(&self, mediator: &Mediator, result: &str) {
+        ListChanges::merge(&mut self.listed.lock().unwrap_or_else(PoisonError::into_inner), declared(result));
+        match compare(mediator, self.is_local, result).await {
             Ok(()) => {
                 // It may be set already.
                 let _ = self.is_ready.set(());
@@ -88,41 +70,33 @@ impl Catalogue {
 }
 
 /// Compares a list of tools with what is known, records what is new, and looks after the policy.
-async fn compare(decisions: &Decisions, result: &str) -> Result<(), CliError> {
-    let (ledger, name, node) = (decisions.ledger(), &decisions.place().environment, LocalNode::of_user()?);
-    let _locked = node.lock(&file(ledger, name, "lock")).await?;
-    let path = node.path(&file(ledger, name, "tools.json"));
+async fn compare(mediator: &Mediator, is_local: bool, result: &str) -> Result<(), CliError> {
+    let (name, node) = (&mediator.scope.environment, LocalNode::of_user()?);
+    let _locked = node.lock(&file(is_local, name, "lock")).await?;
+    let path = node.path(&file(is_local, name, "tools.json"));
     let mut known = read(&path)?;
-    let (mut changed, mut is_new) = (Vec::new(), false);
-    for (tool, now) in declared(result) {
-        match known.tools.insert(tool.clone(), now.clone()) {
-            None => is_new = true,
-            Some(before) if before.digest != now.digest => changed.push(tool),
-            Some(_) => {}
-        }
-    }
-    if !changed.is_empty() {
-        let changed = changed.join(", ");
+    let changes = ListChanges::merge(&mut known.tools, declared(result));
+    if !changes.changed.is_empty() {
+        let changed = changes.changed.join(", ");
         say(&format!("{name} declares these tools otherwise than before, look at them again: {changed}"));
     }
-    if is_new || !changed.is_empty() {
-        record(decisions, result).await?;
+    if changes.is_any() {
+        mediator.record_list(result).await?;
     }
-    look_after_policy(decisions, &node, &mut known, is_new).await?;
+    look_after_policy((mediator, is_local), &node, &mut known, changes.has_new).await?;
     remember(&path, &known)
 }
 
 /// Makes the first policy where there is none; as long as nobody has put another one in its place, it takes in new tools.
 async fn look_after_policy(
-    decisions: &Decisions,
+    (mediator, is_local): (&Mediator, bool),
     node: &LocalNode,
     known: &mut Known,
     is_new: bool,
 ) -> Result<(), CliError> {
-    let (ledger, name) = (decisions.ledger(), &decisions.place().environment);
-    let active = ledger.ask(|client: Client, deadline| async move {
-        client.active_bundles(v1::ListRequest::default(), deadline).await
-    });
+    let (name, all) = (&mediator.scope.environment, v1::ListRequest::default());
+    let send = |client: Client, request, deadline| async move { client.active_bundles(request, deadline).await };
+    let active = mediator.guard.request(&all, send);
     let active = active.await?.bundles.into_iter().find(|bundle| bundle.environment == *name);
     let is_ours = active.as_ref().is_none_or(|bundle| hex::encode(&bundle.bundle_hash) == known.policy);
     if !is_ours || (active.is_some() && !is_new) {
@@ -130,10 +104,11 @@ async fn look_after_policy(
     }
     // A source is offered once only, so each has a version of its own.
     let version = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis().to_string();
-    let tenant = if ledger.local().is_some() { TENANT } else { "TENANT" };
-    let source = first_policy(tenant, name, &version, &known.tools);
-    let path = node.path(&file(ledger, name, "policy.yaml"));
-    if ledger.local().is_none() {
+    let tenant = if is_local { TENANT } else { "TENANT" };
+    let tools = known.tools.iter().map(|(tool, declared)| (policy_name(tool).into_owned(), declared.clone())).collect();
+    let source = first_policy(tenant, name, &version, &tools);
+    let path = node.path(&file(is_local, name, "policy.yaml"));
+    if !is_local {
         // Somebody may be at work on it.
         if !path.exists() {
             write(&path, &source)?;
@@ -152,48 +127,16 @@ async fn look_after_policy(
     let bundle_hash = client.offer_bundle(offer, deadline()).await?.bundle_hash;
     known.policy = hex::encode(&bundle_hash);
     // First, so that a policy that decides is known to be ours.
-    remember(&node.path(&file(ledger, name, "tools.json")), known)?;
+    remember(&node.path(&file(is_local, name, "tools.json")), known)?;
     let activate = v1::ActivateBundleRequest { tenant, environment: name.clone(), bundle_hash, ..Default::default() };
     client.activate_bundle(activate, deadline()).await?;
     say(&format!("every call of {name} is recorded and none is stopped; its policy is in {}", path.display()));
     Ok(())
 }
 
-/// Records a list of tools as a step of a run of its own: what models were told about them.
-async fn record(decisions: &Decisions, result: &str) -> Result<(), CliError> {
-    let (ledger, place) = (decisions.ledger(), decisions.place());
-    let (subject, run_id) = (place.subject.clone(), format!("tools-list-{}", Client::request_id()?));
-    let id = || Client::request_id();
-    let open = v1::OpenRunRequest {
-        request_id: id()?,
-        run_id: run_id.clone(),
-        subject: subject.clone(),
-        ..Default::default()
-    };
-    let step = v1::RecordStepRequest {
-        request_id: id()?,
-        run_id: run_id.clone(),
-        subject: subject.clone(),
-        kind: v1::StepKind::Retrieval.into(),
-        source: place.environment.clone(),
-        content: recordable(result).into_bytes().into(),
-        ..Default::default()
-    };
-    let close = v1::CloseRunRequest { request_id: id()?, run_id, subject };
-    let send = |client: Client, deadline| {
-        let (open, step, close) = (open.clone(), step.clone(), close.clone());
-        async move {
-            client.open_run(open, deadline).await?;
-            client.record_step(step, deadline).await?;
-            client.close_run(close, deadline).await
-        }
-    };
-    ledger.ask(send).await.map(drop)
-}
-
 /// Where something about a server is kept, in the node's folder.
-fn file(ledger: &Ledger, name: &str, what: &str) -> String {
-    let folder = if ledger.local().is_some() { SERVERS } else { SERVERS_ELSEWHERE };
+fn file(is_local: bool, name: &str, what: &str) -> String {
+    let folder = if is_local { SERVERS } else { SERVERS_ELSEWHERE };
     format!("{folder}/{}.{what}", name.replace('/', "-"))
 }
 

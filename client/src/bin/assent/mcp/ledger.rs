@@ -1,67 +1,68 @@
-//! The ledger that is asked: the one that is configured, or the user's own, which is started again when it has ended in between.
+//! The ledger that `assent mcp` uses: the configured one, or the user's local node, which is restarted when it has exited.
 
-use std::future::Future;
 use std::time::Duration;
 
+use assent_client::guard::{self, Connection};
+use assent_client::settings::ReloadingClient;
 use assent_client::{Client, ClientError, Deadline};
-use tokio::sync::Mutex;
+use futures::future::BoxFuture;
+use tokio::sync::{Mutex, OnceCell};
 
 use super::local::LocalNode;
 use crate::context::Context;
 use crate::output::CliError;
 
-/// How long the user's own node may take before it is looked after.
+/// How long the local node may take before it is restarted.
 const LOCAL_FIRST: Duration = Duration::from_secs(1);
 
-/// Whom to ask.
+/// The source of clients.
 pub struct Ledger {
     context: Context,
     local: Option<LocalNode>,
-    client: Mutex<Option<Client>>,
+    local_client: Mutex<Option<Client>>,
+    configured: OnceCell<ReloadingClient>,
 }
 
 impl Ledger {
-    /// The configured ledger, or the user's own when `local` is given. Nothing is sent yet.
+    /// The configured ledger, or the local node when `local` is given. Nothing is sent yet.
     pub fn new(context: Context, local: Option<LocalNode>) -> Ledger {
-        Ledger { context, local, client: Mutex::default() }
+        Ledger { context, local, local_client: Mutex::default(), configured: OnceCell::new() }
     }
 
-    /// The user's own node, if it is that one.
-    pub const fn local(&self) -> Option<&LocalNode> {
-        self.local.as_ref()
-    }
-
-    /// A client, with the node started if it is the user's own.
+    /// A client; the local node is started if necessary.
     pub async fn client(&self) -> Result<Client, CliError> {
-        let mut held = self.client.lock().await;
-        if let Some(client) = &*held {
-            return Ok(client.clone());
-        }
-        let client = match &self.local {
-            Some(node) => node.client().await?,
-            None => self.context.client()?,
+        let Some(node) = &self.local else {
+            return Ok(self.configured.get_or_try_init(|| async { self.context.reloading_client() }).await?.client());
         };
-        Ok(held.insert(client).clone())
+        let mut held = self.local_client.lock().await;
+        match &*held {
+            Some(client) => Ok(client.clone()),
+            None => Ok(held.insert(node.client().await?).clone()),
+        }
     }
 
-    /// Makes a call. Its request must have an id already: it may be sent twice.
-    pub async fn ask<A, F>(&self, call: impl Fn(Client, Deadline) -> F) -> Result<A, CliError>
-    where
-        F: Future<Output = Result<A, ClientError>>,
-    {
-        let client = self.client().await?;
-        if self.local.is_none() {
-            return Ok(call(client, self.context.deadline()).await?);
+    async fn connection(&self, deadline: impl FnOnce() -> Deadline) -> Connection {
+        match self.client().await {
+            Ok(client) => Ok((client, deadline())),
+            Err(CliError::Client(error)) => Err(error),
+            Err(CliError::Usage(cause)) => Err(ClientError::Config(cause)),
+            Err(error) => Err(ClientError::Config(error.to_string())),
         }
-        match call(client, Deadline::after(LOCAL_FIRST)).await {
-            Err(
-                ClientError::NotAccepted { .. } | ClientError::OutcomeUnknown { .. } | ClientError::Unavailable { .. },
-            ) => {
-                // It ends when it was idle, and a laptop may have slept or been restarted.
-                self.client.lock().await.take();
-                Ok(call(self.client().await?, self.context.deadline()).await?)
-            }
-            answer => Ok(answer?),
-        }
+    }
+}
+
+impl guard::Ledger for Ledger {
+    fn connect(&self) -> BoxFuture<'_, Connection> {
+        let deadline = || if self.local.is_some() { Deadline::after(LOCAL_FIRST) } else { self.context.deadline() };
+        Box::pin(self.connection(deadline))
+    }
+
+    /// The local node exits when it is idle, and a laptop may have slept or rebooted.
+    fn reconnect(&self) -> BoxFuture<'_, Option<Connection>> {
+        Box::pin(async {
+            self.local.as_ref()?;
+            self.local_client.lock().await.take();
+            Some(self.connection(|| self.context.deadline()).await)
+        })
     }
 }

@@ -1,9 +1,9 @@
 //! `assent mcp`: stands between an MCP client and a server that it starts, and has every call decided and recorded.
 
 mod catalogue;
-mod decisions;
 mod down;
 mod ledger;
+mod lines;
 mod local;
 mod policy;
 mod relay;
@@ -11,8 +11,11 @@ mod server;
 mod up;
 
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::time::Duration;
 
+use assent_client::guard::{Guard, Scope, is_name};
+use assent_client::mcp::Mediator;
 use clap::Args;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
@@ -20,7 +23,6 @@ use tokio::time::timeout;
 use crate::context::Context;
 use crate::output::{CliError, fields, plain, warn};
 use catalogue::Catalogue;
-use decisions::{Decisions, Place};
 use ledger::Ledger;
 pub use local::LocalNode;
 use local::TENANT;
@@ -71,34 +73,42 @@ pub async fn local(context: Context, args: LocalArgs) -> Result<(), CliError> {
     let (out, node) = (context.out(), LocalNode::of_user()?);
     node.client().await?;
     if let Some(environment) = args.environment {
-        let place = Place { environment: checked(environment, "--environment")?, ..Place::default() };
-        let decisions = Decisions::new(Ledger::new(context, Some(node.clone())), place);
-        Catalogue::default().prepare(&decisions).await;
+        let scope = Scope { environment: checked(environment, "--environment")?, ..Scope::default() };
+        Catalogue::new(true).prepare(&mediator(Arc::new(Ledger::new(context, Some(node.clone()))), scope)).await;
     }
     let [config, token] = [node.client_config(), node.path("agent.token")].map(|path| path.display().to_string());
     let value = serde_json::json!({"config": config, "token_file": token, "tenant": TENANT});
     out.emit(&value, || fields(&[("config", config), ("agent's token", token), ("tenant", TENANT.to_owned())]))
 }
 
+fn mediator(ledger: Arc<Ledger>, scope: Scope) -> Mediator {
+    let server = scope.environment.clone();
+    Mediator::new(Guard::new(ledger, String::new()), scope, server, say)
+}
+
 fn checked(environment: String, flag: &str) -> Result<String, CliError> {
     let what = "an environment may have up to 128 letters, digits and . _ : / @ # -";
-    let fits = policy::fits(&environment);
+    let fits = is_name(&environment);
     if fits { Ok(environment) } else { Err(CliError::Usage(format!("{flag} {environment:?}: {what}"))) }
 }
 
 /// Runs the server until it ends, and ends as it does.
 pub async fn run(context: Context, args: McpArgs) -> Result<ExitCode, CliError> {
     let environment = checked(args.name.unwrap_or_else(|| policy::name_of(&args.command)), "--name")?;
-    let place = Place { environment, subject: args.subject, run: args.run };
+    let scope = Scope { environment, subject: args.subject, run: args.run, agent: None };
     // A configuration in the present folder does not count: clients start servers wherever their user works, among files of others.
     let local = if context.names_a_node() { None } else { Some(LocalNode::of_user()?) };
-    let decisions = Decisions::new(Ledger::new(context, local), place);
+    let (catalogue, ledger) = (Catalogue::new(local.is_some()), Arc::new(Ledger::new(context, local)));
 
     let (server, from_server, to_server) = Server::start(&args.command)?;
-    let (to_client, mut written) = server::sink(std::io::stdout());
-    let relay = Relay::new(decisions, to_client, &to_server);
-    let connecting = tokio::spawn(relay.clone().connect());
-    let mut up = tokio::spawn(relay.clone().up(server::lines(std::io::stdin(), "client"), to_server));
+    let (to_client, mut written) = lines::sink(std::io::stdout());
+    let relay = Relay::new(mediator(ledger.clone(), scope), catalogue, to_client, &to_server);
+    let connecting = tokio::spawn(async move {
+        if let Err(error) = ledger.client().await {
+            say(&format!("{error}; every call is refused until this is fixed"));
+        }
+    });
+    let mut up = tokio::spawn(relay.clone().up(lines::lines(std::io::stdin(), "client"), to_server));
     let mut down = tokio::spawn(relay.clone().down(from_server));
     let code = server.end(relay.left_alone(&mut up)).await;
 

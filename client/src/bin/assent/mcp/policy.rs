@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use assent_client::guard::is_name;
 use assent_client::mcp::{Declared, Guess};
 
 /// Most tools in a bundle.
@@ -20,13 +21,8 @@ const fn terms(guess: Guess) -> (&'static str, Option<(&'static str, &'static st
     }
 }
 
-/// Whether a bundle can hold the name.
-pub fn fits(name: &str) -> bool {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "._:/@#-".contains(c);
-    !name.is_empty() && name.len() <= NAME_CHARS_MAX && name.chars().all(plain)
-}
-
-/// The bundle for a server's environment. `version` tells it from earlier ones.
+/// The bundle for a server's environment, with the tools by their [policy names](assent_client::guard::policy_name). `version` tells it from
+/// earlier ones.
 pub fn first_policy(tenant: &str, name: &str, version: &str, tools: &BTreeMap<String, Declared>) -> String {
     let mut text = format!(
         "# Made by `assent mcp` from what the server {name} says of its tools.\n\
@@ -34,7 +30,7 @@ pub fn first_policy(tenant: &str, name: &str, version: &str, tools: &BTreeMap<St
          # enforce and deny. Then: assent policy activate FILE --tenant {tenant} --environment {name}\n\
          name: \"{name}\"\nversion: \"{version}\"\nmode: observe\nunknown_tools: observe\n"
     );
-    let (held, left_out): (Vec<_>, Vec<_>) = tools.iter().partition(|(tool, _)| fits(tool));
+    let held: Vec<_> = tools.iter().filter(|(tool, _)| is_name(tool)).collect();
     text.push_str(if held.is_empty() { "tools: []\n" } else { "tools:\n" });
     for (tool, declared) in held.iter().take(TOOLS_MAX) {
         let (action, guessed) = terms(declared.guess);
@@ -47,9 +43,6 @@ pub fn first_policy(tenant: &str, name: &str, version: &str, tools: &BTreeMap<St
             "    # pin: {} # denies the call once the server declares the tool otherwise\n",
             declared.digest
         ));
-    }
-    if !left_out.is_empty() {
-        text.push_str(&format!("# Left out, for their names do not fit: {} tools.\n", left_out.len()));
     }
     text.push_str(&format!(
         "principals:\n  - subject: \"*\"\n    capabilities: [{{class: \"{name}\", actions: [\"*\"]}}]\n\

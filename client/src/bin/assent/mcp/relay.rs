@@ -4,16 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use assent_client::mcp::{Id, Line, text_of};
+use assent_client::mcp::{Id, Line, Mediator, Pending, text_of};
+use assent_client::v1;
 use tokio::sync::Notify;
 use tokio::sync::mpsc::WeakSender;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::catalogue::Catalogue;
-use super::decisions::{Decisions, Outcome, Permit};
+use super::lines::Sink;
 use super::say;
-use super::server::Sink;
 
 /// How long what is still to be decided or recorded may take when the server has ended.
 pub const RECORDS_WITHIN: Duration = Duration::from_secs(5);
@@ -24,16 +24,12 @@ const SHOWN_CHARS: usize = 200;
 
 /// A request of the client that has no answer yet. Answers to anything else do not pass: they could stand in for one that is to be recorded.
 pub enum Open {
-    /// Nothing is read of its answer.
-    Plain,
-    /// A `tools/list`.
-    Listing,
-    /// A call that is being decided; no answer can be meant for it yet.
+    /// It is being decided, so no response can be meant for it yet.
     Deciding,
-    /// A call that runs.
-    Running(Permit),
-    /// A call that the client has given up.
-    GivenUp,
+    /// The server has it.
+    Sent(Pending),
+    /// The client has cancelled it.
+    Cancelled,
 }
 
 /// What becomes of one message of a line.
@@ -48,7 +44,7 @@ pub enum Part {
 
 /// One server's traffic. Lines pass as they are; calls wait for their decision, and results until they are recorded.
 pub struct Relay {
-    pub(super) decisions: Decisions,
+    mediator: Mutex<Mediator>,
     pub(super) catalogue: Catalogue,
     pub(super) to_client: Sink,
     /// Gone when the client is done: its end is then the server's.
@@ -65,11 +61,11 @@ fn held<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Relay {
-    /// Decides with `decisions`; the client reads from `to_client`, and the server from `to_server`.
-    pub fn new(decisions: Decisions, to_client: Sink, to_server: &Sink) -> Arc<Relay> {
+    /// The client reads from `to_client`, and the server from `to_server`.
+    pub fn new(mediator: Mediator, catalogue: Catalogue, to_client: Sink, to_server: &Sink) -> Arc<Relay> {
         Arc::new(Relay {
-            decisions,
-            catalogue: Catalogue::default(),
+            mediator: Mutex::new(mediator),
+            catalogue,
             to_client,
             to_server: to_server.downgrade(),
             over: Notify::new(),
@@ -78,11 +74,19 @@ impl Relay {
         })
     }
 
-    /// Connects to the ledger ahead of the first call.
-    pub async fn connect(self: Arc<Self>) {
-        if let Err(error) = self.decisions.ledger().client().await {
-            say(&format!("{error}; until this is mended every call is refused"));
-        }
+    /// The mediator, with the client's name as far as it is known.
+    pub(super) fn mediator(&self) -> Mediator {
+        held(&self.mediator).clone()
+    }
+
+    /// Notes the client's name and version.
+    pub(super) fn introduce(&self, agent: v1::Agent) {
+        held(&self.mediator).scope.agent = Some(agent);
+    }
+
+    /// Sends a message to the client, unless it has gone.
+    pub(super) async fn send_to_client(&self, message: &str) {
+        let _ = self.to_client.send(format!("{message}\n").into_bytes()).await;
     }
 
     /// The open requests.
@@ -97,15 +101,10 @@ impl Relay {
         recording.spawn(work);
     }
 
-    /// Records that nobody will learn what came of a call.
-    pub(super) fn lost(self: &Arc<Self>, permit: Permit, why: &'static str) {
-        let relay = self.clone();
-        self.record(async move {
-            let why = serde_json::json!({"assent": why}).to_string();
-            if let Err(error) = relay.decisions.complete(&permit, Outcome::Unknown(&why)).await {
-                say(&format!("an unknown outcome could not be recorded: {error}"));
-            }
-        });
+    /// Records that a request will get no response.
+    pub(super) fn lost(&self, pending: Pending, cause: &'static str) {
+        let mediator = self.mediator();
+        self.record(async move { drop(mediator.on_failure(pending, true, cause).await) });
     }
 
     /// Comes when the client has gone, nothing runs any more, and the server does not end by itself.
@@ -113,7 +112,9 @@ impl Relay {
         client_is_done.await;
         loop {
             sleep(ALONE_MAX).await;
-            if !self.open().values().any(|open| matches!(open, Open::Deciding | Open::Running(_))) {
+            let runs =
+                |open: &Open| matches!(open, Open::Deciding) || matches!(open, Open::Sent(sent) if sent.is_call());
+            if !self.open().values().any(runs) {
                 return;
             }
         }
@@ -122,8 +123,8 @@ impl Relay {
     /// Records what the server's end has left open, and waits for everything that is being recorded.
     pub async fn close(self: &Arc<Self>) {
         for open in std::mem::take(&mut *self.open()).into_values() {
-            if let Open::Running(permit) = open {
-                self.lost(permit, "the server has ended before its answer");
+            if let Open::Sent(pending) = open {
+                self.lost(pending, "the server exited before its response");
             }
         }
         let recording = std::mem::take(&mut *held(&self.recording));

@@ -1,0 +1,364 @@
+//! The guard: decides a call, redeems the decision, and records the outcome before anybody sees it. The gateway and `assent mcp` both enforce
+//! through it.
+//!
+//! A crash before the redemption leaves nothing, or a decision that nobody redeemed. A crash after it leaves an open intent, which the ledger lists;
+//! the call does not run again, because the redemption's request id is lost with the process.
+
+mod call;
+mod names;
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use assent_ledger::entry::EntryView;
+use assent_ledger::payload::digest_of_long;
+use assent_ledger::receipt::Receipt;
+use assent_ledger::token::Token;
+use futures::future::BoxFuture;
+
+pub use call::{ARGUMENTS_BYTES_MAX, CallRequest, Outcome, Permit, Reader, Rejection, Scope, Unrecorded};
+pub use names::{descriptive_name, is_name, label, policy_name, tool_name};
+
+use crate::redaction::{REDACT, Redaction};
+use crate::settings::ReloadingClient;
+use crate::{Client, ClientError, Deadline, Decision, json, told, v1};
+
+/// How long a configured ledger may take for one request.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A client, and the deadline for one request with it.
+pub type Connection = Result<(Client, Deadline), ClientError>;
+
+/// The source of the guard's clients.
+pub trait Ledger: Send + Sync {
+    /// A connection for one request.
+    fn connect(&self) -> BoxFuture<'_, Connection>;
+
+    /// A connection for a second attempt after the ledger did not answer, if this source can restart it.
+    fn reconnect(&self) -> BoxFuture<'_, Option<Connection>> {
+        Box::pin(async { None })
+    }
+
+    /// Observes a decision, for example to add it to a trace.
+    fn decided(&self, _tool: &str, _response: &v1::EvaluateResponse) {}
+}
+
+impl Ledger for Client {
+    fn connect(&self) -> BoxFuture<'_, Connection> {
+        Box::pin(async { Ok((self.clone(), Deadline::after(REQUEST_TIMEOUT))) })
+    }
+}
+
+impl Ledger for ReloadingClient {
+    fn connect(&self) -> BoxFuture<'_, Connection> {
+        Box::pin(async { Ok((self.client(), Deadline::after(REQUEST_TIMEOUT))) })
+    }
+}
+
+/// Enforces the ledger's decisions. Clones share their connections.
+#[derive(Clone)]
+pub struct Guard {
+    ledger: Arc<dyn Ledger>,
+    executor: String,
+}
+
+impl Guard {
+    /// A guard that redeems as `executor`, the name by which policies and tokens know it; it may be empty.
+    pub fn new(ledger: Arc<dyn Ledger>, executor: String) -> Guard {
+        Guard { ledger, executor }
+    }
+
+    /// Sends a request to the ledger. A write must already have its request id, because it may be sent twice.
+    pub async fn request<Q: Clone, A, F>(
+        &self,
+        request: &Q,
+        send: impl Fn(Client, Q, Deadline) -> F,
+    ) -> Result<A, ClientError>
+    where
+        F: Future<Output = Result<A, ClientError>>,
+    {
+        use ClientError::{NotAccepted, OutcomeUnknown, Unavailable};
+        let (client, deadline) = self.ledger.connect().await?;
+        let answer = send(client, request.clone(), deadline).await;
+        if matches!(answer, Err(NotAccepted { .. } | OutcomeUnknown { .. } | Unavailable { .. }))
+            && let Some(connection) = self.ledger.reconnect().await
+        {
+            let (client, deadline) = connection?;
+            return send(client, request.clone(), deadline).await;
+        }
+        answer
+    }
+
+    /// Decides a call and redeems the decision.
+    pub async fn permit(&self, scope: &Scope, call: &CallRequest) -> Result<Permit, Rejection> {
+        call.check()?;
+        let decision = self.evaluate(scope, call).await?;
+        self.ledger.decided(&policy_name(&call.tool), &decision.response);
+        let terms = decision.response.terms.clone().unwrap_or_default();
+        let is_replaced = decision.enforced() == v1::Verdict::Compute;
+        let (tool, arguments) = match decision.enforced() {
+            v1::Verdict::Allow => (call.tool.clone(), call.arguments.clone()),
+            v1::Verdict::Compute => replacement(call, &terms),
+            v1::Verdict::Escalate => {
+                return Err(Rejection::Waits {
+                    message: told::waits(&terms.approval_id),
+                    approval_id: terms.approval_id,
+                });
+            }
+            _ => return Err(Rejection::Denied(told::denied(&decision))),
+        };
+        let v1::EvaluateResponse { decision_id, seq, run_id: run, request_salt, redemption, .. } = decision.response;
+        let (since, redaction) = (Instant::now(), Redaction::of(&terms));
+        let permit = Permit { decision_id, seq, since, run, tool, arguments, is_replaced, redaction };
+        match redemption {
+            Some(ruling) => redeemed(&ruling)?,
+            None => drop(self.redeem(scope, &permit, &request_salt, Vec::new()).await?),
+        }
+        if permit.arguments.is_empty() {
+            return Err(self.abandon(&permit, "the policy replaces it, but the decision does not say with what").await);
+        }
+        Ok(permit)
+    }
+
+    async fn evaluate(&self, scope: &Scope, call: &CallRequest) -> Result<Decision, ClientError> {
+        let digest = call.declaration_digest.clone().into();
+        let context = v1::CallContext {
+            tool_idempotency_key: call.idempotency_key.clone(),
+            claimed: Some(v1::ClaimedTool { tool_schema_hash: digest, ..v1::ClaimedTool::default() }),
+            // The policy denies a call that requires any other obligation.
+            fulfils: Some(v1::Obligations { types: call.can_redact.then(|| REDACT.to_owned()).into_iter().collect() }),
+            path_roots: call.path_roots.clone(),
+            ..v1::CallContext::default()
+        };
+        let mut request = v1::EvaluateRequest {
+            request_id: Client::request_id()?,
+            run_id: scope.run.clone(),
+            agent: scope.agent.clone(),
+            context: Some(context),
+            redeem: Some(v1::Redemption { request_id: Client::request_id()?, audience: self.executor.clone() }),
+            ..envelope(scope, &call.tool, &call.arguments)
+        };
+        loop {
+            let send = |client: Client, request, deadline| async move { client.evaluate(request, deadline).await };
+            let decision = self.request(&request, send).await;
+            let is_too_new = matches!(&decision, Err(ClientError::Refused { code, .. }) if code == "NEEDS_KERNEL");
+            // An older kernel cannot resolve relative paths, so its directory rules fail closed. A still older one redeems in a second step.
+            match request.context.as_mut() {
+                Some(context) if is_too_new && !context.path_roots.is_empty() => context.path_roots.clear(),
+                _ if is_too_new && request.redeem.is_some() => request.redeem = None,
+                _ => return decision,
+            }
+        }
+    }
+
+    /// Redeems a token that the caller has verified and matched with the call. If several executors try, at most one succeeds.
+    pub async fn permit_by_token(&self, scope: &Scope, call: &CallRequest, token: Token) -> Result<Permit, Rejection> {
+        call.check()?;
+        if !token.obligations.is_empty() {
+            let obligations = token.obligations.join(", ");
+            let message = format!(
+                "This call did not run: a token cannot carry its obligations ({obligations}). Call without a token."
+            );
+            return Err(Rejection::Denied(message));
+        }
+        let mut permit = Permit {
+            decision_id: token.decision_id,
+            seq: token.seq,
+            since: Instant::now(),
+            run: scope.run.clone(),
+            tool: call.tool.clone(),
+            arguments: call.arguments.clone(),
+            is_replaced: false,
+            redaction: Redaction::default(),
+        };
+        let ruling = self.redeem(scope, &permit, &token.salt, token.on_behalf_of).await?;
+        // A token does not name its run; the entry of the redemption does.
+        let receipt = Receipt::parse(&ruling.receipt).ok();
+        let run = receipt.and_then(|receipt| Some(EntryView::parse(receipt.leaf.as_bytes()).ok()?.run_id?.to_string()));
+        permit.run = run.unwrap_or(permit.run);
+        if !scope.run.is_empty() && scope.run != permit.run {
+            let cause = format!("its token was issued in the run {}, not in {}", permit.run, scope.run);
+            return Err(self.abandon(&permit, &cause).await);
+        }
+        Ok(permit)
+    }
+
+    async fn redeem(
+        &self,
+        scope: &Scope,
+        permit: &Permit,
+        salt: &[u8],
+        on_behalf_of: Vec<String>,
+    ) -> Result<v1::RulingResponse, Rejection> {
+        let context = Some(v1::CallContext { on_behalf_of, ..v1::CallContext::default() });
+        let request = v1::RedeemRequest {
+            request_id: Client::request_id()?,
+            decision_id: permit.decision_id.clone(),
+            seq: permit.seq,
+            call: Some(v1::EvaluateRequest { context, ..envelope(scope, &permit.tool, &permit.arguments) }),
+            request_salt: salt.to_vec().into(),
+            audience: self.executor.clone(),
+            ..v1::RedeemRequest::default()
+        };
+        let send = |client: Client, request, deadline| async move { client.redeem(request, deadline).await };
+        let ruling = self.request(&request, send).await?;
+        redeemed(&ruling).map(|()| ruling)
+    }
+
+    /// Decides a call that another program runs. Finish it with [`Guard::release`].
+    pub async fn permit_elsewhere(&self, scope: &Scope, call: &CallRequest) -> Result<Permit, Rejection> {
+        let permit = self.permit(scope, call).await?;
+        if permit.is_replaced {
+            let rejection =
+                self.abandon(&permit, "the policy replaces it with another call, which cannot be done here").await;
+            return Err(Rejection::Denied(rejection.to_string()));
+        }
+        Ok(permit)
+    }
+
+    /// Records that the outcome of a call will not be observed.
+    pub async fn release(&self, permit: &Permit) -> Result<(), Unrecorded> {
+        self.complete(permit, Outcome { status: v1::Completion::NotObserved, ..Outcome::default() }).await.map(drop)
+    }
+
+    /// Records that a permitted call does not start after all.
+    pub async fn abandon(&self, permit: &Permit, cause: &str) -> Rejection {
+        let rejection = Rejection::refused(cause);
+        // If this fails the intent stays open, and the ledger lists it.
+        let _ = self.complete(permit, Outcome::not_started(&rejection.to_string())).await;
+        rejection
+    }
+
+    /// Records an outcome, and returns the output as the agent may read it.
+    pub async fn complete(&self, permit: &Permit, outcome: Outcome) -> Result<String, Unrecorded> {
+        let Outcome { status, output, labels } = outcome;
+        let (shown, fulfilled) = permit.redaction.shown(&output).map(|shown| (shown.text, shown.fulfilled)).unzip();
+        let (content_type, recorded) = payload(&output);
+        let unrecorded = |error: ClientError| Unrecorded(error.to_string());
+        let request = v1::CompleteRequest {
+            request_id: Client::request_id().map_err(unrecorded)?,
+            decision_id: permit.decision_id.clone(),
+            seq: permit.seq,
+            status: status.into(),
+            duration_ms: u64::try_from(permit.since.elapsed().as_millis()).unwrap_or(u64::MAX),
+            content_type,
+            output: recorded.into(),
+            redacted: shown.as_deref().map(|shown| payload(shown).1.into()),
+            fulfilled: fulfilled.into_iter().collect(),
+            taint: labels,
+            ..v1::CompleteRequest::default()
+        };
+        let send = |client: Client, request, deadline| async move { client.complete(request, deadline).await };
+        let ruling = self.request(&request, send).await.map_err(unrecorded)?;
+        if ruling.verdict() != v1::Verdict::Allow {
+            return Err(Unrecorded(told::codes(&ruling.codes)));
+        }
+        Ok(shown.unwrap_or(output))
+    }
+
+    /// Records content that reaches the agent outside of a call, and labels the run with its source.
+    pub async fn record_content(&self, scope: &Scope, source: &str, content: &str) -> Result<(), ClientError> {
+        let step =
+            v1::RecordStepRequest { labels: vec![label("tool-output", source)], ..step(scope, source, content)? };
+        let send = |client: Client, request, deadline| async move { client.record_step(request, deadline).await };
+        match self.request(&step, send).await {
+            // Before kernel version 12 a step needs a run that is already open.
+            Err(ClientError::Refused { code, .. })
+                if ["NEEDS_KERNEL", "MALFORMED", "RUN_UNKNOWN"].contains(&code.as_str()) =>
+            {
+                self.record_in_new_run(scope, "content", source, content).await
+            }
+            recorded => recorded.map(drop),
+        }
+    }
+
+    /// Records content as the only step of a new run, whose name starts with `prefix`.
+    pub async fn record_in_new_run(
+        &self,
+        scope: &Scope,
+        prefix: &str,
+        source: &str,
+        content: &str,
+    ) -> Result<(), ClientError> {
+        let (run_id, subject) = (format!("{prefix}-{}", Client::request_id()?), scope.subject.clone());
+        let step = v1::RecordStepRequest { run_id: run_id.clone(), ..step(scope, source, content)? };
+        let close =
+            v1::CloseRunRequest { request_id: Client::request_id()?, run_id: run_id.clone(), subject: subject.clone() };
+        let open = v1::OpenRunRequest { request_id: Client::request_id()?, run_id, subject, ..Default::default() };
+        let send = |client: Client, (open, step, close), deadline| async move {
+            client.open_run(open, deadline).await?;
+            client.record_step(step, deadline).await?;
+            client.close_run(close, deadline).await
+        };
+        self.request(&(open, step, close), send).await.map(drop)
+    }
+}
+
+/// The call as both the evaluation and the redemption name it.
+fn envelope(scope: &Scope, tool: &str, arguments: &str) -> v1::EvaluateRequest {
+    v1::EvaluateRequest {
+        environment: scope.environment.clone(),
+        subject: scope.subject.clone(),
+        tool: policy_name(tool).into_owned(),
+        inputs: arguments.as_bytes().to_vec().into(),
+        ..v1::EvaluateRequest::default()
+    }
+}
+
+fn replacement(call: &CallRequest, terms: &v1::DecisionTerms) -> (String, String) {
+    let is_same = terms.replacement_tool.is_empty() || terms.replacement_tool == policy_name(&call.tool);
+    let tool = if is_same { call.tool.clone() } else { tool_name(&terms.replacement_tool) };
+    (tool, String::from_utf8(terms.replacement_inputs.to_vec()).unwrap_or_default())
+}
+
+fn redeemed(ruling: &v1::RulingResponse) -> Result<(), Rejection> {
+    if ruling.verdict() == v1::Verdict::Allow { Ok(()) } else { Err(Rejection::Denied(told::not_redeemed(ruling))) }
+}
+
+fn step(scope: &Scope, source: &str, content: &str) -> Result<v1::RecordStepRequest, ClientError> {
+    let (content_type, content) = payload(content);
+    Ok(v1::RecordStepRequest {
+        request_id: Client::request_id()?,
+        run_id: scope.run.clone(),
+        subject: scope.subject.clone(),
+        kind: v1::StepKind::Retrieval.into(),
+        source: descriptive_name(source),
+        content_type,
+        content: content.into(),
+        ..v1::RecordStepRequest::default()
+    })
+}
+
+/// The content type and bytes under which an output is recorded: the output itself, or its digest when it is too long.
+fn payload(output: &str) -> (String, Vec<u8>) {
+    let text = digest_of_long(output.as_bytes()).unwrap_or_else(|| output.to_owned());
+    let content_type = if json::is_valid(&text) { "application/json" } else { "text/plain" };
+    (content_type.to_owned(), text.into_bytes())
+}
+
+#[cfg(test)]
+mod tests {
+    use assent_ledger::hash::sha256;
+    use assent_ledger::limits::PAYLOAD_BYTES_MAX;
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    #[test]
+    fn an_output_is_recorded_in_full_or_by_its_digest() {
+        assert_eq!(payload("{}"), ("application/json".to_owned(), b"{}".to_vec()));
+        assert_eq!(payload("it broke").0, "text/plain");
+        let long = "x".repeat(PAYLOAD_BYTES_MAX + 1);
+        let (content_type, digest) = payload(&long);
+        let expected = json!({"sha256": sha256(&[long.as_bytes()]).to_string(), "bytes": long.len()});
+        assert_eq!(
+            (content_type.as_str(), serde_json::from_slice::<Value>(&digest).unwrap()),
+            ("application/json", expected)
+        );
+    }
+
+    #[test]
+    fn the_limit_on_arguments_is_the_kernels() {
+        assert_eq!(ARGUMENTS_BYTES_MAX, assent_kernel::limits::INPUTS_BYTES_MAX);
+    }
+}
