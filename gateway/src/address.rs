@@ -13,24 +13,46 @@ pub struct Networks(Vec<Network>);
 struct Network {
     address: IpAddr,
     bits: u32,
+    /// The only port that is open, if the rule names one.
+    port: Option<u16>,
 }
 
 impl<'de> Deserialize<'de> for Networks {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Networks, D::Error> {
         let texts = Vec::<String>::deserialize(deserializer)?;
         let read = |text: String| {
-            network(&text).ok_or_else(|| D::Error::custom(format!("{text:?} is no network, such as 10.0.0.0/8")))
+            network(&text).ok_or_else(|| {
+                D::Error::custom(format!(
+                    "{text:?} is not a network, such as 10.0.0.0/8, 10.1.2.3:443 or [fd00::/8]:443"
+                ))
+            })
         };
         texts.into_iter().map(read).collect::<Result<_, _>>().map(Networks)
     }
 }
 
 fn network(text: &str) -> Option<Network> {
+    let (text, port) = split_port(text);
+    let port = port.map(str::parse).transpose().ok()?;
     let (address, bits) = text.split_once('/').map_or((text, None), |(address, bits)| (address, Some(bits)));
     let address: IpAddr = address.parse().ok()?;
     let most = if address.is_ipv4() { 32 } else { 128 };
     let bits = bits.map_or(Some(most), |bits| bits.parse().ok())?;
-    (bits <= most).then_some(Network { address, bits })
+    (bits <= most).then_some(Network { address, bits, port })
+}
+
+/// Splits `host:port` or `[host]:port`, where the port may be missing.
+pub fn split_port(text: &str) -> (&str, Option<&str>) {
+    if let Some((host, rest)) = text.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+        return (host, Some(rest.strip_prefix(':').unwrap_or(rest)).filter(|_| !rest.is_empty()));
+    }
+    text.split_once(':').filter(|(_, port)| !port.contains(':')).map_or((text, None), |(host, port)| (host, Some(port)))
+}
+
+/// Whether a host, with or without a port, is this machine.
+pub fn is_loopback(address: &str) -> bool {
+    let (host, _) = split_port(address);
+    host.eq_ignore_ascii_case("localhost") || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 
 impl Network {
@@ -48,10 +70,16 @@ impl Network {
 }
 
 impl Networks {
-    /// Whether a tool may connect to this address.
-    pub fn admit(&self, address: IpAddr) -> bool {
+    /// Whether a tool may connect to this address and port. Without a port, only rules for all ports count.
+    pub fn admit(&self, address: IpAddr, port: Option<u16>) -> bool {
         let address = address.to_canonical();
-        is_public(address) || self.0.iter().any(|network| network.holds(address))
+        let opens = |network: &Network| network.holds(address) && (network.port.is_none() || network.port == port);
+        is_public(address) || self.0.iter().any(opens)
+    }
+
+    /// Whether a rule names this port.
+    pub fn names_port(&self, port: u16) -> bool {
+        self.0.iter().any(|network| network.port == Some(port))
     }
 }
 
@@ -97,7 +125,7 @@ mod tests {
 
     fn admits(networks: &[&str], address: &str) -> bool {
         let networks = Networks(networks.iter().map(|text| network(text).unwrap()).collect());
-        networks.admit(address.parse().unwrap())
+        networks.admit(address.parse().unwrap(), Some(443))
     }
 
     #[test]
@@ -145,6 +173,12 @@ mod tests {
         assert!(
             admits(&["fd00::/8"], "fd12::1") && admits(&["0.0.0.0/0"], "127.0.0.1") && !admits(&["::/0"], "127.0.0.1")
         );
-        assert!(["10.0.0.0/33", "10.0.0", "x/8", ""].iter().all(|text| network(text).is_none()));
+        assert!(admits(&["10.0.0.0/8:443"], "10.1.2.3") && !admits(&["10.0.0.0/8:80", "10.1.2.3:81"], "10.1.2.3"));
+        assert!(admits(&["[fd00::/8]:443"], "fd12::1") && !admits(&["[::1]:80"], "::1") && admits(&["::1"], "::1"));
+        assert!(
+            ["10.0.0.0/33", "10.0.0", "x/8", "", "10.0.0.1:", "10.0.0.1:70000"]
+                .iter()
+                .all(|text| network(text).is_none())
+        );
     }
 }

@@ -1,78 +1,96 @@
-//! What an agent hears of its call.
+//! The response to a call.
 
-use assent_client::v1;
-use axum::Json;
-use axum::http::StatusCode;
+use assent_client::guard::Rejection;
+use assent_client::json;
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::value::RawValue;
 
-/// What came of a call.
-#[derive(Debug, Clone, PartialEq)]
+use crate::error::Failure;
+
+/// Longest part of a failed tool's output that its message repeats, in characters.
+const EXCERPT_CHARS: usize = 2_000;
+
+/// The result of a call.
+#[derive(Debug)]
 pub enum Answer {
-    /// It ran, and this came of it.
-    Done(Value),
-    /// It ran in vain: surely nothing has happened.
-    Failed(String),
-    /// It may have happened.
-    Unknown(String),
-    /// It did not run: policy is against it, or it may not run any more.
-    Denied(String),
-    /// It did not run yet: a person has to approve it.
-    Waits {
-        /// The approval.
-        approval: String,
-        /// What the model is told.
-        why: String,
-    },
-    /// It did not run: the request is not one that this gateway can carry out.
-    Refused(String),
-    /// It did not run: the ledger could not be asked.
-    Unasked(String),
-    /// It ran, and that is not on the record: the result is withheld.
+    /// It ran, with this output.
+    Done(Box<RawValue>),
+    /// It was permitted, and has no successful result.
+    Failed(Failure),
+    /// It did not run.
+    Rejected(Rejection),
+    /// It ran, but its outcome is not on the record, so the result is withheld.
     Unrecorded(String),
 }
 
+#[derive(Serialize, Default)]
+struct Body<'a> {
+    status: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    message: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    approval_id: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    output: Option<&'a RawValue>,
+}
+
 impl Answer {
-    /// The ledger did not decide.
-    pub fn unasked(error: &assent_client::ClientError) -> Answer {
-        let why = format!("This call did not run, because the ledger did not decide it: {error}. Tell the user.");
-        Answer::Unasked(why)
-    }
-
-    /// Another answer than `allow`, in the words of [`assent_client::told`].
-    pub fn not_allowed(decision: &assent_client::Decision) -> Answer {
-        match decision.enforced() {
-            v1::Verdict::Escalate => {
-                let approval = decision.response.terms.clone().unwrap_or_default().approval_id;
-                Answer::Waits { why: assent_client::told::waits(&approval), approval }
-            }
-            _ => Answer::Denied(assent_client::told::denied(decision)),
-        }
-    }
-
-    /// Status, name and text.
-    pub fn parts(&self) -> (StatusCode, &'static str, &str) {
+    /// The HTTP status, and the value of `status`.
+    pub const fn status(&self) -> (StatusCode, &'static str) {
         match self {
-            Answer::Done(_) => (StatusCode::OK, "done", ""),
-            Answer::Failed(why) => (StatusCode::OK, "failed", why),
-            Answer::Unknown(why) => (StatusCode::OK, "unknown", why),
-            Answer::Denied(why) => (StatusCode::FORBIDDEN, "denied", why),
-            Answer::Waits { why, .. } => (StatusCode::FORBIDDEN, "waits", why),
-            Answer::Refused(why) => (StatusCode::BAD_REQUEST, "refused", why),
-            Answer::Unasked(why) => (StatusCode::SERVICE_UNAVAILABLE, "unasked", why),
-            Answer::Unrecorded(why) => (StatusCode::BAD_GATEWAY, "unrecorded", why),
+            Answer::Done(_) => (StatusCode::OK, "done"),
+            Answer::Failed(failure) => (StatusCode::OK, if failure.may_have_run { "unknown" } else { "failed" }),
+            Answer::Rejected(Rejection::Denied(_)) => (StatusCode::FORBIDDEN, "denied"),
+            Answer::Rejected(Rejection::Waits { .. }) => (StatusCode::FORBIDDEN, "waits"),
+            Answer::Rejected(Rejection::Refused(_)) => (StatusCode::BAD_REQUEST, "refused"),
+            Answer::Rejected(Rejection::Undecided(_)) => (StatusCode::SERVICE_UNAVAILABLE, "unasked"),
+            Answer::Unrecorded(_) => (StatusCode::BAD_GATEWAY, "unrecorded"),
         }
+    }
+
+    /// The response body.
+    pub fn to_json(&self) -> String {
+        let mut body = Body { status: self.status().1, ..Body::default() };
+        match self {
+            Answer::Done(output) => body.output = Some(output),
+            Answer::Failed(failure) => {
+                (body.message, body.output) = (Some(with_excerpt(failure)), failure.output.as_deref())
+            }
+            Answer::Rejected(rejection) => body.message = Some(rejection.to_string()),
+            Answer::Unrecorded(message) => body.message = Some(message.clone()),
+        }
+        if let Answer::Rejected(Rejection::Waits { approval_id, .. }) = self {
+            body.approval_id = Some(approval_id);
+        }
+        serde_json::to_string(&body).unwrap_or_default()
+    }
+}
+
+/// A failure's message with the start of the error page or of standard error, for clients that show only the message. The output is already redacted.
+fn with_excerpt(failure: &Failure) -> String {
+    let members = failure.output.as_deref().and_then(|output| json::members(output.get()).ok()).unwrap_or_default();
+    let detail = members.iter().find(|(name, _)| name == "body" || name == "errors").map(|(_, value)| value.get());
+    let detail = detail.map(|value| serde_json::from_str(value).unwrap_or_else(|_| value.to_owned()));
+    match detail.as_deref().map(str::trim).filter(|detail| !detail.is_empty()) {
+        Some(detail) => format!("{}: {}", failure.message, detail.chars().take(EXCERPT_CHARS).collect::<String>()),
+        None => failure.message.clone(),
     }
 }
 
 impl IntoResponse for Answer {
     fn into_response(self) -> Response {
-        let (status, name, why) = self.parts();
-        let body = match &self {
-            Answer::Done(output) => json!({"status": name, "output": output}),
-            Answer::Waits { approval, .. } => json!({"status": name, "message": why, "approval_id": approval}),
-            _ => json!({"status": name, "message": why}),
-        };
-        (status, Json(body)).into_response()
+        json_response(self.status().0, self.to_json())
     }
+}
+
+/// A response with a JSON body.
+pub fn json_response(status: StatusCode, body: String) -> Response {
+    (status, [(header::CONTENT_TYPE, "application/json")], body).into_response()
+}
+
+/// The response to a request that the gateway does not accept.
+pub fn refused(status: StatusCode, message: &str) -> Response {
+    json_response(status, Answer::Rejected(Rejection::Refused(message.to_owned())).to_json())
 }

@@ -1,47 +1,81 @@
-//! Who calls: the one agent beside the gateway, or whoever shows a token.
+//! Authenticates callers: the one agent beside the gateway, or the holder of a token.
 
 use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
 
 use assent_ledger::hash::{Hash, sha256};
-use axum::http::{HeaderMap, header};
 
-use crate::GatewayError;
 use crate::config::Config;
+use crate::error::GatewayError;
+use crate::secrets::{Secret, Secrets};
 
 /// The subjects that may call.
 pub enum Callers {
-    /// Whoever reaches the gateway.
+    /// Every client that reaches the gateway.
     One(String),
-    /// By the hash of their token: what is compared tells nothing about it.
-    Many(BTreeMap<Hash, String>),
+    /// The holders of tokens.
+    Many(TokenHolders),
+}
+
+/// Subjects with the files of their tokens.
+pub struct TokenHolders {
+    holders: Vec<(String, Secret)>,
+    /// Positions in `holders` by the hash of their token, whose comparison reveals nothing. A token that two of them have names nobody.
+    index: Mutex<BTreeMap<Hash, Option<usize>>>,
 }
 
 impl Callers {
-    /// Those of a configuration.
-    pub fn new(config: &Config) -> Result<Callers, GatewayError> {
+    /// The callers of a configuration.
+    pub fn new(config: &Config, secrets: &Secrets) -> Result<Callers, GatewayError> {
         if let Some(subject) = &config.subject {
             return Ok(Callers::One(subject.clone()));
         }
-        let known =
-            |caller: &crate::config::Caller| Ok((digest(&config.secret(&caller.token_file)?), caller.subject.clone()));
-        let known: BTreeMap<Hash, String> = config.callers.iter().map(known).collect::<Result<_, GatewayError>>()?;
-        if known.len() < config.callers.len() {
-            return Err(GatewayError("callers: two of them have the same token".to_owned()));
+        let holders = config
+            .callers
+            .iter()
+            .map(|caller| Ok((caller.subject.clone(), secrets.open(config.path(&caller.token_file))?)));
+        let holders = TokenHolders { holders: holders.collect::<Result<_, GatewayError>>()?, index: Mutex::default() };
+        if holders.read_index().values().any(Option::is_none) {
+            return Err(GatewayError("two of them have the same token".to_owned()));
         }
-        Ok(Callers::Many(known))
+        Ok(Callers::Many(holders))
     }
 
-    /// Who sends a request with these headers.
-    pub fn who(&self, headers: &HeaderMap) -> Option<&str> {
-        self.of(headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok()))
-    }
-
-    /// Who sends a request with this `authorization`.
+    /// The subject that sends this `authorization` header.
     pub fn of(&self, authorization: Option<&str>) -> Option<&str> {
         match self {
             Callers::One(subject) => Some(subject),
-            Callers::Many(known) => known.get(&digest(authorization?.strip_prefix("Bearer ")?)).map(String::as_str),
+            Callers::Many(holders) => {
+                let (_, token) =
+                    authorization?.split_once(' ').filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))?;
+                holders.subject_of(digest(token.trim()))
+            }
         }
+    }
+}
+
+impl TokenHolders {
+    fn read_index(&self) -> BTreeMap<Hash, Option<usize>> {
+        let mut index = BTreeMap::new();
+        for (position, (_, secret)) in self.holders.iter().enumerate() {
+            if let Ok(token) = secret.read() {
+                index.entry(digest(&token)).and_modify(|shared| *shared = None).or_insert(Some(position));
+            }
+        }
+        index
+    }
+
+    /// A known token is checked against its file, so a replaced or deleted one stops working immediately.
+    fn subject_of(&self, token: Hash) -> Option<&str> {
+        let current = |index: &BTreeMap<Hash, Option<usize>>| {
+            let (subject, secret) = self.holders.get((*index.get(&token)?)?)?;
+            secret.read().is_ok_and(|now| digest(&now) == token).then_some(subject.as_str())
+        };
+        let mut index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
+        current(&index).or_else(|| {
+            *index = self.read_index();
+            current(&index)
+        })
     }
 }
 

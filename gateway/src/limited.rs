@@ -5,9 +5,9 @@ use std::os::unix::process::CommandExt;
 use std::process::Command;
 
 use clap::Args;
-use rustix::process::{Resource, Rlimit, setrlimit};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-use crate::GatewayError;
+use crate::error::GatewayError;
 
 /// What a program may use, and the program.
 #[derive(Debug, Args)]
@@ -21,6 +21,9 @@ pub struct Limits {
     /// Bytes of each file that it writes
     #[arg(long)]
     pub file: u64,
+    /// Precedes an error of the launch, to tell it from the program's output
+    #[arg(long, default_value = "")]
+    pub marker: String,
     /// The program and its arguments
     #[arg(last = true, required = true)]
     pub command: Vec<OsString>,
@@ -29,9 +32,15 @@ pub struct Limits {
 impl Limits {
     /// Becomes the program; comes back only when that is not possible.
     pub fn run(self) -> GatewayError {
+        GatewayError(format!("{}{}", self.marker, self.launch()))
+    }
+
+    fn launch(&self) -> GatewayError {
         let limits =
             [(Resource::Cpu, self.cpu), (Resource::As, self.memory), (Resource::Fsize, self.file), (Resource::Core, 0)];
         for (resource, most) in limits {
+            // A limit that the gateway itself has cannot be raised.
+            let most = getrlimit(resource).maximum.map_or(most, |inherited| inherited.min(most));
             if let Err(error) = setrlimit(resource, Rlimit { current: Some(most), maximum: Some(most) }) {
                 return GatewayError(format!("cannot limit {resource:?} to {most}: {error}"));
             }

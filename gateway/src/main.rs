@@ -2,29 +2,45 @@
 
 mod address;
 mod answer;
+mod arguments;
+mod call;
 mod callers;
+mod capacity;
+mod certificate;
+mod check;
 mod config;
 mod enforce;
 mod envoy;
+mod error;
+mod gateway;
+mod idle;
 mod limited;
 mod listen;
+mod log;
 mod mcp;
 mod opa;
+mod request;
+mod routes;
 mod run;
+mod secrets;
 mod serve;
 mod template;
+mod tls;
 mod tokens;
 mod traced;
+mod url_syntax;
+mod url_template;
 mod web;
 
-use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand, ValueEnum};
-use tracing_subscriber::EnvFilter;
+use clap::{Parser, Subcommand};
 
 use config::Config;
+use error::GatewayError;
+use log::LogFormat;
+use secrets::Secrets;
 
 /// Runs tools for agents, when the ledger allows it.
 #[derive(Debug, Parser)]
@@ -45,60 +61,45 @@ enum Command {
         #[arg(long, value_enum, default_value_t)]
         log_format: LogFormat,
     },
-    /// Reads a configuration and all that it names, and lists its tools
+    /// Opens everything that a configuration names, and lists its tools
     Check {
         /// The configuration
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
+        /// Do not connect to the ledger or to PostgreSQL
+        #[arg(long)]
+        offline: bool,
     },
     /// Runs a program within limits; the gateway starts its tools with it
     #[command(hide = true)]
     Limited(limited::Limits),
 }
 
-#[derive(Debug, Clone, Copy, Default, ValueEnum)]
-enum LogFormat {
-    /// For people
-    #[default]
-    Text,
-    /// One object a line, for programs that collect logs
-    Json,
-}
-
-/// Why the gateway does not run.
-#[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub struct GatewayError(pub String);
-
 fn main() -> ExitCode {
+    let secrets = Secrets::default();
     let done = match Arguments::parse().command {
         Command::Limited(limits) => Err(limits.run()),
-        Command::Check { config } => Config::read(&config).and_then(|config| check(&config)),
-        Command::Run { config, log_format } => Config::read(&config).and_then(|config| run(config, log_format)),
+        Command::Check { config, offline } => {
+            Config::read(&config).and_then(|config| block_on(check::run(&config, &secrets, offline)))
+        }
+        Command::Run { config, log_format } => {
+            log::start(log_format, secrets.clone());
+            Config::read(&config).and_then(|config| block_on(serve::run(config, &secrets)))
+        }
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("assent-gateway: {error}");
+            eprintln!("assent-gateway: {}", secrets.scrub_text(&error.0));
             ExitCode::from(2)
         }
     }
 }
 
-fn check(config: &Config) -> Result<(), GatewayError> {
-    let (tools, servers) = (config.tools()?, mcp::Servers::new(config)?);
-    tools.list();
-    servers.list();
-    Ok(())
-}
-
-fn run(config: Config, log_format: LogFormat) -> Result<(), GatewayError> {
-    let filter = EnvFilter::try_from_env("ASSENT_LOG").unwrap_or_else(|_| EnvFilter::new("info"));
-    let log = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
-    match log_format {
-        LogFormat::Text => log.with_ansi(std::io::stderr().is_terminal()).init(),
-        LogFormat::Json => log.json().init(),
-    }
-    let runtime = tokio::runtime::Runtime::new().map_err(|e| GatewayError(format!("no runtime: {e}")))?;
-    runtime.block_on(serve::run(config))
+fn block_on(work: impl Future<Output = Result<(), GatewayError>>) -> Result<(), GatewayError> {
+    let runtime = tokio::runtime::Runtime::new().map_err(|e| GatewayError(format!("cannot start the runtime: {e}")))?;
+    let done = runtime.block_on(work);
+    // A thread that is stuck in a file system must not keep the process alive.
+    runtime.shutdown_timeout(std::time::Duration::from_millis(200));
+    done
 }

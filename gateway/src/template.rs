@@ -1,93 +1,106 @@
-//! Texts with places for arguments, such as `/orders/{id}`.
+//! Texts with placeholders for arguments, such as `--to={format}`.
 
-use serde_json::{Map, Value};
+use crate::arguments::Arguments;
 
-/// The arguments of a call.
-pub type Arguments = Map<String, Value>;
-
-/// A text with places in it.
-#[derive(Debug, Clone)]
-pub struct Template {
-    /// Plain text before each place, and the place's name.
-    places: Vec<(String, String)>,
-    rest: String,
+/// A part of a template.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Piece {
+    /// Literal text.
+    Text(String),
+    /// A placeholder, by its name.
+    Place(String),
 }
+
+/// A text with placeholders.
+#[derive(Debug, Clone)]
+pub struct Template(pub Vec<Piece>);
 
 impl Template {
-    /// Reads a text; `{name}` is a place.
-    pub fn read(text: &str) -> Result<Template, String> {
-        let (mut places, mut rest) = (Vec::new(), text);
-        while let Some((before, from)) = rest.split_once('{') {
-            let (name, after) = from.split_once('}').ok_or_else(|| format!("{text:?} has a {{ without its }}"))?;
-            if name.is_empty() || name.contains('{') {
-                return Err(format!("{text:?} has a place without a name"));
-            }
-            places.push((before.to_owned(), name.to_owned()));
-            rest = after;
+    /// Parses a text. `{name}` is a placeholder if `is_name` accepts the name. `{{` is a literal `{`, and the `}}` that closes it a literal `}`. Every
+    /// other brace is literal, so that most awk and jq programs need no escapes.
+    pub fn parse(text: &str, is_name: impl Fn(&str) -> bool) -> Template {
+        // For each open brace, whether it was doubled.
+        let (mut pieces, mut literal, mut open, mut rest) = (Vec::new(), String::new(), Vec::new(), text);
+        while let Some(first) = rest.chars().next() {
+            let after = rest.get(first.len_utf8()..).unwrap_or_default();
+            let place = || {
+                after
+                    .find(['{', '}'])
+                    .map(|end| after.split_at(end))
+                    .filter(|(name, end)| end.starts_with('}') && is_name(name))
+            };
+            rest = match first {
+                '{' if after.starts_with('{') => {
+                    open.push(true);
+                    after.get(1..).unwrap_or_default()
+                }
+                '{' => {
+                    if let Some((name, end)) = place() {
+                        pieces.extend([Piece::Text(std::mem::take(&mut literal)), Piece::Place(name.to_owned())]);
+                        rest = end.get(1..).unwrap_or_default();
+                        continue;
+                    }
+                    open.push(false);
+                    after
+                }
+                '}' if open.pop() == Some(true) => after.strip_prefix('}').unwrap_or(after),
+                _ => after,
+            };
+            literal.push(first);
         }
-        Ok(Template { places, rest: rest.to_owned() })
+        pieces.push(Piece::Text(literal));
+        pieces.retain(|piece| !matches!(piece, Piece::Text(text) if text.is_empty()));
+        Template(pieces)
     }
 
-    /// The arguments that it has places for.
+    /// The names of its placeholders.
     pub fn names(&self) -> impl Iterator<Item = &str> {
-        self.places.iter().map(|(_, name)| name.as_str())
+        self.0.iter().filter_map(|piece| if let Piece::Place(name) = piece { Some(name.as_str()) } else { None })
     }
 
-    /// The argument that it is nothing but a place for.
-    pub fn only(&self) -> Option<&str> {
-        match self.places.as_slice() {
-            [(before, name)] if before.is_empty() && self.rest.is_empty() => Some(name),
-            _ => None,
-        }
+    /// Whether an argument supplies its first character.
+    pub fn starts_with_place(&self) -> bool {
+        matches!(self.0.first(), Some(Piece::Place(_)))
     }
 
-    /// Whether its first character is no argument's.
-    pub fn starts_plain(&self) -> bool {
-        self.places.first().is_none_or(|(before, _)| !before.is_empty())
-    }
-
-    /// The text with the arguments in their places, each as `write` has it.
-    pub fn fill(
-        &self,
-        arguments: &Arguments,
-        write: impl Fn(&str) -> Result<String, String>,
-    ) -> Result<String, String> {
-        let mut text = String::new();
-        for (before, name) in &self.places {
-            text.push_str(before);
-            text.push_str(&write(&plain(arguments, name)?)?);
-        }
-        Ok(text + &self.rest)
+    /// The text with each argument in its place, unchanged.
+    pub fn fill(&self, arguments: &Arguments) -> Result<String, String> {
+        let text = |piece: &Piece| match piece {
+            Piece::Text(text) => Ok(text.clone()),
+            Piece::Place(name) => arguments.scalar(name),
+        };
+        self.0.iter().map(text).collect()
     }
 }
 
-/// An argument as plain text.
-pub fn plain(arguments: &Arguments, name: &str) -> Result<String, String> {
-    match arguments.get(name) {
-        Some(Value::String(text)) => Ok(text.clone()),
-        Some(value @ (Value::Number(_) | Value::Bool(_))) => Ok(value.to_string()),
-        Some(_) => Err(format!("the argument {name} must be a text, a number, true or false")),
-        None => Err(format!("the argument {name} is missing")),
-    }
+/// Whether a text between braces is the name of an argument rather than code. `{3}` is a repetition in a regular expression, `{.a}` a JSONPath.
+pub fn is_identifier(name: &str) -> bool {
+    name.starts_with(|c: char| c.is_alphabetic() || c == '_')
+        && name.chars().all(|c| c.is_alphanumeric() || "_-.".contains(c))
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]
-    fn arguments_take_their_places() {
-        let template = Template::read("/orders/{id}/lines/{line}?all").unwrap();
-        let arguments = json!({"id": "a{line}", "line": 7, "list": []}).as_object().unwrap().clone();
-        let same = |text: &str| Ok(text.to_owned());
-        assert_eq!(template.fill(&arguments, same).unwrap(), "/orders/a{line}/lines/7?all");
-        assert_eq!((template.names().count(), template.only()), (2, None));
-        assert_eq!(Template::read("{url}").unwrap().only(), Some("url"));
-        for (text, message) in [("{list}", "must be a text"), ("{nope}", "is missing")] {
-            assert!(Template::read(text).unwrap().fill(&arguments, same).unwrap_err().contains(message));
+    fn arguments_take_their_places_and_other_braces_are_literal() {
+        let arguments = Arguments::parse(r#"{"id": "a{line}", "line": 7.0, "list": []}"#).unwrap();
+        let fill = |text: &str| Template::parse(text, is_identifier).fill(&arguments);
+        for (template, filled) in [
+            ("/orders/{id}/lines/{line}?all", "/orders/a{line}/lines/7?all"),
+            ("{n += $1} END {print n}", "{n += $1} END {print n}"),
+            ("{{print}}", "{print}"),
+            ("{{n += $1}}", "{n += $1}"),
+            ("{a: {b: {line}}}", "{a: {b: 7}}"),
+            ("{{{line}}}", "{7}"),
+            ("{{{{.Names}}}}", "{{.Names}}"),
+            ("{} a{3} } {", "{} a{3} } {"),
+        ] {
+            assert_eq!(fill(template).unwrap(), filled);
         }
-        assert!(Template::read("a{b").is_err() && Template::read("{}").is_err());
+        assert!(
+            fill("{list}").unwrap_err().contains("must be a string") && fill("{nope}").unwrap_err().contains("missing")
+        );
     }
 }

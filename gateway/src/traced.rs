@@ -9,8 +9,6 @@ use axum::http::HeaderMap;
 use axum::middleware::Next;
 use axum::response::Response;
 
-use crate::answer::Answer;
-
 /// Serves a request at one of the doors.
 pub async fn door(State(tracer): State<Tracer>, request: Request, next: Next) -> Response {
     let parent = TraceContext::of(request.headers());
@@ -57,11 +55,4 @@ pub fn was_mcp(method: &'static str, tool: &str) {
         span.rename(&format!("{method} {tool}"));
         span.set(names::MCP_METHOD_NAME, method);
     });
-}
-
-/// Says why a call has no result, unless policy is against it.
-pub fn answered(answer: &Answer) {
-    if !matches!(answer, Answer::Done(_) | Answer::Denied(_) | Answer::Waits { .. }) {
-        call::describe(|span| span.fail(answer.parts().1));
-    }
 }

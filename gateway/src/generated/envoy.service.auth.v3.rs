@@ -45,6 +45,23 @@ pub mod attribute_context {
         pub body: ::prost::alloc::string::String,
         #[prost(bytes = "vec", tag = "12")]
         pub raw_body: ::prost::alloc::vec::Vec<u8>,
+        /// Replaces `headers` when Envoy has encode_raw_headers.
+        #[prost(message, optional, tag = "13")]
+        pub header_map: ::core::option::Option<HeaderMap>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct HeaderMap {
+        #[prost(message, repeated, tag = "1")]
+        pub headers: ::prost::alloc::vec::Vec<RawHeader>,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct RawHeader {
+        #[prost(string, tag = "1")]
+        pub key: ::prost::alloc::string::String,
+        #[prost(string, tag = "2")]
+        pub value: ::prost::alloc::string::String,
+        #[prost(bytes = "vec", tag = "3")]
+        pub raw_value: ::prost::alloc::vec::Vec<u8>,
     }
 }
 #[derive(Clone, PartialEq, ::prost::Message)]

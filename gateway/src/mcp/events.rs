@@ -1,5 +1,6 @@
 //! Server-sent events, as far as the Model Context Protocol uses them.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 /// One event.
@@ -11,6 +12,8 @@ pub struct Event {
     pub id: Option<String>,
     /// When to ask for the rest of a stream that ends.
     pub retry: Option<Duration>,
+    /// Whether it had bytes that are not UTF-8.
+    pub is_malformed: bool,
 }
 
 /// Takes events out of the bytes of a stream.
@@ -19,6 +22,7 @@ pub struct Events {
     line: Vec<u8>,
     event: Event,
     after_return: bool,
+    has_begun: bool,
 }
 
 impl Events {
@@ -42,13 +46,16 @@ impl Events {
     }
 
     fn end_line(&mut self) -> Option<Event> {
-        let line = std::mem::take(&mut self.line);
+        let (line, is_first) = (std::mem::take(&mut self.line), !std::mem::replace(&mut self.has_begun, true));
         if line.is_empty() {
             let event = std::mem::take(&mut self.event);
             return (event != Event::default()).then_some(event);
         }
         let line = String::from_utf8_lossy(&line);
-        let (name, value) = line.split_once(':').unwrap_or((&line, ""));
+        self.event.is_malformed |= matches!(line, Cow::Owned(_));
+        // A stream may begin with a byte order mark.
+        let line = line.strip_prefix('\u{feff}').filter(|_| is_first).unwrap_or(&line);
+        let (name, value) = line.split_once(':').unwrap_or((line, ""));
         let value = value.strip_prefix(' ').unwrap_or(value);
         match name {
             // A comment.
@@ -69,7 +76,7 @@ impl Events {
 
 /// A message as an event. It has no id: what was missed of a call is not to be had without the gateway.
 pub fn written(message: &str) -> String {
-    let lines: String = message.lines().map(|line| format!("data: {line}\n")).collect();
+    let lines: String = message.split(['\n', '\r']).map(|line| format!("data: {line}\n")).collect();
     format!("event: message\n{lines}\n")
 }
 
@@ -79,7 +86,7 @@ mod tests {
 
     #[test]
     fn events_are_the_same_however_their_bytes_come() {
-        let stream = "retry: 50\r\nid: 7\r\ndata:\r\n\r\n: still here\n\nevent: message\ndata: {\"a\":\ndata: \"é\"}\n\ndata: rest";
+        let stream = "\u{feff}retry: 50\r\nid: 7\r\ndata:\r\n\r\n: still here\n\nevent: message\ndata: {\"a\":\ndata: \"é\"}\n\ndata: rest";
         let event = |data: &str| Event { data: data.to_owned(), ..Event::default() };
         let first = Event { id: Some("7".to_owned()), retry: Some(Duration::from_millis(50)), ..Event::default() };
         let expected = [first, event(""), event("{\"a\":\n\"é\"}")];

@@ -1,204 +1,201 @@
-//! A server of the Model Context Protocol behind the gateway, reached over streamable HTTP.
+//! An MCP server behind the gateway, reached over streamable HTTP.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use assent_client::mcp::{Declared, Id};
+use assent_client::guard::{Guard, Scope};
+use assent_client::mcp::{Id, Kind, Mediator, Message};
+use assent_client::{Client, v1};
 use bytes::Bytes;
-use http_body_util::BodyExt;
-use hyper::body::Incoming;
 use hyper::header::{self, HeaderMap, HeaderValue};
-use hyper::{Method, StatusCode};
-use serde::Deserialize;
+use reqwest::Method;
+use serde_json::{Map, Value, json};
 use tokio::sync::broadcast;
-use tokio::sync::broadcast::error::RecvError;
-use url::Url;
 
-use super::MESSAGE_BYTES_MAX;
-use super::events::{Event, Events};
-use crate::GatewayError;
+use super::catalog::Catalog;
+use super::headers::for_method;
+use super::reply::Reply;
+use crate::arguments::Arguments;
 use crate::config::Config;
-use crate::run::Failure;
-use crate::web::{self, Connected, Web};
+use crate::config::tools::McpSettings;
+use crate::error::{Failure, GatewayError};
+use crate::run::setup::Setup;
+use crate::secrets::Secrets;
+use crate::web::client::authority;
+use crate::web::service::{REDIRECTS_MAX, Service, ServiceSettings, redirect_target};
 
-/// Requests that were given up, and that nobody has looked at yet.
-const GIVEN_UP_AHEAD: usize = 64;
+/// Cancellations that a request may lag behind before it misses one.
+const CANCELLATIONS_AHEAD: usize = 1_024;
+/// Pages of a list that the gateway requests itself.
+const PAGES_MAX: usize = 20;
+/// Sessions whose client's name is remembered.
+const CLIENTS_MAX: usize = 10_000;
 
-/// Where it is, and as whom the gateway comes.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Settings {
-    url: String,
-    /// Whose policy decides. Default: the server's name.
-    #[serde(default)]
-    environment: Option<String>,
-    #[serde(default)]
-    headers: BTreeMap<String, String>,
-    /// Files with the values of headers, such as `authorization`.
-    #[serde(default)]
-    secret_headers: BTreeMap<String, PathBuf>,
-    /// An authority that signs the server's certificate, besides the system's.
-    #[serde(default)]
-    ca: Option<PathBuf>,
-    /// Longest silence while a request is open. Default: 300.
-    #[serde(default = "seconds")]
-    seconds: u64,
-}
-
-const fn seconds() -> u64 {
-    300
-}
+/// A session id as the server knows it; absent without a session.
+pub type SessionId = Option<HeaderValue>;
 
 /// One server.
 pub struct Server {
-    /// What the gateway calls it.
+    /// Its name in the configuration.
     pub name: String,
-    /// Whose policy decides about its calls.
+    /// The environment whose policy decides its calls.
     pub environment: String,
     /// Longest silence while a request is open.
     pub silence: Duration,
-    url: Url,
-    headers: HeaderMap,
-    web: Web,
-    listed: Mutex<BTreeMap<String, Declared>>,
-    given_up: broadcast::Sender<(HeaderValue, Id)>,
+    /// Its tools.
+    pub catalog: Catalog,
+    /// The requests that clients cancel. Without a session, one client's ids could be another's.
+    pub cancellations: broadcast::Sender<(HeaderValue, Id)>,
+    service: Service,
+    secrets: Secrets,
+    /// One for each configured caller that has used the server.
+    mediators: Mutex<BTreeMap<String, Mediator>>,
+    clients: Mutex<BTreeMap<(String, SessionId), v1::Agent>>,
 }
 
-/// What the server answers to a request.
-pub struct Reply {
-    /// Whether it takes the request.
-    pub status: StatusCode,
-    /// With these headers.
-    pub headers: HeaderMap,
-    body: Incoming,
-    events: Events,
-    ready: VecDeque<Event>,
-    _connected: Connected,
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Server {
-    /// With the secrets of a configuration.
-    pub fn new(config: &Config, name: &str, settings: &Settings) -> Result<Server, GatewayError> {
-        let url = Url::parse(&settings.url).map_err(|e| GatewayError(format!("url: {e}")))?;
-        if !["http", "https"].contains(&url.scheme()) {
-            return Err(GatewayError("url: it must begin with http:// or https://".to_owned()));
+    /// Validates the settings and opens their secrets.
+    pub fn new(config: &Config, secrets: &Secrets, name: &str, settings: &McpSettings) -> Result<Server, GatewayError> {
+        let silence = Duration::from_secs(settings.seconds);
+        let service = ServiceSettings {
+            url: &settings.url,
+            headers: &settings.headers,
+            secret_headers: &settings.secret_headers,
+            secrets: &settings.secrets,
+            secret_origins: &[],
+            ca: settings.ca.as_deref(),
+            networks: settings.private_networks.as_ref().unwrap_or(&config.private_networks),
+        };
+        let service =
+            Service::new(&Setup { directory: &config.directory, secrets, time: silence, only_reads: None }, &service)?;
+        if service.template.arguments().next().is_some() {
+            return Err(GatewayError(
+                "url: an MCP server's URL has placeholders only for secrets, {secret:NAME}".to_owned(),
+            ));
         }
         Ok(Server {
             name: name.to_owned(),
             environment: settings.environment.clone().unwrap_or_else(|| name.to_owned()),
-            silence: Duration::from_secs(settings.seconds),
-            url,
-            headers: web::headers(config, &settings.headers, &settings.secret_headers)?,
-            web: Web::new(config, settings.ca.as_deref())?,
-            listed: Mutex::default(),
-            given_up: broadcast::Sender::new(GIVEN_UP_AHEAD),
+            silence,
+            catalog: Catalog::default(),
+            cancellations: broadcast::Sender::new(CANCELLATIONS_AHEAD),
+            service,
+            secrets: secrets.clone(),
+            mediators: Mutex::default(),
+            clients: Mutex::default(),
         })
     }
 
-    /// A tool as the server has listed it.
-    pub fn listed(&self, tool: &str) -> Option<Declared> {
-        self.listed.lock().unwrap_or_else(PoisonError::into_inner).get(tool).cloned()
+    /// Checks the address, without sending a request.
+    pub fn check(&self) -> Result<(), GatewayError> {
+        self.service.check()
     }
 
-    /// Whether the gateway has seen any list of its tools.
-    pub fn has_listed(&self) -> bool {
-        !self.listed.lock().unwrap_or_else(PoisonError::into_inner).is_empty()
+    /// The mediator of a subject's session.
+    pub fn mediator(&self, guard: &Guard, subject: &str, session: SessionId) -> Mediator {
+        let new = || {
+            let scope =
+                Scope { environment: self.environment.clone(), subject: subject.to_owned(), ..Scope::default() };
+            Mediator::new(guard.clone(), scope, self.name.clone(), |text| tracing::warn!("{}", text.escape_debug()))
+        };
+        let mut mediator = lock(&self.mediators).entry(subject.to_owned()).or_insert_with(new).clone();
+        mediator.scope.agent = lock(&self.clients).get(&(subject.to_owned(), session)).cloned();
+        mediator
     }
 
-    /// Keeps what the server says of its tools.
-    pub fn learn(&self, tools: BTreeMap<String, Declared>) {
-        self.listed.lock().unwrap_or_else(PoisonError::into_inner).extend(tools);
-    }
-
-    /// Notes that a client does not wait for a request of its session any more.
-    pub fn give_up(&self, session: HeaderValue, id: Id) {
-        // It fails when nothing is open.
-        let _ = self.given_up.send((session, id));
-    }
-
-    /// Comes when a client does not wait for its request any more. Without a session, one client's ids could be another's.
-    pub fn given_up(&self, session: Option<HeaderValue>, id: Option<Id>) -> impl Future<Output = ()> + use<> {
-        let mut given_up = self.given_up.subscribe();
-        async move {
-            let Some(waited_for) = session.zip(id) else { return std::future::pending().await };
-            loop {
-                match given_up.recv().await {
-                    Ok(given_up) if given_up == waited_for => return,
-                    Ok(_) | Err(RecvError::Lagged(_)) => {}
-                    Err(RecvError::Closed) => return std::future::pending().await,
-                }
-            }
+    /// Remembers the name of a session's client.
+    pub fn introduce(&self, subject: &str, session: SessionId, agent: v1::Agent) {
+        let mut clients = lock(&self.clients);
+        if clients.len() >= CLIENTS_MAX {
+            clients.pop_first();
         }
+        clients.insert((subject.to_owned(), session), agent);
     }
 
-    /// Sends a request; the gateway's own headers count before those of its client.
+    /// Sends a request. A redirect that asks for the same request within the origin is followed, as when a final slash is missing.
     pub async fn send(&self, method: Method, mut headers: HeaderMap, body: Option<Bytes>) -> Result<Reply, Failure> {
-        for (name, value) in &self.headers {
-            headers.insert(name, value.clone());
-        }
         headers.entry(header::ACCEPT).or_insert(HeaderValue::from_static("application/json, text/event-stream"));
-        let (response, connected) = self.web.send(&method, &self.url, headers, body).await?;
-        let (parts, body) = response.into_parts();
-        let (events, ready) = (Events::default(), VecDeque::new());
-        Ok(Reply { status: parts.status, headers: parts.headers, body, events, ready, _connected: connected })
+        headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static("identity"));
+        if body.is_some() {
+            headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        }
+        let mut url = self.service.url(&Arguments::default(), false)?;
+        for _ in 0..=REDIRECTS_MAX {
+            let response = self.service.send(method.clone(), &url, headers.clone(), body.clone()).await?;
+            let status = response.status();
+            match redirect_target(&url, &response) {
+                Some(next) if next.origin() == url.origin() && matches!(status.as_u16(), 307 | 308) => url = next,
+                next if status.is_redirection() => {
+                    let target =
+                        next.map(|next| format!(" to {}://{}", next.scheme(), authority(&next))).unwrap_or_default();
+                    let message =
+                        format!("{} redirects ({status}){target}, which is not followed; correct its url", self.name);
+                    return Err(Failure {
+                        may_have_run: status.as_u16() == 303,
+                        message: self.secrets.scrub(&message),
+                        output: None,
+                    });
+                }
+                _ => return Reply::new(response, self.secrets.clone()),
+            }
+        }
+        Err(format!("{} redirects more than {REDIRECTS_MAX} times", self.name).into())
+    }
+
+    /// The text without the gateway's secrets.
+    pub fn scrubbed(&self, text: &str) -> String {
+        self.secrets.scrub(text)
+    }
+
+    /// Has the server list its tools, as the client of this call. The client may have listed them before the gateway started.
+    pub async fn look_up_tools(&self, mediator: &Mediator, headers: &HeaderMap, call: &str) -> Option<()> {
+        #[derive(serde::Deserialize)]
+        struct Call {
+            params: Params,
+        }
+        #[derive(serde::Deserialize)]
+        struct Params {
+            #[serde(rename = "_meta", default)]
+            meta: BTreeMap<String, Box<serde_json::value::RawValue>>,
+        }
+        #[derive(serde::Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct Page {
+            next_cursor: String,
+        }
+        // The protocol's own entries name the client's version and capabilities.
+        let meta = serde_json::from_str(call).map(|call: Call| call.params.meta).unwrap_or_default();
+        let meta = meta
+            .into_iter()
+            .filter(|(name, value)| name.starts_with("io.modelcontextprotocol/") && value.get().len() < 1 << 16);
+        let meta: Map<String, Value> =
+            meta.filter_map(|(name, value)| Some((name, serde_json::from_str(value.get()).ok()?))).collect();
+        let mut params = if meta.is_empty() { Map::new() } else { Map::from_iter([("_meta".to_owned(), meta.into())]) };
+        for _ in 0..PAGES_MAX {
+            let id = format!("assent-{}", Client::request_id().ok()?);
+            let request = json!({"jsonrpc": "2.0", "id": id, "method": "tools/list", "params": params}).to_string();
+            let reply = self.send(Method::POST, for_method(headers, "tools/list"), Some(request.into())).await.ok()?;
+            let list = result_of(reply).await?;
+            self.catalog.learn(&self.name, mediator, &list).await;
+            params.insert("cursor".to_owned(), serde_json::from_str::<Page>(&list).ok()?.next_cursor.into());
+        }
+        None
     }
 }
 
-impl Reply {
-    /// Whether its messages come one by one.
-    pub fn is_stream(&self) -> bool {
-        let content_type = self.headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
-        content_type.is_some_and(|content_type| content_type.starts_with("text/event-stream"))
-    }
-
-    /// The next event of a stream; nothing at its end.
-    pub async fn next(&mut self) -> Result<Option<Event>, Failure> {
-        loop {
-            if let Some(event) = self.ready.pop_front() {
-                return Ok(Some(event));
-            }
-            let Some(bytes) = self.more().await? else { return Ok(None) };
-            self.ready.extend(self.events.push(&bytes));
-            if self.events.waiting() > MESSAGE_BYTES_MAX {
-                return Err(too_long());
-            }
+/// The result of the only request of a reply, however it is sent.
+async fn result_of(mut reply: Reply) -> Option<String> {
+    loop {
+        let text = if reply.is_stream() { reply.next().await.ok()??.data } else { reply.whole().await.ok()? };
+        match Message::read(&text).map(|message| message.kind) {
+            Ok(Kind::Answer { result, .. }) => return result.map(str::to_owned),
+            _ if reply.is_stream() => {}
+            _ => return None,
         }
     }
-
-    /// The answer to the only request, however it is sent.
-    pub async fn answer(mut self) -> Result<String, Failure> {
-        if !self.is_stream() {
-            return self.whole().await;
-        }
-        while let Some(event) = self.next().await? {
-            if event.data.contains("\"result\"") || event.data.contains("\"error\"") {
-                return Ok(event.data);
-            }
-        }
-        Err(Failure::Unknown("the server ended before its answer".to_owned()))
-    }
-
-    /// All that is no stream.
-    pub async fn whole(mut self) -> Result<String, Failure> {
-        let mut whole = Vec::new();
-        while let Some(bytes) = self.more().await? {
-            whole.extend_from_slice(&bytes);
-            if whole.len() > MESSAGE_BYTES_MAX {
-                return Err(too_long());
-            }
-        }
-        String::from_utf8(whole).map_err(|_| Failure::Unknown("the server's answer is not UTF-8".to_owned()))
-    }
-
-    async fn more(&mut self) -> Result<Option<Bytes>, Failure> {
-        let Some(frame) = self.body.frame().await else { return Ok(None) };
-        let frame = frame.map_err(|e| Failure::Unknown(format!("the server broke off: {e}")))?;
-        Ok(Some(frame.into_data().unwrap_or_default()))
-    }
-}
-
-fn too_long() -> Failure {
-    Failure::Unknown(format!("the server's answer is longer than {MESSAGE_BYTES_MAX} bytes"))
 }

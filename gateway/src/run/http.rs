@@ -1,276 +1,228 @@
-//! Requests to web services.
+//! The `http` executor: requests to web services.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
+use assent_client::json::fold;
 use bytes::Bytes;
-use http_body_util::BodyExt;
-use hyper::body::Incoming;
-use hyper::header::{self, HeaderMap};
-use hyper::{Method, Response, StatusCode};
-use serde::Deserialize;
-use serde_json::{Value, json};
-use url::Url;
+use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
+use reqwest::{Method, Response, StatusCode};
+use serde::Serialize;
+use serde_json::value::RawValue;
+use tokio::time::timeout_at;
+use url::{Url, form_urlencoded};
 
-use super::{Done, Failure, Output, label, shown};
-use crate::GatewayError;
-use crate::config::Config;
-use crate::template::{Arguments, Template, plain};
-use crate::web::{self, Connected, Web};
+use super::content;
+use super::invocation::{Invocation, RunResult, raw};
+use super::setup::Setup;
+use crate::address::Networks;
+use crate::arguments::{Argument, Arguments};
+use crate::config::tools::HttpSettings;
+use crate::error::{Failure, GatewayError};
+use crate::secrets::Secrets;
+use crate::url_syntax;
+use crate::web::body::Body;
+use crate::web::client::authority;
+use crate::web::origins::Origins;
+use crate::web::service::{REDIRECTS_MAX, Service, ServiceSettings, redirect_target};
 
-/// How often a service may send a request elsewhere.
-const REDIRECTS_MAX: usize = 5;
+/// Response headers that an agent needs to page, to find what it created, or to wait.
+const SHOWN_HEADERS: &str = "link location retry-after etag content-range x-total-count x-total x-total-pages x-page x-per-page x-next-page x-next-cursor";
+const FORM: &str = "application/x-www-form-urlencoded";
 
-/// Which request.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Settings {
-    #[serde(default = "get")]
-    method: String,
-    /// With places for arguments.
-    url: String,
-    #[serde(default)]
-    headers: BTreeMap<String, String>,
-    /// Files with the values of headers, such as `authorization`.
-    #[serde(default)]
-    secret_headers: BTreeMap<String, PathBuf>,
-    /// An authority that signs the service's certificate, besides the system's.
-    #[serde(default)]
-    ca: Option<PathBuf>,
-}
-
-fn get() -> String {
-    "GET".to_owned()
-}
-
-impl Settings {
-    pub fn only_reads(&self) -> bool {
-        ["GET", "HEAD"].contains(&self.method.as_str())
-    }
-}
-
-/// Sends the requests.
+/// Sends the requests of one tool.
 pub struct Http {
     method: Method,
-    url: Template,
-    headers: HeaderMap,
-    web: Web,
+    service: Service,
+    redirect_origins: Origins,
+    shown_headers: Vec<HeaderName>,
+    is_lenient: bool,
+    secrets: Secrets,
 }
 
-/// A request before it is sent.
-struct Asked {
-    url: Url,
-    body: Option<Bytes>,
+/// A response as the agent sees it.
+#[derive(Serialize)]
+struct Output {
+    status: u16,
+    content_type: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    content_encoding: Option<String>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    headers: BTreeMap<String, String>,
+    body: Box<RawValue>,
 }
 
 impl Http {
-    pub fn new(config: &Config, settings: &Settings) -> Result<Http, GatewayError> {
+    /// Validates the settings. `is_lenient` is the gateway's `lenient_paths`.
+    pub fn new(
+        setup: &Setup<'_>,
+        settings: &HttpSettings,
+        networks: &Networks,
+        is_lenient: bool,
+    ) -> Result<Http, GatewayError> {
+        let method = Method::from_bytes(settings.method.to_ascii_uppercase().as_bytes());
         let method =
-            Method::from_bytes(settings.method.as_bytes()).map_err(|e| GatewayError(format!("method: {e}")))?;
-        let url = Template::read(&settings.url).map_err(GatewayError)?;
-        let headers = web::headers(config, &settings.headers, &settings.secret_headers)?;
-        Ok(Http { method, url, headers, web: Web::new(config, settings.ca.as_deref())? })
-    }
-
-    pub async fn run(&self, arguments: &Arguments, output_bytes: usize) -> Done {
-        let Asked { mut url, body } = self.asked(arguments)?;
-        let origin = url.origin();
-        for _ in 0..=REDIRECTS_MAX {
-            // Credentials are for the service that is configured, not for those that it names.
-            let headers = if url.origin() == origin { self.headers.clone() } else { HeaderMap::new() };
-            let (response, connection) = self.web.send(&self.method, &url, headers, body.clone()).await?;
-            let next = response.headers().get(header::LOCATION).and_then(|to| url.join(to.to_str().ok()?).ok());
-            match next.filter(|_| response.status().is_redirection() && self.only_reads()) {
-                Some(next) => url = next,
-                None => return answer(&url, (response, connection), output_bytes).await,
-            }
+            method.map_err(|_| GatewayError(format!("method: {:?} is not an HTTP method", settings.method)))?;
+        let HttpSettings { url, headers, secret_headers, secrets, secret_origins, ca, .. } = settings;
+        let service =
+            ServiceSettings { url, headers, secret_headers, secrets, secret_origins, ca: ca.as_deref(), networks };
+        let shown = SHOWN_HEADERS.split(' ').chain(settings.response_headers.iter().map(String::as_str));
+        let shown = shown.map(|name| {
+            name.parse().map_err(|_| GatewayError(format!("response_headers: {name:?} is not the name of a header")))
+        });
+        let redirect_origins = Origins::parse(&settings.redirect_origins);
+        let tool = Http {
+            method,
+            service: Service::new(setup, &service)?,
+            redirect_origins: redirect_origins.map_err(|error| GatewayError(format!("redirect_origins: {error}")))?,
+            shown_headers: shown.collect::<Result<_, _>>()?,
+            is_lenient,
+            secrets: setup.secrets.clone(),
+        };
+        if !tool.only_reads() && !settings.redirect_origins.is_empty() {
+            return Err(GatewayError("redirect_origins has no effect: only GET and HEAD follow redirects".to_owned()));
         }
-        Err(format!("the service sent the request elsewhere more than {REDIRECTS_MAX} times").into())
+        Ok(tool)
     }
 
-    fn only_reads(&self) -> bool {
+    /// Whether the method is safe.
+    pub fn only_reads(&self) -> bool {
         self.method == Method::GET || self.method == Method::HEAD
     }
 
-    /// Arguments without a place in the address go into the query of what reads, and into the body of everything else.
-    fn asked(&self, arguments: &Arguments) -> Result<Asked, Failure> {
-        let text = match self.url.only() {
-            Some(name) => plain(arguments, name)?,
-            None => self.url.fill(arguments, part)?,
+    /// Checks the address, without sending a request.
+    pub fn check(&self) -> Result<(), GatewayError> {
+        self.service.check()
+    }
+
+    /// The argument that is the whole URL, and its one spelling.
+    pub fn normalized(&self, arguments: &Arguments) -> Option<(String, String)> {
+        let name = self.service.template.whole()?;
+        let Argument::Text(text) = arguments.get(name)? else { return None };
+        let normal = url_syntax::normalize(text, self.is_lenient).ok().filter(|normal| normal != text)?;
+        Some((name.to_owned(), normal))
+    }
+
+    /// Sends the request of one call.
+    pub async fn run(&self, invocation: &Invocation) -> RunResult {
+        let (url, body) = self.request(&invocation.arguments)?;
+        let late = format!("{} did not answer in time", authority(&url));
+        timeout_at(invocation.deadline, self.exchange(invocation, url, body))
+            .await
+            .unwrap_or_else(|_| Err(Failure::unknown(late)))
+    }
+
+    /// Arguments without a placeholder go into the query of a safe method, and into the body of any other.
+    fn request(&self, arguments: &Arguments) -> Result<(Url, Option<Bytes>), String> {
+        let mut url = self.service.url(arguments, self.is_lenient)?;
+        let mut rest = arguments.clone();
+        self.service.template.arguments().for_each(|name| drop(rest.0.remove(name)));
+        // Frameworks merge query and body, ignore case, and read `a[]` as `a`.
+        let base = |name: &str| fold(name.split('[').next().unwrap_or(name));
+        let fixed: Vec<(String, String)> = url.query_pairs().map(|(name, _)| (fold(&name), base(&name))).collect();
+        let collides = |name: &&String| {
+            let (whole, stem) = (fold(name), base(name));
+            fixed.iter().any(|(fixed, fixed_stem)| *fixed == whole || *fixed == stem || *fixed_stem == whole)
         };
-        let mut url = Url::parse(&text).map_err(|e| format!("{text:?} is no address: {e}"))?;
-        if !["http", "https"].contains(&url.scheme()) || !url.username().is_empty() || url.password().is_some() {
-            return Err(format!("{text:?} must begin with http:// or https:// and name no user").into());
+        if let Some(name) = rest.0.keys().find(collides) {
+            return Err(format!("the argument {name} is already set by the tool's URL"));
         }
-        let rest: Arguments = arguments
-            .iter()
-            .filter(|(name, _)| !self.url.names().any(|own| own == *name))
-            .map(|(n, v)| (n.clone(), v.clone()))
-            .collect();
-        if !self.only_reads() {
-            return Ok(Asked { url, body: Some(Value::Object(rest).to_string().into()) });
-        }
-        for name in rest.keys() {
-            let value = plain(&rest, name)?;
-            url.query_pairs_mut().append_pair(name, &value);
-        }
-        Ok(Asked { url, body: None })
-    }
-}
-
-/// An argument as one part of an address: it can neither add parts nor leave its own.
-fn part(text: &str) -> Result<String, String> {
-    if matches!(text, "" | "." | "..") {
-        return Err(format!("{text:?} cannot stand in an address"));
-    }
-    let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
-    let written =
-        text.bytes().map(|byte| if plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") });
-    Ok(written.collect())
-}
-
-async fn answer(url: &Url, (response, _connection): (Response<Incoming>, Connected), output_bytes: usize) -> Done {
-    let status = response.status();
-    let content_type =
-        response.headers().get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    let (content_type, mut body) = (content_type.to_owned(), Vec::new());
-    let mut incoming = response.into_body();
-    while let Some(frame) = incoming.frame().await {
-        let frame = frame.map_err(|e| Failure::Unknown(format!("the service broke off: {e}")))?;
-        body.extend_from_slice(frame.data_ref().map_or(&[], |data| data));
-        if body.len() > output_bytes {
-            let message = format!("the service answers with more than the {output_bytes} bytes that are configured");
-            return Err(Failure::Unknown(message));
-        }
-    }
-    let body = shown(&body, content_type.contains("json"));
-    if status.is_success() {
-        let value = json!({"status": status.as_u16(), "content_type": content_type, "body": body});
-        return Ok(Output { value, labels: vec![label("web", url.host_str().unwrap_or_default())] });
-    }
-    let message =
-        format!("the service answers {status}: {}", body.as_str().map_or_else(|| body.to_string(), str::to_owned));
-    // What a service refuses it has not done; a conflict or its own fault says nothing of the kind.
-    let refused = status.is_client_error() && ![StatusCode::CONFLICT, StatusCode::REQUEST_TIMEOUT].contains(&status);
-    Err(if refused { Failure::NotDone(message) } else { Failure::Unknown(message) })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use assent_telemetry::{TraceContext, Tracer};
-    use tokio::io::{AsyncReadExt, AsyncWriteExt};
-    use tokio::net::TcpListener;
-
-    use crate::address::Networks;
-    use hyper::header::HeaderValue;
-
-    fn tool(method: &str, url: &str, open: &str) -> Http {
-        let networks: Networks = serde_json::from_str(open).unwrap();
-        let url = Template::read(url).unwrap();
-        let headers = [(header::AUTHORIZATION, HeaderValue::from_static("secret"))].into_iter().collect();
-        Http { method: method.parse().unwrap(), url, headers, web: Web::reaching(networks) }
-    }
-
-    async fn run(tool: &Http, arguments: Value) -> Done {
-        tool.run(arguments.as_object().unwrap(), 1000).await
-    }
-
-    /// A service that answers each request with the next text, and what it was asked.
-    async fn service(answers: Vec<String>) -> (String, tokio::task::JoinHandle<Vec<String>>) {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = listener.local_addr().unwrap().to_string();
-        let served = tokio::spawn(async move {
-            let mut asked = Vec::new();
-            for answer in answers {
-                let (mut stream, _) = listener.accept().await.unwrap();
-                let mut request = vec![0; 4096];
-                let length = stream.read(&mut request).await.unwrap();
-                asked.push(String::from_utf8(request[..length].to_vec()).unwrap());
-                stream.write_all(answer.as_bytes()).await.unwrap();
+        if self.only_reads() {
+            if !rest.0.is_empty() {
+                url.query_pairs_mut().extend_pairs(pairs(&rest)?);
             }
-            asked
-        });
-        (address, served)
-    }
-
-    fn ok(body: &str) -> String {
-        format!("HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: {}\r\n\r\n{body}", body.len())
-    }
-
-    #[tokio::test]
-    async fn arguments_stay_in_their_places() {
-        let (address, served) = service(vec![ok("{\"n\":1}"), ok("{}")]).await;
-        let get = tool("GET", &format!("http://{address}/orders/{{id}}"), "[\"127.0.0.1\"]");
-        let output = run(&get, json!({"id": "a/../b?c", "page": "2&x=3"})).await.unwrap();
-        assert_eq!(output.value["body"]["n"], 1);
-        assert_eq!((output.labels[0].source.as_str(), output.labels[0].origin.as_str()), ("web", "127.0.0.1"));
-        let post = tool("POST", &format!("http://{address}/orders/{{id}}"), "[\"127.0.0.1\"]");
-        run(&post, json!({"id": 7, "lines": [1]})).await.unwrap();
-        let asked = served.await.unwrap();
-        assert!(asked[0].starts_with("GET /orders/a%2F..%2Fb%3Fc?page=2%26x%3D3 HTTP/1.1\r\n"), "{}", asked[0]);
-        assert!(
-            asked[1].starts_with("POST /orders/7 HTTP/1.1\r\n") && asked[1].ends_with("{\"lines\":[1]}"),
-            "{}",
-            asked[1]
-        );
-        for id in ["..", ".", ""] {
-            assert!(matches!(run(&get, json!({"id": id})).await, Err(Failure::NotDone(_))));
+            return Ok((url, None));
         }
+        let content_type = self.service.header(&header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
+        let body = match content_type.is_some_and(|value| value.to_ascii_lowercase().starts_with(FORM)) {
+            true => form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs(&rest)?).finish(),
+            false => rest.to_json(),
+        };
+        Ok((url, Some(body.into())))
     }
 
-    #[tokio::test]
-    async fn a_private_address_is_not_reached_by_name_or_by_redirect() {
-        for url in [
-            "http://127.0.0.1:1/",
-            "http://localhost:1/",
-            "http://[::1]:1/",
-            "http://2130706433:1/",
-            "http://0x7f.1:1/",
-        ] {
-            let refused = run(&tool("GET", "{url}", "[]"), json!({"url": url})).await;
-            assert!(
-                matches!(&refused, Err(Failure::NotDone(why)) if why.contains("private network")),
-                "{url}: {refused:?}"
+    async fn exchange(&self, invocation: &Invocation, mut url: Url, body: Option<Bytes>) -> RunResult {
+        let mut headers = HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static("gzip"))]);
+        if body.is_some() {
+            headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        }
+        let first = url.clone();
+        for _ in 0..=REDIRECTS_MAX {
+            // Even a TLS error quotes the other side.
+            invocation.label("web", url.host_str().unwrap_or_default());
+            let response = match url.origin() == first.origin() || is_upgrade(&first, &url) {
+                true => self.service.send(self.method.clone(), &url, headers.clone(), body.clone()).await?,
+                false => self.service.send_elsewhere(self.method.clone(), &url, headers.clone()).await?,
+            };
+            match redirect_target(&url, &response).filter(|next| self.follows(&first, next)) {
+                Some(next) => url = next,
+                None => return self.output(response, invocation.output_bytes).await,
+            }
+        }
+        Err(format!("the service redirected the request more than {REDIRECTS_MAX} times").into())
+    }
+
+    /// The policy decided about the first origin, so a redirect leaves it only for one that the configuration names.
+    fn follows(&self, first: &Url, next: &Url) -> bool {
+        let is_named = self.redirect_origins.contains(next) && self.secrets.scrub_text(next.as_str()) == next.as_str();
+        self.only_reads() && (next.origin() == first.origin() || is_upgrade(first, next) || is_named)
+    }
+
+    async fn output(&self, response: Response, output_bytes: usize) -> RunResult {
+        let status = response.status();
+        let text = |name: &HeaderName| {
+            let values = response.headers().get_all(name).iter().map(|value| String::from_utf8_lossy(value.as_bytes()));
+            values.collect::<Vec<_>>().join(", ")
+        };
+        let headers = self.shown_headers.iter().map(|name| (name.to_string(), text(name)));
+        let (content_type, headers) =
+            (text(&header::CONTENT_TYPE), headers.filter(|(_, value)| !value.is_empty()).collect());
+        let mut message = format!("the service answers {status}");
+        if status.is_redirection() && self.only_reads() && status != StatusCode::NOT_MODIFIED {
+            message.push_str(
+                ", and a redirect to another origin is not followed; its target is in output.headers.location",
             );
         }
-        let elsewhere = "HTTP/1.1 302 Found\r\nlocation: http://127.0.0.2:1/x\r\ncontent-length: 0\r\n\r\n".to_owned();
-        let (address, served) = service(vec![elsewhere]).await;
-        let refused = run(&tool("GET", &format!("http://{address}/"), "[\"127.0.0.1\"]"), json!({})).await;
-        assert!(matches!(&refused, Err(Failure::NotDone(why)) if why.contains("127.0.0.2")), "{refused:?}");
-        assert!(served.await.unwrap()[0].contains("authorization: secret"));
-        for url in ["file:///etc/hostname", "ftp://example.com", "http://user@example.com/"] {
-            assert!(matches!(run(&tool("GET", "{url}", "[]"), json!({"url": url})).await, Err(Failure::NotDone(_))));
+        // A refusal or a request to resend elsewhere had no effect. A conflict, a timeout or a server's fault proves nothing.
+        let is_refusal =
+            matches!(status.as_u16(), 307 | 308) || (status.is_client_error() && !matches!(status.as_u16(), 408 | 409));
+        let failure = |message: String| Failure { may_have_run: !is_refusal, message, output: None };
+        let mut body = Body::new(response);
+        let bytes = body.whole(output_bytes).await.map_err(|error| failure(format!("{message}, but {error}")))?;
+        let content_encoding = body.unknown_coding().map(str::to_owned);
+        let body = match &content_encoding {
+            Some(_) if self.service.has_credentials() => {
+                raw(&serde_json::json!({"withheld": "it cannot be decoded, and may echo a credential"}))
+            }
+            Some(_) => content::base64(&bytes),
+            None => content::body(&bytes, &content_type),
+        };
+        let output = raw(&Output { status: status.as_u16(), content_type, content_encoding, headers, body });
+        // 303 reports a finished write and names its result.
+        if status.is_success() || (status == StatusCode::SEE_OTHER && !self.only_reads()) {
+            return Ok(output);
         }
+        Err(failure(message).with_output(output))
     }
+}
 
-    #[tokio::test]
-    async fn credentials_stay_with_their_service() {
-        let (other, asked_other) = service(vec![ok("{}")]).await;
-        let moved = format!("HTTP/1.1 307 Moved\r\nlocation: http://{other}/\r\ncontent-length: 0\r\n\r\n");
-        let (address, _served) = service(vec![moved]).await;
-        run(&tool("GET", &format!("http://{address}/"), "[\"127.0.0.1\"]"), json!({})).await.unwrap();
-        assert!(!asked_other.await.unwrap()[0].contains("secret"));
-    }
+/// Whether a redirect only moves from HTTP to HTTPS, on the default ports of the same host.
+fn is_upgrade(from: &Url, to: &Url) -> bool {
+    (from.scheme(), to.scheme(), from.port(), to.port()) == ("http", "https", None, None) && from.host() == to.host()
+}
 
-    #[tokio::test]
-    async fn a_service_can_go_on_with_the_calls_trace() {
-        let parent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-00";
-        let (address, served) = service(vec![ok("{}")]).await;
-        let get = tool("GET", &format!("http://{address}/"), "[\"127.0.0.1\"]");
-        Tracer::default().serve("call", TraceContext::parse(parent), run(&get, json!({}))).await.unwrap();
-        assert!(served.await.unwrap()[0].contains(&format!("traceparent: {parent}\r\n")));
+/// Arguments as the pairs of a query or form. A list repeats its name.
+fn pairs(arguments: &Arguments) -> Result<Vec<(&str, String)>, String> {
+    let mut pairs = Vec::new();
+    for (name, argument) in &arguments.0 {
+        let values =
+            if let Argument::List(items) = argument { items.as_slice() } else { std::slice::from_ref(argument) };
+        // Leaving out an empty list would turn a filter that matches nothing into no filter.
+        let values: Option<Vec<String>> = values.iter().map(Argument::scalar).collect();
+        let values = values.filter(|values| !values.is_empty());
+        let values = values.ok_or_else(|| {
+            format!("the argument {name} must be a string, a number, true, false, or a list of one or more of them")
+        })?;
+        pairs.extend(values.into_iter().map(|value| (name.as_str(), value)));
     }
-
-    #[tokio::test]
-    async fn what_is_known_of_a_failure_is_said() {
-        let answers = ["404 Not Found", "500 Oops", "409 Conflict"]
-            .map(|status| format!("HTTP/1.1 {status}\r\ncontent-length: 1\r\n\r\nx"));
-        let (address, _served) = service([answers.to_vec(), vec![ok(&"x".repeat(2000)), String::new()]].concat()).await;
-        let post = tool("POST", &format!("http://{address}/"), "[\"127.0.0.1\"]");
-        assert!(matches!(run(&post, json!({})).await, Err(Failure::NotDone(_))));
-        for _ in 0..4 {
-            assert!(matches!(run(&post, json!({})).await, Err(Failure::Unknown(_))));
-        }
-    }
+    Ok(pairs)
 }

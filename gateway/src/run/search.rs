@@ -1,26 +1,17 @@
 //! Searches: a statement finds texts, and the memory firewall says which of them may be used.
 
-use assent_client::{Client, Deadline, v1};
-use serde::Deserialize;
+use assent_client::guard::label;
+use assent_client::{Deadline, v1};
 use serde_json::{Value, json};
 
-use super::{Done, Failure, Output, label, sql};
-use crate::GatewayError;
-use crate::config::Config;
-use crate::template::Arguments;
+use super::invocation::{Invocation, RunResult, raw};
+use super::setup::Setup;
+use super::sql;
+use crate::config::sql::SearchSettings;
+use crate::error::{Failure, GatewayError};
 
 /// Most results of one search: as many as the firewall judges at once.
 const RESULTS_MAX: usize = 64;
-
-/// Which statement, and whose rules. Its rows have the columns `id` and `text`, and may have `source` and `classification`.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Settings {
-    /// The namespace whose rules hold.
-    namespace: String,
-    /// The search.
-    find: sql::Settings,
-}
 
 /// Runs the searches.
 pub struct Search {
@@ -28,18 +19,8 @@ pub struct Search {
     namespace: String,
 }
 
-/// The ledger's memory firewall, for one call.
-pub struct Firewall<'a> {
-    /// The ledger.
-    pub client: &'a Client,
-    /// Who searches, where.
-    pub act: v1::MemoryAct,
-    /// Until when to ask.
-    pub deadline: Deadline,
-}
-
 impl Search {
-    pub fn new(config: &Config, settings: &Settings) -> Result<Search, GatewayError> {
+    pub fn new(config: &Setup<'_>, settings: &SearchSettings) -> Result<Search, GatewayError> {
         let find = sql::Sql::new(config, &settings.find)?;
         if !find.only_reads() {
             return Err(GatewayError("find: a search must not change data".to_owned()));
@@ -47,14 +28,29 @@ impl Search {
         Ok(Search { find, namespace: settings.namespace.clone() })
     }
 
-    pub async fn run(&self, arguments: &Arguments, output_bytes: usize, firewall: &Firewall<'_>) -> Done {
+    pub fn only_reads(&self) -> bool {
+        self.find.only_reads()
+    }
+
+    pub const fn needs_network(&self) -> bool {
+        self.find.needs_network()
+    }
+
+    pub async fn check(&self) -> Result<(), GatewayError> {
+        self.find.check().await
+    }
+
+    pub async fn run(&self, invocation: &Invocation) -> RunResult {
+        let firewall = invocation.firewall.as_ref().ok_or_else(|| "there is no memory firewall".to_owned())?;
+        let deadline = Deadline::after(std::time::Duration::from_secs(10));
+        invocation.label("rag", &self.namespace);
         let act = v1::MemoryAct { namespace: self.namespace.clone(), ..firewall.act.clone() };
-        let query = Value::Object(arguments.clone()).to_string().into_bytes().into();
+        let query = invocation.arguments.to_json().into_bytes().into();
         let request = v1::MemoryReadRequest { act: Some(act.clone()), query, ..Default::default() };
-        let asked = firewall.client.memory_read(request, firewall.deadline).await.map_err(|e| e.to_string())?;
+        let asked = firewall.client.memory_read(request, deadline).await.map_err(|e| e.to_string())?;
         allowed(&asked)?;
-        let found = self.find.run(arguments, output_bytes).await?;
-        let mut rows = match found.value {
+        let found = self.find.run(invocation).await?;
+        let mut rows = match serde_json::from_str(found.get()).unwrap_or_default() {
             Value::Object(mut found) => match found.remove("rows") {
                 Some(Value::Array(rows)) => rows,
                 _ => Vec::new(),
@@ -63,12 +59,12 @@ impl Search {
         };
         rows.truncate(RESULTS_MAX);
         if rows.is_empty() {
-            return Ok(Output { value: json!({"results": [], "withheld": 0}), labels: Vec::new() });
+            return Ok(raw(&json!({"results": [], "withheld": 0})));
         }
         let items = rows.iter().map(item).collect::<Result<Vec<_>, _>>()?;
         let request =
             v1::MemoryReleaseRequest { act: Some(act), query_decision: asked.event_id, items, ..Default::default() };
-        let ruled = firewall.client.memory_release(request, firewall.deadline).await.map_err(|e| e.to_string())?;
+        let ruled = firewall.client.memory_release(request, deadline).await.map_err(|e| e.to_string())?;
         allowed(&ruled)?;
         // `released` has the places of the items that may be used.
         let released =
@@ -77,10 +73,7 @@ impl Search {
             released.unwrap_or_default().split(',').filter_map(|place| place.trim().parse().ok()).collect();
         let results: Vec<Value> = places.iter().filter_map(|place| rows.get(*place).cloned()).collect();
         let withheld = rows.len() - results.len();
-        Ok(Output {
-            value: json!({"results": results, "withheld": withheld}),
-            labels: vec![label("rag", &self.namespace)],
-        })
+        Ok(raw(&json!({"results": results, "withheld": withheld})))
     }
 }
 

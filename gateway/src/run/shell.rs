@@ -1,65 +1,57 @@
-//! Programs. Each argument is one word of the command, no shell reads them, and the system limits what a program uses.
+//! The `shell` executor: programs. Each argument stays within one word of the command, no shell reads the words, and the system limits what a program
+//! uses.
 
 use std::collections::BTreeMap;
+use std::os::unix::fs::PermissionsExt;
+use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
-use std::process::Stdio;
+use std::process::{ExitStatus, Stdio};
+use std::time::Duration;
 
+use assent_client::Client;
 use rustix::process::{Pid, Signal, kill_process_group};
-use serde::Deserialize;
-use serde_json::json;
+use serde::Serialize;
+use serde_json::value::RawValue;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
-use tokio::process::Command;
+use tokio::process::{Child, Command};
+use tokio::time::{Instant, sleep_until};
 
-use super::{Done, Failure, Output, label, shown};
-use crate::GatewayError;
-use crate::config::Config;
-use crate::template::{Arguments, Template, plain};
+use super::content::text_or_base64;
+use super::invocation::{Invocation, RunResult, raw};
+use super::setup::Setup;
+use crate::arguments::Arguments;
+use crate::config::tools::ShellSettings;
+use crate::error::{Failure, GatewayError};
+use crate::secrets::Secret;
+use crate::template::{Template, is_identifier};
 
 const PATH: &str = "/usr/local/bin:/usr/bin:/bin";
+/// How long output is still read after the program has exited: a process that it left behind may hold the pipes open.
+const LINGER: Duration = Duration::from_secs(1);
 
-/// Which program.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Settings {
-    /// The program and its arguments, with places.
-    command: Vec<String>,
-    /// Where it runs.
-    folder: PathBuf,
-    /// All of its environment, besides `PATH`.
-    #[serde(default)]
-    environment: BTreeMap<String, String>,
-    /// The argument that it reads on its standard input. Without it, it reads all of them as JSON.
-    #[serde(default)]
-    input: Option<String>,
-    /// Most memory. Default: 1 GiB.
-    #[serde(default = "memory")]
-    memory_bytes: u64,
-    /// Longest file that it writes. Default: 100 MiB.
-    #[serde(default = "file")]
-    file_bytes: u64,
-}
-
-const fn memory() -> u64 {
-    1 << 30
-}
-
-const fn file() -> u64 {
-    100 << 20
-}
-
-/// Runs the program.
+/// Runs the program of one tool.
 pub struct Shell {
-    /// The gateway itself, which sets the limits and then becomes the program.
-    limited: Vec<String>,
-    own: PathBuf,
-    command: Vec<Template>,
-    folder: PathBuf,
+    /// The gateway's own binary, which sets the limits and then becomes the program.
+    launcher: PathBuf,
+    limits: Vec<String>,
+    program: String,
+    words: Vec<Template>,
+    directory: PathBuf,
     environment: BTreeMap<String, String>,
+    secret_environment: Vec<(String, Secret)>,
     input: Option<String>,
-    name: String,
 }
 
-/// Ends a program and all that it has started, when it is not waited for any more.
+/// A program's output as the agent sees it.
+#[derive(Serialize)]
+struct Output {
+    output: Box<RawValue>,
+    errors: Box<RawValue>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    exit_code: Option<i32>,
+}
+
+/// Kills a program and everything that it has started, when nobody waits for it any more.
 struct Group(Option<Pid>);
 
 impl Drop for Group {
@@ -72,112 +64,186 @@ impl Drop for Group {
 }
 
 impl Shell {
-    pub fn new(config: &Config, settings: &Settings, seconds: u64) -> Result<Shell, GatewayError> {
-        let command: Result<Vec<Template>, String> = settings.command.iter().map(|text| Template::read(text)).collect();
-        let command = command.map_err(GatewayError)?;
-        let program = settings.command.first().ok_or_else(|| GatewayError("command is empty".to_owned()))?;
-        if command.first().is_some_and(|program| program.names().next().is_some()) {
-            return Err(GatewayError("command: an argument must not choose the program".to_owned()));
+    /// Validates the settings and opens their secrets.
+    pub fn new(setup: &Setup<'_>, settings: &ShellSettings) -> Result<Shell, GatewayError> {
+        let mut words = settings.command.iter().map(|word| Template::parse(word, is_identifier));
+        let program = words.next().ok_or_else(|| GatewayError("command is empty".to_owned()))?;
+        let program = program.fill(&Arguments::default());
+        let program =
+            program.map_err(|_| GatewayError("command: an argument must not choose the program".to_owned()))?;
+        let directory = setup.path(&settings.folder);
+        if !directory.is_dir() {
+            return Err(GatewayError(format!("folder: {} is not a directory", directory.display())));
         }
-        let folder = config.path(&settings.folder);
-        if !folder.is_dir() {
-            return Err(GatewayError(format!("folder: {} is no folder", folder.display())));
-        }
-        let own =
-            std::env::current_exe().map_err(|e| GatewayError(format!("cannot tell where the gateway lies: {e}")))?;
-        let [cpu, memory, file] = [seconds, settings.memory_bytes, settings.file_bytes].map(|most| most.to_string());
-        let limited =
-            ["limited", "--cpu", &cpu, "--memory", &memory, "--file", &file, "--"].map(str::to_owned).to_vec();
-        let name = program.rsplit('/').next().unwrap_or(program).to_owned();
-        let (environment, input) = (settings.environment.clone(), settings.input.clone());
-        Ok(Shell { limited, own, command, folder, environment, input, name })
+        // On Linux this name stays valid when an upgrade replaces the binary.
+        let launcher =
+            Some(PathBuf::from("/proc/self/exe")).filter(|path| path.exists()).map_or_else(std::env::current_exe, Ok);
+        let launcher = launcher.map_err(|error| GatewayError(format!("cannot find the gateway's binary: {error}")))?;
+        let limits =
+            [("--cpu", setup.time.as_secs()), ("--memory", settings.memory_bytes), ("--file", settings.file_bytes)];
+        let secret = |(name, path): (&String, &PathBuf)| match settings.environment.contains_key(name) {
+            true => Err(GatewayError(format!("the variable {name} is configured twice"))),
+            false => Ok((name.clone(), setup.secret(path)?)),
+        };
+        Ok(Shell {
+            launcher,
+            limits: limits.iter().flat_map(|(flag, most)| [(*flag).to_owned(), most.to_string()]).collect(),
+            program,
+            words: words.collect(),
+            directory,
+            environment: settings.environment.clone(),
+            secret_environment: settings.secret_environment.iter().map(secret).collect::<Result<_, _>>()?,
+            input: settings.input.clone(),
+        })
     }
 
-    fn words(&self, arguments: &Arguments) -> Result<Vec<String>, String> {
-        let mut words = Vec::new();
-        for template in &self.command {
-            let word = template.fill(arguments, |text| {
-                if text.contains('\0') { Err("a zero byte".to_owned()) } else { Ok(text.to_owned()) }
-            })?;
-            // After `--` programs take nothing for a flag.
-            let is_flag = word.starts_with('-') && !words.iter().any(|word| word == "--");
-            if is_flag && template.names().next().is_some() && !template.starts_plain() {
-                return Err(format!("{word:?} would be a flag of {}", self.name));
-            }
-            words.push(word);
-        }
-        Ok(words)
+    fn name(&self) -> &str {
+        self.program.rsplit('/').next().unwrap_or(&self.program)
     }
 
-    pub async fn run(&self, arguments: &Arguments, output_bytes: usize) -> Done {
-        let words = self.words(arguments)?;
+    /// Checks that the program exists and is executable.
+    pub fn check(&self) -> Result<(), GatewayError> {
+        let path =
+            if self.program.contains('/') { "" } else { self.environment.get("PATH").map_or(PATH, String::as_str) };
+        let mut candidates =
+            path.split(':').filter_map(|directory| self.directory.join(directory).join(&self.program).metadata().ok());
+        if candidates.any(|file| file.is_file() && file.permissions().mode() & 0o111 != 0) {
+            return Ok(());
+        }
+        let place = if path.is_empty() { String::new() } else { format!(" in the tool's PATH, {path}") };
+        Err(GatewayError(format!("command: there is no executable {}{place}", self.program)))
+    }
+
+    /// The arguments that the command has placeholders for.
+    pub fn placeholders(&self) -> impl Iterator<Item = &str> {
+        self.words.iter().flat_map(Template::names)
+    }
+
+    /// Runs the program for one call.
+    pub async fn run(&self, invocation: &Invocation) -> RunResult {
+        let (words, name) = (words(&self.words, &invocation.arguments)?, self.name());
         let input = match &self.input {
-            Some(name) => plain(arguments, name)?,
-            None => format!("{}\n", serde_json::Value::Object(arguments.clone())),
+            Some(argument) => invocation.arguments.scalar(argument)?,
+            None => format!("{}\n", invocation.arguments.to_json()),
         };
-        let mut command = Command::new(&self.own);
-        command.args(&self.limited).args(words).env_clear().env("PATH", PATH).envs(&self.environment);
-        command.current_dir(&self.folder).process_group(0).kill_on_drop(true);
-        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut child = command.spawn().map_err(|e| format!("cannot start {}: {e}", self.name))?;
-        let group = Group(child.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?)));
-        let (stdin, stdout, stderr) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
-        let write = async {
-            if let Some(mut stdin) = stdin {
-                // A program need not read what it is given.
-                let _ = stdin.write_all(input.as_bytes()).await;
-            }
-            Ok::<(), Failure>(())
-        };
-        // A program that writes too much is not waited for.
-        let ((), out, err) = tokio::try_join!(write, read(stdout, output_bytes), read(stderr, output_bytes))?;
-        let status = child.wait().await.map_err(|e| Failure::Unknown(e.to_string()))?;
-        drop(group);
-        if !status.success() {
-            return Err(Failure::Unknown(format!(
-                "{} ended with {status}: {}",
-                self.name,
-                String::from_utf8_lossy(&err)
-            )));
+        // The launcher prefixes its own error with this, and the program never sees it.
+        let marker = Client::request_id().map_err(|error| error.to_string())?;
+        let mut command = Command::new(&self.launcher);
+        command.arg("limited").args(&self.limits).args(["--marker", &marker, "--", &self.program]).args(words);
+        command.env_clear().env("PATH", PATH).envs(&self.environment);
+        for (variable, secret) in &self.secret_environment {
+            command.env(variable, secret.read()?);
         }
-        let value = json!({"output": shown(&out, false), "errors": shown(&err, false)});
-        Ok(Output { value, labels: vec![label("tool-output", &self.name)] })
+        command.current_dir(&self.directory).process_group(0).kill_on_drop(true);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let child = command.spawn().map_err(|error| format!("cannot start {name}: {error}"))?;
+        invocation.label("tool-output", name);
+        let (mut stdout, mut stderr) = (Vec::new(), Vec::new());
+        let ended = supervise(child, &input, (&mut stdout, &mut stderr), invocation).await;
+        if let Some((_, cause)) = String::from_utf8_lossy(&stderr).split_once(&marker) {
+            return Err(cause.trim().to_owned().into());
+        }
+        let output = |stdout: &[u8], stderr: &[u8], exit_code| {
+            raw(&Output { output: text_or_base64(stdout), errors: text_or_base64(stderr), exit_code })
+        };
+        match ended {
+            Ok(status) if status.success() => Ok(output(&stdout, &stderr, None)),
+            Ok(status) => {
+                let exit_code = status.code().or(status.signal().map(|signal| 128 + signal));
+                Err(Failure::unknown(format!("{name} ended with {status}"))
+                    .with_output(output(&stdout, &stderr, exit_code)))
+            }
+            Err(cause) => {
+                let partial = output(
+                    whole_lines(&stdout, invocation.output_bytes),
+                    whole_lines(&stderr, invocation.output_bytes),
+                    None,
+                );
+                Err(Failure::unknown(format!("{name} was killed: {cause}")).with_output(partial))
+            }
+        }
     }
 }
 
-async fn read(stream: Option<impl AsyncRead + Unpin>, most: usize) -> Result<Vec<u8>, Failure> {
-    let mut bytes = Vec::new();
-    if let Some(stream) = stream {
-        let read = stream.take(most as u64 + 1).read_to_end(&mut bytes).await;
-        read.map_err(|e| Failure::Unknown(e.to_string()))?;
+fn words(templates: &[Template], arguments: &Arguments) -> Result<Vec<String>, String> {
+    let (mut words, mut takes_flags) = (Vec::new(), true);
+    for template in templates {
+        let word = template.fill(arguments)?;
+        if word.contains('\0') {
+            return Err("an argument of a command cannot contain a zero byte".to_owned());
+        }
+        if takes_flags && template.starts_with_place() && word.starts_with('-') {
+            return Err(format!("{word:?} would be read as a flag"));
+        }
+        takes_flags &= word != "--";
+        words.push(word);
     }
-    let message = format!("the program writes more than the {most} bytes that are configured");
-    if bytes.len() > most { Err(Failure::Unknown(message)) } else { Ok(bytes) }
+    Ok(words)
+}
+
+/// Feeds a program and collects its output until it exits or passes a limit. Its process group is gone afterwards.
+async fn supervise(
+    mut child: Child,
+    input: &str,
+    (stdout, stderr): (&mut Vec<u8>, &mut Vec<u8>),
+    invocation: &Invocation,
+) -> Result<ExitStatus, String> {
+    let _group = Group(child.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?)));
+    let (stdin, most) = (child.stdin.take(), invocation.output_bytes);
+    let write = async {
+        if let Some(mut stdin) = stdin {
+            // A program need not read its input.
+            let _ = stdin.write_all(input.as_bytes()).await;
+        }
+        Ok(())
+    };
+    let (stdout, stderr) = (read(child.stdout.take(), stdout, most), read(child.stderr.take(), stderr, most));
+    let mut pipes = std::pin::pin!(async { tokio::try_join!(write, stdout, stderr) });
+    let (mut status, mut is_read, mut deadline) = (None, false, invocation.deadline);
+    while status.is_none() || !is_read {
+        tokio::select! {
+            read = &mut pipes, if !is_read => is_read = read.map(|_| true)?,
+            exited = child.wait(), if status.is_none() => {
+                (status, deadline) = (Some(exited.map_err(|error| error.to_string())?), deadline.min(Instant::now() + LINGER));
+            }
+            () = sleep_until(deadline) => break,
+        }
+    }
+    status.ok_or_else(|| "it did not finish in time".to_owned())
+}
+
+async fn read(stream: Option<impl AsyncRead + Unpin>, bytes: &mut Vec<u8>, most: usize) -> Result<(), String> {
+    let Some(mut stream) = stream else { return Ok(()) };
+    while stream.read_buf(bytes).await.map_err(|error| error.to_string())? > 0 {
+        if bytes.len() > most {
+            return Err(format!("it wrote more than the limit of {most} bytes"));
+        }
+    }
+    Ok(())
+}
+
+/// Output that was cut off, up to its last line break: half of a secret or of a redacted value would not be recognized.
+fn whole_lines(bytes: &[u8], most: usize) -> &[u8] {
+    let bytes = bytes.get(..most).unwrap_or(bytes);
+    bytes.iter().rposition(|byte| *byte == b'\n').and_then(|last| bytes.get(..=last)).unwrap_or_default()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn words(command: &[&str], arguments: serde_json::Value) -> Result<Vec<String>, String> {
-        let shell = Shell {
-            limited: Vec::new(),
-            own: PathBuf::new(),
-            command: command.iter().map(|text| Template::read(text).unwrap()).collect(),
-            folder: PathBuf::new(),
-            environment: BTreeMap::new(),
-            input: None,
-            name: "grep".to_owned(),
-        };
-        shell.words(arguments.as_object().unwrap())
+    fn filled(command: &[&str], arguments: serde_json::Value) -> Result<Vec<String>, String> {
+        let templates: Vec<Template> = command.iter().map(|word| Template::parse(word, is_identifier)).collect();
+        words(&templates, &Arguments::parse(&arguments.to_string())?)
     }
 
     #[test]
     fn an_argument_is_one_word_and_no_flag() {
-        let command = ["grep", "--max-count={n}", "--", "{text}", "notes.txt"];
-        let found = words(&command, json!({"n": 3, "text": "-r $(id); 'x' \n"})).unwrap();
-        assert_eq!(found, ["grep", "--max-count=3", "--", "-r $(id); 'x' \n", "notes.txt"]);
-        assert!(words(&["grep", "{text}"], json!({"text": "--include=*"})).unwrap_err().contains("flag"));
-        assert!(words(&["grep", "{text}"], json!({"text": "a\0b"})).is_err());
+        use serde_json::json;
+        let found =
+            filled(&["--max-count={n}", "--", "{text}", "notes.txt"], json!({"n": 3, "text": "-r $(id); 'x' \n"}));
+        assert_eq!(found.unwrap(), ["--max-count=3", "--", "-r $(id); 'x' \n", "notes.txt"]);
+        assert!(filled(&["{text}"], json!({"text": "--include=*"})).unwrap_err().contains("flag"));
+        assert!(filled(&["{text}"], json!({"text": "a\0b"})).is_err());
     }
 }

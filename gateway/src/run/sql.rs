@@ -7,7 +7,6 @@ use bytes::BytesMut;
 use futures::{StreamExt, pin_mut};
 use rusqlite::types::ValueRef;
 use rusqlite::{Connection, InterruptHandle, OpenFlags, params_from_iter};
-use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use sqlparser::ast::Statement;
 use sqlparser::dialect::{Dialect, PostgreSqlDialect, SQLiteDialect};
@@ -18,38 +17,13 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 use tokio_rustls::rustls::crypto::aws_lc_rs;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
-use super::{Done, Failure, Output, label};
-use crate::GatewayError;
-use crate::config::Config;
-use crate::template::Arguments;
+use super::invocation::{Invocation, RunResult, raw};
+use super::setup::Setup;
+use crate::config::sql::SqlSettings;
+use crate::error::{Failure, GatewayError};
 
 /// Connections that are kept for the next call.
 const IDLE_MAX: usize = 8;
-
-/// Which database, and what is asked of it.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Settings {
-    /// A file.
-    #[serde(default)]
-    sqlite: Option<PathBuf>,
-    /// A file with the address of the database, `postgresql://user:password@host/name`.
-    #[serde(default)]
-    postgres: Option<PathBuf>,
-    /// The statement. Without one the call brings it, in its argument `sql`, and it may only read.
-    #[serde(default)]
-    statement: Option<String>,
-    /// The arguments that are bound, in their order. Without a statement the call's argument `parameters` has them.
-    #[serde(default)]
-    parameters: Vec<String>,
-    /// Most rows. Default: 1,000.
-    #[serde(default = "rows")]
-    rows: usize,
-}
-
-const fn rows() -> usize {
-    1_000
-}
 
 /// Runs the statements.
 pub struct Sql {
@@ -74,7 +48,7 @@ struct Prepared {
 }
 
 impl Sql {
-    pub fn new(config: &Config, settings: &Settings) -> Result<Sql, GatewayError> {
+    pub fn new(config: &Setup<'_>, settings: &SqlSettings) -> Result<Sql, GatewayError> {
         let (database, name) = match (&settings.sqlite, &settings.postgres) {
             (Some(path), None) => {
                 let path = config.path(path);
@@ -82,7 +56,7 @@ impl Sql {
                 (Database::Sqlite(path), name)
             }
             (None, Some(path)) => {
-                let address = config.secret(path)?;
+                let address = config.secret(path)?.read().map_err(GatewayError)?;
                 // The error of the library would repeat the password.
                 let known = address.parse::<tokio_postgres::Config>();
                 let known =
@@ -121,7 +95,23 @@ impl Sql {
         Ok(Prepared { text: text.trim().trim_end_matches(';').to_owned(), only_reads, gives_rows })
     }
 
-    pub async fn run(&self, arguments: &Arguments, output_bytes: usize) -> Done {
+    pub const fn needs_network(&self) -> bool {
+        matches!(self.database, Database::Postgres { .. })
+    }
+
+    pub async fn check(&self) -> Result<(), GatewayError> {
+        match &self.database {
+            Database::Sqlite(path) => {
+                path.metadata().map(drop).map_err(|e| GatewayError(format!("{}: {e}", path.display())))
+            }
+            Database::Postgres { config, .. } => connect(config).await.map(drop).map_err(|e| GatewayError(e.message)),
+        }
+    }
+
+    pub async fn run(&self, invocation: &Invocation) -> RunResult {
+        let arguments = &serde_json::from_str(&invocation.arguments.to_json()).map_err(|e| e.to_string())?;
+        let output_bytes = invocation.output_bytes;
+        invocation.label("tool-output", &self.name);
         let (statement, values) = self.asked(arguments)?;
         let (rows, changed) = match &self.database {
             Database::Sqlite(path) => sqlite(path.clone(), statement, values, self.rows, output_bytes).await?,
@@ -140,10 +130,10 @@ impl Sql {
             }
         };
         let value = json!({"rows": rows, "changed": changed});
-        Ok(Output { value, labels: vec![label("tool-output", &self.name)] })
+        Ok(raw(&value))
     }
 
-    fn asked(&self, arguments: &Arguments) -> Result<(Prepared, Vec<Value>), String> {
+    fn asked(&self, arguments: &Map<String, Value>) -> Result<(Prepared, Vec<Value>), String> {
         if let Some(statement) = &self.statement {
             let value =
                 |name: &String| arguments.get(name).cloned().ok_or_else(|| format!("the argument {name} is missing"));
@@ -215,13 +205,13 @@ async fn sqlite(
         transaction.commit()?;
         Ok::<_, rusqlite::Error>(Ok((all, changed)))
     });
-    let ran = ran.await.map_err(|_| Failure::Unknown("the statement's thread ended".to_owned()))?;
+    let ran = ran.await.map_err(|_| Failure::unknown("the statement's thread ended".to_owned()))?;
     // A statement that fails is undone as a whole.
-    ran.map_err(|e| Failure::NotDone(format!("the database answers: {e}")))?
+    ran.map_err(|e| Failure::not_done(format!("the database answers: {e}")))?
 }
 
 fn too_much(rows: usize, bytes: usize) -> Failure {
-    Failure::NotDone(format!(
+    Failure::not_done(format!(
         "the result has more than the {rows} rows or {bytes} bytes that are configured; ask for less"
     ))
 }
@@ -246,12 +236,12 @@ fn of_sqlite(value: ValueRef<'_>) -> Value {
         ValueRef::Integer(number) => number.into(),
         ValueRef::Real(number) => number.into(),
         ValueRef::Text(text) => String::from_utf8_lossy(text).into(),
-        ValueRef::Blob(bytes) => super::shown(bytes, false),
+        ValueRef::Blob(bytes) => serde_json::to_value(super::content::text_or_base64(bytes)).unwrap_or_default(),
     }
 }
 
 async fn connect(config: &tokio_postgres::Config) -> Result<Client, Failure> {
-    let not_reached = |e: tokio_postgres::Error| Failure::NotDone(format!("cannot reach the database: {e}"));
+    let not_reached = |e: tokio_postgres::Error| Failure::not_done(format!("cannot reach the database: {e}"));
     if config.get_ssl_mode() == tokio_postgres::config::SslMode::Disable {
         let (client, connection) = config.connect(NoTls).await.map_err(not_reached)?;
         tokio::spawn(connection);
@@ -290,7 +280,7 @@ async fn postgres(
             if all.len() >= rows || length > bytes {
                 return Err(too_much(rows, bytes));
             }
-            all.push(serde_json::from_str(&text).map_err(|e| Failure::NotDone(e.to_string()))?);
+            all.push(serde_json::from_str(&text).map_err(|e| Failure::not_done(e.to_string()))?);
         }
         let changed = if statement.only_reads { 0 } else { all.len() as u64 };
         (all, changed)
@@ -302,14 +292,14 @@ async fn postgres(
     transaction
         .commit()
         .await
-        .map_err(|e| if e.as_db_error().is_some() { failed(e) } else { Failure::Unknown(e.to_string()) })?;
+        .map_err(|e| if e.as_db_error().is_some() { failed(e) } else { Failure::unknown(e.to_string()) })?;
     Ok(found)
 }
 
 /// Before its end a transaction has changed nothing.
 fn failed(error: tokio_postgres::Error) -> Failure {
     let why = error.as_db_error().map_or_else(|| error.to_string(), |error| error.message().to_owned());
-    Failure::NotDone(format!("the database answers: {why}"))
+    Failure::not_done(format!("the database answers: {why}"))
 }
 
 /// A value as text, which the database reads as the type that its place needs.
@@ -347,68 +337,5 @@ impl ToSql for Text {
         out: &mut BytesMut,
     ) -> Result<IsNull, Box<dyn std::error::Error + Sync + Send>> {
         self.to_sql(kind, out)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn tool(path: &std::path::Path, statement: Option<&str>, parameters: &[&str]) -> Sql {
-        let parameters = parameters.iter().map(|name| (*name).to_owned()).collect();
-        let mut sql = Sql {
-            database: Database::Sqlite(path.to_owned()),
-            statement: None,
-            parameters,
-            rows: 3,
-            name: "crm".to_owned(),
-        };
-        sql.statement = statement.map(|text| sql.read(text).unwrap());
-        sql
-    }
-
-    async fn run(sql: &Sql, arguments: Value) -> Result<Value, Failure> {
-        sql.run(arguments.as_object().unwrap(), 500).await.map(|output| output.value)
-    }
-
-    #[tokio::test]
-    async fn arguments_are_bound_and_reading_changes_nothing() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("crm.db");
-        Connection::open(&path)
-            .unwrap()
-            .execute_batch("create table people (id integer primary key, name text)")
-            .unwrap();
-        let add = tool(&path, Some("insert into people (name) values (?1)"), &["name"]);
-        for name in ["Ann", "x'); drop table people; --"] {
-            assert_eq!(run(&add, json!({"name": name})).await.unwrap()["changed"], 1);
-        }
-        let find = tool(&path, Some("select * from people where name = ?1"), &["name"]);
-        let found = run(&find, json!({"name": "Ann"})).await.unwrap();
-        assert_eq!(found["rows"], json!([{"id": 1, "name": "Ann"}]));
-        assert!(matches!(run(&find, json!({})).await, Err(Failure::NotDone(why)) if why.contains("missing")));
-
-        // More rows than may be given back: nothing of it has happened.
-        let copy = "insert into people (name) select name from people, (select 1 union select 2) returning id";
-        assert!(matches!(run(&tool(&path, Some(copy), &[]), json!({})).await, Err(Failure::NotDone(_))));
-
-        let any = tool(&path, None, &[]);
-        assert!(any.only_reads() && !add.only_reads());
-        let found = run(&any, json!({"sql": "select count(*) as n from people where id > ?1", "parameters": [1]}))
-            .await
-            .unwrap();
-        assert_eq!(found["rows"][0]["n"], 1);
-        for sql in [
-            "delete from people",
-            "select 1; delete from people",
-            "drop table people",
-            "pragma user_version = 7",
-            "no sql",
-            "",
-        ] {
-            assert!(matches!(run(&any, json!({"sql": sql})).await, Err(Failure::NotDone(_))), "{sql}");
-        }
-        let long = json!({"sql": "with recursive n(i) as (select 1 union all select i + 1 from n) select i from n"});
-        assert!(matches!(run(&any, long).await, Err(Failure::NotDone(why)) if why.contains("3 rows")));
     }
 }

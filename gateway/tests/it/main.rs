@@ -142,7 +142,7 @@ private_networks = ["127.0.0.1"]
 fn post(port: u16, body: &Value) -> Value {
     let mut stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
     let body = body.to_string();
-    let head = "POST /v1/call HTTP/1.1\r\nhost: gateway\r\nconnection: close\r\ncontent-type: application/json";
+    let head = "POST /v1/call HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\ncontent-type: application/json";
     write!(stream, "{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len()).unwrap();
     let mut answer = String::new();
     // A gateway that is killed leaves no answer.

@@ -117,7 +117,7 @@ async fn call_in_a_trace(tracer: &Tracer, port: u16) -> String {
     let calling = async {
         let context = call::context().unwrap();
         let head =
-            format!("host: gateway\r\nconnection: close\r\ncontent-type: application/json\r\ntraceparent: {context}");
+            format!("host: localhost\r\nconnection: close\r\ncontent-type: application/json\r\ntraceparent: {context}");
         let request = format!("POST /v1/call HTTP/1.1\r\n{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len());
         let asking = tokio::task::spawn_blocking(move || {
             let mut stream = TcpStream::connect(("127.0.0.1", port)).unwrap();

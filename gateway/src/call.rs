@@ -1,0 +1,64 @@
+//! `POST /v1/call`.
+
+use std::sync::Arc;
+
+use assent_client::guard::{CallRequest, Rejection};
+use assent_telemetry::call;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use serde_json::value::RawValue;
+
+use crate::answer::Answer;
+use crate::error::Failure;
+use crate::gateway::Gateway;
+use crate::request::{self, BadRequest};
+use crate::traced;
+
+/// A call as an agent sends it. An unknown or repeated field is an error.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "a JSON object with `tool` and `arguments`")]
+struct CallBody<'a> {
+    tool: String,
+    #[serde(borrow)]
+    arguments: Option<&'a RawValue>,
+    run_id: Option<String>,
+    idempotency_key: Option<String>,
+    token: Option<String>,
+}
+
+/// Runs a call if the ledger allows it.
+pub async fn handle(
+    State(gateway): State<Arc<Gateway>>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, BadRequest> {
+    let (subject, text) = request::json(&gateway.callers, &headers, body).await?;
+    let body: CallBody<'_> =
+        serde_json::from_str(&text).map_err(|error| BadRequest::new(format!("the request cannot be read: {error}")))?;
+    let (scope, token) = (gateway.scope(subject, body.run_id.unwrap_or_default()), body.token);
+    let request = CallRequest {
+        tool: body.tool,
+        arguments: body.arguments.map_or("{}", RawValue::get).to_owned(),
+        idempotency_key: body.idempotency_key.unwrap_or_default(),
+        ..CallRequest::default()
+    };
+    let slot = match gateway.capacity.call().await {
+        Ok(slot) => slot,
+        Err(overloaded) => return Ok(overloaded.response()),
+    };
+    // A separate task, so that an agent that leaves does not leave its call half done.
+    let running = tokio::spawn(traced::carried(async move {
+        let _slot = slot;
+        gateway.enforcer.call(&scope, request, token.as_deref(), &gateway.capacity.aborted).await
+    }));
+    let crashed =
+        || Answer::Failed(Failure::unknown("The gateway failed; the ledger lists what is open. Tell the user."));
+    let answer = running.await.unwrap_or_else(|_| crashed());
+    if !matches!(answer, Answer::Done(_) | Answer::Rejected(Rejection::Denied(_) | Rejection::Waits { .. })) {
+        call::describe(|span| span.fail(answer.status().1));
+    }
+    Ok(answer.into_response())
+}

@@ -1,0 +1,86 @@
+//! Envoy's external authorization: each request that a proxy lets pass is a recorded call of the tool `http.request`.
+
+mod proxied;
+
+use std::sync::Arc;
+
+use assent_client::guard::Rejection;
+use assent_telemetry::{TRACEPARENT, TraceContext};
+use tonic::{Request, Response, Status};
+
+use crate::answer::Answer;
+use crate::gateway::Gateway;
+use crate::traced;
+use proxied::{Leniency, ProxiedRequest};
+
+#[allow(missing_docs, clippy::all, clippy::pedantic, clippy::restriction, reason = "generated code")]
+mod v3 {
+    include!("../generated/envoy.service.auth.v3.rs");
+}
+
+pub use v3::authorization_server::AuthorizationServer;
+use v3::check_response::{DeniedHttpResponse, HeaderValue, HeaderValueOption, HttpStatus, Status as Verdict};
+use v3::{CheckRequest, CheckResponse};
+
+const TOOL: &str = "http.request";
+const PERMISSION_DENIED: i32 = 7;
+
+/// Answers a proxy.
+pub struct Authorizer(pub Arc<Gateway>);
+
+#[tonic::async_trait]
+impl v3::authorization_server::Authorization for Authorizer {
+    async fn check(&self, request: Request<CheckRequest>) -> Result<Response<CheckResponse>, Status> {
+        let (gateway, attributes) = (&self.0, request.into_inner().attributes.unwrap_or_default());
+        let http = attributes.request.and_then(|request| request.http).unwrap_or_default();
+        let mut headers: Vec<(String, String)> = http.headers.into_iter().collect();
+        for header in http.header_map.unwrap_or_default().headers {
+            let raw = String::from_utf8_lossy(&header.raw_value).into_owned();
+            headers.push((header.key, if raw.is_empty() { header.value } else { raw }));
+        }
+        let body = if http.raw_body.is_empty() { http.body.into_bytes() } else { http.raw_body };
+        let proxied =
+            ProxiedRequest { method: http.method, host: http.host, target: http.path, headers, size: http.size, body };
+        // The caller is the certificate that the proxy has seen, or the holder of a token.
+        let peer = Some(attributes.source.unwrap_or_default().principal).filter(|peer| !peer.is_empty());
+        let subject =
+            peer.or_else(|| gateway.callers.of(proxied.header("authorization").as_deref()).map(str::to_owned));
+        let leniency =
+            Leniency { paths: gateway.config.lenient_paths, missing_body: gateway.config.envoy_without_body };
+        let decided = match (subject, proxied.arguments(leniency)) {
+            (None, _) => Err(Rejection::Denied("The caller is unknown.".to_owned())),
+            (_, Err(cause)) => Err(Rejection::Denied(format!("Nothing was decided: {cause}."))),
+            (Some(subject), Ok(arguments)) => {
+                let parent = proxied.header(TRACEPARENT).and_then(|parent| TraceContext::parse(&parent));
+                traced::serve(&gateway.tracer, parent, gateway.authorize(subject, TOOL.to_owned(), arguments)).await
+            }
+        };
+        let allowed = |()| CheckResponse { status: Some(Verdict::default()), denied_response: None };
+        Ok(Response::new(decided.map_or_else(denied, allowed)))
+    }
+}
+
+fn denied(rejection: Rejection) -> CheckResponse {
+    let (message, answer) = (rejection.to_string(), Answer::Rejected(rejection));
+    let header = HeaderValue { key: "content-type".to_owned(), value: "application/json".to_owned() };
+    let response = DeniedHttpResponse {
+        status: Some(HttpStatus { code: i32::from(answer.status().0.as_u16()) }),
+        headers: vec![HeaderValueOption { header: Some(header) }],
+        body: answer.to_json(),
+    };
+    CheckResponse { status: Some(Verdict { code: PERMISSION_DENIED, message }), denied_response: Some(response) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_rejection_lets_a_request_pass() {
+        for rejection in [Rejection::Denied, Rejection::Undecided, Rejection::Refused] {
+            let response = denied(rejection(String::new()));
+            assert_ne!(response.status.unwrap().code, 0);
+            assert!(response.denied_response.unwrap().status.unwrap().code >= 400);
+        }
+    }
+}

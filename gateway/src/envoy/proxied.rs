@@ -1,0 +1,199 @@
+//! A proxied request as the arguments of a call. The proxy forwards the original, so a request that its server could read differently is refused.
+
+use assent_client::json;
+use serde::Serialize;
+use serde_json::value::RawValue;
+
+use crate::address::split_port;
+use crate::run::content;
+use crate::run::invocation::raw;
+use crate::url_syntax::{check_path, check_query};
+
+/// The header by which Envoy reports whether it has cut the body.
+const PARTIAL: &str = "x-envoy-auth-partial-body";
+/// Headers by which frameworks replace the method or the path.
+const OVERRIDES: [&str; 5] =
+    ["x-http-method-override", "x-http-method", "x-method-override", "x-original-url", "x-rewrite-url"];
+
+/// A request as the proxy describes it.
+#[derive(Debug, Clone, Default)]
+pub struct ProxiedRequest {
+    /// The method.
+    pub method: String,
+    /// The authority.
+    pub host: String,
+    /// The path with its query.
+    pub target: String,
+    /// The headers.
+    pub headers: Vec<(String, String)>,
+    /// The length of the whole body; -1 if it is not known.
+    pub size: i64,
+    /// The part of the body that the proxy sent.
+    pub body: Vec<u8>,
+}
+
+/// Checks that the operator has switched off.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Leniency {
+    /// `lenient_paths`.
+    pub paths: bool,
+    /// `envoy_without_body`.
+    pub missing_body: bool,
+}
+
+#[derive(Serialize)]
+struct HttpArguments<'a> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    body: Option<Box<RawValue>>,
+    host: &'a str,
+    method: &'a str,
+    path: &'a str,
+    query: &'a str,
+}
+
+impl ProxiedRequest {
+    /// All values of a header, joined by commas as Envoy joins them.
+    pub fn header(&self, name: &str) -> Option<String> {
+        let values = self.headers.iter().filter(|(key, _)| key.eq_ignore_ascii_case(name));
+        Some(values.map(|(_, value)| value.as_str()).collect::<Vec<_>>())
+            .filter(|values| !values.is_empty())
+            .map(|values| values.join(","))
+    }
+
+    /// The arguments of `http.request`.
+    pub fn arguments(&self, leniency: Leniency) -> Result<String, String> {
+        let (path, query) = self.target.split_once('?').unwrap_or((&self.target, ""));
+        // A tunnel has no path, and `OPTIONS *` asks about the server.
+        if !matches!((self.method.as_str(), path), ("CONNECT", "") | ("OPTIONS", "*")) {
+            check_path(path, leniency.paths)?;
+        }
+        check_query(query)?;
+        let (host, port) = split_port(&self.host);
+        let is_plain = |c: char| matches!(c, 'a'..='z' | '0'..='9' | '.' | '-' | '_' | ':');
+        if !host.chars().all(is_plain)
+            || host.ends_with('.')
+            || port.is_some_and(|port| port.starts_with('0') || port.parse::<u16>().is_err())
+        {
+            return Err("the host is ambiguous: write it in lower case, without a final dot".to_owned());
+        }
+        if self.method.chars().any(char::is_lowercase) {
+            return Err("the method is ambiguous: write it in upper case".to_owned());
+        }
+        if let Some(name) = OVERRIDES.iter().find(|name| self.header(name).is_some()) {
+            return Err(format!("the header {name} would change what the request means"));
+        }
+        self.check_complete(leniency)?;
+        let body = if self.body.is_empty() { None } else { Some(self.body_argument()?) };
+        Ok(raw(&HttpArguments { body, host: &self.host, method: &self.method, path, query }).get().to_owned())
+    }
+
+    fn check_complete(&self, leniency: Leniency) -> Result<(), String> {
+        let (partial, length) =
+            (self.header(PARTIAL), self.header("content-length").and_then(|length| length.parse::<i64>().ok()));
+        let is_shorter = i64::try_from(self.body.len()).is_ok_and(|sent| sent < self.size.max(length.unwrap_or(0)));
+        if partial.as_deref().is_some_and(|partial| partial != "false") || (is_shorter && !self.body.is_empty()) {
+            return Err(
+                "the proxy sent only a part of the body; raise max_request_bytes of with_request_body".to_owned()
+            );
+        }
+        let is_chunked = partial.is_none() && self.header("transfer-encoding").is_some();
+        if self.body.is_empty() && (is_shorter || is_chunked) && !leniency.missing_body {
+            return Err(
+                "the proxy did not send the body; set with_request_body in Envoy, or envoy_without_body in the gateway"
+                    .to_owned(),
+            );
+        }
+        Ok(())
+    }
+
+    fn body_argument(&self) -> Result<Box<RawValue>, String> {
+        let content_type = self.header("content-type").unwrap_or_default().to_ascii_lowercase();
+        let is_encoded = self.header("content-encoding").is_some_and(|coding| !coding.eq_ignore_ascii_case("identity"));
+        let is_utf8 = content_type.matches("charset").count() <= 1
+            && content::charset(&content_type).is_none_or(|name| {
+                ["utf-8", "utf8", "us-ascii"].contains(&name) || (name == "iso-8859-1" && self.body.is_ascii())
+            });
+        if is_encoded || !is_utf8 {
+            return Err("the body is compressed or not UTF-8, so the policy cannot read it".to_owned());
+        }
+        let media_type = content_type.split(';').next().unwrap_or_default().trim();
+        let text = core::str::from_utf8(&self.body).ok();
+        let Some(text) = text.filter(|text| json::is_valid(text)) else {
+            // Lenient parsers read the first value and ignore the rest, or accept comments and NaN.
+            let start = String::from_utf8_lossy(self.body.get(..64).unwrap_or(&self.body)).replace('\0', "");
+            let resembles_json = start
+                .trim_start_matches(|c: char| c.is_whitespace() || "\u{feff}\u{fffd}".contains(c))
+                .starts_with('{');
+            let is_json_lines = ["ndjson", "jsonl", "json-seq"].iter().any(|kind| media_type.contains(kind));
+            if !is_json_lines && (media_type.contains("json") || resembles_json) {
+                return Err("the body is not valid JSON in UTF-8".to_owned());
+            }
+            return Ok(text.map_or_else(|| content::base64(&self.body), |text| raw(&text)));
+        };
+        if media_type.contains("form") && text.contains('=') {
+            return Err("the body is JSON, but its content type makes it a form".to_owned());
+        }
+        json::check_unambiguous(text).map_err(|ambiguity| format!("the body is ambiguous: {ambiguity}"))?;
+        serde_json::from_str(text).map_err(|error| error.to_string())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn request(headers: &[(&str, &str)], body: &str) -> ProxiedRequest {
+        ProxiedRequest {
+            method: "POST".to_owned(),
+            host: "pay.example".to_owned(),
+            target: "/refunds?all=1".to_owned(),
+            headers: headers.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect(),
+            size: -1,
+            body: body.into(),
+        }
+    }
+
+    #[test]
+    fn a_request_is_a_call_with_its_digits() {
+        let expected =
+            r#"{"body":{"amount": 7.50},"host":"pay.example","method":"POST","path":"/refunds","query":"all=1"}"#;
+        assert_eq!(
+            request(&[(PARTIAL, "false")], r#"{"amount": 7.50}"#).arguments(Leniency::default()).unwrap(),
+            expected
+        );
+        for (content_type, body) in
+            [("application/x-www-form-urlencoded", "a=1&b=2"), ("application/x-ndjson", "{}\n{}\n")]
+        {
+            assert!(request(&[("content-type", content_type)], body).arguments(Leniency::default()).is_ok());
+        }
+    }
+
+    #[test]
+    fn a_request_that_a_server_could_read_differently_is_no_call() {
+        let plain = request(&[], "{}");
+        for ambiguous in [
+            request(&[(PARTIAL, "true")], "{}"),
+            request(&[(PARTIAL, "false"), (PARTIAL, "true")], "{}"),
+            request(&[("content-length", "9")], "{}"),
+            request(&[("content-length", "9")], ""),
+            request(&[("transfer-encoding", "chunked")], ""),
+            request(&[("content-encoding", "gzip")], "{}"),
+            request(&[("content-type", "application/json; charset=utf-7")], "{}"),
+            request(&[("content-type", "application/x-www-form-urlencoded")], r#"{"n":1,"x":"&n=9&"}"#),
+            request(&[("X-HTTP-Method-Override", "DELETE")], "{}"),
+            request(&[], r#"{"n":9} trailing"#),
+            request(&[], "\u{feff}{}"),
+            request(&[], r#"{"n":1,"N":9}"#),
+            ProxiedRequest { size: 9, ..plain.clone() },
+            ProxiedRequest { host: "PAY.example".to_owned(), ..plain.clone() },
+            ProxiedRequest { host: "pay.example.:443".to_owned(), ..plain.clone() },
+            ProxiedRequest { method: "delete".to_owned(), ..plain.clone() },
+            ProxiedRequest { target: "/refunds?%61ll=1".to_owned(), ..plain },
+        ] {
+            assert!(ambiguous.arguments(Leniency::default()).is_err(), "{ambiguous:?}");
+        }
+        assert!(
+            request(&[("content-length", "9")], "").arguments(Leniency { missing_body: true, paths: false }).is_ok()
+        );
+    }
+}

@@ -1,0 +1,54 @@
+//! The two kinds of error: a gateway that cannot start, and a tool that returns no result.
+
+use serde_json::value::RawValue;
+
+/// The reason why the gateway cannot start, or why a configuration does not pass `check`.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct GatewayError(pub String);
+
+/// A call without a successful result.
+#[derive(Debug)]
+pub struct Failure {
+    /// Whether the call may have had an effect: `unknown` rather than `failed`.
+    pub may_have_run: bool,
+    /// The cause, for the agent and the record.
+    pub message: String,
+    /// Whatever the tool returned all the same, such as an error page or standard output.
+    pub output: Option<Box<RawValue>>,
+}
+
+impl Failure {
+    /// The call definitely had no effect.
+    pub fn not_done(message: impl Into<String>) -> Failure {
+        Failure { may_have_run: false, message: message.into(), output: None }
+    }
+
+    /// The call may have had an effect.
+    pub fn unknown(message: impl Into<String>) -> Failure {
+        Failure { may_have_run: true, ..Failure::not_done(message) }
+    }
+
+    /// The same failure with the tool's output.
+    pub fn with_output(self, output: Box<RawValue>) -> Failure {
+        Failure { output: Some(output), ..self }
+    }
+}
+
+impl From<String> for Failure {
+    /// A fault that is found before anything is done.
+    fn from(message: String) -> Failure {
+        Failure::not_done(message)
+    }
+}
+
+/// An error with all of its causes: libraries put the useful part, such as a TLS alert, last.
+pub fn causes(error: &dyn std::error::Error) -> String {
+    let mut text = error.to_string();
+    for cause in std::iter::successors(error.source(), |cause| cause.source()).map(ToString::to_string) {
+        if !text.contains(&cause) {
+            text = format!("{text}: {cause}");
+        }
+    }
+    text
+}

@@ -1,0 +1,97 @@
+//! The state that all entry points share, built from a configuration.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use assent_client::guard::{CallRequest, Rejection, Scope};
+use assent_client::settings::{ReloadingClient, Settings};
+use assent_telemetry::{Tracer, call};
+
+use crate::callers::Callers;
+use crate::capacity::Capacity;
+use crate::config::Config;
+use crate::enforce::Enforcer;
+use crate::error::GatewayError;
+use crate::mcp::server::Server;
+use crate::mcp::sessions::SessionSigner;
+use crate::run::tool::Tool;
+use crate::secrets::{Secret, Secrets};
+use crate::traced;
+
+/// A running gateway.
+pub struct Gateway {
+    /// Its configuration.
+    pub config: Config,
+    /// The subjects that may call.
+    pub callers: Callers,
+    /// Runs the configured tools.
+    pub enforcer: Enforcer,
+    /// MCP servers, by name.
+    pub servers: BTreeMap<String, Arc<Server>>,
+    /// Binds MCP sessions to their callers; absent when there is only one caller.
+    pub sessions: Option<SessionSigner>,
+    /// The limits on concurrent work.
+    pub capacity: Capacity,
+    /// Starts spans.
+    pub tracer: Tracer,
+}
+
+/// An error with the key of the configuration that it is about.
+pub fn at<T>(key: &str, result: Result<T, GatewayError>) -> Result<T, GatewayError> {
+    result.map_err(|error| GatewayError(format!("{key}: {error}")))
+}
+
+/// The ledger's client, and the file of its token.
+pub fn open_ledger(config: &Config, secrets: &Secrets) -> Result<(ReloadingClient, Option<Secret>), GatewayError> {
+    let mut settings = Settings::read(&config.path(&config.ledger)).map_err(|error| GatewayError(error.to_string()))?;
+    settings.token_file = config.token_file.as_ref().map(|path| config.path(path)).or(settings.token_file);
+    let token = settings.token_file.clone().map(|path| secrets.open(path)).transpose()?;
+    Ok((ReloadingClient::new(settings).map_err(|error| GatewayError(error.to_string()))?, token))
+}
+
+impl Gateway {
+    /// Opens every file that the configuration names, without using the network.
+    pub fn new(config: Config, secrets: &Secrets, tracer: Tracer) -> Result<Gateway, GatewayError> {
+        let (ledger, token) = at("ledger", open_ledger(&config, secrets))?;
+        let callers = at("callers", Callers::new(&config, secrets))?;
+        let (mut tools, mut servers) = (BTreeMap::new(), BTreeMap::new());
+        for (name, settings) in &config.tools {
+            tools.insert(name.clone(), at(&format!("tools.{name}"), Tool::new(&config, secrets, settings))?);
+        }
+        for (name, settings) in &config.mcp {
+            servers.insert(
+                name.clone(),
+                Arc::new(at(&format!("mcp.{name}"), Server::new(&config, secrets, name, settings))?),
+            );
+        }
+        let sessions = matches!(callers, Callers::Many(_)).then(|| SessionSigner::new(token)).transpose()?;
+        let enforcer = Enforcer::new(config.name.clone(), ledger, tools, secrets.clone());
+        Ok(Gateway { config, callers, enforcer, servers, sessions, capacity: Capacity::of_process(), tracer })
+    }
+
+    /// The scope of a subject's calls in the gateway's environment.
+    pub fn scope(&self, subject: String, run: String) -> Scope {
+        Scope { environment: self.config.environment.clone(), subject, run, agent: None }
+    }
+
+    /// Decides a call that the caller runs itself. Its result cannot be redacted, so a policy that requires that denies it.
+    pub async fn authorize(&self, subject: String, tool: String, arguments: String) -> Result<(), Rejection> {
+        let slot = self.capacity.call().await.map_err(|overloaded| Rejection::Undecided(overloaded.to_string()))?;
+        let (guard, scope) = (self.enforcer.guard.clone(), self.scope(subject, String::new()));
+        let (sender, decided) = tokio::sync::oneshot::channel();
+        // A separate task, so that a caller that leaves does not leave an intent open. The caller need not wait for the release.
+        tokio::spawn(traced::carried(async move {
+            let _slot = slot;
+            call::stage("decide");
+            let permit =
+                guard.permit_elsewhere(&scope, &CallRequest { tool, arguments, ..CallRequest::default() }).await;
+            let _ = sender.send(permit.as_ref().map(drop).map_err(Clone::clone));
+            if let Ok(permit) = permit
+                && let Err(error) = guard.release(&permit).await
+            {
+                tracing::warn!(cause = error.0, "an intent stays open");
+            }
+        }));
+        decided.await.unwrap_or_else(|_| Err(Rejection::Undecided("The gateway failed.".to_owned())))
+    }
+}

@@ -1,0 +1,85 @@
+//! The tools that an MCP server has listed. New and changed declarations are recorded.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use assent_client::mcp::{Declared, ListChanges, Mediator, declared};
+use serde::Deserialize;
+use serde_json::value::RawValue;
+
+use super::headers::{ParamHeaders, declared_params};
+
+/// The tools of one server.
+#[derive(Default)]
+pub struct Catalog {
+    /// Absent until a list was seen.
+    listed: Mutex<Option<Listed>>,
+    /// The declarations that are on the record.
+    recorded: tokio::sync::Mutex<BTreeMap<String, Declared>>,
+}
+
+#[derive(Default)]
+struct Listed {
+    tools: BTreeMap<String, Declared>,
+    params: BTreeMap<String, ParamHeaders>,
+}
+
+impl Catalog {
+    fn listed(&self) -> MutexGuard<'_, Option<Listed>> {
+        self.listed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether the gateway has seen a list.
+    pub fn is_known(&self) -> bool {
+        self.listed().is_some()
+    }
+
+    /// A tool as the server has listed it, and the headers that repeat its arguments.
+    pub fn tool(&self, name: &str) -> (Option<Declared>, ParamHeaders) {
+        let listed = self.listed();
+        let Some(listed) = listed.as_ref() else { return Default::default() };
+        (listed.tools.get(name).cloned(), listed.params.get(name).cloned().unwrap_or_default())
+    }
+
+    /// Takes in the result of a `tools/list`, and records it if it has anything new.
+    pub async fn learn(&self, server: &str, mediator: &Mediator, list: &str) {
+        let tools = declared(list);
+        self.remember(tools.clone(), param_headers(list));
+        let mut recorded = self.recorded.lock().await;
+        let mut merged = recorded.clone();
+        let changes = ListChanges::merge(&mut merged, tools);
+        if !changes.changed.is_empty() {
+            tracing::warn!(server, tools = ?changes.changed, "the server declares these tools differently than before; review them");
+        }
+        if changes.is_any() {
+            match mediator.record_list(list).await {
+                Ok(()) => *recorded = merged,
+                Err(error) => tracing::warn!(server, %error, "a list of tools is not recorded; the next one will be"),
+            }
+        }
+    }
+
+    fn remember(&self, tools: BTreeMap<String, Declared>, params: BTreeMap<String, ParamHeaders>) {
+        let mut listed = self.listed();
+        let listed = listed.get_or_insert_default();
+        listed.params.retain(|tool, _| !tools.contains_key(tool));
+        listed.params.extend(params);
+        ListChanges::merge(&mut listed.tools, tools);
+        listed.params.retain(|tool, _| listed.tools.contains_key(tool));
+    }
+}
+
+fn param_headers(list: &str) -> BTreeMap<String, ParamHeaders> {
+    #[derive(Deserialize)]
+    struct List<'a> {
+        #[serde(borrow)]
+        tools: Vec<&'a RawValue>,
+    }
+    #[derive(Deserialize)]
+    struct Tool {
+        name: String,
+    }
+    let tools = serde_json::from_str(list).map(|list: List<'_>| list.tools).unwrap_or_default();
+    let annotated = tools.into_iter().map(RawValue::get).filter(|tool| tool.contains("x-mcp-header"));
+    annotated.filter_map(|tool| Some((serde_json::from_str::<Tool>(tool).ok()?.name, declared_params(tool)))).collect()
+}

@@ -1,0 +1,298 @@
+//! One HTTP request of an MCP client, and everything that the server sends for it.
+
+use std::future::pending;
+use std::sync::Arc;
+use std::time::Duration;
+
+use assent_client::mcp::{ClientMessage, Delivery, Id, Kind, Mediator, Message, Pending, protocol_error};
+use assent_telemetry::call;
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use axum::response::IntoResponse;
+use bytes::Bytes;
+use futures::FutureExt;
+use serde_json::json;
+use tokio::sync::broadcast::Receiver;
+use tokio::sync::broadcast::error::RecvError;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio_util::sync::CancellationToken;
+
+use super::downstream::Downstream;
+use super::headers::{self, LAST_EVENT, SESSION, for_method};
+use super::reply::Reply;
+use super::server::Server;
+use crate::answer::{json_response, refused};
+use crate::error::Failure;
+use crate::gateway::Gateway;
+use crate::traced;
+
+/// The JSON-RPC error for headers that disagree with the message.
+const HEADER_MISMATCH: i32 = -32020;
+/// How often a stream that breaks off is resumed.
+const RESUMES_MAX: usize = 10;
+/// The pause before a stream is resumed, unless the server names one.
+const RESUME_AFTER: Duration = Duration::from_secs(1);
+/// Longest interval between two keep-alive comments.
+const KEEP_ALIVE_MAX: Duration = Duration::from_secs(15);
+/// How long a message of the gateway's own may take: a cancellation or a refusal.
+const NOTICE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A request in progress.
+pub struct Exchange {
+    server: Arc<Server>,
+    mediator: Mediator,
+    /// The headers for the server.
+    headers: HeaderMap,
+    client: Downstream,
+    /// The request that waits for its response.
+    pending: Option<Pending>,
+    /// A stream that may be silent for any time, and that ends with its client.
+    is_open_ended: bool,
+    keep_alive: Duration,
+    shutdown: CancellationToken,
+    cancellations: Receiver<(HeaderValue, Id)>,
+    /// Whether the client's own cancellation is on its way to the server.
+    is_cancelled: bool,
+    left_at: Option<Instant>,
+}
+
+impl Exchange {
+    /// A request of `subject` that was not sent yet.
+    pub fn new(
+        gateway: &Gateway,
+        server: Arc<Server>,
+        subject: &str,
+        headers: HeaderMap,
+        client: Downstream,
+        is_open_ended: bool,
+    ) -> Exchange {
+        let capacity = &gateway.capacity;
+        Exchange {
+            mediator: server.mediator(&gateway.enforcer.guard, subject, headers.get(SESSION).cloned()),
+            cancellations: server.cancellations.subscribe(),
+            keep_alive: KEEP_ALIVE_MAX.min(Duration::from_secs(gateway.config.idle_seconds) / 3),
+            shutdown: if is_open_ended { capacity.stopping.clone() } else { capacity.aborted.clone() },
+            server,
+            headers,
+            client,
+            pending: None,
+            is_open_ended,
+            is_cancelled: false,
+            left_at: None,
+        }
+    }
+
+    /// Decides the message, sends it, and passes back what the server sends.
+    pub async fn run(mut self, method: Method, message: Option<ClientMessage>) {
+        let body = match message {
+            Some(message) => match self.admit(message).await {
+                Some(text) => Some(Bytes::from(text)),
+                None => return,
+            },
+            None => None,
+        };
+        // What has happened during the decision stops a call before the server sees it.
+        if let Some(Err(failure)) = self.wait(pending::<Result<(), Failure>>()).now_or_never() {
+            return self.fail(Failure::not_done(failure.message)).await;
+        }
+        if let Err(failure) = self.forward(method, body).await {
+            self.fail(failure).await;
+        }
+    }
+
+    /// The text for the server; `None` when the client has its response already.
+    async fn admit(&mut self, message: ClientMessage) -> Option<String> {
+        let server = self.server.clone();
+        self.mediator.scope.agent = message.agent.clone().or(self.mediator.scope.agent.take());
+        if message.is_tool_call() && !server.catalog.is_known() {
+            let _ = timeout(server.silence, server.look_up_tools(&self.mediator, &self.headers, &message.text)).await;
+        }
+        let (listed, params) = message.call.as_ref().map(|call| server.catalog.tool(&call.tool)).unwrap_or_default();
+        if let Err(cause) = headers::check(&self.headers, &message, &params) {
+            self.client.respond(json_response(
+                StatusCode::BAD_REQUEST,
+                protocol_error(message.id.as_ref(), HEADER_MISMATCH, &cause),
+            ));
+            return None;
+        }
+        call::stage("decide");
+        let admission = match self.mediator.admit(&message, listed.as_ref()).await {
+            Ok(admission) => admission,
+            Err(response) => {
+                self.client.respond(
+                    response.map_or(StatusCode::ACCEPTED.into_response(), |text| json_response(StatusCode::OK, text)),
+                );
+                return None;
+            }
+        };
+        self.pending = admission.pending;
+        if let Some(cancellation) = self.headers.get(SESSION).cloned().zip(message.cancels.clone()) {
+            // It fails when nothing is open.
+            let _ = server.cancellations.send(cancellation);
+        }
+        if let Some(call) = message.call.as_ref().filter(|_| message.is_tool_call()) {
+            traced::was_mcp("tools/call", admission.replacement.as_ref().map_or(&call.tool, |(_, tool)| tool));
+        }
+        call::stage("run");
+        let Some((text, tool)) = admission.replacement else { return Some(message.text) };
+        self.headers = headers::for_replacement(&self.headers, &tool, &text, &server.catalog.tool(&tool).1);
+        Some(text)
+    }
+
+    /// Waits for the server, unless it is silent for too long, the client cancels or leaves, or the gateway stops.
+    async fn wait<T>(&mut self, work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+        let (mut work, since, silence) = (std::pin::pin!(work), Instant::now(), self.server.silence);
+        // Before 2026-07-28 a closed stream is no cancellation, so a call goes on and is recorded. A notification is always delivered.
+        let stops_with_client = self.is_open_ended
+            || self
+                .pending
+                .as_ref()
+                .is_some_and(|pending| !pending.is_call() || headers::cancels_by_closing(&self.headers));
+        let own = self.headers.get(SESSION).cloned().zip(self.pending.as_ref().map(|pending| pending.id.clone()));
+        loop {
+            // Without a client, the server's keep-alives must not hold a call open forever.
+            let deadline = self.left_at.map_or(since, |left_at| left_at.min(since)) + silence;
+            tokio::select! {
+                biased;
+                () = self.shutdown.cancelled() => return Err(Failure::unknown("the gateway was stopped")),
+                cancelled = self.cancellations.recv(), if own.is_some() => {
+                    if cancelled.as_ref().map_or_else(|error| *error == RecvError::Closed, |cancelled| Some(cancelled) == own.as_ref()) {
+                        self.is_cancelled = true;
+                        return Err(Failure::unknown("the client cancelled it"));
+                    }
+                }
+                () = self.client.left(), if self.left_at.is_none() => {
+                    if stops_with_client {
+                        return Err(Failure::unknown("the client closed its stream"));
+                    }
+                    self.left_at = Some(Instant::now());
+                }
+                () = sleep_until(deadline), if !self.is_open_ended => {
+                    return Err(Failure::unknown(format!("{} gave no answer within {} s", self.server.name, silence.as_secs())));
+                }
+                result = &mut work => return result,
+                () = sleep(self.keep_alive) => self.client.keep_alive(),
+            }
+        }
+    }
+
+    async fn forward(&mut self, method: Method, body: Option<Bytes>) -> Result<(), Failure> {
+        let server = self.server.clone();
+        let mut reply = self.wait(server.send(method, self.headers.clone(), body)).await?;
+        let status = reply.status;
+        if [StatusCode::UNAUTHORIZED, StatusCode::FORBIDDEN].contains(&status) {
+            return Err(format!("{} refuses the gateway's credentials ({status})", server.name).into());
+        }
+        if reply.is_stream() {
+            self.client.stream(status, reply.headers.clone());
+            return self.pump(reply).await;
+        }
+        let may_have_run =
+            !status.is_client_error() || [StatusCode::REQUEST_TIMEOUT, StatusCode::CONFLICT].contains(&status);
+        let text = self.wait(reply.whole()).await.map_err(|failure| Failure { may_have_run, ..failure })?;
+        let body = match self.pending.take_if(|_| !status.is_success()) {
+            // The status passes, since a client starts a new session after a 404.
+            Some(pending) => match Message::read(&text) {
+                Ok(message) if may_have_run && responds_to(&message, &pending) => {
+                    self.mediator.on_response(pending, &message).await
+                }
+                _ => self.mediator.on_error_page(pending, may_have_run, &text).await.unwrap_or_else(|error| error),
+            },
+            None if !status.is_success() => text,
+            None => match self.landed(&text).await {
+                _ if self.pending.is_some() => {
+                    return Err(Failure::unknown(format!("{} answers {status} without a response", server.name)));
+                }
+                landed => landed.unwrap_or_default(),
+            },
+        };
+        self.client.respond((status, reply.headers, body).into_response());
+        Ok(())
+    }
+
+    /// Passes a stream on until the response has arrived or the stream ends.
+    async fn pump(&mut self, mut reply: Reply) -> Result<(), Failure> {
+        let (server, is_request) = (self.server.clone(), self.pending.is_some());
+        let (mut last_event, mut pause, mut resumes) = (None, RESUME_AFTER, 0);
+        loop {
+            // The inner result is the stream's own: only its failure is worth a resumption.
+            let failure = match self.wait(reply.next().map(Ok)).await? {
+                Ok(Some(event)) => {
+                    (last_event, pause) = (event.id.or(last_event), event.retry.unwrap_or(pause));
+                    match self.landed(&event.data).await {
+                        Some(message) => self.client.send(message).await,
+                        None => self.client.keep_alive(),
+                    }
+                    if is_request && self.pending.is_none() {
+                        return Ok(());
+                    }
+                    continue;
+                }
+                Ok(None) => Failure::unknown(format!("{} closed the stream before its response", server.name)),
+                Err(failure) => failure,
+            };
+            // A server may close a stream and expect to be asked for the rest. A client that did so could get a result past the record.
+            let last =
+                last_event.as_deref().filter(|_| is_request && resumes < RESUMES_MAX).and_then(|id| id.parse().ok());
+            let Some(last) = last else { return Err(failure) };
+            let mut headers = for_method(&self.headers, "");
+            headers.insert(LAST_EVENT, last);
+            drop(reply);
+            let resumed = self
+                .wait(sleep(pause.min(server.silence)).then(|()| server.send(Method::GET, headers, None)).map(Ok))
+                .await?;
+            (reply, resumes) = (resumed.ok().filter(Reply::is_stream).ok_or(failure)?, resumes + 1);
+        }
+    }
+
+    /// A message of the server as the client may have it.
+    async fn landed(&mut self, text: &str) -> Option<String> {
+        let unreadable = |error: &_| tracing::warn!(server = self.server.name, "a message is not passed on: {error}");
+        let message = Message::read(Some(text).filter(|text| !text.is_empty())?).inspect_err(unreadable).ok()?;
+        if let Some(pending) = self.pending.take_if(|pending| responds_to(&message, pending)) {
+            if let ("tools/list", Kind::Answer { result: Some(list), .. }) = (pending.method(), &message.kind) {
+                self.server.catalog.learn(&self.server.name, &self.mediator, list).await;
+                return Some(self.mediator.filter_list(text, list).await);
+            }
+            return Some(self.mediator.on_response(pending, &message).await);
+        }
+        match self.mediator.on_server_message(&message).await {
+            Delivery::Client(text) => return Some(text),
+            Delivery::Server(refusal) => notify(&self.server, for_method(&self.headers, ""), refusal).await,
+            Delivery::Nobody => {}
+        }
+        None
+    }
+
+    /// Records that a request has no response, tells the client, and stops the server's work on it. The server's stream is closed by now.
+    async fn fail(&mut self, failure: Failure) {
+        let cause = self.server.scrubbed(&failure.message);
+        let Some(pending) = self.pending.take() else {
+            return self.client.respond(refused(StatusCode::BAD_GATEWAY, &cause));
+        };
+        let params = json!({"requestId": pending.id.json(), "reason": cause});
+        // Without a session a server cannot tell whose request an id means.
+        let needs_notice = failure.may_have_run
+            && !self.is_cancelled
+            && pending.method() != "initialize"
+            && self.headers.contains_key(SESSION);
+        let response = self.mediator.on_failure(pending, failure.may_have_run, &cause).await;
+        self.client.send(response).await;
+        self.client = Downstream::Closed;
+        if needs_notice {
+            let notice = json!({"jsonrpc": "2.0", "method": "notifications/cancelled", "params": params}).to_string();
+            notify(&self.server, for_method(&self.headers, "notifications/cancelled"), notice).await;
+        }
+    }
+}
+
+fn responds_to(message: &Message<'_>, pending: &Pending) -> bool {
+    matches!(&message.kind, Kind::Answer { id: Some(id), .. } if *id == pending.id)
+}
+
+/// Sends a message of the gateway's own, which has no response.
+async fn notify(server: &Server, headers: HeaderMap, message: String) {
+    let sent = timeout(NOTICE_TIMEOUT, server.send(Method::POST, headers, Some(message.into()))).await;
+    if !sent.is_ok_and(|reply| reply.is_ok_and(|reply| reply.status.is_success())) {
+        tracing::warn!(server = server.name, "the server did not accept a cancellation or a refusal");
+    }
+}

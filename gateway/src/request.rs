@@ -1,0 +1,86 @@
+//! Reads the parts of a request that all HTTP entry points need: the caller and the body.
+
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use http_body_util::BodyExt;
+use tokio::time::{Instant, timeout_at};
+
+use crate::answer::refused;
+use crate::callers::Callers;
+
+/// Longest request of `/v1/call` and of OPA's API: the longest arguments that the ledger takes, with a margin.
+pub const CALL_BYTES_MAX: usize = 512 << 10;
+/// How long a client may take to send a body.
+const BODY_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// A request that is refused before anything is decided.
+#[derive(Debug)]
+pub struct BadRequest(pub StatusCode, pub String);
+
+impl BadRequest {
+    /// A malformed request.
+    pub fn new(message: impl Into<String>) -> BadRequest {
+        BadRequest(StatusCode::BAD_REQUEST, message.into())
+    }
+}
+
+impl IntoResponse for BadRequest {
+    fn into_response(self) -> Response {
+        let mut response = refused(self.0, &self.1);
+        if self.0 == StatusCode::UNAUTHORIZED {
+            response.headers_mut().insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
+        }
+        response
+    }
+}
+
+/// The subject that sends a request. A web page in a browser on this machine is never one.
+pub fn subject(callers: &Callers, headers: &HeaderMap) -> Result<String, BadRequest> {
+    if headers.contains_key(header::ORIGIN) {
+        return Err(BadRequest(StatusCode::FORBIDDEN, "requests from web pages are not accepted".to_owned()));
+    }
+    let subject = callers.of(headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok()));
+    let message = "send `authorization: Bearer TOKEN` with a token that the gateway's configuration names";
+    subject.map(str::to_owned).ok_or_else(|| BadRequest(StatusCode::UNAUTHORIZED, message.to_owned()))
+}
+
+/// The subject and the JSON text of a request to `/v1/call` or to OPA's API.
+pub async fn json(callers: &Callers, headers: &HeaderMap, body: Body) -> Result<(String, String), BadRequest> {
+    let content_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    if headers.contains_key(header::ORIGIN) || !content_type.to_ascii_lowercase().starts_with("application/json") {
+        return Err(BadRequest::new("send `content-type: application/json`, and not from a web page"));
+    }
+    let subject = subject(callers, headers)?;
+    let text = String::from_utf8(bytes(body, CALL_BYTES_MAX).await?);
+    let text = text.map_err(|_| BadRequest::new("the request is not UTF-8"))?;
+    // PowerShell and Notepad write a byte order mark.
+    Ok((subject, text.strip_prefix('\u{feff}').map(str::to_owned).unwrap_or(text)))
+}
+
+/// A body of at most `most` bytes. The rest of a longer one is read and discarded, because a client that cannot finish sending never sees the response.
+pub async fn bytes(mut body: Body, most: usize) -> Result<Vec<u8>, BadRequest> {
+    let (mut bytes, deadline) = (Some(Vec::new()), Instant::now() + BODY_TIMEOUT);
+    let ended = loop {
+        match timeout_at(deadline, body.frame()).await {
+            Ok(Some(Ok(frame))) => {
+                let data = frame.into_data().unwrap_or_default();
+                bytes = bytes.filter(|bytes| bytes.len() + data.len() <= most);
+                bytes.iter_mut().for_each(|bytes| bytes.extend_from_slice(&data));
+            }
+            Ok(Some(Err(_))) => break Err(BadRequest::new("the request's body is incomplete")),
+            Ok(None) => break Ok(()),
+            Err(_) => {
+                break Err(BadRequest(
+                    StatusCode::REQUEST_TIMEOUT,
+                    format!("the body did not arrive within {} s", BODY_TIMEOUT.as_secs()),
+                ));
+            }
+        }
+    };
+    let too_long =
+        || BadRequest(StatusCode::PAYLOAD_TOO_LARGE, format!("the request is longer than the limit of {most} bytes"));
+    bytes.ok_or_else(too_long).and_then(|bytes| ended.map(|()| bytes))
+}

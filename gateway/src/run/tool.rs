@@ -1,0 +1,133 @@
+//! A configured tool: one executor and its limits.
+
+use std::time::Duration;
+
+use tokio::time::{Instant, timeout_at};
+
+use super::file::File;
+use super::http::Http;
+use super::invocation::{Firewall, Invocation, RunResult};
+use super::search::Search;
+use super::setup::Setup;
+use super::shell::Shell;
+use super::sql::Sql;
+use crate::arguments::Arguments;
+use crate::config::Config;
+use crate::config::tools::ToolSettings;
+use crate::error::{Failure, GatewayError};
+use crate::secrets::Secrets;
+
+/// How long an executor may take after its deadline to stop its work upstream.
+const GRACE: Duration = Duration::from_secs(5);
+
+/// A tool, ready to run.
+pub struct Tool {
+    executor: Executor,
+    time: Duration,
+    output_bytes: usize,
+    only_reads: bool,
+}
+
+enum Executor {
+    Http(Box<Http>),
+    File(File),
+    Shell(Shell),
+    Sql(Box<Sql>),
+    Search(Box<Search>),
+}
+
+impl Tool {
+    /// Sets up a tool, without using the network.
+    pub fn new(config: &Config, secrets: &Secrets, settings: &ToolSettings) -> Result<Tool, GatewayError> {
+        let ToolSettings { http, file, shell, sql, search, seconds, output_bytes, only_reads, private_networks } =
+            settings;
+        let time = Duration::from_secs(*seconds);
+        let setup = Setup { directory: &config.directory, secrets, time, only_reads: *only_reads };
+        let networks = private_networks.as_ref().unwrap_or(&config.private_networks);
+        let executor = match (http, file, shell, sql, search) {
+            (Some(http), None, None, None, None) => {
+                Executor::Http(Box::new(Http::new(&setup, http, networks, config.lenient_paths)?))
+            }
+            (None, Some(file), None, None, None) => Executor::File(File::new(&setup, file)?),
+            (None, None, Some(shell), None, None) => Executor::Shell(Shell::new(&setup, shell)?),
+            (None, None, None, Some(sql), None) => Executor::Sql(Box::new(Sql::new(&setup, sql)?)),
+            (None, None, None, None, Some(search)) => Executor::Search(Box::new(Search::new(&setup, search)?)),
+            _ => return Err(GatewayError("give exactly one of http, file, shell, sql and search".to_owned())),
+        };
+        if private_networks.is_some() && http.is_none() {
+            return Err(GatewayError("private_networks has no effect here: it applies to http tools".to_owned()));
+        }
+        let only_reads = only_reads.unwrap_or(match &executor {
+            Executor::Http(http) => http.only_reads(),
+            Executor::File(file) => file.only_reads(),
+            Executor::Shell(_) => false,
+            Executor::Sql(sql) => sql.only_reads(),
+            Executor::Search(search) => search.only_reads(),
+        });
+        Ok(Tool { executor, time, output_bytes: *output_bytes, only_reads })
+    }
+
+    /// The tool's line in the output of `check`.
+    pub fn summary(&self) -> String {
+        let effect = if self.only_reads { "only reads" } else { "may change something" };
+        let (kind, placeholders) = match &self.executor {
+            Executor::Http(_) => ("http", Vec::new()),
+            Executor::File(_) => ("file", Vec::new()),
+            // Showing them reveals a brace that was meant literally, such as awk's `{print}`.
+            Executor::Shell(shell) => ("shell", shell.placeholders().map(|name| format!("  {{{name}}}")).collect()),
+            Executor::Sql(_) => ("sql", Vec::new()),
+            Executor::Search(_) => ("search", Vec::new()),
+        };
+        format!("{kind}  {effect}{}", placeholders.concat())
+    }
+
+    /// Opens what the tool needs, without running it.
+    pub async fn check(&self, is_offline: bool) -> Result<(), GatewayError> {
+        match &self.executor {
+            Executor::Http(http) => http.check(),
+            Executor::Shell(shell) => shell.check(),
+            Executor::Sql(sql) if !(is_offline && sql.needs_network()) => sql.check().await,
+            Executor::Search(search) if !(is_offline && search.needs_network()) => search.check().await,
+            Executor::File(_) | Executor::Sql(_) | Executor::Search(_) => Ok(()),
+        }
+    }
+
+    /// An argument that the executor would read differently from how it is written, and the spelling that says what it would read.
+    pub async fn normalized(&self, arguments: &Arguments) -> Option<(String, String)> {
+        match &self.executor {
+            Executor::Http(http) => http.normalized(arguments),
+            Executor::File(file) => file.normalized(arguments, Instant::now() + self.time).await,
+            Executor::Shell(_) | Executor::Sql(_) | Executor::Search(_) => None,
+        }
+    }
+
+    /// The names of the directory against which the tool resolves relative paths.
+    pub fn path_roots(&self) -> Vec<String> {
+        if let Executor::File(file) = &self.executor { file.path_roots() } else { Vec::new() }
+    }
+
+    /// One run, whose time starts now.
+    pub fn invocation(&self, arguments: Arguments, firewall: Firewall) -> Invocation {
+        Invocation::new(arguments, Instant::now() + self.time, self.output_bytes, Some(firewall))
+    }
+
+    /// Runs a call until it ends or `aborted` completes.
+    pub async fn run(&self, invocation: &Invocation, aborted: impl Future<Output = ()>) -> RunResult {
+        let running = async {
+            match &self.executor {
+                Executor::Http(http) => http.run(invocation).await,
+                Executor::File(file) => file.run(invocation).await,
+                Executor::Shell(shell) => shell.run(invocation).await,
+                Executor::Sql(sql) => sql.run(invocation).await,
+                Executor::Search(search) => search.run(invocation).await,
+            }
+        };
+        let result = tokio::select! {
+            result = timeout_at(invocation.deadline + GRACE, running) => {
+                result.unwrap_or_else(|_| Err(Failure::unknown(format!("no answer within {} s", self.time.as_secs()))))
+            }
+            () = aborted => Err(Failure::unknown("the gateway was stopped")),
+        };
+        result.map_err(|failure| Failure { may_have_run: failure.may_have_run && !self.only_reads, ..failure })
+    }
+}

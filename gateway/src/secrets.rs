@@ -1,0 +1,233 @@
+//! Secrets: read from files that may change at any time, and removed from everything that leaves the gateway.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use aho_corasick::{AhoCorasick, MatchKind};
+use assent_client::json::{self, TokenKind};
+use assent_client::settings::{FileVersion, read_secret};
+use base64::Engine as _;
+use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
+
+use crate::error::GatewayError;
+
+/// The text that replaces a secret.
+pub const REPLACEMENT: &str = "[secret]";
+/// A shorter value is not removed: it would match ordinary text.
+const SECRET_BYTES_MIN: usize = 6;
+/// Earlier values of a rotated secret that are still removed.
+const HISTORY_MAX: usize = 8;
+
+/// Every secret that the gateway knows.
+#[derive(Clone, Default)]
+pub struct Secrets(Arc<Mutex<Registry>>);
+
+#[derive(Default)]
+struct Registry {
+    /// The recent values of each source, the newest first.
+    values: BTreeMap<String, VecDeque<String>>,
+    /// Built on first use after a change.
+    matcher: Option<Arc<AhoCorasick>>,
+}
+
+/// A secret in a file.
+pub struct Secret {
+    path: PathBuf,
+    secrets: Secrets,
+    cached: Mutex<Option<(FileVersion, String)>>,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Secret {
+    /// The current value, without a byte order mark or surrounding white space. The file is read again when it has changed.
+    pub fn read(&self) -> Result<String, String> {
+        let (version, mut cached) = (FileVersion::of(&self.path), lock(&self.cached));
+        if let Some((_, value)) = cached.as_ref().filter(|(known, _)| *known == version) {
+            return Ok(value.clone());
+        }
+        let (bytes, shown) = (read_secret(&self.path).map_err(|error| error.to_string())?, self.path.display());
+        let text = core::str::from_utf8(&bytes).map_err(|_| format!("{shown} is not UTF-8"))?;
+        let value = text.trim_start_matches('\u{feff}').trim();
+        if value.is_empty() {
+            return Err(format!("{shown} is empty"));
+        }
+        self.secrets.remember(&shown.to_string(), value);
+        *cached = Some((version, value.to_owned()));
+        Ok(value.to_owned())
+    }
+
+    /// The file.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// The values that the file has had recently, the newest first.
+    pub fn history(&self) -> Vec<String> {
+        let registry = lock(&self.secrets.0);
+        registry.values.get(&self.path.display().to_string()).into_iter().flatten().cloned().collect()
+    }
+}
+
+impl Secrets {
+    /// Opens a secret file, which must be readable now.
+    pub fn open(&self, path: PathBuf) -> Result<Secret, GatewayError> {
+        let secret = Secret { path, secrets: self.clone(), cached: Mutex::default() };
+        secret.read().map_err(GatewayError)?;
+        Ok(secret)
+    }
+
+    /// Adds a secret that is not a whole file, such as the password in a database URL. `source` names its origin, so that old values age out.
+    pub fn remember(&self, source: &str, value: &str) {
+        let mut registry = lock(&self.0);
+        let history = registry.values.entry(source.to_owned()).or_default();
+        if history.front().is_none_or(|newest| newest != value) {
+            history.push_front(value.to_owned());
+            history.truncate(HISTORY_MAX);
+            registry.matcher = None;
+        }
+    }
+
+    fn matcher(&self) -> Option<Arc<AhoCorasick>> {
+        let mut registry = lock(&self.0);
+        if registry.matcher.is_none() {
+            let values = registry.values.values().flatten().flat_map(|value| parts(value));
+            let values = values.filter(|value| value.len() >= SECRET_BYTES_MIN);
+            let patterns: BTreeSet<String> = values.flat_map(|value| spellings(&value)).collect();
+            // Building fails only beyond 2^31 states.
+            let matcher = AhoCorasick::builder().match_kind(MatchKind::LeftmostLongest).build(patterns);
+            registry.matcher = matcher.ok().map(Arc::new);
+        }
+        registry.matcher.clone()
+    }
+
+    /// Plain text without any secret.
+    pub fn scrub_text<'a>(&self, text: &'a str) -> Cow<'a, str> {
+        replace(self.matcher().as_deref(), text)
+    }
+
+    /// JSON or plain text without any secret. JSON stays JSON, and its escapes hide nothing.
+    pub fn scrub(&self, text: &str) -> String {
+        let matcher = self.matcher();
+        if !json::is_valid(text) {
+            return replace(matcher.as_deref(), text).into_owned();
+        }
+        json::rewrite(text, |token| {
+            let value = match token.kind {
+                TokenKind::Name | TokenKind::String => Cow::Owned(token.string()),
+                TokenKind::Number => Cow::Borrowed(token.text),
+                _ => return None,
+            };
+            match replace(matcher.as_deref(), &value) {
+                Cow::Owned(scrubbed) => Some(json::quoted(&scrubbed)),
+                Cow::Borrowed(_) => None,
+            }
+        })
+    }
+}
+
+fn replace<'a>(matcher: Option<&AhoCorasick>, text: &'a str) -> Cow<'a, str> {
+    let Some(matcher) = matcher else { return REPLACEMENT.to_owned().into() };
+    if !matcher.is_match(text) {
+        return text.into();
+    }
+    let mut scrubbed = String::with_capacity(text.len());
+    matcher.replace_all_with(text, &mut scrubbed, |_, _, scrubbed| {
+        scrubbed.push_str(REPLACEMENT);
+        true
+    });
+    scrubbed.into()
+}
+
+/// A value, and the parts of it that a service may echo alone: the token after its scheme, the password of `Basic`, the values of cookies.
+fn parts(value: &str) -> Vec<String> {
+    let mut parts = vec![value.to_owned()];
+    if let Some((scheme, token)) = value.split_once(' ').filter(|(scheme, _)| scheme.chars().all(char::is_alphabetic)) {
+        parts.push(token.trim().to_owned());
+        let decoded = STANDARD.decode(token.trim()).ok().and_then(|bytes| String::from_utf8(bytes).ok());
+        if let Some((user, password)) = decoded.as_deref().and_then(|pair| pair.split_once(':'))
+            && scheme.eq_ignore_ascii_case("basic")
+        {
+            // Some APIs take the key as the user name, with no password or a dummy.
+            parts.push(if password.len() < SECRET_BYTES_MIN { user } else { password }.to_owned());
+        }
+    }
+    if !value.contains("://") {
+        let assigned = value.split([';', ',']).filter_map(|pair| pair.split_once('='));
+        parts.extend(
+            assigned.map(|(_, value)| value.trim().trim_matches('"').to_owned()).filter(|value| value.len() >= 12),
+        );
+    }
+    parts
+}
+
+/// A secret in the encodings in which services echo text.
+fn spellings(secret: &str) -> Vec<String> {
+    let percent = |keep: &[u8], upper: bool| -> String {
+        let encoded = secret.bytes().map(|byte| match byte {
+            _ if byte.is_ascii_alphanumeric() || keep.contains(&byte) => char::from(byte).to_string(),
+            _ if upper => format!("%{byte:02X}"),
+            _ => format!("%{byte:02x}"),
+        });
+        encoded.collect()
+    };
+    let quoted = json::quoted(secret);
+    let escaped = quoted.get(1..quoted.len() - 1).unwrap_or(secret);
+    let html = secret.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;");
+    let mut all = vec![secret.to_owned(), escaped.to_owned(), escaped.replace('/', "\\/"), html, hex::encode(secret)];
+    for keep in [&b"-._~"[..], b"-._~/", b"-._*", b"-._~!*'()"] {
+        all.extend([percent(keep, true), percent(keep, false), percent(keep, true).replace("%20", "+")]);
+    }
+    // Inside a longer base64 text a secret starts at any of three alignments; the characters at its ends depend on its neighbours.
+    for (shift, mixed) in [(0, 0), (1, 2), (2, 3)] {
+        let bytes = [&[0; 2][..shift], secret.as_bytes()].concat();
+        for engine in [&STANDARD_NO_PAD, &URL_SAFE_NO_PAD] {
+            all.extend(engine.encode(&bytes).get(mixed..bytes.len() * 4 / 3).map(str::to_owned));
+        }
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
+    use super::*;
+
+    #[test]
+    fn a_secret_is_removed_however_it_is_echoed() {
+        let secrets = Secrets::default();
+        secrets.remember("a", "Bearer k3y/with+signs=");
+        secrets.remember("b", &format!("Basic {}", STANDARD.encode("ann:pass word")));
+        secrets.remember("c", "short");
+        for echoed in
+            ["Bearer k3y/with+signs=", "k3y/with+signs=", "k3y%2Fwith%2Bsigns%3D", "k3y\\/with+signs=", "pass+word"]
+        {
+            assert_eq!(secrets.scrub(&format!("got {echoed}.")), "got [secret].", "{echoed}");
+        }
+        for prefix in ["", "a", "ab"] {
+            assert!(secrets.scrub(&STANDARD.encode(format!("{prefix}k3y/with+signs=!"))).contains(REPLACEMENT));
+        }
+        let json = r#"{"n": 1.50, "k3y\/with+signs=": "\u006b3y/with+signs= short"}"#;
+        assert_eq!(secrets.scrub(json), r#"{"n": 1.50, "[secret]": "[secret] short"}"#);
+    }
+
+    #[test]
+    fn a_changed_file_is_read_again_and_its_old_value_stays_secret() {
+        let (directory, secrets) = (tempfile::tempdir().unwrap(), Secrets::default());
+        let path = directory.path().join("key");
+        std::fs::write(&path, "\u{feff}first-value\r\n").unwrap();
+        std::fs::set_permissions(&path, PermissionsExt::from_mode(0o600)).unwrap();
+        let secret = secrets.open(path.clone()).unwrap();
+        assert_eq!(secret.read().unwrap(), "first-value");
+        std::fs::write(&path, "second-value").unwrap();
+        assert_eq!(secret.read().unwrap(), "second-value");
+        assert_eq!(secrets.scrub("first-value second-value"), "[secret] [secret]");
+        std::fs::remove_file(&path).unwrap();
+        assert!(secret.read().unwrap_err().contains("cannot read"));
+    }
+}
