@@ -184,7 +184,7 @@ fn spellings(secret: &str) -> Vec<String> {
     }
     // Inside a longer base64 text a secret starts at any of three alignments; the characters at its ends depend on its neighbours.
     for (shift, mixed) in [(0, 0), (1, 2), (2, 3)] {
-        let bytes = [&[0; 2][..shift], secret.as_bytes()].concat();
+        let bytes = [vec![0; shift].as_slice(), secret.as_bytes()].concat();
         for engine in [&STANDARD_NO_PAD, &URL_SAFE_NO_PAD] {
             all.extend(engine.encode(&bytes).get(mixed..bytes.len() * 4 / 3).map(str::to_owned));
         }

@@ -23,6 +23,12 @@ pub struct SqlSettings {
     /// Most rows. Default: 1,000.
     #[serde(default = "rows")]
     pub rows: usize,
+    /// Most concurrent connections. Default: 8.
+    #[serde(default)]
+    pub connections: Option<usize>,
+    /// How long an unused PostgreSQL connection stays open. Default: 60.
+    #[serde(default)]
+    pub idle_seconds: Option<u64>,
 }
 
 const fn rows() -> usize {
@@ -37,4 +43,7 @@ pub struct SearchSettings {
     pub namespace: String,
     /// The statement that finds the rows.
     pub find: SqlSettings,
+    /// Whether the query is in SQLite's full-text syntax rather than plain words.
+    #[serde(default)]
+    pub fts_syntax: bool,
 }

@@ -5,6 +5,8 @@ mod conformance;
 mod generated;
 mod mcp;
 mod postgres;
+mod postgres_tls;
+mod sql;
 mod traces;
 
 use std::io::{Read, Write};
