@@ -38,6 +38,7 @@ mod stages;
 mod stored_ledgers;
 mod unreadable_batches;
 mod upgraded_ledger;
+mod version_12_live;
 mod wide_area;
 mod without_certificate;
 mod wrong_clock;

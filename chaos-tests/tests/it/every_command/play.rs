@@ -144,7 +144,7 @@ impl<'a> Play<'a> {
         self.tenant.clone()
     }
 
-    async fn people(&mut self) {
+    pub async fn people(&mut self) {
         let tenant = self.own();
         self.ok("Admin.CreateTenant", "operator", json!({"tenant": tenant})).await;
         for subject in ["agent-1", "agent-2"] {
@@ -171,7 +171,7 @@ impl<'a> Play<'a> {
         self.ok("Control.EnablePrincipal", "admin", agent).await;
     }
 
-    async fn policy(&mut self) {
+    pub async fn policy(&mut self) {
         let tenant = self.own();
         let offered = self.ok("Admin.OfferBundle", "admin", json!({"tenant": tenant, "source": BUNDLE})).await;
         let fields = json!({"tenant": tenant, "environment": "prod", "bundle_hash": offered["bundle_hash"]});
