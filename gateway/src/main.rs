@@ -24,6 +24,7 @@ mod routes;
 mod run;
 mod secrets;
 mod serve;
+mod setup;
 mod template;
 mod tls;
 mod tokens;

@@ -20,8 +20,8 @@ use crate::arguments::Arguments;
 use crate::config::Config;
 use crate::config::tools::McpSettings;
 use crate::error::{Failure, GatewayError};
-use crate::run::setup::Setup;
 use crate::secrets::Secrets;
+use crate::setup::Setup;
 use crate::web::client::authority;
 use crate::web::service::{REDIRECTS_MAX, Service, ServiceSettings, redirect_target};
 

@@ -17,10 +17,10 @@ use tokio::time::{Instant, timeout_at};
 
 use super::content::text_or_base64;
 use super::invocation::{Invocation, RunResult, raw};
-use super::setup::Setup;
 use crate::arguments::{Argument, Arguments};
 use crate::config::tools::{FileAction, FileSettings};
 use crate::error::{Failure, GatewayError};
+use crate::setup::Setup;
 
 /// Most names in one listing.
 const NAMES_MAX: usize = 10_000;

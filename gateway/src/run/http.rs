@@ -13,12 +13,12 @@ use url::{Url, form_urlencoded};
 
 use super::content;
 use super::invocation::{Invocation, RunResult, raw};
-use super::setup::Setup;
 use crate::address::Networks;
 use crate::arguments::{Argument, Arguments};
 use crate::config::tools::HttpSettings;
 use crate::error::{Failure, GatewayError};
 use crate::secrets::Secrets;
+use crate::setup::Setup;
 use crate::url_syntax;
 use crate::web::body::Body;
 use crate::web::client::authority;

@@ -5,7 +5,6 @@ pub mod file;
 pub mod http;
 pub mod invocation;
 pub mod search;
-pub mod setup;
 pub mod shell;
 pub mod sql;
 pub mod tool;

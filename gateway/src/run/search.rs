@@ -6,10 +6,10 @@ use serde_json::value::RawValue;
 use tokio::time::Instant;
 
 use super::invocation::{Invocation, RunResult};
-use super::setup::Setup;
 use super::sql::{Sql, Table};
 use crate::config::sql::SearchSettings;
 use crate::error::{Failure, GatewayError};
+use crate::setup::Setup;
 
 /// The classifications that the ledger knows.
 const CLASSIFICATIONS: [&str; 4] = ["none", "internal", "confidential", "secret"];

@@ -18,11 +18,11 @@ use tokio::time::{Instant, sleep_until};
 
 use super::content::text_or_base64;
 use super::invocation::{Invocation, RunResult, raw};
-use super::setup::Setup;
 use crate::arguments::Arguments;
 use crate::config::tools::ShellSettings;
 use crate::error::{Failure, GatewayError};
 use crate::secrets::Secret;
+use crate::setup::Setup;
 use crate::template::{Template, is_identifier};
 
 const PATH: &str = "/usr/local/bin:/usr/bin:/bin";

@@ -8,7 +8,6 @@ use super::file::File;
 use super::http::Http;
 use super::invocation::{Firewall, Invocation, RunResult};
 use super::search::Search;
-use super::setup::Setup;
 use super::shell::Shell;
 use super::sql::Sql;
 use crate::arguments::Arguments;
@@ -16,6 +15,7 @@ use crate::config::Config;
 use crate::config::tools::ToolSettings;
 use crate::error::{Failure, GatewayError};
 use crate::secrets::Secrets;
+use crate::setup::Setup;
 
 /// How long an executor may take after its deadline to stop its work upstream.
 const GRACE: Duration = Duration::from_secs(5);

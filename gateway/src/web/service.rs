@@ -13,8 +13,8 @@ use super::origins::Origins;
 use crate::address::Networks;
 use crate::arguments::Arguments;
 use crate::error::{Failure, GatewayError};
-use crate::run::setup::Setup;
 use crate::secrets::Secret;
+use crate::setup::Setup;
 use crate::url_template::UrlTemplate;
 
 /// Most redirects that are followed for one request.

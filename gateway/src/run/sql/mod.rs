@@ -19,11 +19,11 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
 
 use super::invocation::{Invocation, RunResult};
-use super::setup::Setup;
 use crate::arguments::{Argument, Arguments};
 use crate::config::sql::{SearchSettings, SqlSettings};
 use crate::error::{Failure, GatewayError};
 use crate::secrets::Secrets;
+use crate::setup::Setup;
 pub use job::Table;
 use job::{Job, Purpose};
 use lexer::Dialect;
