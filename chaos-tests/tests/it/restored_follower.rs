@@ -18,7 +18,7 @@ fn copy(from: &Path, to: &Path) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_old_copy_of_a_follower_ends_and_its_leader_lives() {
-    let mut real = RealCluster::create("restored", |_| ()).await;
+    let mut real = RealCluster::create("restored-follower", |_| ()).await;
     real.cap();
     real.make_leader(0).await;
     let load = real.load(4);
