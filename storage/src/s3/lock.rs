@@ -109,7 +109,7 @@ impl S3 {
         if is_on { Ok(answer) } else { Err(off()) }
     }
 
-    /// Reads a version's lock back, and says when it ends. A weaker one is raised first: the object came in parts, or under other settings.
+    /// Reads a version's lock back, and says when it ends. A weaker one is raised first: the server dropped it, or the object was written under other settings.
     pub(crate) async fn ensure_locked(&self, object: &Stored, wanted: Lock) -> Result<Time> {
         let found = self.lock_of(object).await?;
         if let Some(found) = found.filter(|found| found.covers(wanted)) {

@@ -3,6 +3,8 @@
 mod credentials;
 mod lock;
 mod proof;
+#[cfg(test)]
+mod tests;
 mod versions;
 
 use std::time::Duration;
@@ -13,10 +15,11 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use http::Method;
 use md5::{Digest, Md5};
+use object_store::PutResult;
 use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey, AwsAuthorizer, Checksum};
 use object_store::client::HttpClient;
+use object_store::multipart::MultipartStore;
 use object_store::signer::{SignedUrlOptions, Signer};
-use object_store::{ObjectStoreExt, PutResult};
 
 pub use credentials::has_credentials;
 pub use lock::{Lock, Mode};
@@ -31,6 +34,16 @@ const PART_BYTES: usize = 32 << 20;
 /// How long a signed URL holds.
 const LINK_LIFE: Duration = Duration::from_secs(900);
 
+/// Region prefixes of the AWS partitions that are not under `amazonaws.com`, with their domains.
+const PARTITIONS: [(&str, &str); 6] = [
+    ("cn-", "amazonaws.com.cn"),
+    ("eusc-", "amazonaws.eu"),
+    ("us-iso-", "c2s.ic.gov"),
+    ("us-isob-", "sc2s.sgov.gov"),
+    ("us-isof-", "csp.hci.ic.gov"),
+    ("eu-isoe-", "cloud.adc-e.uk"),
+];
+
 type Headers = Vec<(&'static str, String)>;
 
 /// A prefix in a bucket.
@@ -42,9 +55,24 @@ pub struct S3 {
     region: String,
 }
 
+/// The domain of a region's AWS endpoints.
+fn domain(region: &str) -> &'static str {
+    PARTITIONS.iter().find(|(prefix, _)| region.starts_with(prefix)).map_or("amazonaws.com", |(_, domain)| domain)
+}
+
+/// Sets the endpoint that exchanges a web identity for credentials, unless one is configured. The library's default is always under `amazonaws.com`.
+fn with_sts_endpoint(builder: AmazonS3Builder, region: &str) -> AmazonS3Builder {
+    let configured = builder.get_config_value(&AmazonS3ConfigKey::StsEndpoint);
+    let url = configured.unwrap_or_else(|| format!("https://sts.{region}.{}", domain(region)));
+    builder.with_config(AmazonS3ConfigKey::StsEndpoint, url)
+}
+
 impl S3 {
     pub(crate) fn open(bucket: &Bucket) -> Result<S3> {
-        let builder = credentials::with_profile(AmazonS3Builder::from_env(), bucket)?;
+        Self::open_with(credentials::with_profile(AmazonS3Builder::from_env(), bucket)?, bucket)
+    }
+
+    fn open_with(builder: AmazonS3Builder, bucket: &Bucket) -> Result<S3> {
         let set = |key| builder.get_config_value(&key);
         let region = bucket.option("region").or_else(|| set(AmazonS3ConfigKey::Region));
         let region = region.unwrap_or_else(|| "us-east-1".to_owned());
@@ -52,11 +80,11 @@ impl S3 {
         let bucket_url = match (server.or_else(|| set(AmazonS3ConfigKey::Endpoint)), &bucket.name) {
             (Some(server), name) => format!("{}/{name}", server.trim_end_matches('/')),
             // Amazon's certificate does not cover a bucket's name with dots.
-            (None, name) if name.contains('.') => format!("https://s3.{region}.amazonaws.com/{name}"),
-            (None, name) => format!("https://{name}.s3.{region}.amazonaws.com"),
+            (None, name) if name.contains('.') => format!("https://s3.{region}.{}/{name}", domain(&region)),
+            (None, name) => format!("https://{name}.s3.{region}.{}", domain(&region)),
         };
         let bucket_url = endpoint(&bucket_url).map_err(StorageError::Failed)?;
-        let store = builder
+        let store = with_sts_endpoint(builder, &region)
             .with_bucket_name(&bucket.name)
             .with_region(&region)
             // In this style the library takes the endpoint for the bucket's whole URL.
@@ -82,11 +110,10 @@ impl S3 {
 
     /// `None` when the name is taken.
     pub(crate) async fn create(&self, path: &str, bytes: &Bytes, lock: Option<Lock>) -> Result<Option<Stored>> {
-        if bytes.len() > PART_BYTES {
-            // Servers drop the lock of such an upload: the caller sets it when it reads the object back.
-            return Ok(Some(Stored::new(path, self.write_parts(path, bytes).await?.version, bytes)));
-        }
         let mut headers = lock.map(|lock| lock.not_over().headers()).unwrap_or_default();
+        if bytes.len() > PART_BYTES {
+            return Ok(Some(Stored::new(path, self.write_parts(path, bytes, headers).await?.version, bytes)));
+        }
         headers.push(("if-none-match", "*".to_owned()));
         match self.write(path, bytes, headers).await {
             Err(StorageError::Refused { status: 412, .. }) => Ok(None),
@@ -100,16 +127,30 @@ impl S3 {
         Ok(Stored::new(path, answer.header("x-amz-version-id").and_then(versions::id), bytes))
     }
 
-    async fn write_parts(&self, path: &str, bytes: &Bytes) -> Result<PutResult> {
-        let mut upload = self.store.put_multipart(&key(&self.prefix, path)?).await?;
-        for part in bytes.chunks(PART_BYTES) {
-            if let Err(error) = upload.put_part(bytes.slice_ref(part).into()).await {
-                // Parts that stay cost money, and are no object.
-                let _ = upload.abort().await;
-                return Err(error.into());
+    /// A multipart upload. The lock `headers` go with its first request: without them the object would get the bucket's default retention,
+    /// whose mode some servers refuse to change.
+    async fn write_parts(&self, path: &str, bytes: &Bytes, mut headers: Headers) -> Result<PutResult> {
+        #[derive(serde::Deserialize)]
+        struct Upload {
+            #[serde(rename = "UploadId")]
+            id: String,
+        }
+        let place = key(&self.prefix, path)?;
+        headers.extend([("x-amz-checksum-algorithm", "SHA256".to_owned()), ("content-length", "0".to_owned())]);
+        let Upload { id } =
+            self.send(Method::POST, place.as_ref(), &[("uploads", "")], headers, Bytes::new()).await?.xml()?;
+        let mut parts = Vec::new();
+        for (index, part) in bytes.chunks(PART_BYTES).enumerate() {
+            match self.store.put_part(&place, &id, index, bytes.slice_ref(part).into()).await {
+                Ok(part) => parts.push(part),
+                Err(error) => {
+                    // Parts that stay cost money, and are no object.
+                    let _ = self.store.abort_multipart(&place, &id).await;
+                    return Err(error.into());
+                }
             }
         }
-        Ok(upload.complete().await?)
+        Ok(self.store.complete_multipart(&place, &id, parts).await?)
     }
 
     /// A request about one version, or about a `resource` of it with its XML.

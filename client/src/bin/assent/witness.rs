@@ -114,14 +114,32 @@ async fn add_checkpoint(State(memory): State<Arc<Mutex<Memory>>>, body: Bytes) -
         }
         None => return StatusCode::INTERNAL_SERVER_ERROR.into_response(),
     };
+    refusal_response(refusal)
+}
+
+fn refusal_response(refusal: WitnessRefusal) -> Response {
     let status = match refusal {
-        WitnessRefusal::OtherSize(size) | WitnessRefusal::OtherRoot(size) => {
+        WitnessRefusal::OtherSize(size) => {
             return (StatusCode::CONFLICT, [("content-type", "text/x.tlog.size")], format!("{size}\n")).into_response();
         }
         WitnessRefusal::Malformed => StatusCode::BAD_REQUEST,
         WitnessRefusal::NotSigned => StatusCode::FORBIDDEN,
         WitnessRefusal::UnknownLog => StatusCode::NOT_FOUND,
-        WitnessRefusal::Inconsistent => StatusCode::UNPROCESSABLE_ENTITY,
+        WitnessRefusal::OtherRoot(_) | WitnessRefusal::Inconsistent => StatusCode::UNPROCESSABLE_ENTITY,
     };
     (status, format!("{refusal}\n")).into_response()
+}
+
+#[cfg(test)]
+mod tests {
+    use assent_ledger::ids::TreeSize;
+
+    use super::*;
+
+    #[test]
+    fn only_a_wrong_old_size_is_a_conflict_that_the_log_can_retry() {
+        assert_eq!(refusal_response(WitnessRefusal::OtherSize(TreeSize(2))).status(), 409);
+        assert_eq!(refusal_response(WitnessRefusal::OtherRoot(TreeSize(2))).status(), 422);
+        assert_eq!(refusal_response(WitnessRefusal::Inconsistent).status(), 422);
+    }
 }
