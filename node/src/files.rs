@@ -9,7 +9,11 @@ use rustix::io::Errno;
 use rustix::process;
 use zeroize::Zeroizing;
 
+use crate::random;
 use crate::runtime::aside;
+
+/// The end of the label of every private key in PEM.
+const PEM_KEY: &[u8] = b"PRIVATE KEY-----";
 
 /// Replaces `path` with `bytes`; `mode` are the permission bits.
 ///
@@ -25,6 +29,40 @@ pub fn write_durably(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
         fs::rename(&tmp, path)?;
         sync_folder_of(path)
     })
+}
+
+/// Creates `path` with secret `bytes` that only its owner may read. An existing file is never replaced: the error is `AlreadyExists`.
+///
+/// A crash leaves the whole file or none, and possibly a `.tmp` file in the same directory.
+pub fn create_secret(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    aside(|| {
+        let tmp = path.with_extension(format!("{}.tmp", hex::encode(random::bytes::<8>())));
+        let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&tmp)?;
+        let created = file.write_all(bytes).and_then(|()| file.sync_all()).and_then(|()| {
+            // Unlike a rename, a link fails when the name is taken.
+            match fs::hard_link(&tmp, path) {
+                // Some file systems have no hard links.
+                Err(_) if path.symlink_metadata().is_err() => fs::rename(&tmp, path),
+                Err(_) => Err(io::Error::new(
+                    io::ErrorKind::AlreadyExists,
+                    format!("{} exists already and is not overwritten", path.display()),
+                )),
+                Ok(()) => Ok(()),
+            }
+        });
+        let _ = fs::remove_file(&tmp);
+        created.and_then(|()| sync_folder_of(path))
+    })
+}
+
+/// Whether `path` is a file with a key or a token: 64 hexadecimal characters, or a private key in PEM. An unreadable file counts as one.
+pub fn is_key_file(path: &Path) -> bool {
+    let is_key = |bytes: Zeroizing<Vec<u8>>| {
+        let line = bytes.trim_ascii();
+        (line.len() == 64 && line.iter().all(u8::is_ascii_hexdigit))
+            || line.windows(PEM_KEY.len()).any(|window| window == PEM_KEY)
+    };
+    path.is_file() && fs::read(path).map(Zeroizing::new).map_or(true, is_key)
 }
 
 /// Makes a rename, creation or removal in the folder that holds `path` durable.
@@ -102,10 +140,18 @@ pub fn read_key(path: &Path) -> Result<Zeroizing<[u8; 32]>, KeyFileError> {
         .ok_or_else(|| KeyFileError::Format { path: path.to_owned() })
 }
 
-/// Writes 32 secret bytes to a file that only its owner may read.
+/// Writes 32 secret bytes to a new file that only its owner may read. An existing file is an error.
 pub fn write_key(path: &Path, key: &[u8; 32]) -> io::Result<()> {
     let text = Zeroizing::new(format!("{}\n", hex::encode(key)));
-    write_durably(path, text.as_bytes(), 0o600)
+    create_secret(path, text.as_bytes())
+}
+
+/// Generates a random key at `path` unless the file exists.
+pub fn ensure_key(path: &Path) -> io::Result<()> {
+    match write_key(path, &Zeroizing::new(random::bytes())) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
+        result => result,
+    }
 }
 
 #[cfg(test)]
@@ -142,7 +188,10 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("x.key");
         write_key(&path, &[7; 32]).unwrap();
+        assert_eq!(write_key(&path, &[8; 32]).unwrap_err().kind(), io::ErrorKind::AlreadyExists);
+        ensure_key(&path).unwrap();
         assert_eq!(*read_key(&path).unwrap(), [7; 32]);
+        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1, "no temporary file is left");
         fs::set_permissions(&path, fs::Permissions::from_mode(0o644)).unwrap();
         assert!(matches!(read_key(&path), Err(KeyFileError::Permissions { .. })));
     }

@@ -29,6 +29,11 @@ pub enum IdentityError {
     /// There is one already.
     #[error("{0} holds a node identity already; an id is never replaced, use another data_dir for a new node")]
     Exists(PathBuf),
+    /// A node has run with these keys, and its id is missing.
+    #[error(
+        "{0} holds the keys of a node that has run, but no file `id`; restore that file, or use another data_dir for a new node"
+    )]
+    IdLost(PathBuf),
     /// A file is broken.
     #[error("node identity file {0} is not 16 lower-case hexadecimal digits")]
     Format(PathBuf),
@@ -53,10 +58,13 @@ impl NodeIdentity {
         if folder.join("id").exists() {
             return Err(IdentityError::Exists(folder));
         }
+        let keys = ["cosigner.key", "receipt.key"].map(|name| folder.join(name));
+        if data_dir.join("raft").exists() && keys.iter().any(|key| key.exists()) {
+            return Err(IdentityError::IdLost(folder));
+        }
         fs::create_dir_all(&folder).map_err(wrap)?;
-        files::write_key(&folder.join("cosigner.key"), &random::bytes()).map_err(wrap)?;
-        files::write_key(&folder.join("receipt.key"), &random::bytes()).map_err(wrap)?;
-        // The id is written last: a crash before it leaves no identity, and the keys are made anew.
+        keys.iter().try_for_each(|key| files::ensure_key(key)).map_err(wrap)?;
+        // The id is written last: a crash before it leaves no identity, and the next attempt adopts the keys, which nothing has used.
         let id = NodeId(u64::from_be_bytes(random::bytes()));
         files::write_durably(&folder.join("id"), format!("{id}\n").as_bytes(), 0o600).map_err(wrap)?;
         files::sync_folder_of(&folder).map_err(wrap)?;

@@ -212,6 +212,9 @@ async fn restore(args: &RestoreArgs) -> Result<(), String> {
 
 fn init(config: &Path, out: Option<&Path>) -> Result<(), String> {
     let config = Config::load(config).map_err(|e| e.to_string())?;
+    if let Some(out) = out.filter(|out| assent_node::files::is_key_file(out)) {
+        return Err(format!("{} holds a key and is not overwritten; name another file with --out", out.display()));
+    }
     let identity = NodeIdentity::create(&config.data_dir).map_err(|e| e.to_string())?;
     let document = identity.public_json(&config.name, config.client_address(), config.peer_address());
     if let Some(out) = out {

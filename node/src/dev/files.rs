@@ -10,7 +10,6 @@ use zeroize::Zeroizing;
 use super::pki::DevPki;
 use crate::config::{Advertise, Anchor, Config, Keys, Limits, Listen, RaftTiming, Tls};
 use crate::files::{self, KeyFileError};
-use crate::random;
 
 /// Ports of a development node: for clients, the other nodes, health and HTTP/JSON.
 pub type Ports = [u16; 4];
@@ -21,26 +20,45 @@ pub struct DevFiles {
 }
 
 impl DevFiles {
-    /// Makes what is missing. The client's configuration is written last: where it stands, the rest is complete.
+    /// Makes what is missing, and never replaces a key. The client's configuration is written last: where it stands, the rest is complete.
     pub fn prepare(root: &Path) -> io::Result<DevFiles> {
         std::fs::create_dir_all(root)?;
         let files = DevFiles { root: root.canonicalize()? };
         if files.client_config().exists() {
             return Ok(files);
         }
-        for name in ["root.key", "log.key", "storage.key", "operator.token"] {
-            files::write_key(&files.path(name), &random::bytes())?;
+        // An existing ledger is bound to its keys: a new one in place of a lost one would only hide the loss.
+        if !files.path("data").join("raft").exists() {
+            for name in ["root.key", "log.key", "storage.key", "operator.token"] {
+                files::ensure_key(&files.path(name))?;
+            }
         }
-        let root_key = files::read_key(&files.path("root.key")).map_err(io::Error::other)?;
-        let public = assent_ledger::keys::SecretKey::from_seed(&root_key).public();
-        files.write("root.pub", &format!("{public}\n"), 0o644)?;
-        let pki = DevPki::create().map_err(io::Error::other)?;
-        files.write("ca.pem", &pki.authority, 0o644)?;
-        files.write("node.pem", &pki.node.certificate, 0o644)?;
-        files.write("node.key", &pki.node.key, 0o600)?;
-        files.write("client.pem", &pki.client.certificate, 0o644)?;
-        files.write("client.key", &pki.client.key, 0o600)?;
+        if !files.path("root.pub").exists() {
+            let root_key = files.root_key().map_err(io::Error::other)?;
+            let public = assent_ledger::keys::SecretKey::from_seed(&root_key).public();
+            files.write("root.pub", &format!("{public}\n"), 0o644)?;
+        }
+        files.ensure_certificates()?;
         Ok(files)
+    }
+
+    /// The certificates can only be issued together, because the key of their authority is not kept.
+    fn ensure_certificates(&self) -> io::Result<()> {
+        let exists = |name: &str| self.path(name).exists();
+        let names = ["ca.pem", "node.pem", "client.pem", "node.key", "client.key"];
+        let Some(missing) = names.into_iter().find(|name| !exists(name)) else { return Ok(()) };
+        if exists("node.key") || exists("client.key") {
+            return Err(io::Error::other(format!(
+                "{} is missing; restore it, or remove node.key and client.key to get new certificates",
+                self.path(missing).display()
+            )));
+        }
+        let pki = DevPki::create().map_err(io::Error::other)?;
+        self.write("ca.pem", &pki.authority, 0o644)?;
+        self.write("node.pem", &pki.node.certificate, 0o644)?;
+        self.write("client.pem", &pki.client.certificate, 0o644)?;
+        files::create_secret(&self.path("node.key"), pki.node.key.as_bytes())?;
+        files::create_secret(&self.path("client.key"), pki.client.key.as_bytes())
     }
 
     fn path(&self, name: &str) -> PathBuf {

@@ -6,7 +6,7 @@ use std::process::{Command, Output};
 
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair, SanType, date_time_ymd};
 
-const CONFIG: &str = r#"
+pub const CONFIG: &str = r#"
 name = "n1"
 origin = "assent.test/one"
 data_dir = "data"
@@ -16,16 +16,16 @@ keys = { log = "log.key", storage = "storage.key" }
 anchor = { directory = "worm" }
 "#;
 
-fn assentd(folder: &Path, args: &[&str]) -> Output {
+pub fn assentd(folder: &Path, args: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_assentd")).current_dir(folder).args(args).output().unwrap()
 }
 
-fn text(bytes: &[u8]) -> String {
+pub fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).unwrap()
 }
 
 /// What the configuration names: keys and certificates, the latter good until `year`.
-fn write_files(folder: &Path, year: i32) {
+pub fn write_files(folder: &Path, year: i32) {
     let write = |name: &str, text: String| {
         let path = folder.join(name);
         std::fs::write(&path, text).unwrap();
