@@ -118,6 +118,13 @@ impl ApiError {
         Self::new("NO_LEADER", Code::Unavailable, WriteOutcome::NotAccepted, message, 200)
     }
 
+    /// This node has lost contact with the leader, so its state may be stale.
+    pub fn cut_off() -> Self {
+        let message =
+            "this node has no contact with a leader or a majority, so its data may be stale; ask another node";
+        ApiError { message: message.to_owned(), ..Self::no_leader() }
+    }
+
     /// This node may not serve: its record contradicts the quorum's.
     pub fn fenced(reason: &str) -> Self {
         let message = format!("this node is fenced off ({reason}); ask another node");

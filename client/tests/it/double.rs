@@ -38,6 +38,10 @@ pub struct State {
     pub recorded: BTreeMap<String, u64>,
     pub leader: Option<String>,
     pub entries_calls: u32,
+    /// For each of the next listings: how many entries it sends, and the error that follows them, if any.
+    pub cuts: VecDeque<(usize, Option<Status>)>,
+    /// The ledger size that each of the next listings reports.
+    pub sizes: VecDeque<u64>,
     pub withhold: Option<usize>,
     pub cosigned: bool,
     pub ledger: Option<Ledger>,
@@ -152,7 +156,7 @@ impl Double {
     }
 }
 
-fn failure(code: Code, write: Option<&str>, name: &str) -> Status {
+pub fn failure(code: Code, write: Option<&str>, name: &str) -> Status {
     let mut status = Status::new(code, "scripted");
     if let Some(write) = write {
         status.metadata_mut().insert("assent-write", write.parse().unwrap());
@@ -240,7 +244,7 @@ impl v1::ledger_server::Ledger for Double {
         let withhold = state.withhold;
         let system = br#""tenant":"-""#;
         let limit = if request.limit == 0 { usize::MAX } else { usize::try_from(request.limit).unwrap() };
-        let records: Vec<Result<v1::EntryRecord, Status>> = state
+        let mut records: Vec<Result<v1::EntryRecord, Status>> = state
             .ledger()
             .leaves
             .iter()
@@ -253,7 +257,15 @@ impl v1::ledger_server::Ledger for Double {
                 Ok(v1::EntryRecord { seq, leaf: leaf.clone().into(), leaf_hash: leaf_hash.into() })
             })
             .collect();
-        Ok(Response::new(Box::pin(futures::stream::iter(records))))
+        if let Some((count, error)) = state.cuts.pop_front() {
+            records.truncate(count);
+            records.extend(error.map(Err));
+        }
+        let mut response = Response::<Self::EntriesStream>::new(Box::pin(futures::stream::iter(records)));
+        if let Some(size) = state.sizes.pop_front() {
+            response.metadata_mut().insert("assent-size", size.into());
+        }
+        Ok(response)
     }
 
     async fn payload(&self, _: Request<v1::PayloadRequest>) -> Result<Response<v1::PayloadResponse>, Status> {

@@ -7,6 +7,7 @@ mod double;
 mod ledger;
 #[cfg(feature = "policy")]
 mod policy_cases;
+mod resuming;
 mod retrying;
 #[cfg(feature = "policy")]
 mod scenarios;

@@ -44,7 +44,7 @@ impl Archive for ArchiveService {
     }
 
     async fn links(&self, request: Request<v1::LinksRequest>) -> ServiceResult<v1::LinksResponse> {
-        let caller = self.api.reader(request.metadata()).await.map_err(|e| self.api.failed(e))?;
+        let caller = self.api.current_reader(request.metadata()).await.map_err(|e| self.api.failed(e))?;
         links::page(&self.api.node, request.get_ref(), &caller).await.map(Response::new).map_err(|e| self.api.failed(e))
     }
 

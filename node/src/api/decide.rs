@@ -12,6 +12,7 @@ use assent_telemetry::call;
 use futures::{Stream, StreamExt};
 use prost::Message;
 use std::sync::Arc;
+use tokio::sync::oneshot;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
 
@@ -95,16 +96,28 @@ impl Api {
         Ok(EvaluateManyResponse { results: fitting(results, ANSWERS_BYTES_MAX) })
     }
 
-    /// Decides actions as they come, answers in their order; ends with the caller's stream, or when this node stops.
+    /// Decides actions as they come, answers in their order, and ends with the caller's stream. When this node stops or the credential is
+    /// revoked, the requests already read are answered and the stream ends with an error.
     pub(super) fn evaluate_stream(
         self: &Arc<Self>,
         metadata: MetadataMap,
         requests: impl Stream<Item = Result<EvaluateRequest, Status>> + Send + 'static,
     ) -> impl Stream<Item = Result<EvaluateResult, Status>> + Send + 'static {
         let (metadata, trace) = (Arc::new(metadata), call::context());
-        let (api, node) = (self.clone(), self.node.clone());
+        let (api, token) = (self.clone(), auth::token_hash_of(&metadata).ok());
+        let (report, reported) = oneshot::channel();
+        let interrupted = async move {
+            let error = tokio::select! {
+                () = api.node.stopped() => ApiError::stopping(),
+                error = api.revocation(token) => error,
+            };
+            let _ = report.send(error);
+        };
+        // When the caller ends its stream first, `interrupted` is dropped and nothing is reported.
+        let failure = futures::stream::once(reported).filter_map(|error| async { Some(Err(error.ok()?.into())) });
+        let api = self.clone();
         requests
-            .take_until(Box::pin(async move { node.stopped().await }))
+            .take_until(Box::pin(interrupted))
             .map(move |request| {
                 let (api, metadata) = (api.clone(), metadata.clone());
                 async move {
@@ -117,6 +130,7 @@ impl Api {
                 }
             })
             .buffered(STREAM_UNDER_WAY_MAX)
+            .chain(failure)
     }
 
     /// Queues an evaluation, with its redemption right behind it if one is asked for: both are committed, or neither.

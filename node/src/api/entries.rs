@@ -1,22 +1,25 @@
 //! Reading entries: in order, in pages, only what the caller may see, and on as they are committed if wanted.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use assent_kernel::command::Caller;
 use assent_kernel::verdict::Verdict;
 use assent_ledger::entry::EntryView;
-use assent_ledger::hash::leaf_hash;
+use assent_ledger::hash::{Hash, leaf_hash};
 use assent_ledger::ids::{Seq, TenantId, Time};
 use assent_ledger::limits::{ID_BYTES_MAX, KIND_BYTES_MAX};
 use assent_proto::v1;
 use assent_proto::v1::{EntriesRequest, EntryRecord};
 use assent_requests::field;
+use futures::StreamExt;
+use futures::stream::BoxStream;
 use tokio::sync::mpsc;
-use tonic::Status;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::metadata::MetadataMap;
+use tonic::{Response, Status};
 
-use super::{Api, convert, errors, sees_everything};
-use crate::node::Node;
+use super::access::RECHECK_INTERVAL;
+use super::{Api, auth, convert, errors, sees_everything};
 use crate::outcome::ApiError;
 use crate::store::{Store, StoreError};
 
@@ -24,11 +27,12 @@ use crate::store::{Store, StoreError};
 const PAGE_ENTRIES: usize = 256;
 /// Entries read ahead of a slow reader.
 const AHEAD_ENTRIES: usize = 64;
-/// How often a reader that waits for new entries looks whether this node still serves.
-const LOOK_AROUND: Duration = Duration::from_millis(500);
+/// Response metadata with the ledger's size when the stream was opened. A client that resumes a listing uses it to avoid a node that is behind.
+const SIZE_KEY: &str = "assent-size";
 
 type Leaf = (Seq, Vec<u8>);
-type Records = mpsc::Receiver<Result<EntryRecord, Status>>;
+/// A stream of entries. It ends without an error only when it is complete.
+pub type Records = BoxStream<'static, Result<EntryRecord, Status>>;
 
 /// Where entries are looked up.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -199,74 +203,97 @@ fn leaves(store: &Store, seqs: Vec<Seq>) -> Result<Vec<Leaf>, StoreError> {
 
 impl Api {
     /// Entries as a stream; reading goes on only as fast as the caller takes them.
-    pub(super) fn entries(&self, request: EntriesRequest, caller: &Caller) -> Result<Records, ApiError> {
-        let query = Query::new(request, caller)?;
+    pub(super) async fn entries(
+        self: &Arc<Self>,
+        metadata: &MetadataMap,
+        request: EntriesRequest,
+    ) -> Result<Response<Records>, ApiError> {
+        // Clients verify checkpoints and receipts with the keys in the system's chain, which must be possible without a quorum.
+        let needs_leader = request.follow || request.tenant != TenantId::system().as_str();
+        let caller = if needs_leader { self.current_reader(metadata).await? } else { self.reader(metadata).await? };
+        let (query, token) = (Query::new(request, &caller)?, auth::token_hash_of(metadata)?);
+        let size = self.node.store().progress().borrow().size.0;
         let (records, receiver) = mpsc::channel(AHEAD_ENTRIES);
-        tokio::spawn(read(self.node.clone(), query, records));
-        Ok(receiver)
+        let task = tokio::spawn(Listing { api: self.clone(), token, needs_leader, query, records }.run(size));
+        // The task's result ends the stream, so that not even a panic looks like the end of the listing.
+        let failure = futures::stream::once(task).filter_map(|result| async {
+            let error = result.unwrap_or_else(|e| Err(ApiError::internal(e.to_string()))).err()?;
+            Some(Err(error.into()))
+        });
+        let mut response = Response::new(ReceiverStream::new(receiver).map(Ok).chain(failure).boxed());
+        response.metadata_mut().insert(SIZE_KEY, size.into());
+        Ok(response)
     }
 }
 
-/// Sends what a query asks for until it is done, the caller goes away, or this node stops serving.
-async fn read(node: Arc<Node>, mut query: Query, records: mpsc::Sender<Result<EntryRecord, Status>>) {
-    let mut progress = node.store().progress();
-    let mut end = progress.borrow_and_update().size.0;
-    loop {
-        while query.from.0 < end {
-            match send_page(&node, &mut query, end, &records).await {
-                Ok(true) => {}
-                Ok(false) => return,
-                Err(error) => {
-                    let _ = records.send(Err(error.into())).await;
-                    return;
+/// The task that feeds one stream of entries.
+struct Listing {
+    api: Arc<Api>,
+    /// Hash of the caller's token.
+    token: Hash,
+    /// Whether the stream fails when this node loses contact with the leader.
+    needs_leader: bool,
+    query: Query,
+    records: mpsc::Sender<EntryRecord>,
+}
+
+impl Listing {
+    /// Sends the entries below `end`, and later ones if the query follows. Succeeds only when the listing is complete or the caller has left.
+    async fn run(mut self, mut end: u64) -> Result<(), ApiError> {
+        let node = self.api.node.clone();
+        let mut progress = node.store().progress();
+        loop {
+            while self.query.from.0 < end {
+                if !self.send_page(end).await? {
+                    return Ok(());
                 }
             }
+            if !self.query.follow {
+                return Ok(());
+            }
+            if progress.borrow_and_update().size.0 <= end {
+                tokio::select! {
+                    changed = progress.changed() => changed.map_err(|_| ApiError::stopping())?,
+                    () = self.records.closed() => return Ok(()),
+                    () = node.stopped() => {}
+                    () = tokio::time::sleep(RECHECK_INTERVAL) => {}
+                }
+                self.check_access()?;
+            }
+            end = progress.borrow_and_update().size.0;
         }
-        if !query.follow || query.left == Some(0) {
-            return;
-        }
-        tokio::select! {
-            changed = progress.changed() => if changed.is_err() { return },
-            () = records.closed() => return,
-            () = node.stopped() => return,
-            () = tokio::time::sleep(LOOK_AROUND) => {}
-        }
-        if let Some(reason) = node.fence().reason() {
-            let _ = records.send(Err(ApiError::fenced(&reason).into())).await;
-            return;
-        }
-        end = progress.borrow_and_update().size.0;
     }
-}
 
-/// Sends one page; says whether there is to be a next.
-async fn send_page(
-    node: &Arc<Node>,
-    query: &mut Query,
-    end: u64,
-    records: &mpsc::Sender<Result<EntryRecord, Status>>,
-) -> Result<bool, ApiError> {
-    if node.stopping() {
-        return Ok(false);
+    /// Repeats the checks that admitted the caller.
+    fn check_access(&self) -> Result<(), ApiError> {
+        self.api.open()?;
+        self.api.check_credential(&self.token)?;
+        if self.needs_leader { self.api.check_leader_contact() } else { Ok(()) }
     }
-    let (store, source, from) = (node.store().clone(), query.source.clone(), query.from);
-    let read = tokio::task::spawn_blocking(move || page(&store, &source, from, end)).await;
-    let (entries, next) = read.map_err(|e| ApiError::internal(e.to_string()))?.map_err(errors::storage)?;
-    for (seq, leaf) in entries {
-        if query.left == Some(0) {
-            return Ok(false);
+
+    /// Sends one page; returns whether another is wanted.
+    async fn send_page(&mut self, end: u64) -> Result<bool, ApiError> {
+        let (store, source, from) = (self.api.node.store().clone(), self.query.source.clone(), self.query.from);
+        let read = tokio::task::spawn_blocking(move || page(&store, &source, from, end)).await;
+        let (entries, next) = read.map_err(|e| ApiError::internal(e.to_string()))?.map_err(errors::storage)?;
+        // After the read, so that no entry recorded after a revocation is sent.
+        self.check_access()?;
+        for (seq, leaf) in entries {
+            if !self.query.wanted.admits(&leaf)? {
+                continue;
+            }
+            let record = EntryRecord { seq: seq.0, leaf_hash: leaf_hash(&leaf).0.to_vec().into(), leaf: leaf.into() };
+            if self.records.send(record).await.is_err() {
+                return Ok(false);
+            }
+            self.query.left = self.query.left.map(|left| left - 1);
+            if self.query.left == Some(0) {
+                return Ok(false);
+            }
         }
-        if !query.wanted.admits(&leaf)? {
-            continue;
-        }
-        let record = EntryRecord { seq: seq.0, leaf_hash: leaf_hash(&leaf).0.to_vec().into(), leaf: leaf.into() };
-        if records.send(Ok(record)).await.is_err() {
-            return Ok(false);
-        }
-        query.left = query.left.map(|left| left - 1);
+        self.query.from = next;
+        Ok(!self.records.is_closed())
     }
-    query.from = next;
-    Ok(query.left != Some(0))
 }
 
 #[cfg(test)]

@@ -5,16 +5,16 @@ use std::sync::Arc;
 
 use assent_proto::v1::ledger_server::Ledger;
 use assent_proto::v1::{
-    CheckResponse, CheckpointRequest, CheckpointResponse, ConsistencyProofRequest, EntriesRequest, EntryRecord,
-    EvaluateManyRequest, EvaluateManyResponse, EvaluateRequest, EvaluateResponse, EvaluateResult,
-    InclusionProofRequest, PayloadRequest, PayloadResponse, ProofResponse, SealsRequest, SealsResponse, StatusRequest,
-    StatusResponse, TokenKeysRequest, TokenKeysResponse,
+    CheckResponse, CheckpointRequest, CheckpointResponse, ConsistencyProofRequest, EntriesRequest, EvaluateManyRequest,
+    EvaluateManyResponse, EvaluateRequest, EvaluateResponse, EvaluateResult, InclusionProofRequest, PayloadRequest,
+    PayloadResponse, ProofResponse, SealsRequest, SealsResponse, StatusRequest, StatusResponse, TokenKeysRequest,
+    TokenKeysResponse,
 };
 use futures::{Stream, StreamExt};
-use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::Api;
+use super::entries::Records;
 use crate::outcome::ApiError;
 
 /// Serves `Ledger`.
@@ -47,7 +47,7 @@ type Results = Pin<Box<dyn Stream<Item = Result<EvaluateResult, Status>> + Send>
 #[tonic::async_trait]
 impl Ledger for LedgerService {
     type EvaluateStreamStream = Results;
-    type EntriesStream = ReceiverStream<Result<EntryRecord, Status>>;
+    type EntriesStream = Records;
 
     async fn evaluate(&self, request: Request<EvaluateRequest>) -> Result<Response<EvaluateResponse>, Status> {
         let (metadata, _, request) = request.into_parts();
@@ -85,16 +85,12 @@ impl Ledger for LedgerService {
 
     async fn entries(&self, request: Request<EntriesRequest>) -> Result<Response<Self::EntriesStream>, Status> {
         let (metadata, _, request) = request.into_parts();
-        let records = match self.api.reader(&metadata).await {
-            Ok(caller) => self.api.entries(request, &caller),
-            Err(error) => Err(error),
-        };
-        records.map(|records| Response::new(ReceiverStream::new(records))).map_err(|e| self.api.failed(e))
+        self.api.entries(&metadata, request).await.map_err(|e| self.api.failed(e))
     }
 
     async fn payload(&self, request: Request<PayloadRequest>) -> Result<Response<PayloadResponse>, Status> {
         let (metadata, _, request) = request.into_parts();
-        let payload = match self.api.reader(&metadata).await {
+        let payload = match self.api.current_reader(&metadata).await {
             Ok(caller) => self.api.payload(&request, &caller),
             Err(error) => Err(error),
         };

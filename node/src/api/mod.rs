@@ -1,8 +1,9 @@
 //! The client-facing services: gRPC for deciding, administering, reading and proving, plain HTTP for health and metrics.
 //!
 //! Commands are decided on the leader only; every other node passes them on. Reads that do not ask "is it committed" are served by
-//! any node from what it has applied.
+//! any node from what it has applied; payloads and lists only while it is in contact with the leader.
 
+mod access;
 pub mod admin;
 mod archive;
 pub mod auth;

@@ -46,7 +46,7 @@ impl StateService {
         item: impl Fn(&ListRequest, String, Record) -> Option<T> + Send + 'static,
     ) -> Result<(Vec<T>, String), Status> {
         let (metadata, _, request) = request.into_parts();
-        let listed = match self.api.reader(&metadata).await {
+        let listed = match self.api.current_reader(&metadata).await {
             Ok(caller) => self.api.list(request, &caller, key, item).await,
             Err(error) => Err(error),
         };
@@ -198,7 +198,7 @@ impl State for StateService {
 
     async fn approvals(&self, request: Request<ListRequest>) -> Result<Response<v1::ApprovalsResponse>, Status> {
         let (metadata, _, request) = request.into_parts();
-        let listed = match self.api.reader(&metadata).await {
+        let listed = match self.api.current_reader(&metadata).await {
             Ok(caller) => self.api.approvals(request, &caller).await,
             Err(error) => Err(error),
         };
@@ -212,7 +212,7 @@ impl State for StateService {
 
     async fn intents(&self, request: Request<ListRequest>) -> Result<Response<v1::IntentsResponse>, Status> {
         let (metadata, _, request) = request.into_parts();
-        let listed = match self.api.reader(&metadata).await {
+        let listed = match self.api.current_reader(&metadata).await {
             Ok(caller) => self.api.intents(request, &caller).await,
             Err(error) => Err(error),
         };

@@ -1,0 +1,152 @@
+//! Listing entries, unverified. An interrupted stream resumes at the next entry, on another node if necessary.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use tonic::{Response, Status, Streaming};
+
+use crate::call::{authorized, call, jitter};
+use crate::client::{Client, ledger};
+use crate::deadline::{Backoff, Deadline};
+use crate::endpoints::Endpoints;
+use crate::error::{ClientError, Effect, Failure, History, Kind};
+use crate::v1;
+
+/// The timeout that is sent with a stream that follows the ledger.
+const FOLLOW_MAX: Duration = Duration::from_secs(86_400);
+/// A following stream that stays open this long has recovered, even if no entry arrives.
+const RECOVERED_AFTER: Duration = Duration::from_secs(1);
+/// Response metadata with the node's ledger size when it opened the stream. Older nodes do not send it.
+const SIZE_KEY: &str = "assent-size";
+
+/// Entries as they come.
+pub struct Entries {
+    endpoints: Arc<Endpoints>,
+    /// The request for the entries that have not been returned yet.
+    rest: v1::EntriesRequest,
+    /// The ledger's size on the first node. A node with fewer entries would end the listing early.
+    size_min: u64,
+    /// How long to try to resume after an interruption.
+    resume_timeout: Duration,
+    state: State,
+    outage: Option<Outage>,
+}
+
+enum State {
+    Open { stream: Box<Streaming<v1::EntryRecord>>, since: Instant },
+    Interrupted,
+    Complete,
+}
+
+/// The interruptions since the stream last made progress.
+struct Outage {
+    deadline: Deadline,
+    backoff: Backoff,
+    history: History,
+}
+
+impl Client {
+    /// Entries in order. The deadline bounds the time until the stream is open. After each interruption the client
+    /// tries for the same length of time to resume.
+    pub async fn entries(&self, request: v1::EntriesRequest, deadline: Deadline) -> Result<Entries, ClientError> {
+        let mut entries = Entries {
+            endpoints: self.endpoints.clone(),
+            rest: request,
+            size_min: 0,
+            resume_timeout: deadline.remaining(),
+            state: State::Interrupted,
+            outage: None,
+        };
+        entries.open(deadline).await?;
+        Ok(entries)
+    }
+}
+
+impl Entries {
+    /// The next entry; `None` when the listing is complete. An error means that a node refused the caller, or that no
+    /// node resumed the listing in time.
+    pub async fn next(&mut self) -> Result<Option<v1::EntryRecord>, ClientError> {
+        loop {
+            let (message, since) = match &mut self.state {
+                State::Complete => return Ok(None),
+                State::Open { stream, since } => (stream.message().await, *since),
+                State::Interrupted => {
+                    let deadline = self.outage().deadline;
+                    self.open(deadline).await.inspect_err(|_| self.outage = None)?;
+                    continue;
+                }
+            };
+            let status = match message {
+                Ok(Some(record)) => {
+                    self.advance(record.seq);
+                    return Ok(Some(record));
+                }
+                // Older nodes end the stream without an error when they stop.
+                Ok(None) if self.rest.follow => Status::unavailable("the node ended the stream"),
+                Ok(None) => {
+                    self.state = State::Complete;
+                    continue;
+                }
+                Err(status) => status,
+            };
+            self.state = State::Interrupted;
+            if self.rest.follow && since.elapsed() >= RECOVERED_AFTER {
+                self.outage = None;
+            }
+            self.pause(Failure::from_status(&status)).await.inspect_err(|_| self.outage = None)?;
+        }
+    }
+
+    /// Removes a returned entry from the rest of the listing.
+    fn advance(&mut self, seq: u64) {
+        self.outage = None;
+        self.rest.from_seq = seq.saturating_add(1);
+        match self.rest.limit {
+            0 => {}
+            1 => self.state = State::Complete,
+            _ => self.rest.limit -= 1,
+        }
+    }
+
+    fn outage(&mut self) -> &mut Outage {
+        self.outage.get_or_insert_with(|| Outage {
+            deadline: Deadline::after(self.resume_timeout),
+            backoff: Backoff::new(self.endpoints.policy()),
+            history: History::default(),
+        })
+    }
+
+    /// Waits before the next attempt, or gives up.
+    async fn pause(&mut self, failure: Failure) -> Result<(), ClientError> {
+        let outage = self.outage();
+        outage.history.note(&failure);
+        let pause = outage.backoff.pause(failure.retry_after, jitter());
+        if failure.effect == Effect::Refused || outage.deadline.remaining() <= pause {
+            return Err(outage.history.give_up(&Kind::Read, failure));
+        }
+        tokio::time::sleep(pause).await;
+        Ok(())
+    }
+
+    /// Opens a stream for the rest of the listing. A node that is stopping, cut off or behind fails the attempt, so the next node is tried.
+    async fn open(&mut self, deadline: Deadline) -> Result<(), ClientError> {
+        let (follow, size_min) = (self.rest.follow, self.size_min);
+        let opened = call(&self.endpoints, Kind::Read, deadline, self.rest.clone(), |channel, message| async move {
+            // A stream lives longer than one attempt: the node must not cut it at the attempt's time.
+            let life = if follow { FOLLOW_MAX } else { deadline.remaining() };
+            let token = message.metadata().get("authorization").cloned();
+            let response = ledger(channel).entries(authorized(message.into_inner(), token.as_ref(), life)).await?;
+            let size = response.metadata().get(SIZE_KEY).and_then(|size| size.to_str().ok()?.parse::<u64>().ok());
+            if let Some(size) = size.filter(|size| !follow && *size < size_min) {
+                return Err(Status::unavailable(format!("the node has only {size} of {size_min} entries")));
+            }
+            Ok(Response::new((response.into_inner(), size)))
+        });
+        let (stream, size) = opened.await?;
+        if size_min == 0 {
+            self.size_min = size.unwrap_or_default();
+        }
+        self.state = State::Open { stream: Box::new(stream), since: Instant::now() };
+        Ok(())
+    }
+}

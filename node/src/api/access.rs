@@ -1,0 +1,51 @@
+//! Checks that make revocation and erasure effective for open streams and on nodes that are cut off from the leader.
+
+use std::time::Duration;
+
+use assent_kernel::command::Caller;
+use assent_ledger::hash::Hash;
+use tonic::metadata::MetadataMap;
+
+use super::{Api, auth};
+use crate::outcome::ApiError;
+
+/// How often an idle stream checks that it may stay open.
+pub(super) const RECHECK_INTERVAL: Duration = Duration::from_millis(500);
+
+impl Api {
+    /// The caller of a read that returns tenants' data. A node that is cut off refuses it, because it may have missed a revocation or an erasure.
+    pub(super) async fn current_reader(&self, metadata: &MetadataMap) -> Result<Caller, ApiError> {
+        self.open()?;
+        auth::token_hash_of(metadata)?;
+        // Before the lookup: a credential that is unknown here may be valid on the other nodes.
+        if self.is_created() {
+            self.check_leader_contact()?;
+        }
+        self.caller(metadata).await
+    }
+
+    /// Fails unless this node has recently heard from a leader or, as the leader, from a majority.
+    pub(super) fn check_leader_contact(&self) -> Result<(), ApiError> {
+        let was_led = self.node.network().peers().led_within(self.node.config().raft.lately());
+        if was_led || self.node.leads_a_quorum() { Ok(()) } else { Err(ApiError::cut_off()) }
+    }
+
+    /// Fails unless the token's credential is registered and not revoked.
+    pub(super) fn check_credential(&self, token: &Hash) -> Result<(), ApiError> {
+        auth::caller(self.node.store().view().credential(token).as_ref()).map(drop)
+    }
+
+    /// Waits until the token's credential, once seen valid, is revoked.
+    pub(super) async fn revocation(&self, token: Option<Hash>) -> ApiError {
+        let Some(token) = token else { return std::future::pending().await };
+        let mut was_valid = false;
+        loop {
+            match self.check_credential(&token) {
+                Ok(()) => was_valid = true,
+                Err(error) if was_valid => return error,
+                Err(_) => {}
+            }
+            tokio::time::sleep(RECHECK_INTERVAL).await;
+        }
+    }
+}
