@@ -33,6 +33,15 @@ fn decode(text: &str, decodes: impl Fn(u8) -> bool) -> String {
     decoded
 }
 
+/// Encodes each `%` that starts no escape: decoding its neighbours could complete one.
+fn encode_stray_percent(text: &str) -> String {
+    let is_escape =
+        |part: &str| part.get(..2).is_some_and(|digits| digits.bytes().all(|digit| digit.is_ascii_hexdigit()));
+    let mut parts = text.split('%');
+    let first = parts.next().unwrap_or_default().to_owned();
+    parts.fold(first, |encoded, part| encoded + if is_escape(part) { "%" } else { "%25" } + part)
+}
+
 /// Whether a text has a `.` or `..` segment for any server: one that decodes up to twice, splits at backslashes, or drops `;` parameters.
 pub fn has_dot_segment(text: &str) -> bool {
     let decoded = decode(&decode(text, |_| true), |_| true);
@@ -47,6 +56,8 @@ pub fn check_path(path: &str, is_lenient: bool) -> Result<(), String> {
         || upper.contains("%00")
     {
         "does not start with a slash, or has a backslash, a space, a # or a control character"
+    } else if encode_stray_percent(path) != path {
+        "has a % that starts no escape"
     } else if has_dot_segment(path) {
         "has a . or .. segment"
     } else if decode(path, is_unreserved) != upper {
@@ -86,8 +97,8 @@ pub fn normalize(text: &str, is_lenient: bool) -> Result<String, String> {
     {
         url.set_host(Some(&host)).map_err(|error| format!("the URL's host is invalid: {error}"))?;
     }
-    url.set_path(&decode(url.path(), is_unreserved));
-    url.set_query(url.query().map(|query| decode(query, is_unreserved)).as_deref());
+    url.set_path(&decode(&encode_stray_percent(url.path()), is_unreserved));
+    url.set_query(url.query().map(|query| decode(&encode_stray_percent(query), is_unreserved)).as_deref());
     check_path(url.path(), is_lenient)?;
     check_query(url.query().unwrap_or_default())?;
     // An empty path has only one reading, too.
@@ -105,6 +116,7 @@ mod tests {
             ("https://a.example/x?to=http://b.example/&q=a+b%26", "https://a.example/x?to=http://b.example/&q=a+b%26"),
             ("HTTPS://A.example.:443/public/../%61dmin#top", "https://a.example/admin"),
             ("https://a.example\\public/%2e%2E/ad\tmin?%61ll=%c3%a4", "https://a.example/admin?all=%C3%A4"),
+            ("http://a.example/100%/%%365", "http://a.example/100%25/%2565"),
             ("http://0x7f.1/", "http://127.0.0.1/"),
         ] {
             assert_eq!(normalize(text, false).unwrap(), normal);
@@ -127,7 +139,9 @@ mod tests {
         for path in ["/", "/a/b.txt", "/a/", "/K%C3%b6ln/a%20b", "/.well-known/x", "/a..b/..."] {
             assert_eq!(check_path(path, false), Ok(()), "{path}");
         }
-        for path in ["", "admin", "/x/../admin", "/./admin", "/%61dmin", "/x\\admin", "/admin%00", "/admin#"] {
+        for path in
+            ["", "admin", "/x/../admin", "/./admin", "/%61dmin", "/%u0061dmin", "/x\\admin", "/admin%00", "/admin#"]
+        {
             assert!(check_path(path, true).is_err(), "{path}");
         }
         for path in ["//admin", "/admin%2fusers", "/admin;x/users"] {

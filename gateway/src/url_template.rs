@@ -48,6 +48,13 @@ impl UrlTemplate {
         if parsed.whole().is_some() {
             return Ok(parsed);
         }
+        // The URL parser forgives these, and would then find the host elsewhere than `Section` does.
+        let has_two_slashes =
+            |(_, rest): (&str, &str)| rest.strip_prefix("//").is_some_and(|host| !host.starts_with('/'));
+        let is_forgiven = text.contains(|c: char| c.is_control() || c == '\\') || text.ends_with(' ');
+        if is_forgiven || !text.split_once(':').is_some_and(has_two_slashes) {
+            return Err("it must begin with http:// or https:// and a host, and have no backslash, control character or final space".to_owned());
+        }
         let mut has_fixed_origin = true;
         let mut sample = |value: &str| {
             let text = parsed.write(|name, section| match section {
@@ -144,6 +151,10 @@ impl UrlTemplate {
             }
             Ok(encode(&value, b""))
         })?;
+        // An argument can also complete an escape or a segment that the template has begun.
+        if self.arguments().next().is_some() && text.split(['?', '#']).next().is_some_and(has_dot_segment) {
+            return Err("the URL's path would have a . or .. segment".to_owned());
+        }
         let url = url_syntax::parse(&text)?;
         // The parser rewrites numeric hosts such as `0x7f.1`, and ports such as `080`.
         let (origin, port) = (&url[..url::Position::AfterHost], url.port_or_known_default().unwrap_or_default());
@@ -184,6 +195,7 @@ mod tests {
         for id in ["", ".", "..", "a/../b", "%2e%2e", "..;"] {
             assert!(fill("http://a.test/o/{id}", &format!(r#"{{"id":"{id}"}}"#)).is_err(), "{id}");
         }
+        assert!(fill("http://a.test/o/.%2{id}/x", r#"{"id":"e"}"#).is_err());
         for host in ["b.test/", "b.test#", "B.test", "b.test.", "0x7f.1", "127.1", "u@b.test", "b.test:1"] {
             assert!(fill("http://{host}/", &format!(r#"{{"host":"{host}"}}"#)).is_err(), "{host}");
         }
@@ -201,6 +213,7 @@ mod tests {
         );
         for text in [
             "a.test/v1",
+            "http:////a.test{x}",
             "http://a.test/{",
             "http://a.test/{}",
             "http://{secret:k}/",
