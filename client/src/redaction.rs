@@ -6,6 +6,7 @@ use std::ops::Range;
 use assent_ledger::hash::sha256;
 use regex::Regex;
 
+use crate::escapes::replace_escaped;
 use crate::json::{self, TokenKind};
 use crate::v1;
 
@@ -34,8 +35,8 @@ const STRUCTURE: [&str; 16] = [
 /// Top-level numbers that describe a message rather than carry its data.
 const COUNTERS: [&str; 9] =
     ["code", "status", "progress", "total", "maxTokens", "ttlMs", "changed", "withheld", "bytes"];
-/// How many levels of JSON inside strings are decoded.
-const NESTING_MAX: usize = 3;
+/// Top-level values that an MCP client sends back unchanged and does not show to the model.
+const OPAQUE: [&str; 2] = ["progressToken", "requestState"];
 
 /// What the agent may not read.
 #[derive(Debug, Clone, Default)]
@@ -77,7 +78,7 @@ impl Redaction {
         if self.is_empty() {
             return None;
         }
-        let text = if json::is_valid(output) { self.json(output, 0) } else { self.text(output).into_owned() };
+        let text = if json::is_valid(output) { self.json(output) } else { self.text(output).into_owned() };
         let proof = sha256(&[text.as_bytes()]).as_bytes().to_vec().into();
         Some(Shown { text, fulfilled: v1::FulfilledObligation { kind: REDACT.to_owned(), proof } })
     }
@@ -92,23 +93,21 @@ impl Redaction {
         if self.all {
             return IN_ITS_PLACE.into();
         }
-        let without = |text: Cow<'a, str>, pattern: &Regex| match pattern.replace_all(&text, IN_ITS_PLACE) {
-            Cow::Borrowed(_) => text,
-            Cow::Owned(other) => other.into(),
+        let without = |text: Cow<'a, str>, pattern: &Regex| {
+            // A match as written may overlap an escape, so that reading goes first, and the other sees only the text between its matches.
+            let find = |plain: &str| pattern.find_iter(plain).map(|found| found.range()).collect();
+            let parts = pattern
+                .split(&text)
+                .map(|part| replace_escaped(part, IN_ITS_PLACE, find).map_or(Cow::Borrowed(part), Cow::Owned));
+            let redacted = parts.collect::<Vec<_>>().join(IN_ITS_PLACE);
+            if redacted == text { text } else { redacted.into() }
         };
-        let text = self.patterns.iter().fold(text.into(), without);
-        // UTF-16 without a byte order mark is valid UTF-8, with zero bytes between the characters.
-        let is_hidden = text.contains('\0') && {
-            let joined = text.replace('\0', "");
-            self.patterns.iter().any(|pattern| pattern.is_match(&joined.replace(IN_ITS_PLACE, "")))
-        };
-        if is_hidden { WITHHELD.into() } else { text }
+        self.patterns.iter().fold(text.into(), without)
     }
 
     /// Redacts the strings, numbers and member names of a JSON text, except those that a client needs to read the rest.
-    fn json(&self, text: &str, nesting: usize) -> String {
+    fn json(&self, text: &str) -> String {
         let (mut name, mut depth, mut renamed) = (String::new(), 0_usize, 0_u32);
-        let is_ours = |depth: usize| nesting == 0 && depth == 1;
         json::rewrite(&without_binary(text), |token| {
             let redacted = match token.kind {
                 TokenKind::Open | TokenKind::Close | TokenKind::Literal => {
@@ -119,33 +118,25 @@ impl Redaction {
                 }
                 TokenKind::Name => {
                     name = token.string();
-                    let is_kept = self.all || is_ours(depth) || STRUCTURE.contains(&name.as_str());
+                    let is_kept = self.all || depth == 1 || STRUCTURE.contains(&name.as_str());
                     // The counter keeps the names of an object distinct.
                     self.changed(&name).filter(|_| !is_kept).map(|redacted| {
                         renamed += 1;
                         format!("{redacted} {renamed}")
                     })
                 }
-                _ if is_ours(depth) && name == "progressToken" => None,
-                TokenKind::Number if is_ours(depth) && COUNTERS.contains(&name.as_str()) => None,
+                _ if depth == 1 && OPAQUE.contains(&name.as_str()) => None,
+                TokenKind::Number if depth == 1 && COUNTERS.contains(&name.as_str()) => None,
                 TokenKind::Number => self.changed(token.text),
-                TokenKind::String => self.string(&name, &token.string(), nesting),
+                TokenKind::String => self.string(&name, &token.string()),
             };
             redacted.as_deref().map(json::quoted)
         })
     }
 
-    fn string(&self, name: &str, value: &str, nesting: usize) -> Option<String> {
+    fn string(&self, name: &str, value: &str) -> Option<String> {
         if KEYWORDS.iter().any(|(member, words)| *member == name && words.split(' ').any(|word| word == value)) {
             return None;
-        }
-        // Tools often return JSON inside a string, where escapes would hide a match.
-        let is_json = !self.all && nesting < NESTING_MAX && value.trim_start().starts_with(['{', '[']);
-        if is_json && json::is_valid(value) {
-            // The plain text goes first, because a pattern may span members, as `"ssn": "[^"]*"` does.
-            let plain = self.text(value);
-            let inner = self.json(if json::is_valid(&plain) { &plain } else { value }, nesting + 1);
-            return Some(self.text(&inner).into_owned()).filter(|redacted| redacted != value);
         }
         self.changed(value)
     }
@@ -228,7 +219,14 @@ mod tests {
         let output = r#"{"code":4111,"data":{"4111":4111,"4112":{"code":4113}},"text":"{\"n\": \"Zo\\u00eb\"}"}"#;
         let expected = r#"{"code":4111,"data":{"[redacted] 1":"[redacted]","[redacted] 2":{"code":"[redacted]"}},"text":"{\"n\": \"[redacted]\"}"}"#;
         assert_eq!(shown(&["4[0-9]{3}", "Zoë"], output).unwrap(), expected);
-        assert_eq!(shown(&["4[0-9]{3}"], "4\u{0}1\u{0}1\u{0}1\u{0}").unwrap(), WITHHELD);
+        assert_eq!(shown(&["4[0-9]{3}"], "4\u{0}1\u{0}1\u{0}1\u{0}").unwrap(), "[redacted]\u{0}");
+        let lines = "{\"c\":\"Card:\\n4111\"}\n{\"c\":\"4112\"}";
+        assert_eq!(
+            shown(&[r"\b4[0-9]{3}\b"], lines).unwrap(),
+            "{\"c\":\"Card:\\n[redacted]\"}\n{\"c\":\"[redacted]\"}"
+        );
+        let state = r#"{"resultType":"input_required","requestState":"a4111b"}"#;
+        assert_eq!(shown(&["4[0-9]{3}"], state).unwrap(), state);
         assert_eq!(shown(&["4[0-9]{3}"], "a\u{0}4111\u{0}").unwrap(), "a\u{0}[redacted]\u{0}");
     }
 

@@ -1,7 +1,9 @@
 //! `assent-gateway check`: opens everything that a configuration names, and reports every problem. It runs no tool and records nothing.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
+use assent_client::guard::policy_name;
 use assent_client::{Deadline, v1};
 
 use crate::callers::Callers;
@@ -48,21 +50,50 @@ pub async fn run(config: &Config, secrets: &Secrets, is_offline: bool) -> Result
     }
 }
 
+/// Has the ledger decide a call of each tool as a dry run. A policy can change at any time, so what it denies is only a warning.
 async fn ledger(config: &Config, secrets: &Secrets, is_offline: bool) -> Result<(), GatewayError> {
-    let (ledger, _) = open_ledger(config, secrets)?;
+    let client = open_ledger(config, secrets)?.0.client();
     if is_offline {
         return Ok(());
     }
-    let active = ledger.client().active_bundles(v1::ListRequest::default(), Deadline::after(LEDGER_TIMEOUT)).await;
-    let active = active.map_err(|error| GatewayError(format!("{error} (--offline checks without the ledger)")))?;
-    let of_servers = config.mcp.iter().map(|(name, server)| server.environment.as_ref().unwrap_or(name));
-    let own = Some(&config.environment).filter(|_| !config.tools.is_empty() || config.mcp.is_empty());
-    for environment in
-        of_servers.chain(own).filter(|name| !active.bundles.iter().any(|bundle| bundle.environment == **name))
-    {
-        eprintln!(
-            "assent-gateway: warning: no policy is active in the environment {environment}, so every call is denied"
-        );
+    // An MCP server's tools and those of OPA's clients are not known here.
+    let others = config
+        .mcp
+        .iter()
+        .map(|(name, server)| server.environment.as_ref().unwrap_or(name))
+        .chain(Some(&config.environment).filter(|_| config.mcp.is_empty()));
+    let calls = config
+        .tools
+        .keys()
+        .map(|tool| (&config.environment, Some(tool)))
+        .chain(others.map(|environment| (environment, None)));
+    let subjects: Vec<&String> =
+        config.subject.iter().chain(config.callers.iter().map(|caller| &caller.subject)).collect();
+    let mut warnings = BTreeSet::new();
+    for (position, (environment, tool)) in calls.enumerate() {
+        // Each subject once, and each tool once.
+        for subject in subjects.iter().take(if position == 0 { subjects.len() } else { 1 }) {
+            let request = v1::EvaluateRequest {
+                environment: environment.clone(),
+                subject: (*subject).clone(),
+                tool: policy_name(tool.map_or("-", String::as_str)).into_owned(),
+                inputs: b"{}".as_slice().into(),
+                ..v1::EvaluateRequest::default()
+            };
+            let checked = client.check(request, Deadline::after(LEDGER_TIMEOUT)).await;
+            let checked =
+                checked.map_err(|error| GatewayError(format!("{error} (--offline checks without the ledger)")))?;
+            warnings.extend(checked.codes.iter().filter_map(|code| match (code.name.as_str(), tool) {
+                ("NO_ACTIVE_BUNDLE", _) => Some(format!("no policy is active in the environment {environment}")),
+                ("PRINCIPAL_UNKNOWN", _) => Some(format!("the subject {subject} is not registered")),
+                ("SUBJECT_MISMATCH", _) => Some(format!("the credential cannot act as {subject}")),
+                ("UNKNOWN_TOOL", Some(tool)) if checked.closed => {
+                    Some(format!("the policy does not declare the tool {}", policy_name(tool)))
+                }
+                _ => None,
+            }));
+        }
     }
+    warnings.iter().for_each(|warning| eprintln!("assent-gateway: warning: {warning}, so those calls are denied"));
     Ok(())
 }

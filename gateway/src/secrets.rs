@@ -4,8 +4,10 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 
 use aho_corasick::{AhoCorasick, MatchKind};
+use assent_client::escapes::{replace_escaped, unescaped};
 use assent_client::json::{self, TokenKind};
 use assent_client::settings::{FileVersion, read_secret};
 use base64::Engine as _;
@@ -17,8 +19,14 @@ use crate::error::GatewayError;
 pub const REPLACEMENT: &str = "[secret]";
 /// A shorter value is not removed: it would match ordinary text.
 const SECRET_BYTES_MIN: usize = 6;
+/// The same for a line or a value within a secret, which may be an ordinary word.
+const PART_BYTES_MIN: usize = 12;
 /// Earlier values of a rotated secret that are still removed.
 const HISTORY_MAX: usize = 8;
+/// The least time between two checks of all secret files, for each file.
+const CHECK_PAUSE_PER_FILE: Duration = Duration::from_micros(100);
+/// A missing file with a longer name is more likely a secret that was pasted in place of its path.
+const FILE_NAME_BYTES_MAX: usize = 24;
 
 /// Every secret that the gateway knows.
 #[derive(Clone, Default)]
@@ -28,6 +36,9 @@ pub struct Secrets(Arc<Mutex<Registry>>);
 struct Registry {
     /// The recent values of each source, the newest first.
     values: BTreeMap<String, VecDeque<String>>,
+    /// Every secret file, and when all of them were last checked for changes.
+    files: BTreeMap<PathBuf, Option<FileVersion>>,
+    checked: Option<Instant>,
     /// Built on first use after a change.
     matcher: Option<Arc<AhoCorasick>>,
 }
@@ -50,15 +61,9 @@ impl Secret {
         if let Some((_, value)) = cached.as_ref().filter(|(known, _)| *known == version) {
             return Ok(value.clone());
         }
-        let (bytes, shown) = (read_secret(&self.path).map_err(|error| error.to_string())?, self.path.display());
-        let text = core::str::from_utf8(&bytes).map_err(|_| format!("{shown} is not UTF-8"))?;
-        let value = text.trim_start_matches('\u{feff}').trim();
-        if value.is_empty() {
-            return Err(format!("{shown} is empty"));
-        }
-        self.secrets.remember(&shown.to_string(), value);
-        *cached = Some((version, value.to_owned()));
-        Ok(value.to_owned())
+        let value = self.secrets.load(&self.path)?;
+        *cached = Some((version, value.clone()));
+        Ok(value)
     }
 
     /// The file.
@@ -76,9 +81,45 @@ impl Secret {
 impl Secrets {
     /// Opens a secret file, which must be readable now.
     pub fn open(&self, path: PathBuf) -> Result<Secret, GatewayError> {
+        let name = path.file_name().unwrap_or_default().len();
+        if !path.exists() && (name > FILE_NAME_BYTES_MAX || path.to_string_lossy().contains([':', '=', ' '])) {
+            let advice = "this setting takes the path of a file with the secret, and there is no such file";
+            return Err(GatewayError(format!("{advice}; its value is not shown, in case it is the secret itself")));
+        }
+        lock(&self.0).files.insert(path.clone(), None);
         let secret = Secret { path, secrets: self.clone(), cached: Mutex::default() };
         secret.read().map_err(GatewayError)?;
         Ok(secret)
+    }
+
+    fn load(&self, path: &Path) -> Result<String, String> {
+        let (bytes, shown) = (read_secret(path).map_err(|error| error.to_string())?, path.display());
+        let text = core::str::from_utf8(&bytes).map_err(|_| format!("{shown} is not UTF-8"))?;
+        let value = text.trim_start_matches('\u{feff}').trim();
+        if value.is_empty() {
+            return Err(format!("{shown} is empty"));
+        }
+        self.remember(&shown.to_string(), value);
+        Ok(value.to_owned())
+    }
+
+    /// Learns rotated secrets that no tool has used yet: another tool may return one. With many files it checks them less often.
+    fn refresh(&self) {
+        let mut registry = lock(&self.0);
+        let pause = CHECK_PAUSE_PER_FILE.saturating_mul(u32::try_from(registry.files.len()).unwrap_or(u32::MAX));
+        if registry.checked.is_some_and(|checked| checked.elapsed() < pause) {
+            return;
+        }
+        registry.checked = Some(Instant::now());
+        let files = registry.files.clone();
+        drop(registry);
+        for (path, known) in files {
+            let version = Some(FileVersion::of(&path));
+            // An unreadable file is reported by the tool that needs it.
+            if version != known && self.load(&path).is_ok() {
+                lock(&self.0).files.insert(path, version);
+            }
+        }
     }
 
     /// Adds a secret that is not a whole file, such as the password in a database URL. `source` names its origin, so that old values age out.
@@ -112,6 +153,7 @@ impl Secrets {
 
     /// JSON or plain text without any secret. JSON stays JSON, and its escapes hide nothing.
     pub fn scrub(&self, text: &str) -> String {
+        self.refresh();
         let matcher = self.matcher();
         if !json::is_valid(text) {
             return replace(matcher.as_deref(), text).into_owned();
@@ -132,18 +174,21 @@ impl Secrets {
 
 fn replace<'a>(matcher: Option<&AhoCorasick>, text: &'a str) -> Cow<'a, str> {
     let Some(matcher) = matcher else { return REPLACEMENT.to_owned().into() };
-    if !matcher.is_match(text) {
-        return text.into();
+    let mut scrubbed = Cow::Borrowed(text);
+    if matcher.is_match(text) {
+        let mut replaced = String::with_capacity(text.len());
+        matcher.replace_all_with(text, &mut replaced, |_, _, replaced| {
+            replaced.push_str(REPLACEMENT);
+            true
+        });
+        scrubbed = replaced.into();
     }
-    let mut scrubbed = String::with_capacity(text.len());
-    matcher.replace_all_with(text, &mut scrubbed, |_, _, scrubbed| {
-        scrubbed.push_str(REPLACEMENT);
-        true
-    });
-    scrubbed.into()
+    let find = |plain: &str| matcher.find_iter(plain).map(|found| found.range()).collect();
+    replace_escaped(&scrubbed, REPLACEMENT, find).map_or(scrubbed, Cow::Owned)
 }
 
-/// A value, and the parts of it that a service may echo alone: the token after its scheme, the password of `Basic`, the values of cookies.
+/// A value, and the parts of it that a service may echo alone: the token after its scheme, the password of `Basic`, the values of cookies,
+/// the lines of a PEM file, the keys in a JSON file.
 fn parts(value: &str) -> Vec<String> {
     let mut parts = vec![value.to_owned()];
     if let Some((scheme, token)) = value.split_once(' ').filter(|(scheme, _)| scheme.chars().all(char::is_alphabetic)) {
@@ -156,32 +201,32 @@ fn parts(value: &str) -> Vec<String> {
             parts.push(if password.len() < SECRET_BYTES_MIN { user } else { password }.to_owned());
         }
     }
-    if !value.contains("://") {
-        let assigned = value.split([';', ',']).filter_map(|pair| pair.split_once('='));
-        parts.extend(
-            assigned.map(|(_, value)| value.trim().trim_matches('"').to_owned()).filter(|value| value.len() >= 12),
-        );
-    }
+    let unquoted = |part: &str| part.trim().trim_matches('"').to_owned();
+    let inner: Vec<String> = match json::members(value) {
+        // A credentials file also has public members, such as the URL of its token service.
+        Ok(members) => {
+            let is_secret = |name: &str| {
+                ["key", "secret", "token", "password"].iter().any(|end| name.to_lowercase().ends_with(end))
+            };
+            members
+                .iter()
+                .filter(|(name, _)| is_secret(name))
+                .filter_map(|(_, value)| serde_json::from_str(value.get()).ok())
+                .collect()
+        }
+        Err(_) if value.contains('\n') => vec![value.to_owned()],
+        Err(_) if value.contains("://") => Vec::new(),
+        Err(_) => value.split([';', ',']).filter_map(|pair| Some(unquoted(pair.split_once('=')?.1))).collect(),
+    };
+    let lines = inner.iter().flat_map(|text| text.lines()).map(unquoted);
+    parts.extend(lines.filter(|line| line.len() >= PART_BYTES_MIN && !line.starts_with("-----")));
     parts
 }
 
-/// A secret in the encodings in which services echo text.
+/// A secret in the encodings in which services echo text, other than escapes.
 fn spellings(secret: &str) -> Vec<String> {
-    let percent = |keep: &[u8], upper: bool| -> String {
-        let encoded = secret.bytes().map(|byte| match byte {
-            _ if byte.is_ascii_alphanumeric() || keep.contains(&byte) => char::from(byte).to_string(),
-            _ if upper => format!("%{byte:02X}"),
-            _ => format!("%{byte:02x}"),
-        });
-        encoded.collect()
-    };
-    let quoted = json::quoted(secret);
-    let escaped = quoted.get(1..quoted.len() - 1).unwrap_or(secret);
-    let html = secret.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;");
-    let mut all = vec![secret.to_owned(), escaped.to_owned(), escaped.replace('/', "\\/"), html, hex::encode(secret)];
-    for keep in [&b"-._~"[..], b"-._~/", b"-._*", b"-._~!*'()"] {
-        all.extend([percent(keep, true), percent(keep, false), percent(keep, true).replace("%20", "+")]);
-    }
+    let mut all = vec![secret.to_owned(), secret.replace(' ', "+"), hex::encode(secret)];
+    all.extend(unescaped(secret).filter(|plain| plain.len() >= SECRET_BYTES_MIN));
     // Inside a longer base64 text a secret starts at any of three alignments; the characters at its ends depend on its neighbours.
     for (shift, mixed) in [(0, 0), (1, 2), (2, 3)] {
         let bytes = [vec![0; shift].as_slice(), secret.as_bytes()].concat();
@@ -204,9 +249,17 @@ mod tests {
         secrets.remember("a", "Bearer k3y/with+signs=");
         secrets.remember("b", &format!("Basic {}", STANDARD.encode("ann:pass word")));
         secrets.remember("c", "short");
-        for echoed in
-            ["Bearer k3y/with+signs=", "k3y/with+signs=", "k3y%2Fwith%2Bsigns%3D", "k3y\\/with+signs=", "pass+word"]
-        {
+        secrets.remember("d", r#"{"token_uri": "https://a.test/token", "private_key": "-----BEGIN\nfirst-line-of-key\nsecond-line-of-key"}"#);
+        assert_eq!(secrets.scrub("https://a.test/token second-line-of-key"), "https://a.test/token [secret]");
+        for echoed in [
+            "Bearer k3y/with+signs=",
+            "k3y/with+signs=",
+            "k3y%2Fwith%2Bsigns%3D",
+            "k3y\\/with+signs=",
+            "pass+word",
+            "k3y&#x2F;with&#43;signs=",
+            "k3y/with\\u002Bsigns=",
+        ] {
             assert_eq!(secrets.scrub(&format!("got {echoed}.")), "got [secret].", "{echoed}");
         }
         for prefix in ["", "a", "ab"] {
@@ -225,9 +278,11 @@ mod tests {
         let secret = secrets.open(path.clone()).unwrap();
         assert_eq!(secret.read().unwrap(), "first-value");
         std::fs::write(&path, "second-value").unwrap();
+        assert_eq!(secrets.scrub("first-value second-value"), "[secret] [secret]", "before any tool has used it");
         assert_eq!(secret.read().unwrap(), "second-value");
-        assert_eq!(secrets.scrub("first-value second-value"), "[secret] [secret]");
         std::fs::remove_file(&path).unwrap();
         assert!(secret.read().unwrap_err().contains("cannot read"));
+        let pasted = secrets.open("postgresql://app:hunter22@db/orders".into());
+        assert!(!pasted.err().unwrap().0.contains("hunter22"));
     }
 }

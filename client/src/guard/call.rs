@@ -55,7 +55,7 @@ pub struct CallRequest {
 
 impl CallRequest {
     /// Refuses a call that is too large, or that the tool could read differently from the policy.
-    pub(super) fn check(&self) -> Result<(), Rejection> {
+    pub fn check(&self) -> Result<(), Rejection> {
         let length = self.arguments.len();
         if length > ARGUMENTS_BYTES_MAX {
             let limit = format!("its arguments have {length} bytes, and the limit is {ARGUMENTS_BYTES_MAX}");

@@ -166,7 +166,8 @@ pub fn is_not_begun(error: &str) -> bool {
 
 /// A tool's answer that says why it did not run, for the model to read.
 pub fn tool_error(id: &Id, text: &str) -> String {
-    let result = json!({"content": [{"type": "text", "text": text}], "isError": true});
+    // Clients require `resultType` from 2026-07-28 on; older ones ignore it.
+    let result = json!({"resultType": "complete", "content": [{"type": "text", "text": text}], "isError": true});
     json!({"jsonrpc": "2.0", "id": id.json(), "result": result}).to_string()
 }
 
@@ -249,6 +250,7 @@ mod tests {
                 matches!(&Line::read(&answer).unwrap().messages[0].kind, Kind::Answer { id: Some(of), .. } if *of == id)
             );
         }
+        assert!(tool_error(&id, "no").contains(r#""resultType":"complete""#));
         assert_eq!(cancelled(Some(r#"{"requestId":"x","reason":"y"}"#)), Some(Id::Text("x".to_owned())));
     }
 }

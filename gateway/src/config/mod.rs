@@ -112,7 +112,14 @@ impl Config {
         if is_malformed {
             return Err(GatewayError(format!("{} is not UTF-8; save it in that encoding", path.display())));
         }
-        let mut config: Config = toml::from_str(&text).map_err(|e| GatewayError(format!("{}: {e}", path.display())))?;
+        // The parser's own message would quote the whole line, which may have a credential.
+        let invalid = |error: toml::de::Error| {
+            let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
+            let (line, column) =
+                (before.split('\n').count(), before.rsplit('\n').next().unwrap_or_default().chars().count() + 1);
+            GatewayError(format!("{}: line {line}, column {column}: {}", path.display(), error.message()))
+        };
+        let mut config: Config = toml::from_str(&text).map_err(invalid)?;
         config.directory = path.parent().unwrap_or(Path::new(".")).to_owned();
         config.telemetry.resolve(&config.directory);
         config.telemetry.check().map_err(|e| GatewayError(e.to_string()))?;
@@ -199,9 +206,13 @@ mod tests {
             ("mcp.\"a b\".url = \"http://a\"", "mcp.a b.environment"),
             ("envoy = \"0.0.0.0:1\"", "envoy"),
             ("envoy = \"localhost\"", "host:port"),
+            (
+                "tools.x.http = { headers = { authorization = \"inline\" }, uri = \"\" }",
+                "line 6, column 58: unknown field `uri`",
+            ),
         ] {
             let error = read(&format!("listen = \"[::1]:0\"\nsubject = \"a\"\n{text}")).unwrap_err().0;
-            assert!(error.contains(key), "{error}");
+            assert!(error.contains(key) && !error.contains("inline"), "{error}");
         }
     }
 }

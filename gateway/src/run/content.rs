@@ -22,9 +22,27 @@ pub fn base64(bytes: &[u8]) -> Box<RawValue> {
 
 /// An HTTP body: JSON with its digits unchanged, text in the charset of its `content-type`, or base64.
 pub fn body(bytes: &[u8], content_type: &str) -> Box<RawValue> {
-    let Some(text) = decode(bytes, charset(content_type)) else { return base64(bytes) };
-    let json = content_type.to_ascii_lowercase().contains("json").then(|| serde_json::from_str(&text).ok());
-    json.flatten().unwrap_or_else(|| raw(&text))
+    let decoded =
+        decode(bytes, charset(content_type)).or_else(|| decode(bytes, Some(&declared_charset(bytes, content_type)?)));
+    let Some(text) = decoded else { return base64(bytes) };
+    let is_json = content_type.to_ascii_lowercase().contains("json");
+    is_json
+        .then(|| serde_json::from_str(text.trim_start_matches('\u{feff}')).ok())
+        .flatten()
+        .unwrap_or_else(|| raw(&text))
+}
+
+/// The charset that an HTML or XML document declares in its first kibibyte.
+fn declared_charset(bytes: &[u8], content_type: &str) -> Option<String> {
+    let is_markup = ["html", "xml"].iter().any(|kind| content_type.to_ascii_lowercase().contains(kind));
+    let head = String::from_utf8_lossy(bytes.get(..1_024).unwrap_or(bytes)).to_ascii_lowercase();
+    let (_, value) = head.split_once("charset=").or(head.split_once("encoding=")).filter(|_| is_markup)?;
+    let label = value
+        .trim_start_matches(['"', '\''])
+        .split(|c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c))
+        .next()?;
+    // A declaration that is readable as ASCII cannot be right about UTF-16.
+    Some(label.to_owned()).filter(|_| Encoding::for_label(label.as_bytes()).is_some_and(Encoding::is_ascii_compatible))
 }
 
 /// The `charset` parameter of a content type.
@@ -63,7 +81,8 @@ mod tests {
             (b"\xff\xfeM\0\xfc\0", "text/plain", r#""Mü""#),
             (b"M\xfcller", "text/csv", r#"{"base64":"TfxsbGVy"}"#),
             (b"+ADQ-", "text/plain; charset=utf-7", r#"{"base64":"K0FEUS0="}"#),
-            (b"\xef\xbb\xbf[1]\r\n", "application/json; charset=utf-8", "[1]"),
+            (b"\xef\xbb\xbf[1]\r\n", "application/json", "[1]"),
+            (b"<meta charset='latin1'>\xfc", "text/html", r#""<meta charset='latin1'>ü""#),
             (b"{", "application/json", r#""{""#),
             (digits.as_bytes(), "application/problem+JSON", digits),
         ] {

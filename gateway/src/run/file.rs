@@ -1,12 +1,11 @@
 //! The `file` executor: files below a directory. A path is resolved before the decision, and opened afterwards without following any link, so the file
 //! that is touched is the one that the policy saw.
 
-use std::collections::BinaryHeap;
+use std::collections::{BTreeSet, BinaryHeap};
 use std::fs::Permissions;
 use std::io::{self, ErrorKind, Read, Write};
 use std::os::unix::fs::{PermissionsExt, fchown};
 use std::path::{Component, Path, PathBuf};
-use std::sync::Arc;
 
 use cap_std::ambient_authority;
 use cap_std::fs::{Dir, MetadataExt};
@@ -26,6 +25,10 @@ use crate::setup::Setup;
 const NAMES_MAX: usize = 10_000;
 /// Longest path, in bytes.
 const PATH_BYTES_MAX: usize = 4_096;
+/// Longest root that the ledger takes, in bytes.
+const ROOT_BYTES_MAX: usize = 1_024;
+/// Options of other file tools. Ignoring one would destroy data; any other unknown argument is there for the policy.
+const UNSUPPORTED: [&str; 5] = ["append", "offset", "recursive", "dry_run", "dryRun"];
 /// Opens a directory that may be searchable without being readable.
 #[cfg(target_os = "linux")]
 const SEARCH: OFlags = OFlags::PATH;
@@ -35,7 +38,8 @@ const SEARCH: OFlags = OFlags::RDONLY;
 /// Runs the calls of one tool.
 #[derive(Clone)]
 pub struct File {
-    root: Arc<Dir>,
+    /// Opened for each call, since a deployment may replace the directory.
+    root: PathBuf,
     /// The absolute paths of the root: as it is configured, and without links.
     root_paths: Vec<PathBuf>,
     action: FileAction,
@@ -48,14 +52,14 @@ impl File {
         let path = setup.path(&settings.root);
         let unusable =
             |error: io::Error| GatewayError(format!("cannot open the directory {}: {error}", path.display()));
-        let root = Arc::new(Dir::open_ambient_dir(&path, ambient_authority()).map_err(unusable)?);
+        Dir::open_ambient_dir(&path, ambient_authority()).map_err(unusable)?;
         let configured =
             Some(path.components().collect::<PathBuf>()).filter(|path| path.is_absolute() && !has_parent_step(path));
         let mut root_paths: Vec<PathBuf> =
             [path.canonicalize().map_err(unusable)?].into_iter().chain(configured).collect();
         root_paths.dedup();
         let name = path.file_name().map_or_else(|| "root".to_owned(), |name| name.to_string_lossy().into_owned());
-        Ok(File { root, root_paths, action: settings.action, name })
+        Ok(File { root: path, root_paths, action: settings.action, name })
     }
 
     /// Whether the action changes nothing.
@@ -65,10 +69,10 @@ impl File {
 
     /// The names by which a policy's directory rules may know the root: `/`, and its real paths.
     pub fn path_roots(&self) -> Vec<String> {
-        // The kernel refuses a root that it could not compare.
-        let real = self.root_paths.iter().filter_map(|path| path.to_str());
-        let real = real.filter(|path| *path != "/" && !path.contains(|c: char| c.is_control() || "\\%*".contains(c)));
-        ["/"].into_iter().chain(real).map(str::to_owned).collect()
+        // With only some of them, a rule that denies a directory by another name would not apply. Without any, directory rules fail closed.
+        let real = self.root_paths.iter().map(|path| path.to_str().filter(|path| path.len() <= ROOT_BYTES_MAX));
+        let all: Option<BTreeSet<&str>> = real.chain([Some("/")]).collect();
+        all.into_iter().flatten().map(str::to_owned).collect()
     }
 
     /// The argument `path` in its one spelling, if it is written otherwise: relative to the root, without `.`, `..` or links.
@@ -81,13 +85,13 @@ impl File {
 
     fn resolve(&self, text: &str) -> Option<String> {
         let path = Some(Path::new(text)).filter(|_| text.len() <= PATH_BYTES_MAX)?;
+        let root = self.open_root().ok()?;
         let below_root = self.root_paths.iter().find_map(|root| path.strip_prefix(root).ok());
         let path = Path::new(".").join(below_root.or(path.strip_prefix("/").ok()).unwrap_or(path));
         // `remove` takes a link itself, and `write` may name a file that does not exist yet.
-        let whole = Some(&path)
-            .filter(|_| self.action != FileAction::Remove)
-            .and_then(|path| self.root.canonicalize(path).ok());
-        let by_parent = || Some(self.root.canonicalize(path.parent()?).ok()?.join(path.file_name()?));
+        let whole =
+            Some(&path).filter(|_| self.action != FileAction::Remove).and_then(|path| root.canonicalize(path).ok());
+        let by_parent = || Some(root.canonicalize(path.parent()?).ok()?.join(path.file_name()?));
         let resolved = whole.or_else(by_parent).or(Some(path.clone()).filter(|path| !has_parent_step(path)))?;
         let names: Option<Vec<&str>> = resolved.iter().filter(|name| *name != ".").map(|name| name.to_str()).collect();
         Some(match names?.join("/") {
@@ -108,6 +112,12 @@ impl File {
     }
 
     fn act(&self, arguments: &Arguments, output_bytes: usize) -> RunResult {
+        let is_set = |name: &&&str| !matches!(arguments.get(name), None | Some(Argument::Null | Argument::Bool(false)));
+        if let Some(name) = UNSUPPORTED.iter().find(is_set).filter(|_| !self.only_reads()) {
+            return Err(
+                format!("the argument {name} is not supported: this tool replaces or removes one whole file").into()
+            );
+        }
         let is_list = self.action == FileAction::List;
         let path =
             if is_list && arguments.get("path").is_none() { ".".to_owned() } else { arguments.scalar("path")? };
@@ -136,6 +146,10 @@ impl File {
         }
     }
 
+    fn open_root(&self) -> io::Result<Dir> {
+        Dir::open_ambient_dir(&self.root, ambient_authority())
+    }
+
     /// The directory that has the last name of a path, and that name.
     fn parent_of<'a>(&self, path: &'a str) -> io::Result<(Dir, &'a str)> {
         let is_plain = path.len() <= PATH_BYTES_MAX && path.split('/').all(|name| !["", ".", ".."].contains(&name));
@@ -146,7 +160,7 @@ impl File {
         let last = names.next_back().unwrap_or(path);
         let descend =
             |directory: Dir, name| open(&directory, name, SEARCH | OFlags::DIRECTORY, 0).map(Dir::from_std_file);
-        Ok((names.try_fold(self.root.try_clone()?, descend)?, last))
+        Ok((names.try_fold(self.open_root()?, descend)?, last))
     }
 }
 
@@ -255,7 +269,7 @@ fn replace(directory: &Dir, name: &str, content: &str) -> io::Result<()> {
 
 fn described(error: &io::Error) -> String {
     match error.kind() {
-        ErrorKind::NotFound => "there is no such file".to_owned(),
+        ErrorKind::NotFound => "there is no such file or directory".to_owned(),
         ErrorKind::PermissionDenied => "the gateway has no permission for it".to_owned(),
         _ => error.to_string(),
     }
@@ -294,6 +308,19 @@ mod tests {
         assert!(run(root, FileAction::Read, json!({"path": name})).await.unwrap_err().contains("no such file"));
         run(root, FileAction::Write, json!({"path": "n".repeat(255), "content": "x".repeat(101)})).await.unwrap();
         assert!(run(root, FileAction::Read, json!({"path": "n".repeat(255)})).await.unwrap_err().contains("100 bytes"));
+    }
+
+    #[tokio::test]
+    async fn a_write_lands_in_the_current_root_and_ignores_no_option() {
+        let directory = tempfile::tempdir().unwrap();
+        let root = directory.path().join("root");
+        std::fs::create_dir(&root).unwrap();
+        let write = tool(&root, FileAction::Write);
+        std::fs::rename(&root, directory.path().join("old")).unwrap();
+        std::fs::create_dir(&root).unwrap();
+        write.run(&Invocation::of(json!({"path": "a", "content": "first", "append": false}), 9)).await.unwrap();
+        assert!(write.run(&Invocation::of(json!({"path": "a", "content": "more", "append": true}), 9)).await.is_err());
+        assert_eq!(std::fs::read_to_string(root.join("a")).unwrap(), "first");
     }
 
     #[tokio::test]

@@ -127,8 +127,8 @@ impl Http {
             return Err(format!("the argument {name} is already set by the tool's URL"));
         }
         if self.only_reads() {
-            if !rest.0.is_empty() {
-                url.query_pairs_mut().extend_pairs(pairs(&rest)?);
+            for (name, value) in pairs(&rest)? {
+                url.query_pairs_mut().append_pair(name, &value);
             }
             return Ok((url, None));
         }
@@ -147,12 +147,15 @@ impl Http {
         }
         let first = url.clone();
         for _ in 0..=REDIRECTS_MAX {
-            // Even a TLS error quotes the other side.
-            invocation.label("web", url.host_str().unwrap_or_default());
             let response = match url.origin() == first.origin() || is_upgrade(&first, &url) {
-                true => self.service.send(self.method.clone(), &url, headers.clone(), body.clone()).await?,
-                false => self.service.send_elsewhere(self.method.clone(), &url, headers.clone()).await?,
+                true => self.service.send(self.method.clone(), &url, headers.clone(), body.clone()).await,
+                false => self.service.send_elsewhere(self.method.clone(), &url, headers.clone()).await,
             };
+            // Of the errors without a response, only that about a certificate quotes the other side.
+            if response.as_ref().err().is_none_or(|failure| failure.message.contains("certificate")) {
+                invocation.label("web", url.host_str().unwrap_or_default());
+            }
+            let response = response?;
             match redirect_target(&url, &response).filter(|next| self.follows(&first, next)) {
                 Some(next) => url = next,
                 None => return self.output(response, invocation.output_bytes).await,
@@ -213,7 +216,8 @@ fn is_upgrade(from: &Url, to: &Url) -> bool {
 /// Arguments as the pairs of a query or form. A list repeats its name.
 fn pairs(arguments: &Arguments) -> Result<Vec<(&str, String)>, String> {
     let mut pairs = Vec::new();
-    for (name, argument) in &arguments.0 {
+    // Models send null for an optional argument that they do not use.
+    for (name, argument) in arguments.0.iter().filter(|(_, argument)| **argument != Argument::Null) {
         let values =
             if let Argument::List(items) = argument { items.as_slice() } else { std::slice::from_ref(argument) };
         // Leaving out an empty list would turn a filter that matches nothing into no filter.

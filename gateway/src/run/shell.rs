@@ -9,7 +9,7 @@ use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use assent_client::Client;
-use rustix::process::{Pid, Signal, kill_process_group};
+use assent_client::process_group::ProcessGroup;
 use serde::Serialize;
 use serde_json::value::RawValue;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
@@ -49,18 +49,6 @@ struct Output {
     errors: Box<RawValue>,
     #[serde(skip_serializing_if = "Option::is_none")]
     exit_code: Option<i32>,
-}
-
-/// Kills a program and everything that it has started, when nobody waits for it any more.
-struct Group(Option<Pid>);
-
-impl Drop for Group {
-    fn drop(&mut self) {
-        if let Some(group) = self.0 {
-            // It may be gone already.
-            let _ = kill_process_group(group, Signal::KILL);
-        }
-    }
 }
 
 impl Shell {
@@ -188,7 +176,7 @@ async fn supervise(
     (stdout, stderr): (&mut Vec<u8>, &mut Vec<u8>),
     invocation: &Invocation,
 ) -> Result<ExitStatus, String> {
-    let _group = Group(child.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?)));
+    let _group = child.id().and_then(ProcessGroup::of);
     let (stdin, most) = (child.stdin.take(), invocation.output_bytes);
     let write = async {
         if let Some(mut stdin) = stdin {

@@ -48,7 +48,16 @@ impl Decoder {
         output.map(std::mem::take)
     }
 
-    fn finish(self) -> io::Result<Vec<u8>> {
+    fn finish(mut self) -> io::Result<Vec<u8>> {
+        // Only gzip notices a missing end. The others take no more input once they have seen theirs.
+        let probe = match &mut self {
+            Decoder::Gzip(_) => 0,
+            Decoder::Zlib(decoder) => decoder.write(&[0])?,
+            Decoder::Deflate(decoder) => decoder.write(&[0])?,
+        };
+        if probe > 0 {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
         match self {
             Decoder::Gzip(decoder) => decoder.finish(),
             Decoder::Zlib(decoder) => decoder.finish(),
@@ -110,5 +119,41 @@ impl Body {
             whole.extend_from_slice(&bytes);
         }
         Ok(whole)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use flate2::Compression;
+    use flate2::read::{DeflateEncoder, GzEncoder, ZlibEncoder};
+
+    use super::*;
+
+    async fn decoded(coding: &str, bytes: &[u8]) -> Result<Vec<u8>, String> {
+        let response = hyper::Response::builder().header("content-encoding", coding).body(bytes.to_vec()).unwrap();
+        Body::new(response.into()).whole(1 << 20).await
+    }
+
+    #[tokio::test]
+    async fn a_compressed_body_is_complete_or_an_error() {
+        let text: Vec<u8> = (0..50_000_u32).flat_map(|n| n.wrapping_mul(n).to_string().into_bytes()).collect();
+        let (plain, level) = (text.as_slice(), Compression::default());
+        let encoders: [(&str, &mut dyn io::Read); 3] = [
+            ("GZIP", &mut GzEncoder::new(plain, level)),
+            ("deflate", &mut ZlibEncoder::new(plain, level)),
+            ("deflate", &mut DeflateEncoder::new(plain, level)),
+        ];
+        for (coding, encoder) in encoders {
+            let mut bytes = Vec::new();
+            encoder.read_to_end(&mut bytes).unwrap();
+            assert!(decoded(coding, &bytes).await.unwrap() == text);
+            for missing in [1, 2, 400] {
+                assert!(
+                    decoded(coding, &bytes[..bytes.len() - missing]).await.is_err(),
+                    "{coding} without {missing} bytes"
+                );
+            }
+            assert_eq!(decoded(coding, b"").await, Ok(Vec::new()));
+        }
     }
 }

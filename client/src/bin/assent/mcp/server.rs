@@ -5,7 +5,8 @@ use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::Duration;
 
-use rustix::process::{Pid, Signal, kill_process_group, test_kill_process_group};
+use assent_client::process_group::ProcessGroup;
+use rustix::process::Signal;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, sleep_until};
@@ -20,20 +21,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The running server.
 pub struct Server {
-    group: Pid,
+    group: ProcessGroup,
     ended: oneshot::Receiver<io::Result<ExitStatus>>,
-    /// Kills the group when this process is killed, which closes the watchdog's input.
-    watchdog: Option<Child>,
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        // Each of these fails only when its process has exited already.
-        let _ = kill_process_group(self.group, Signal::KILL);
-        if let Some(watchdog) = &mut self.watchdog {
-            let _ = watchdog.kill().and_then(|()| watchdog.wait());
-        }
-    }
 }
 
 impl Server {
@@ -49,8 +38,9 @@ impl Server {
         let (Some(stdin), Some(stdout)) = (child.stdin.take(), child.stdout.take()) else {
             return Err(CliError::Failed("the server has no standard input and output".to_owned()));
         };
-        let (group, watchdog) = (Pid::from_child(&child), watchdog(child.id()).ok());
-        Ok((Server { group, ended: wait(child), watchdog }, lines(stdout, "server"), sink(stdin).0))
+        let group =
+            ProcessGroup::of(child.id()).ok_or_else(|| CliError::Failed("the server has no process id".to_owned()))?;
+        Ok((Server { group, ended: wait(child) }, lines(stdout, "server"), sink(stdin).0))
     }
 
     /// Waits for the server to exit. Signals are forwarded to its group, which also gets SIGTERM when `abandoned` completes, and is killed if it stays.
@@ -70,26 +60,19 @@ impl Server {
                 () = &mut abandoned, if kill_at.is_none() => Signal::TERM,
                 () = sleep_until(kill_at.unwrap_or_else(Instant::now)), if kill_at.is_some() => Signal::KILL,
             };
-            // It fails when the group has just exited.
-            let _ = kill_process_group(self.group, signal);
+            self.group.signal(signal);
             kill_at = Some(Instant::now() + EXIT_TIMEOUT);
         };
         // The launcher's children get the same time to exit; dropping `self` kills the rest.
         let kill_at = kill_at.unwrap_or_else(|| {
-            let _ = kill_process_group(self.group, Signal::TERM);
+            self.group.signal(Signal::TERM);
             Instant::now() + EXIT_TIMEOUT
         });
-        while test_kill_process_group(self.group).is_ok() && Instant::now() < kill_at {
+        while self.group.is_alive() && Instant::now() < kill_at {
             sleep(POLL_INTERVAL).await;
         }
         exit_code(status)
     }
-}
-
-fn watchdog(group: u32) -> io::Result<Child> {
-    let mut command = Command::new("/bin/sh");
-    command.args(["-c", r#"read -r line; kill -s KILL -- "-$0""#]).arg(group.to_string()).process_group(0);
-    command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()
 }
 
 fn wait(mut child: Child) -> oneshot::Receiver<io::Result<ExitStatus>> {

@@ -72,9 +72,6 @@ impl Relay {
         }
         let Some(id) = &message.id else { return Ok(message) };
         let mut open = self.open();
-        if open.len() >= OPEN_MAX {
-            open.retain(|_, request| !matches!(request, Open::Cancelled));
-        }
         let cause = if open.contains_key(id) {
             // One response could then stand for another.
             "this id is that of an earlier request".to_owned()
@@ -89,7 +86,13 @@ impl Relay {
 
     /// The client no longer waits for this request. The server may still finish it.
     fn cancel(self: &Arc<Self>, id: &Id) {
-        let before = self.open().get_mut(id).map(|request| std::mem::replace(request, Open::Cancelled));
+        let mut open = self.open();
+        // Servers do not respond to cancelled requests, so their ids would add up.
+        if open.len() > OPEN_MAX / 2 && open.contains_key(id) {
+            open.retain(|_, request| !matches!(request, Open::Cancelled));
+        }
+        let before = open.get_mut(id).map(|request| std::mem::replace(request, Open::Cancelled));
+        drop(open);
         if let Some(Open::Sent(pending)) = before {
             self.lost(pending, "the client cancelled it");
         }

@@ -1,0 +1,142 @@
+//! Finds text behind the escapes that any reader sees through: those of JSON, URLs and HTML, terminal colours, and the zero bytes of UTF-16.
+
+use std::ops::Range;
+
+/// The characters at which an escape can start.
+const STARTS: [char; 5] = ['\\', '%', '&', '\u{1b}', '\0'];
+/// Longest HTML reference or terminal sequence, in bytes.
+const SEQUENCE_BYTES_MAX: usize = 32;
+/// Longest run of backslashes in one escape: JSON nested four times.
+const BACKSLASHES_MAX: usize = 8;
+const ENTITIES: [(&str, char); 6] =
+    [("amp", '&'), ("lt", '<'), ("gt", '>'), ("quot", '"'), ("apos", '\''), ("nbsp", ' ')];
+
+/// The length of a piece of text, and the character that it stands for, if any.
+type Unit = (usize, Option<char>);
+
+fn number(digits: &str, radix: u32) -> Option<u32> {
+    u32::from_str_radix(digits, radix).ok().filter(|_| !digits.starts_with('+'))
+}
+
+/// The byte after a run of backslashes, and the offset behind it.
+fn after_backslashes(text: &str) -> Option<(u8, usize)> {
+    let count = text.bytes().take(BACKSLASHES_MAX).take_while(|byte| *byte == b'\\').count();
+    Some((*text.as_bytes().get(count).filter(|_| count > 0)?, count + 1))
+}
+
+fn json_escape(text: &str) -> Option<Unit> {
+    let code_unit = |text: &str| {
+        let (_, start) = after_backslashes(text).filter(|(letter, _)| *letter == b'u')?;
+        Some((u16::try_from(number(text.get(start..start + 4)?, 16)?).ok()?, start + 4))
+    };
+    let (letter, length) = after_backslashes(text)?;
+    let simple = match letter {
+        b'n' => '\n',
+        b'r' => '\r',
+        b't' => '\t',
+        b'"' | b'/' => char::from(letter),
+        _ => {
+            let (first, length) = code_unit(text)?;
+            if let Some(single) = char::from_u32(first.into()) {
+                return Some((length, Some(single).filter(|single| *single != '\0')));
+            }
+            let (second, more) = code_unit(text.get(length..)?)?;
+            return Some((length + more, Some(char::decode_utf16([first, second]).next()?.ok()?)));
+        }
+    };
+    Some((length, Some(simple)))
+}
+
+fn percent_escape(text: &str) -> Option<Unit> {
+    let mut bytes = Vec::new();
+    for start in [0, 3, 6, 9] {
+        bytes.push(u8::try_from(number(text.get(start..start + 3)?.strip_prefix('%')?, 16)?).ok()?);
+        if let Ok(decoded) = core::str::from_utf8(&bytes) {
+            return Some((start + 3, decoded.chars().next()));
+        }
+    }
+    None
+}
+
+fn html_reference(text: &str) -> Option<Unit> {
+    let end = text.bytes().take(SEQUENCE_BYTES_MAX).position(|byte| byte == b';')?;
+    let name = text.get(1..end)?;
+    let character = match (name.strip_prefix("#x").or(name.strip_prefix("#X")), name.strip_prefix('#')) {
+        (Some(digits), _) => char::from_u32(number(digits, 16)?)?,
+        (None, Some(digits)) => char::from_u32(number(digits, 10)?)?,
+        (None, None) => ENTITIES.iter().find(|(known, _)| *known == name)?.1,
+    };
+    Some((end + 1, Some(character)))
+}
+
+fn terminal_sequence(text: &str) -> Option<Unit> {
+    let end =
+        text.strip_prefix("\u{1b}[")?.bytes().take(SEQUENCE_BYTES_MAX).position(|byte| byte.is_ascii_alphabetic())?;
+    Some((end + 3, None))
+}
+
+/// The pieces of a text, each with its offset.
+fn units(text: &str) -> impl Iterator<Item = (usize, Unit)> {
+    let mut offset = 0;
+    std::iter::from_fn(move || {
+        let rest = text.get(offset..)?;
+        let first = rest.chars().next()?;
+        let escape = match first {
+            '\\' => json_escape(rest),
+            '%' => percent_escape(rest),
+            '&' => html_reference(rest),
+            '\u{1b}' => terminal_sequence(rest),
+            '\0' => Some((1, None)),
+            _ => None,
+        };
+        let (start, unit) = (offset, escape.unwrap_or((first.len_utf8(), Some(first))));
+        offset += unit.0;
+        Some((start, unit))
+    })
+}
+
+/// The text as a reader sees it, if it has any escapes.
+pub fn unescaped(text: &str) -> Option<String> {
+    let plain: String =
+        units(Some(text).filter(|text| text.contains(STARTS))?).filter_map(|(_, (_, character))| character).collect();
+    Some(plain).filter(|plain| plain != text)
+}
+
+/// Replaces what `find` finds in the [`unescaped`] text, as ascending ranges; the rest keeps its escapes. `None` if it finds nothing.
+pub fn replace_escaped(text: &str, replacement: &str, find: impl FnOnce(&str) -> Vec<Range<usize>>) -> Option<String> {
+    let mut found = find(&unescaped(text)?).into_iter().filter(|range| !range.is_empty()).peekable();
+    found.peek()?;
+    let (mut replaced, mut position) = (String::new(), 0);
+    for (start, (length, character)) in units(text) {
+        while found.next_if(|range| range.end <= position).is_some() {}
+        match found.peek() {
+            Some(range) if range.start == position && character.is_some() => replaced.push_str(replacement),
+            Some(range) if range.start < position => {}
+            _ => replaced.push_str(text.get(start..start + length)?),
+        }
+        position += character.map_or(0, char::len_utf8);
+    }
+    Some(replaced)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_match_is_replaced_behind_any_escape_and_the_rest_is_kept() {
+        let find = |plain: &str| plain.match_indices("ü&😀").map(|(start, found)| start..start + found.len()).collect();
+        for escaped in [
+            r"\u00fc\u0026\ud83d\ude00",
+            r"\\u00FC&\\ud83d\\ude00",
+            "%C3%bc%26%F0%9F%98%80",
+            "&#252;&amp;&#x1F600;",
+            "ü\u{1b}[01;31m&\u{1b}[K😀",
+            "ü\0&\0😀",
+        ] {
+            let replaced = replace_escaped(&format!(r"a\n%20{escaped}{escaped}&lt;\q%zz"), "#", find);
+            assert_eq!(replaced.as_deref(), Some(r"a\n%20##&lt;\q%zz"), "{escaped}");
+        }
+        assert_eq!(replace_escaped(r"100% &x; \ud83d C:\dir %ff", "#", find), None);
+    }
+}
