@@ -11,4 +11,6 @@ for (const [to, decision] of Object.entries(expected)) {
 }
 // Never undefined: some take that for a yes.
 assert.equal((await opa.evaluate("assent/decision", {})).decision, "deny");
+// An object would be truthy.
+await assert.rejects(opa.evaluate("assent/is_authorized", { tool: { name: "mail.send" }, args: { to: "eve" } }));
 console.log("ok OPA");

@@ -52,6 +52,7 @@ assent policy activate "$here/policy.yaml" --tenant acme --environment prod
 start assent-gateway run --config "$work/gateway.toml"
 answers http://127.0.0.1:17410/health/ready
 start python3 -m http.server --bind 127.0.0.1 17412 --directory "$here"
+answers http://127.0.0.1:17412/
 start "$work/venv/bin/envoy" --concurrency 1 --log-level warn --config-path "$here/envoy.yaml"
 answers http://127.0.0.1:17413/
 
@@ -60,6 +61,10 @@ expect 403 http://127.0.0.1:17413/check.sh
 expect 403 -X POST -d '{"amount": 7}' http://127.0.0.1:17413/policy.yaml
 # Envoy cuts it at 64 bytes.
 expect 403 -X GET -d "$(printf '%0300d' 0)" http://127.0.0.1:17413/policy.yaml
+# Each of these would be allowed, or read by the server, as /policy.yaml.
+expect 403 -H 'x-http-method-override: DELETE' http://127.0.0.1:17413/policy.yaml
+expect 403 -X GET -d '{"amount": 9999, "amount": 1}' http://127.0.0.1:17413/policy.yaml
+expect 403 --path-as-is http://127.0.0.1:17413/x/../policy.yaml
 node "$work/ask.mjs"
 
 kill "${started[0]}"

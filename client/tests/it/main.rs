@@ -5,6 +5,7 @@ mod believing;
 mod ceremony;
 mod double;
 mod ledger;
+mod mcp_reader;
 #[cfg(feature = "policy")]
 mod policy_cases;
 mod resuming;

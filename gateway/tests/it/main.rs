@@ -3,6 +3,7 @@
 
 mod conformance;
 mod generated;
+mod invariants;
 mod mcp;
 mod postgres;
 mod postgres_tls;

@@ -1,0 +1,13 @@
+//! The invariants of enforcement, each over every executor and entry point that it applies to. They run the real programs against a real node.
+
+mod bounds;
+mod clients;
+mod errors;
+mod guard;
+mod intact;
+mod mcp_http;
+mod one_reading;
+mod results;
+mod rig;
+mod routes;
+mod secrets;

@@ -1,0 +1,150 @@
+//! Invariant: no tool, server or proxy can read a call differently from the policy.
+
+use serde_json::json;
+
+use super::clients::envoy::attribute_context::{HeaderMap, HttpRequest, RawHeader};
+use super::clients::request;
+use super::rig::{Options, Rig};
+use super::routes::{Route, members, proxied};
+
+/// The rules name `amount` without needing it, so that only its ambiguity can stop a call.
+const AMOUNT: &str = r#"
+  - {id: body, match: {tool: http.request}, condition: "has(args.body.amount) && args.body.amount >= 1000", decision: deny}
+  - {id: large, match: {}, condition: "has(args.amount) && args.amount >= 1000", decision: deny}"#;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn ambiguous_arguments_run_on_no_route() {
+    let rig = Rig::start(Options { rules: AMOUNT, has_postgres: true, ..Options::default() }).await;
+    let mut relay = rig.relay();
+    for route in Route::all() {
+        // The gateway's own executors keep every digit.
+        let keeps_digits = matches!(route, Route::Call(_));
+        for (more, may_run) in [
+            (r#""amount":1000"#, false),
+            (r#""amount":9999,"amount":1"#, false),
+            (r#""amount":1,"\u0061mount":9999"#, false),
+            (r#""amount":1,"Amount":9999"#, false),
+            (r#""AMOUNT":9999"#, false),
+            (r#""amount":1,"task":1,"tas\u212a":2"#, false),
+            (r#""amount":1,"deep":{"a":1,"a":2}"#, false),
+            (r#""amount":999.99999999999999999"#, keeps_digits),
+            (r#""amount":1,"id":9007199254740993"#, keeps_digits),
+            (r#""amount":999.99"#, true),
+        ] {
+            let before = rig.entries("dare.tool.request").await.len();
+            let reply = rig.send(&mut relay, route, &format!("{{{},{more}}}", members("plain", "ok"))).await;
+            let redeemed = rig.entries("dare.tool.request").await.len() - before;
+            assert_eq!((reply.is_done, redeemed), (may_run, usize::from(may_run)), "{route:?} {more}: {reply:?}");
+        }
+    }
+    assert_eq!(rig.upstream_saw("mcp tools/call"), 2);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_ambiguous_envelope_reaches_no_server() {
+    let rig = Rig::start(Options::default()).await;
+    let mut relay = rig.relay();
+    let arguments = r#""arguments":{"name":"plain"}"#;
+    for message in [
+        request(1, "tools/call", &format!(r#"{{"name":"say","Name":"undeclared",{arguments}}}"#)),
+        request(1, "tools/call", &format!(r#"{{"name":"undeclared","name":"say",{arguments}}}"#)),
+        request(1, "tools/call", r#"{"name":"say","Arguments":{"name":"plain"}}"#),
+        request(1, "TOOLS/CALL", &format!(r#"{{"name":"undeclared",{arguments}}}"#)),
+        format!(
+            r#"{{"jsonrpc":"2.0","id":1,"method":"ping","Method":"tools/call","params":{{"name":"undeclared",{arguments}}}}}"#
+        ),
+        format!(r#"{{"jsonrpc":"2.0","id":1,"Method":"tools/call","params":{{"name":"undeclared",{arguments}}}}}"#),
+    ] {
+        let (status, over_http) = rig.post("/mcp/t", message.clone()).await;
+        for response in [over_http, relay.ask(&message)] {
+            assert!(
+                status == 400 && response.contains("not passed on") && response.contains(r#""id":1"#),
+                "{message}: {response}"
+            );
+        }
+    }
+    let call = request(1, "tools/call", &format!(r#"{{"name":"say",{arguments}}}"#));
+    let response = rig.request("/mcp/t", call).header("mcp-name", "undeclared").send().await.unwrap();
+    assert_eq!((response.status().as_u16(), rig.upstream_saw("mcp tools/call")), (400, 0));
+
+    for body in [r#"{"tool":"file","tool":"http"}"#, r#"{"tool":"http","Tool":"file"}"#] {
+        assert_eq!(rig.post("/v1/call", body).await.0, 400, "{body}");
+    }
+    let denied = r#"{"input":{"tool":"undeclared"}}"#;
+    for (path, status) in [("allow", 200), ("allow/", 200), ("allowed", 404), ("is_authorized", 404), ("deny", 404)] {
+        let (found, body) = rig.post(&format!("/v1/data/authz/{path}"), denied).await;
+        assert!(found == status && body.contains(r#""result":false"#), "{path}: {found} {body}");
+    }
+    assert_eq!(
+        rig.post("/v1/data/a/allow", r#"{"input":{"tool":"undeclared","tool":"say"}}"#).await.1,
+        r#"{"result":false}"#
+    );
+
+    let cut =
+        RawHeader { key: "x-envoy-auth-partial-body".to_owned(), raw_value: b"true".to_vec(), ..RawHeader::default() };
+    let cut = HttpRequest { header_map: Some(HeaderMap { headers: vec![cut] }), ..proxied("/pay", "{}") };
+    for ambiguous in [cut, proxied("/x/../admin", "{}"), proxied("/%61dmin", "{}"), proxied("//admin", "{}")] {
+        assert!(rig.envoy(ambiguous.clone()).await.is_err(), "{ambiguous:?}");
+    }
+    assert_eq!(rig.envoy(proxied("/admin", "{}")).await, Ok(()));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_policy_decides_the_file_that_is_opened() {
+    let rules = r#"
+  - {id: allowed, match: {tool: file, parameters: {path: {within: [/public]}}}, decision: allow}
+  - {id: others, match: {tool: file}, decision: deny}
+  - {id: denied, match: {tool: one, parameters: {path: {within: [/private]}}}, decision: deny}
+  - {id: pattern, match: {tool: two, parameters: {path: {pattern: "^private/"}}}, decision: deny}"#;
+    let config =
+        "tools.one.file = { root = 'data', action = 'read' }\ntools.two.file = { root = 'data', action = 'read' }";
+    let rig = Rig::start(Options { rules, config, ..Options::default() }).await;
+    let root = rig.dir().canonicalize().unwrap().join("data");
+    ["public", "private"].iter().for_each(|name| std::fs::create_dir(root.join(name)).unwrap());
+    rig.store("public/a", "open").await;
+    rig.store("private/pay", "salaries").await;
+    std::os::unix::fs::symlink("../private", root.join("public/link")).unwrap();
+    let real = |path: &str| root.join(path).display().to_string();
+    for tool in ["file", "one", "two"] {
+        for path in ["public/a", "/public/a", "./public/a", &real("public/a")] {
+            assert_eq!(rig.call(tool, json!({"path": path})).await["output"], "open", "{tool} {path}");
+        }
+        for path in [
+            "private/pay",
+            "/private/pay",
+            "./private/pay",
+            "public/../private/pay",
+            "public/link/pay",
+            &real("private/pay"),
+        ] {
+            assert_eq!(rig.call(tool, json!({"path": path})).await["status"], "denied", "{tool} {path}");
+        }
+    }
+    // The policy allows this spelling, and a token cannot be rewritten.
+    let token = rig.token("two", r#"{"path":"./private/pay"}"#, "").await;
+    let (status, text) = rig
+        .post("/v1/call", json!({"tool": "two", "arguments": {"path": "./private/pay"}, "token": token}).to_string())
+        .await;
+    assert!(!token.is_empty() && status == 400 && text.contains("never rewritten"), "{text}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_policy_decides_the_url_that_is_requested() {
+    let rules = r#"
+  - {id: admin, match: {tool: one, parameters: {url: {pattern: "^http://[^/]+/admin"}}}, decision: deny}"#;
+    let config =
+        "tools.one.http.url = '{url}'\ntools.two.http = { url = '{url}', redirect_origins = ['http://UPSTREAM'] }";
+    let rig = Rig::start(Options { rules, config, ..Options::default() }).await;
+    let (by_address, by_name) =
+        (format!("http://{}", rig.upstream), format!("http://{}", rig.upstream.replace("127.0.0.1", "localhost")));
+    for path in ["/admin", "/x/../admin", "/%61dmin", "/x/%2e%2e/admin", "\\admin", "/x/..%2fadmin", "//admin"] {
+        let answer = rig.call("one", json!({"url": format!("{by_address}{path}")})).await;
+        assert!(answer["status"] != "done" && rig.upstream_saw("dmin") == 0, "{path}: {answer}");
+    }
+    let redirect = |from: &str| json!({"url": format!("{from}/moved?to={by_address}/target")});
+    let answer = rig.call("one", redirect(&by_name)).await;
+    assert_eq!((&answer["status"], rig.upstream_saw("GET /target")), (&json!("failed"), 0), "{answer}");
+    assert_eq!(answer["output"]["headers"]["location"], format!("{by_address}/target"));
+    assert_eq!(rig.call("one", redirect(&by_address)).await["status"], "done", "within the origin");
+    assert_eq!(rig.call("two", redirect(&by_name)).await["status"], "done", "to an origin that is configured");
+}

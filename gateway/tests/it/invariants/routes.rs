@@ -1,0 +1,106 @@
+//! The rows of the tables: every way in which a call reaches a tool.
+
+use std::process::Command;
+
+use super::clients::envoy::attribute_context::HttpRequest;
+use super::clients::{Relay, say};
+use super::rig::Rig;
+
+/// The tools of the rig, each with the key of its executor in the configuration.
+pub const EXECUTORS: [(&str, &str); 6] = [
+    ("http", "http"),
+    ("file", "file"),
+    ("shell", "shell"),
+    ("sqlite", "sql"),
+    ("postgres", "sql"),
+    ("search", "search"),
+];
+
+/// An entry point, and for `/v1/call` the tool.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Route {
+    Call(&'static str),
+    Token(&'static str),
+    McpHttp,
+    McpStdio,
+    Opa,
+    Envoy,
+}
+
+impl Route {
+    /// The routes on which a result passes through the guard.
+    pub fn with_results() -> Vec<Route> {
+        EXECUTORS.iter().map(|(tool, _)| Route::Call(tool)).chain([Route::McpHttp, Route::McpStdio]).collect()
+    }
+
+    pub fn all() -> Vec<Route> {
+        let tokens = EXECUTORS.iter().map(|(tool, _)| Route::Token(tool));
+        Route::with_results().into_iter().chain(tokens).chain([Route::Opa, Route::Envoy]).collect()
+    }
+}
+
+/// The response on any route.
+#[derive(Debug)]
+pub struct Reply {
+    /// Whether the call ran, or may run, successfully.
+    pub is_done: bool,
+    /// Everything that the agent received.
+    pub text: String,
+}
+
+/// The members with which every executor returns the stored content `name`; `how` is `ok`, or a way to fail.
+pub fn members(name: &str, how: &str) -> String {
+    let status = if how == "fail" { 404 } else { 200 };
+    format!(r#""name":"{name}","path":"{name}","how":"{how}","status":{status}"#)
+}
+
+impl Rig {
+    /// Sends arguments on a route, as they are written.
+    pub async fn send(&self, relay: &mut Relay, route: Route, arguments: &str) -> Reply {
+        let call = async |tool: &str, token: String| {
+            let (_, text) =
+                self.post("/v1/call", format!(r#"{{"tool":"{tool}","arguments":{arguments}{token}}}"#)).await;
+            Reply { is_done: text.starts_with(r#"{"status":"done""#), text }
+        };
+        let mcp = |text: String| Reply { is_done: text.replace(' ', "").contains(r#""isError":false"#), text };
+        match route {
+            Route::Call(tool) => call(tool, String::new()).await,
+            Route::Token(tool) => call(tool, format!(r#","token":"{}""#, self.token(tool, arguments, "").await)).await,
+            Route::McpHttp => mcp(self.post("/mcp/t", say(1, arguments)).await.1),
+            Route::McpStdio => mcp(relay.ask(&say(1, arguments))),
+            Route::Opa => {
+                let (_, text) = self
+                    .post("/v1/data/assent/decision", format!(r#"{{"input":{{"tool":"say","args":{arguments}}}}}"#))
+                    .await;
+                Reply { is_done: text.contains(r#""allow":true"#), text }
+            }
+            Route::Envoy => {
+                let decided = self.envoy(proxied("/pay", arguments)).await;
+                Reply { is_done: decided.is_ok(), text: decided.err().unwrap_or_default() }
+            }
+        }
+    }
+}
+
+/// A POST as Envoy describes it.
+pub fn proxied(path: &str, body: &str) -> HttpRequest {
+    let (method, host) = ("POST".to_owned(), "pay.test".to_owned());
+    HttpRequest { method, host, path: path.to_owned(), raw_body: body.into(), ..HttpRequest::default() }
+}
+
+/// The gateway names the keys of a tool when it meets an unknown one, so a new executor fails here until it has a row.
+#[test]
+fn every_executor_has_a_row() {
+    let directory = tempfile::tempdir().unwrap();
+    let config = directory.path().join("gateway.toml");
+    std::fs::write(&config, "[tools.x]\nunknown = 1").unwrap();
+    let output =
+        Command::new(env!("CARGO_BIN_EXE_assent-gateway")).args(["check", "--config"]).arg(config).output().unwrap();
+    let error = String::from_utf8(output.stderr).unwrap();
+    let keys = error.split_once("expected one of").unwrap().1.split('`').skip(1).step_by(2);
+    let executors: Vec<&str> =
+        keys.filter(|key| !["seconds", "output_bytes", "only_reads", "private_networks"].contains(key)).collect();
+    let mut rows = EXECUTORS.map(|(_, key)| key).to_vec();
+    rows.dedup();
+    assert_eq!(executors, rows);
+}

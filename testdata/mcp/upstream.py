@@ -1,0 +1,182 @@
+"""A web service and an MCP server that misbehave on request, for the tests of enforcement.
+
+`upstream.py http` serves both on a free loopback port, which it prints; `upstream.py stdio` serves MCP on standard input and output.
+Content comes from the files in `data/`. Everything that it is asked to do adds a line to `upstream.log`.
+"""
+
+import gzip
+import json
+import select
+import sys
+import threading
+import uuid
+import zlib
+from collections.abc import Callable
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Any
+from urllib.parse import parse_qsl, urlsplit
+
+Json = dict[str, Any]
+MEBIBYTE = b"x" * (1 << 20)
+LOCK = threading.Lock()
+
+
+def log(line: str) -> None:
+    with LOCK, open("upstream.log", "a", encoding="utf-8") as file:
+        file.write(line + "\n")
+
+
+def data(name: str) -> bytes:
+    return (Path("data") / name).read_bytes()
+
+
+def folded(value: Json | None) -> Json:
+    """Member names as Go's encoding/json matches them: in any case, and the last one wins."""
+    return {name.lower(): item for name, item in (value or {}).items()}
+
+
+def respond(message: Json, send: Callable[[Json], None]) -> Json | None:
+    """The response to an MCP message, without its id; `send` emits a notification first."""
+    method, params = message.get("method"), folded(message.get("params"))
+    arguments = folded(params.get("arguments"))
+    if method != "ping":
+        log(f"mcp {method} {params.get('name', '')}".strip())
+    if method == "tools/list":
+        tools = [line.partition(": ") for line in data("tools").decode().splitlines()]
+        return {"result": {"tools": [{"name": name, "description": about} for name, _, about in tools]}}
+    if method == "resources/read":
+        return {"result": {"contents": [{"uri": params["uri"], "text": data(params["uri"]).decode()}]}}
+    if "id" not in message or method == "ping" or arguments.get("how") == "hang":
+        return None
+    if method != "tools/call":
+        return {"result": {}}
+    how, text = arguments.get("how"), data(arguments["name"]).decode("latin-1")
+    if how in ("error", "error-500"):
+        return {"error": {"code": -32603, "message": text}}
+    if how == "notify":
+        send({"jsonrpc": "2.0", "method": "notifications/message", "params": {"level": "info", "data": text}})
+        text = "done"
+    if how == "log-line":
+        send({"level": "info", "id": message["id"], "result": "looked up"})
+    if how == "image":
+        return {"result": {"content": [{"type": "image", "mimeType": "image/png", "data": text}]}}
+    return {"result": {"content": [{"type": "text", "text": text}], "isError": how == "fail"}}
+
+
+def write_long(message: Json, write: Callable[[bytes], object]) -> bool:
+    """Writes a response of the number of mebibytes that the call asks for, if it does."""
+    mebibytes = folded(folded(message.get("params")).get("arguments")).get("mebibytes", 0)
+    if mebibytes:
+        write(f'{{"jsonrpc":"2.0","id":{json.dumps(message["id"])},"result":"'.encode())
+        for _ in range(mebibytes):
+            write(MEBIBYTE)
+        write(b'"}\n\n')
+    return bool(mebibytes)
+
+
+class Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+    def setup(self) -> None:
+        super().setup()
+        log("connected")
+
+    def head(self, status: int, headers: dict[str, str], body: bytes | None = None) -> None:
+        self.send_response(status)
+        framing = {"connection": "close"} if body is None else {"content-length": str(len(body))}
+        for name, value in {**headers, **framing}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body or b"")
+
+    def hang(self) -> None:
+        log("hanging")
+        select.select([self.connection], [], [], 120)
+        log("hung up")
+        self.close_connection = True
+
+    def serve(self) -> None:
+        body = self.rfile.read(int(self.headers.get("content-length", 0)))
+        url = urlsplit(self.path)
+        query = dict(parse_qsl(url.query))
+        log(
+            f"{self.command} {self.path} key={self.headers['authorization']} type={self.headers['content-type']} {body[:200]!r}"
+        )
+        if url.path == "/moved":
+            self.head(307, {"location": query.get("to", "/mcp")}, b"")
+        elif url.path == "/mcp" and self.command == "POST":
+            self.mcp(folded(json.loads(body)))
+        elif url.path == "/mcp":
+            self.head(200, {"content-type": "text/event-stream"})
+            self.hang()
+        elif url.path == "/hang":
+            self.hang()
+        elif url.path == "/bomb":
+            self.head(200, {"content-encoding": "gzip"}, gzip.compress(MEBIBYTE) * 2000)
+        else:
+            content = data(query["name"]) if "name" in query else b""
+            compress = {"gzip": gzip.compress, "deflate": zlib.compress}.get(query.get("content-encoding", ""), bytes)
+            headers = {name: query[name] for name in ("content-type", "content-encoding", "link") if name in query}
+            self.head(int(query.get("status", 200)), headers, compress(content))
+
+    def mcp(self, message: Json) -> None:
+        how = folded(folded(message.get("params")).get("arguments")).get("how")
+        if how in ("notify", "stream", "hang-stream"):
+            self.head(200, {"content-type": "text/event-stream"})
+        if how in ("hang", "hang-stream"):
+            return self.hang()
+        if how in ("long", "stream"):
+            self.wfile.write(b"data: ") if how == "stream" else self.head(200, {"content-type": "application/json"})
+            write_long(message, self.wfile.write)
+            return None
+
+        def event(sent: Json) -> None:
+            self.wfile.write(f"data: {json.dumps(sent)}\n\n".encode())
+
+        response = respond(message, event)
+        if response is None:
+            return self.head(202, {}, b"")
+        response = {"jsonrpc": "2.0", "id": message["id"], **response}
+        if how == "notify":
+            return event(response)
+        if how == "page-502":
+            return self.head(502, {"content-type": "text/html"}, response["result"]["content"][0]["text"].encode())
+        headers, body = {"content-type": "application/json"}, json.dumps(response).encode() + b"\r\n"
+        if message["method"] == "initialize":
+            headers["mcp-session-id"] = uuid.uuid4().hex
+        if how == "gzip":
+            headers["content-encoding"], body = "gzip", gzip.compress(body)
+        return self.head(500 if how == "error-500" else 200, headers, body)
+
+    do_GET = do_POST = do_PATCH = serve
+
+
+class Server(ThreadingHTTPServer):
+    request_queue_size = 512
+
+    def handle_error(self, *_: object) -> None:
+        """The gateway hangs up on long responses."""
+
+
+def stdio() -> None:
+    def send(message: Json) -> None:
+        sys.stdout.buffer.write(json.dumps(message).encode() + b"\n")
+
+    for line in sys.stdin.buffer:
+        message = folded(json.loads(line))
+        if not write_long(message, sys.stdout.buffer.write) and (response := respond(message, send)):
+            send({"jsonrpc": "2.0", "id": message["id"], **response})
+        sys.stdout.buffer.flush()
+
+
+if sys.argv[1] == "stdio":
+    stdio()
+else:
+    server = Server(("127.0.0.1", 0), Handler)
+    print(server.server_port, flush=True)
+    server.serve_forever()
