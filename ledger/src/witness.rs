@@ -101,7 +101,7 @@ pub enum WitnessRefusal {
     /// 409.
     #[error("the witness cosigned size {0} last")]
     OtherSize(TreeSize),
-    /// 409.
+    /// 422.
     #[error("the witness cosigned another root at size {0}")]
     OtherRoot(TreeSize),
     /// 422.

@@ -212,6 +212,17 @@ fn what_is_not_allowed_does_not_reach_the_server() {
 }
 
 #[test]
+fn a_missing_token_costs_no_other_one() {
+    let home = Home::new();
+    home.assent(&["local"]);
+    let approver = || std::fs::read(home.data().join("approver.token")).unwrap();
+    let before = approver();
+    std::fs::remove_file(home.data().join("agent.token")).unwrap();
+    home.assent(&["local"]);
+    assert_eq!(approver(), before);
+}
+
+#[test]
 fn many_that_start_at_once_share_one_node() {
     let home = Home::new();
     std::thread::scope(|scope| {

@@ -193,6 +193,8 @@ impl LocalNode {
             unless_there(client.register_principal(request, deadline()).await)?;
             // A token has its name only once its hash is registered.
             let (draft, token) = (self.path(&format!("{role}.token.new")), self.path(&format!("{role}.token")));
+            // An existing token may be registered already, and is never replaced.
+            let draft = if token.exists() { token.clone() } else { draft };
             if !draft.exists() {
                 files::write_secret(&draft, &files::hex_line(&*files::random()?))?;
             }
