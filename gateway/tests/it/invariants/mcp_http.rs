@@ -6,6 +6,7 @@ use super::rig::{Options, Rig, eventually};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_client_cancels_as_its_protocol_version_says() {
     let rig = Rig::start(Options::default()).await;
+    #[allow(clippy::async_yields_async, reason = "the test aborts or awaits the running call")]
     let start = async |how: &str, (name, value): (&str, &str)| {
         let (before, call) =
             (rig.upstream_saw("hanging"), rig.request("/mcp/t", say(1, &format!(r#"{{"how":"{how}"}}"#))));
