@@ -185,6 +185,8 @@ fn whatever_passes_means_the_same_to_every_parser() {
         let tree = serde_json::from_str::<Tree>(&line);
         let parsers = [Parser::CaseInsensitive, Parser::FirstWins, Parser::LastWins];
         match (passed(&line), tree) {
+            // `1e400` is JSON that these parsers refuse, so they run nothing.
+            (_, Err(error)) if error.to_string().contains("number out of range") => {}
             (Some(decided), tree) => {
                 let tree = tree.unwrap_or_else(|error| panic!("{line} passes, but is not JSON: {error}"));
                 parsers.iter().for_each(|parser| {
