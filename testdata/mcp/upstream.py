@@ -59,6 +59,9 @@ def respond(message: Json, send: Callable[[Json], None]) -> Json | None:
         text = "done"
     if how == "log-line":
         send({"level": "info", "id": message["id"], "result": "looked up"})
+    if how == "input":
+        question = {"method": "elicitation/create", "params": {"message": text}}
+        return {"result": {"resultType": "input_required", "inputRequests": {"q": question}, "requestState": "s"}}
     if how == "image":
         return {"result": {"content": [{"type": "image", "mimeType": "image/png", "data": text}]}}
     return {"result": {"content": [{"type": "text", "text": text}], "isError": how == "fail"}}

@@ -169,10 +169,13 @@ impl Mediator {
             Ok(shown) => shown,
             Err(error) => return error,
         };
-        if let Err(cause) = self.admit_input_requests(result.unwrap_or_default()).await {
-            return pending.error(&cause);
-        }
-        let is_redacted = pending.call.as_ref().is_some_and(|call| !call.permit.redaction.is_empty());
+        let more = match self.admit_input_requests(result.unwrap_or_default()).await {
+            Ok(more) => more,
+            Err(cause) => return pending.error(&cause),
+        };
+        let shown = more.shown(&shown).map_or(shown, |shown| shown.text);
+        let is_redacted =
+            !more.is_empty() || pending.call.as_ref().is_some_and(|call| !call.permit.redaction.is_empty());
         if is_redacted && is_task(output) {
             return pending.error(&format!("The result is withheld: {NO_TASK}."));
         }
@@ -234,10 +237,11 @@ impl Mediator {
         error
     }
 
-    /// A result that asks the model or the user for input passes only if the policy lets the server ask.
-    async fn admit_input_requests(&self, result: &str) -> Result<(), String> {
+    /// A result that asks the model or the user for input passes only if the policy lets the server ask. Returns the redaction of those requests.
+    async fn admit_input_requests(&self, result: &str) -> Result<Redaction, String> {
+        let mut redaction = Redaction::default();
         if !result.starts_with('{') {
-            return Ok(());
+            return Ok(redaction);
         }
         let withheld =
             |cause: &dyn std::fmt::Display| format!("The result is withheld, because it is ambiguous: {cause}.");
@@ -245,7 +249,7 @@ impl Mediator {
         let members = json::members(result).map_err(|error| withheld(&error))?;
         let Some((_, requests)) = members.iter().find(|(name, value)| name == "inputRequests" && value.get() != "null")
         else {
-            return Ok(());
+            return Ok(redaction);
         };
         json::check_duplicates(requests.get()).map_err(|error| withheld(&error))?;
         for (_, request) in json::members(requests.get()).map_err(|error| withheld(&error))? {
@@ -255,9 +259,11 @@ impl Mediator {
         }
         for (method, params) in inner_requests(result).into_iter().filter(|(method, _)| reaches_in(method)) {
             let passed = self.pass(&method_call(&method, params.as_deref())).await;
-            passed.map_err(|rejection| format!("The tool wants something first (`{method}`). {rejection}"))?;
+            redaction.extend(
+                &passed.map_err(|rejection| format!("The tool wants something first (`{method}`). {rejection}"))?,
+            );
         }
-        Ok(())
+        Ok(redaction)
     }
 
     /// Decides or records a server's request or notification, or an error that belongs to no request, and redacts it.

@@ -120,3 +120,18 @@ async fn an_error_page_taints_the_run_and_a_resource_is_recorded_in_it() {
     assert_eq!(rig.call("http", json!({"name": "plain", "status": 404})).await["status"], "failed");
     assert_eq!(rig.call("file", json!({"path": "plain"})).await["status"], "denied");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_request_for_input_is_redacted_as_its_own_decision_says() {
+    let rules = REDACT.replace("toolClass: tools", "tool: mcp/elicitation/create");
+    let rig = Rig::start(Options { rules: &rules, ..Options::default() }).await;
+    rig.store("card", &format!("charge {CARD}?")).await;
+    let mut relay = rig.relay();
+    for route in [Route::McpHttp, Route::McpStdio] {
+        let reply = rig.send(&mut relay, route, &format!("{{{}}}", members("card", "input"))).await;
+        assert!(
+            reply.text.contains("charge [redacted]?") && reply.text.contains("input_required"),
+            "{route:?}: {reply:?}"
+        );
+    }
+}

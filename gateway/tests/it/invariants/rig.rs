@@ -19,7 +19,7 @@ use crate::sql::secret;
 use crate::{Gateway, SUBJECT, TENANT, settle, until};
 
 /// The tools of the policy: one for each executor, those of the MCP server, and spare ones for single tests.
-const TOOLS: &str = "http file shell sqlite postgres search say Scan#20file http.request one two three four five six";
+const TOOLS: &str = "http file shell sqlite postgres search say Scan#20file http.request mcp/elicitation/create one two three four five six";
 /// Address space in KiB and processor seconds of each program under test.
 const ULIMIT: &str = "ulimit -c 0; ulimit -v 1500000; ulimit -t 300";
 /// How long anything may take before a test fails instead of hanging.
