@@ -14,6 +14,7 @@ mod envoy;
 mod error;
 mod gateway;
 mod idle;
+mod large;
 mod limited;
 mod listen;
 mod log;

@@ -10,6 +10,7 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::answer::refused;
 use crate::callers::Callers;
+use crate::large::Ticket;
 
 /// Longest request of `/v1/call` and of OPA's API: the longest arguments that the ledger takes, with a margin.
 pub const CALL_BYTES_MAX: usize = 512 << 10;
@@ -54,17 +55,23 @@ pub async fn json(callers: &Callers, headers: &HeaderMap, body: Body) -> Result<
         return Err(BadRequest::new("send `content-type: application/json`, and not from a web page"));
     }
     let subject = subject(callers, headers)?;
-    let text = String::from_utf8(bytes(body, CALL_BYTES_MAX).await?);
+    let text = String::from_utf8(bytes(body, CALL_BYTES_MAX, None).await?);
     let text = text.map_err(|_| BadRequest::new("the request is not UTF-8"))?;
     // PowerShell and Notepad write a byte order mark.
     Ok((subject, text.strip_prefix('\u{feff}').map(str::to_owned).unwrap_or(text)))
 }
 
 /// A body of at most `most` bytes. The rest of a longer one is read and discarded, because a client that cannot finish sending never sees the response.
-pub async fn bytes(mut body: Body, most: usize) -> Result<Vec<u8>, BadRequest> {
+pub async fn bytes(mut body: Body, most: usize, mut ticket: Option<&mut Ticket>) -> Result<Vec<u8>, BadRequest> {
     let (mut bytes, deadline) = (Some(Vec::new()), Instant::now() + BODY_TIMEOUT);
     let ended = loop {
-        match timeout_at(deadline, body.frame()).await {
+        let next = async {
+            if let Some(ticket) = &mut ticket {
+                ticket.resize(bytes.as_ref().map_or(0, Vec::len)).await;
+            }
+            body.frame().await
+        };
+        match timeout_at(deadline, next).await {
             Ok(Some(Ok(frame))) => {
                 let data = frame.into_data().unwrap_or_default();
                 bytes = bytes.filter(|bytes| bytes.len() + data.len() <= most);

@@ -9,6 +9,7 @@ use reqwest::{Response, StatusCode};
 
 use super::events::{Event, Events};
 use crate::error::Failure;
+use crate::large::Ticket;
 use crate::run::content;
 use crate::secrets::Secrets;
 use crate::web::body::Body;
@@ -27,11 +28,13 @@ pub struct Reply {
     events: Events,
     ready: VecDeque<Event>,
     secrets: Secrets,
+    /// Held until the caller comes back for the next message, or drops the reply.
+    ticket: Ticket,
 }
 
 impl Reply {
     /// Wraps a response.
-    pub fn new(response: Response, secrets: Secrets) -> Result<Reply, Failure> {
+    pub fn new(response: Response, secrets: Secrets, ticket: Ticket) -> Result<Reply, Failure> {
         let text = |value: &HeaderValue| secrets.scrub_text(&String::from_utf8_lossy(value.as_bytes())).into_owned();
         let content_type =
             response.headers().get(header::CONTENT_TYPE).map(text).unwrap_or_default().to_ascii_lowercase();
@@ -53,7 +56,16 @@ impl Reply {
                 "the response has the content encoding {coding}, which cannot be decoded"
             )));
         }
-        Ok(Reply { status, headers, content_type, body, events: Events::default(), ready: VecDeque::new(), secrets })
+        Ok(Reply {
+            status,
+            headers,
+            content_type,
+            body,
+            events: Events::default(),
+            ready: VecDeque::new(),
+            secrets,
+            ticket,
+        })
     }
 
     /// Whether it is a stream of messages.
@@ -74,6 +86,7 @@ impl Reply {
             if self.events.waiting() > MESSAGE_BYTES_MAX {
                 return Err(too_long());
             }
+            self.ticket.resize(self.events.waiting()).await;
             let Some(bytes) = self.body.next().await.map_err(Failure::unknown)? else { return Ok(None) };
             self.ready.extend(self.events.push(&bytes));
         }
@@ -81,7 +94,14 @@ impl Reply {
 
     /// The whole body of a response that is no stream.
     pub async fn whole(&mut self) -> Result<String, Failure> {
-        let bytes = self.body.whole(MESSAGE_BYTES_MAX).await.map_err(Failure::unknown)?;
+        let mut bytes = Vec::new();
+        while let Some(more) = self.body.next().await.map_err(Failure::unknown)? {
+            if bytes.len() + more.len() > MESSAGE_BYTES_MAX {
+                return Err(too_long());
+            }
+            self.ticket.resize(bytes.len() + more.len()).await;
+            bytes.extend_from_slice(&more);
+        }
         let text = content::decode(&bytes, content::charset(&self.content_type));
         Ok(self.cleaned(&text.ok_or_else(|| Failure::unknown("the response is not text in its charset"))?))
     }

@@ -34,8 +34,9 @@ pub async fn handle(
         .ok_or_else(|| BadRequest(StatusCode::NOT_FOUND, "this gateway has no MCP server of this name".to_owned()))?;
     let mut passed = headers::of_client(&headers);
     open_session(&gateway, (&server.name, &subject), &mut passed)?;
+    let mut ticket = server.large_requests.ticket();
     let message = match method {
-        Method::POST => match read_message(request::bytes(body, MESSAGE_BYTES_MAX).await?) {
+        Method::POST => match read_message(request::bytes(body, MESSAGE_BYTES_MAX, Some(&mut ticket)).await?) {
             Ok(message) => Some(message),
             Err(error) => return Ok(json_response(StatusCode::BAD_REQUEST, error)),
         },
@@ -62,7 +63,7 @@ pub async fn handle(
     let tracer = gateway.tracer.clone();
     // A separate task, so that a client that leaves does not leave its call unrecorded.
     tokio::spawn(async move {
-        let (_slot, running) = (slot, exchange.run(method, message));
+        let (_slot, _ticket, running) = (slot, ticket, exchange.run(method, message));
         match parent {
             Some(parent) => traced::serve(&tracer, parent, running).await,
             None => running.await,

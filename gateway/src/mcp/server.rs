@@ -20,6 +20,7 @@ use crate::arguments::Arguments;
 use crate::config::Config;
 use crate::config::tools::McpSettings;
 use crate::error::{Failure, GatewayError};
+use crate::large::LargeQueue;
 use crate::secrets::Secrets;
 use crate::setup::Setup;
 use crate::web::client::authority;
@@ -47,6 +48,9 @@ pub struct Server {
     pub catalog: Catalog,
     /// The requests that clients cancel. Without a session, one client's ids could be another's.
     pub cancellations: broadcast::Sender<(HeaderValue, Id)>,
+    /// The queue of its clients' large messages.
+    pub large_requests: LargeQueue,
+    large_replies: LargeQueue,
     service: Service,
     secrets: Secrets,
     /// One for each configured caller that has used the server.
@@ -84,6 +88,8 @@ impl Server {
             silence,
             catalog: Catalog::default(),
             cancellations: broadcast::Sender::new(CANCELLATIONS_AHEAD),
+            large_requests: LargeQueue::new(),
+            large_replies: LargeQueue::new(),
             service,
             secrets: secrets.clone(),
             mediators: Mutex::default(),
@@ -141,7 +147,7 @@ impl Server {
                         output: None,
                     });
                 }
-                _ => return Reply::new(response, self.secrets.clone()),
+                _ => return Reply::new(response, self.secrets.clone(), self.large_replies.ticket()),
             }
         }
         Err(format!("{} redirects more than {REDIRECTS_MAX} times", self.name).into())

@@ -65,6 +65,14 @@ async fn oversized_mcp_messages_fail_their_request_only() {
         let (_, response) = rig.post("/mcp/t", say(1, &json!({"how": how, "mebibytes": 160}).to_string())).await;
         assert!(response.contains("limit of 16777216 bytes"), "{how}: {response:.999}");
     }
+    // Ten times as many as the gateway holds at once, in each direction.
+    let (long, reply) = (bytes::Bytes::from(vec![b' '; 17 * MIB]), say(1, r#"{"how":"long","mebibytes":17}"#));
+    let both = (0..40).map(async |_| {
+        assert_eq!(rig.request("/mcp/t", "").body(long.clone()).send().await.unwrap().status(), 413);
+        assert!(rig.post("/mcp/t", reply.clone()).await.1.contains("limit of 16777216 bytes"));
+    });
+    futures::future::join_all(both).await;
+    assert!(rig.gateway.peak_memory_bytes() < 450_000_000);
     assert!(rig.post("/mcp/t", say(1, r#"{"name":"plain"}"#)).await.1.contains("hello"));
 
     let mut relay = rig.relay();
