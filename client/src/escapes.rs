@@ -4,6 +4,8 @@ use std::ops::Range;
 
 /// The characters at which an escape can start.
 const STARTS: [char; 5] = ['\\', '%', '&', '\u{1b}', '\0'];
+/// Layers of escapes that are undone, as in a URL within a URL within JSON.
+const LAYERS_MAX: usize = 3;
 /// Longest HTML reference or terminal sequence, in bytes.
 const SEQUENCE_BYTES_MAX: usize = 32;
 /// Longest run of backslashes in one escape: JSON nested four times.
@@ -102,21 +104,40 @@ pub fn unescaped(text: &str) -> Option<String> {
     Some(plain).filter(|plain| plain != text)
 }
 
-/// Replaces what `find` finds in the [`unescaped`] text, as ascending ranges; the rest keeps its escapes. `None` if it finds nothing.
-pub fn replace_escaped(text: &str, replacement: &str, find: impl FnOnce(&str) -> Vec<Range<usize>>) -> Option<String> {
-    let mut found = find(&unescaped(text)?).into_iter().filter(|range| !range.is_empty()).peekable();
-    found.peek()?;
-    let (mut replaced, mut position) = (String::new(), 0);
-    for (start, (length, character)) in units(text) {
-        while found.next_if(|range| range.end <= position).is_some() {}
-        match found.peek() {
-            Some(range) if range.start == position && character.is_some() => replaced.push_str(replacement),
-            Some(range) if range.start < position => {}
-            _ => replaced.push_str(text.get(start..start + length)?),
+/// The ascending, disjoint ranges of a text in which `find` finds something behind one to `layers` layers of escapes.
+fn find_escaped(text: &str, layers: usize, find: &impl Fn(&str) -> Vec<Range<usize>>) -> Vec<Range<usize>> {
+    let Some(plain) = Some(text).filter(|_| layers > 0).and_then(unescaped) else { return Vec::new() };
+    let mut found = [find(&plain), find_escaped(&plain, layers - 1, find)].concat();
+    found.retain(|range| !range.is_empty());
+    found.sort_unstable_by_key(|range| range.start);
+    // `position` is the offset in the unescaped text, and `end` that of the end of the match in which it is.
+    let (mut found, mut ranges, mut position, mut end) =
+        (found.into_iter().peekable(), Vec::<Range<usize>>::new(), 0, 0);
+    for (start, (length, character)) in units(text).filter(|(_, (_, character))| character.is_some()) {
+        if position >= end {
+            let Some(next) = found.peek() else { break };
+            ranges.extend(Some(start..start).filter(|_| next.start <= position));
+        }
+        while let Some(next) = found.next_if(|next| next.start <= position) {
+            end = end.max(next.end);
+        }
+        if let Some(range) = ranges.last_mut().filter(|_| position < end) {
+            range.end = start + length;
         }
         position += character.map_or(0, char::len_utf8);
     }
-    Some(replaced)
+    ranges
+}
+
+/// Replaces what `find` finds in the [`unescaped`] text, through up to three layers; the rest keeps its escapes. `None` if it finds nothing.
+pub fn replace_escaped(text: &str, replacement: &str, find: impl Fn(&str) -> Vec<Range<usize>>) -> Option<String> {
+    let (mut replaced, mut copied) = (String::new(), 0);
+    for range in Some(find_escaped(text, LAYERS_MAX, &find)).filter(|ranges| !ranges.is_empty())? {
+        replaced.push_str(text.get(copied..range.start).unwrap_or_default());
+        replaced.push_str(replacement);
+        copied = range.end;
+    }
+    Some(replaced + text.get(copied..).unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -130,6 +151,8 @@ mod tests {
             r"\u00fc\u0026\ud83d\ude00",
             r"\\u00FC&\\ud83d\\ude00",
             "%C3%bc%26%F0%9F%98%80",
+            "%25C3%25BC%2526%5Cud83d%5Cude00",
+            r"\u0026#252;&amp;amp;😀",
             "&#252;&amp;&#x1F600;",
             "ü\u{1b}[01;31m&\u{1b}[K😀",
             "ü\0&\0😀",
