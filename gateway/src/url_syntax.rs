@@ -33,6 +33,12 @@ fn decode(text: &str, decodes: impl Fn(u8) -> bool) -> String {
     decoded
 }
 
+/// A path, query or form with its escapes in upper case and with non-ASCII characters encoded. Clients differ in both, and no server does.
+pub fn with_uniform_escapes(text: &str) -> String {
+    let ascii: Vec<u8> = (0..=127).collect();
+    encode(&decode(text, |_| false), &ascii)
+}
+
 /// Encodes each `%` that starts no escape: decoding its neighbours could complete one.
 fn encode_stray_percent(text: &str) -> String {
     let is_escape =
@@ -70,12 +76,12 @@ pub fn check_path(path: &str, is_lenient: bool) -> Result<(), String> {
     Err(format!("the path is ambiguous: it {cause}"))
 }
 
-/// Checks that a query does not hide letters or digits from a policy's patterns.
+/// Checks that a query or form does not hide letters or digits from a policy's patterns.
 pub fn check_query(query: &str) -> Result<(), String> {
     if decode(query, |byte| byte.is_ascii_alphanumeric()) == decode(query, |_| false) && !query.contains('#') {
         return Ok(());
     }
-    Err("the query is ambiguous: it has a #, or percent-encodes a letter or digit".to_owned())
+    Err("the query or form is ambiguous: it has a #, or percent-encodes a letter or digit".to_owned())
 }
 
 /// Parses an `http` or `https` URL without user name or password. Errors do not quote it, since it may contain a key.

@@ -177,7 +177,10 @@ impl Guard {
         let run = receipt.and_then(|receipt| Some(EntryView::parse(receipt.leaf.as_bytes()).ok()?.run_id?.to_string()));
         permit.run = run.unwrap_or(permit.run);
         if !scope.run.is_empty() && scope.run != permit.run {
-            let cause = format!("its token was issued in the run {}, not in {}", permit.run, scope.run);
+            let cause = format!(
+                "its token was issued in the run {}, not in {}. The token is spent; request a new one",
+                permit.run, scope.run
+            );
             return Err(self.abandon(&permit, &cause).await);
         }
         Ok(permit)

@@ -7,10 +7,11 @@ use serde_json::value::RawValue;
 use crate::address::split_port;
 use crate::run::content;
 use crate::run::invocation::raw;
-use crate::url_syntax::{check_path, check_query};
+use crate::url_syntax::{check_path, check_query, with_uniform_escapes};
 
 /// The header by which Envoy reports whether it has cut the body.
 const PARTIAL: &str = "x-envoy-auth-partial-body";
+const FORM: &str = "application/x-www-form-urlencoded";
 /// Headers by which frameworks replace the method or the path.
 const OVERRIDES: [&str; 5] =
     ["x-http-method-override", "x-http-method", "x-method-override", "x-original-url", "x-rewrite-url"];
@@ -67,7 +68,7 @@ impl ProxiedRequest {
         if !matches!((self.method.as_str(), path), ("CONNECT", "") | ("OPTIONS", "*")) {
             check_path(path, leniency.paths)?;
         }
-        check_query(query)?;
+        let (path, query) = (&with_uniform_escapes(path), &parameters(query)?);
         let (host, port) = split_port(&self.host);
         let is_plain = |c: char| matches!(c, 'a'..='z' | '0'..='9' | '.' | '-' | '_' | ':');
         if !host.chars().all(is_plain)
@@ -120,15 +121,23 @@ impl ProxiedRequest {
         let text = core::str::from_utf8(&self.body).ok();
         let Some(text) = text.filter(|text| json::is_valid(text)) else {
             // Lenient parsers read the first value and ignore the rest, or accept comments and NaN.
-            let start = String::from_utf8_lossy(self.body.get(..64).unwrap_or(&self.body)).replace('\0', "");
-            let resembles_json = start
-                .trim_start_matches(|c: char| c.is_whitespace() || "\u{feff}\u{fffd}".contains(c))
-                .starts_with('{');
+            let is_padding = |c: &char| c.is_whitespace() || "\0\u{feff}\u{fffd}".contains(*c);
+            let resembles_json =
+                String::from_utf8_lossy(&self.body).chars().filter(|c| !is_padding(c)).take(2).eq(['{', '"']);
             let is_json_lines = ["ndjson", "jsonl", "json-seq"].iter().any(|kind| media_type.contains(kind));
             if !is_json_lines && (media_type.contains("json") || resembles_json) {
-                return Err("the body is not valid JSON in UTF-8".to_owned());
+                return Err(
+                    "the body is declared as JSON or starts like a JSON object, but is not valid JSON in UTF-8"
+                        .to_owned(),
+                );
             }
-            return Ok(text.map_or_else(|| content::base64(&self.body), |text| raw(&text)));
+            return match (text, media_type == FORM) {
+                // Unlike in a URL, a # in a form ends nothing.
+                (Some(form), true) => Ok(raw(&parameters(&form.replace('#', "%23"))?)),
+                (None, true) => Err("the form is not UTF-8".to_owned()),
+                (Some(text), false) => Ok(raw(&text)),
+                (None, false) => Ok(content::base64(&self.body)),
+            };
         };
         if media_type.contains("form") && text.contains('=') {
             return Err("the body is JSON, but its content type makes it a form".to_owned());
@@ -136,6 +145,15 @@ impl ProxiedRequest {
         json::check_unambiguous(text).map_err(|ambiguity| format!("the body is ambiguous: {ambiguity}"))?;
         serde_json::from_str(text).map_err(|error| error.to_string())
     }
+}
+
+/// A query or form as the policy sees it.
+fn parameters(text: &str) -> Result<String, String> {
+    check_query(text)?;
+    if url::form_urlencoded::parse(text.as_bytes()).any(|(name, _)| name.eq_ignore_ascii_case("_method")) {
+        return Err("the parameter _method would change what the request means".to_owned());
+    }
+    Ok(with_uniform_escapes(text))
 }
 
 #[cfg(test)]
@@ -161,10 +179,21 @@ mod tests {
             request(&[(PARTIAL, "false")], r#"{"amount": 7.50}"#).arguments(Leniency::default()).unwrap(),
             expected
         );
-        for (content_type, body) in
-            [("application/x-www-form-urlencoded", "a=1&b=2"), ("application/x-ndjson", "{}\n{}\n")]
-        {
+        for (content_type, body) in [
+            ("application/x-www-form-urlencoded", "a=1&b=2"),
+            ("application/x-ndjson", "{}\n{}\n"),
+            ("application/graphql", "{ user { id } }"),
+        ] {
             assert!(request(&[("content-type", content_type)], body).arguments(Leniency::default()).is_ok());
+        }
+    }
+
+    #[test]
+    fn the_policy_sees_one_spelling_of_an_accent() {
+        for target in ["/l%C3%B6hne?%C3%B6", "/l%c3%b6hne?%c3%B6", "/löhne?ö"] {
+            let arguments =
+                ProxiedRequest { target: target.to_owned(), ..request(&[], "") }.arguments(Leniency::default());
+            assert!(arguments.unwrap().ends_with(r#""path":"/l%C3%B6hne","query":"%C3%B6"}"#), "{target}");
         }
     }
 
@@ -182,7 +211,9 @@ mod tests {
             request(&[("content-type", "application/x-www-form-urlencoded")], r#"{"n":1,"x":"&n=9&"}"#),
             request(&[("X-HTTP-Method-Override", "DELETE")], "{}"),
             request(&[], r#"{"n":9} trailing"#),
-            request(&[], "\u{feff}{}"),
+            request(&[], "\u{feff}{\"n\":9}"),
+            request(&[("content-type", FORM)], "t=%66orbidden"),
+            request(&[("content-type", FORM)], "a=1&%5Fmethod=DELETE"),
             request(&[], r#"{"n":1,"N":9}"#),
             ProxiedRequest { size: 9, ..plain.clone() },
             ProxiedRequest { host: "PAY.example".to_owned(), ..plain.clone() },
