@@ -8,7 +8,6 @@ import contextlib
 import dataclasses
 import functools
 import http.server
-import itertools
 import json
 import os
 import re
@@ -155,10 +154,6 @@ url = "{url}"
         if done.returncode:
             raise SystemExit(f"the client ended with {done.returncode}: see {log.name}")
         got: Json = json.loads(VARIES.sub("…", done.stdout))
-        if server.http and client == "python":
-            # This client opens its stream while it sends `initialized`. What the server announces in response arrives only if the stream wins that race.
-            announcement = {"method": "notifications/tools/list_changed"}
-            got["events"] = list(itertools.dropwhile(lambda event: event == announcement, got["events"]))
         return got
 
     def compare(self, client: str, server: Server, name: str) -> None:

@@ -7,7 +7,9 @@ import time
 from typing import Any
 
 import anyio
+import httpx2
 from mcp import Client, MCPError, StdioServerParameters, types
+from mcp.client.streamable_http import streamable_http_client
 from pydantic import BaseModel
 
 Json = dict[str, Any]
@@ -16,6 +18,22 @@ events: list[Json] = []
 
 def plain(value: Any) -> Any:
     return value.model_dump(mode="json", by_alias=True, exclude_none=True) if isinstance(value, BaseModel) else value
+
+
+def http_transport(url: str) -> Any:
+    """Sends `initialized` only once the event stream is open. The library does both concurrently, and may then miss the first notifications."""
+    is_open = asyncio.Event()
+
+    async def before(request: httpx2.Request) -> None:
+        if b"notifications/initialized" in request.content:
+            await asyncio.wait_for(is_open.wait(), 30)
+
+    async def after(response: httpx2.Response) -> None:
+        if response.request.method == "GET":
+            is_open.set()
+
+    hooks: Json = {"request": [before], "response": [after]}
+    return streamable_http_client(url, http_client=httpx2.AsyncClient(event_hooks=hooks, timeout=300))
 
 
 class Session:
@@ -41,7 +59,7 @@ class Session:
             return types.ElicitResult(action="accept", content={"name": "Zoë"})
 
         self.client = Client(
-            server["url"] if "url" in server else StdioServerParameters(**server),
+            http_transport(server["url"]) if "url" in server else StdioServerParameters(**server),
             message_handler=note,
             list_roots_callback=list_roots,
             sampling_callback=sample,
