@@ -88,6 +88,9 @@ struct RestoreArgs {
     /// Folder for what the root key has to sign.
     #[arg(long, value_name = "DIR", default_value = "restored")]
     out: PathBuf,
+    /// Also print the text to sign, each line prefixed with `lineage:`, for containers that files cannot be copied from.
+    #[arg(long, conflicts_with = "lineage")]
+    print_lineage: bool,
     /// The lineage that the root key has signed. With it the node can be started.
     #[arg(long, value_name = "FILE")]
     lineage: Option<PathBuf>,
@@ -207,6 +210,10 @@ async fn restore(args: &RestoreArgs) -> Result<(), String> {
         lineage.display(),
         identity.display()
     );
+    if args.print_lineage {
+        let text = std::fs::read_to_string(&lineage).map_err(|e| format!("{}: {e}", lineage.display()))?;
+        text.lines().for_each(|line| println!("lineage:{line}"));
+    }
     Ok(())
 }
 
