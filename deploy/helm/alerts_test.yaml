@@ -105,3 +105,30 @@ tests:
               description: >-
                 After that no other node and no client talks to it. Write a new certificate over the old one, or find out why it is not renewed
                 (`kubectl describe certificate`); no restart is needed.
+
+  - name: a node is cut off, beside one that is scraped a moment later and an idle ledger
+    interval: 1m
+    input_series:
+      - {series: 'assent_raft_applied_index{job="fleet", instance="a"}', values: 100+100x30}
+      - {series: 'assent_raft_applied_index{job="fleet", instance="b"}', values: 50+100x30}
+      - {series: 'assent_raft_applied_index{job="fleet", instance="c"}', values: 100+100x10 1100x19}
+      - {series: 'assent_raft_applied_index{job="idle", instance="d"}', values: 7x30}
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 10m
+        exp_samples: []
+      - expr: count(ALERTS{alertstate="firing"}) by (alertname, instance)
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{alertname="AssentNodeCutOff", instance="c"}', value: 1}
+
+  - name: one disk has a day left, another one months
+    interval: 1m
+    input_series:
+      - {series: 'assent_disk_free_bytes{job="fleet", instance="a"}', values: 15000000000-10000000x120}
+      - {series: 'assent_disk_free_bytes{job="fleet", instance="b"}', values: 15000000000-100000x120}
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"}) by (alertname, instance)
+        eval_time: 90m
+        exp_samples:
+          - {labels: '{alertname="AssentDiskFilling", instance="a"}', value: 1}

@@ -44,6 +44,7 @@ ALL: Values = {
     "anchor": {"claim": "worm"},
     "backup": {"claim": "backups"},
     "settings": {
+        "backup": {"copy_hours": 6},
         "limits": {"disk_reserve_bytes": 1073741824},
         "raft": {"election_ms_min": 1000, "election_ms_max": 2000},
     },

@@ -16,7 +16,7 @@ image:
   # Names of secrets, such as [registry].
   pullSecrets: []
 
-# Nodes: 3 or 5, each with a vote. Take nodes out of the cluster before you lower it.
+# Nodes: 3 or 5, each with a vote. Take nodes out of the cluster before you lower it. 0 stops all of them and keeps their volumes.
 replicas: 3
 
 # The first pods, which begin the cluster; stays what it was at the installation, whatever replicas is.
@@ -72,9 +72,19 @@ anchor:
 # An existing service account for the pods, which your cloud ties to a role for the bucket.
 serviceAccount: ""
 
-# An existing claim with ReadWriteMany for backups. Default: no backups.
+# An existing claim with ReadWriteMany for backups. Default: no backups. Its settings go into settings.backup, such as {copy_hours: 6}.
 backup:
   claim: ""
+
+# Restores the ledger after a majority of the volumes is lost. Needs replicas: 0; docs/guides/kubernetes.md has the steps.
+restore:
+  enabled: false
+  # The lineage that the first job printed, signed with the root key. Setting it starts the second job.
+  lineage: ""
+  # The claim of a surviving node, such as data-fleet-2, to restore from. Default: the backup.
+  fromClaim: ""
+  # The number of the pod that gets the restored ledger.
+  node: 0
 
 # More of the node's configuration, by its tables, such as {limits: {connections_max: 8192}, raft: {election_ms_min: 1000}}.
 settings: {}
@@ -115,6 +125,18 @@ priorityClassName: ""
 podAnnotations: {}
 podLabels: {}
 
+# Added to the pods of the nodes and of a restore, in the form that Kubernetes has for each.
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
+initContainers: []
+
+# Fields that replace the chart's, which meet the restricted Pod Security Standard with user and group 65532. null removes a field, such as
+# {runAsUser: null, runAsGroup: null, fsGroup: null} on OpenShift. Files on existing volumes keep their owner when runAsUser changes.
+podSecurityContext: {}
+securityContext: {}
+
 # Who reaches the nodes; the other nodes always do. Lists of peers as in a NetworkPolicy; an empty one admits everybody.
 networkPolicy:
   enabled: true
@@ -125,6 +147,8 @@ networkPolicy:
     - namespaceSelector: {}
   # What nodes may reach besides each other and DNS: rules as in a NetworkPolicy.
   egress: []
+  # Also opens the port of the collector, of each witness and time authority, and of the bucket's endpoint, unless a rule in egress names it.
+  configured: true
 
 # For the Prometheus operator, and for Grafana's sidecar.
 monitoring:

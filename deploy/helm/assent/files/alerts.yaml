@@ -30,6 +30,20 @@ groups:
             Of three nodes the ledger survives the loss of one: this is it. Its log says why it ended. A node whose disk is lost is
             replaced by a new one, never restored from a backup.
 
+      - alert: AssentNodeCutOff
+        # Compared with where the others were two minutes ago, so that the moments of the scrapes do not matter.
+        expr: |
+          assent_raft_applied_index < on (cluster, namespace, job) group_left ()
+            max by (cluster, namespace, job) (assent_raft_applied_index offset 2m)
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: The node {{ $labels.instance }} of {{ $labels.job }} runs, but does not follow the others.
+          description: >-
+            It is cut off or minutes behind, and does not count towards a majority. Check /health/ready on it, the network between the
+            nodes and their certificates. A new node is behind until it has its copy of the ledger.
+
       - alert: AssentHeld
         # A node without entries waits for its ledger to be created, or for a copy of it.
         expr: assent_held == 1 and assent_entries > 0
@@ -62,6 +76,16 @@ groups:
           summary: The node {{ $labels.instance }} needs a newer release.
           description: >-
             A newer release wrote what is committed, and this node cannot apply it. Give it the release that the other nodes run.
+
+      - alert: AssentDiskFilling
+        expr: predict_linear(assent_disk_free_bytes[6h], 4 * 86400) < 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The disk of {{ $labels.instance }} will be full within four days.
+          description: >-
+            That is at the rate of the last six hours. Enlarge the volumes of all nodes: they fill at the same rate.
 
       - alert: AssentDiskFull
         expr: assent_disk_full == 1

@@ -13,11 +13,30 @@
 {{- if not $v.keys.secret }}
 {{- fail "keys.secret is missing: make the keys once with `assent keys log --out log.key` and `openssl rand -hex 32 > storage.key`, then a secret with `kubectl create secret generic assent-keys --from-file log.key --from-file storage.key`, and name it here" }}
 {{- end }}
-{{- if lt (int $v.replicas) (int $v.founders) }}
+{{- if and $v.replicas (lt (int $v.replicas) (int $v.founders)) }}
 {{- fail (printf "replicas is %d, but founders is %d: the cluster begins when all of its founders are there" (int $v.replicas) (int $v.founders)) }}
 {{- end }}
-{{- if eq (mod (int $v.replicas) 2) 0 }}
+{{- if and $v.replicas (eq (mod (int $v.replicas) 2) 0) }}
 {{- fail (printf "replicas is %d: an even number of nodes survives no more losses than one node less; set 3 or 5" (int $v.replicas)) }}
+{{- end }}
+{{- if and $v.settings.backup (not $v.backup.claim) }}
+{{- fail "settings.backup is set, but there are no backups: name a claim with ReadWriteMany in backup.claim" }}
+{{- end }}
+{{- if ($v.restore).enabled }}
+{{- if $v.replicas }}
+{{- fail "restore.enabled needs replicas: 0, because no node may run during a restore; docs/guides/kubernetes.md has the steps" }}
+{{- end }}
+{{- if not (or $v.backup.claim $v.restore.fromClaim) }}
+{{- fail "there is nothing to restore from: set backup.claim, or name a surviving node's claim in restore.fromClaim" }}
+{{- end }}
+{{- if ge (int $v.restore.node) (int $v.founders) }}
+{{- fail "restore.node must be below founders: the other nodes look for the ledger among the founders" }}
+{{- end }}
+{{- if eq ($v.restore.fromClaim | default "") (printf "data-%s-%d" (include "assent.name" .) (int $v.restore.node)) }}
+{{- fail "restore.fromClaim is the claim to restore into: choose another pod with restore.node" }}
+{{- end }}
+{{- else if ($v.restore).lineage }}
+{{- fail "restore.lineage is set without restore.enabled: set both to finish a restore, and neither afterwards" }}
 {{- end }}
 {{- if and $v.certificates.certManager $v.certificates.secret }}
 {{- fail "certificates.certManager and certificates.secret are both set: the nodes have one certificate, so unset one of them" }}

@@ -65,8 +65,11 @@ certificate = "time-authority-{{ $index }}.pem"
 
 [backup]
 directory = "/backups"
+{{- range $key, $value := .Values.settings.backup }}
+{{ $key }} = {{ include "assent.toml" $value }}
 {{- end }}
-{{- range $table, $keys := .Values.settings }}
+{{- end }}
+{{- range $table, $keys := omit .Values.settings "backup" }}
 
 [{{ $table }}]
 {{- range $key, $value := $keys }}

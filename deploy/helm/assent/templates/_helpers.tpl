@@ -33,7 +33,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version | replace "+" "_" }}
 {{- end }}
 
 {{/* What the restricted level of the Pod Security Standards asks for, as the image is made. */}}
-{{- define "assent.podSecurity" -}}
+{{- define "assent.podSecurityDefaults" -}}
 runAsNonRoot: true
 runAsUser: 65532
 runAsGroup: 65532
@@ -44,11 +44,28 @@ seccompProfile:
   type: RuntimeDefault
 {{- end }}
 
-{{- define "assent.containerSecurity" -}}
+{{- define "assent.containerSecurityDefaults" -}}
 allowPrivilegeEscalation: false
 readOnlyRootFilesystem: true
 capabilities:
   drop: [ALL]
+{{- end }}
+
+{{- define "assent.podSecurity" -}}
+{{ include "assent.overridden" (list (include "assent.podSecurityDefaults" .) .Values.podSecurityContext) }}
+{{- end }}
+
+{{- define "assent.containerSecurity" -}}
+{{ include "assent.overridden" (list (include "assent.containerSecurityDefaults" .) .Values.securityContext) }}
+{{- end }}
+
+{{/* Defaults with fields replaced, or removed by null. They are not in values.yaml, since `helm upgrade --reuse-values` would drop them. */}}
+{{- define "assent.overridden" -}}
+{{- $fields := first . | fromYaml -}}
+{{- range $key, $value := last . -}}
+{{- if kindIs "invalid" $value }}{{ $_ := unset $fields $key }}{{ else }}{{ $_ := set $fields $key $value }}{{ end -}}
+{{- end -}}
+{{ toYaml $fields }}
 {{- end }}
 
 {{/* A value as TOML has it. Helm's own toToml writes whole numbers as 5000.0, which the node refuses. */}}

@@ -17,7 +17,7 @@ spec:
     rotationPolicy: Always
   usages: [digital signature, server auth, client auth]
   uris:
-    {{- range $index := until (int .Values.replicas) }}
+    {{- range $index := until (int (max .Values.replicas .Values.founders)) }}
     - spiffe://assent/node/{{ $name }}-{{ $index }}
     {{- end }}
   dnsNames:

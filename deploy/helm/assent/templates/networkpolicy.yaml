@@ -41,17 +41,5 @@ spec:
       ports:
         - port: grpc
         - port: peer
-    # DNS. Some clusters' servers listen on 5353, and a policy sees the port behind the service.
-    - ports:
-        - port: 53
-          protocol: UDP
-        - port: 53
-          protocol: TCP
-        - port: 5353
-          protocol: UDP
-        - port: 5353
-          protocol: TCP
-    {{- with .Values.networkPolicy.egress }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "assent.egress" . | nindent 4 }}
 {{- end }}

@@ -34,31 +34,9 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      {{- with .Values.serviceAccount }}
-      serviceAccountName: {{ . | quote }}
-      {{- end }}
-      automountServiceAccountToken: false
-      # The variables that it would add are named after services, and the node reads variables that begin with ASSENT_.
-      enableServiceLinks: false
+      {{- include "assent.pod" . | trim | nindent 6 }}
       # A node that stops hands over, then answers what is under way.
       terminationGracePeriodSeconds: 60
-      {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
-      {{- end }}
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . }}
-        {{- end }}
-      {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
       topologySpreadConstraints:
         {{- range $key, $when := dict "kubernetes.io/hostname" .Values.spread.hosts "topology.kubernetes.io/zone" .Values.spread.zones }}
         - topologyKey: {{ $key }}
@@ -80,20 +58,12 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
-            {{- with .Values.log }}
-            - name: ASSENT_LOG
-              value: {{ . | quote }}
+            {{- with include "assent.env" . | trim }}
+            {{- . | nindent 12 }}
             {{- end }}
-            {{- if .Values.anchor.ca }}
-            - name: SSL_CERT_FILE
-              value: /etc/assent/anchor-ca.pem
-            - name: SSL_CERT_DIR
-              value: /etc/ssl/certs
-            {{- end }}
-          {{- with .Values.anchor.credentialsSecret }}
+          {{- with include "assent.envFrom" . | trim }}
           envFrom:
-            - secretRef:
-                name: {{ . | quote }}
+            {{- . | nindent 12 }}
           {{- end }}
           ports:
             - name: grpc
@@ -135,61 +105,14 @@ spec:
           securityContext:
             {{- include "assent.containerSecurity" . | nindent 12 }}
           volumeMounts:
-            - name: data
-              mountPath: /data
-            {{- if not .Values.anchor.url }}
-            - name: anchors
-              mountPath: /anchors
-            {{- end }}
-            {{- if .Values.backup.claim }}
-            - name: backups
-              mountPath: /backups
-            {{- end }}
-            - name: config
-              mountPath: /etc/assent
-              readOnly: true
-            - name: keys
-              mountPath: /keys
-              readOnly: true
-            - name: certificates
-              mountPath: /certificates
-              readOnly: true
+            {{- include "assent.mounts" . | trim | nindent 12 }}
       volumes:
-        {{- if not .Values.anchor.url }}
-        - name: anchors
-          persistentVolumeClaim:
-            claimName: {{ .Values.anchor.claim | default (printf "%s-anchors" $name) }}
-        {{- end }}
-        {{- with .Values.backup.claim }}
-        - name: backups
-          persistentVolumeClaim:
-            claimName: {{ . }}
-        {{- end }}
-        - name: config
-          configMap:
-            name: {{ $name }}
-        - name: keys
-          secret:
-            secretName: {{ .Values.keys.secret }}
-            # Read by the process's group and by nobody else. Whatever else the secret has stays outside.
-            defaultMode: 0440
-            items:
-              {{- range concat (list "log.key" "storage.key") .Values.keys.earlier }}
-              - key: {{ . }}
-                path: {{ . }}
-              {{- end }}
-        - name: certificates
-          secret:
-            secretName: {{ include "assent.certificate" . }}
-            defaultMode: 0440
+        {{- include "assent.volumes" . | trim | nindent 8 }}
   volumeClaimTemplates:
-    - metadata:
+    # The API server adds apiVersion and kind; without them here, tools such as Argo CD report a difference forever.
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.data.storageClass }}
-        storageClassName: {{ . }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ .Values.data.size }}
+        {{- include "assent.claim" . | trim | nindent 8 }}

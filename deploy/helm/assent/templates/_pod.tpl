@@ -1,0 +1,126 @@
+{{/* What the pods of the nodes and of a restore have in common. */}}
+
+{{- define "assent.pod" -}}
+{{- with .Values.serviceAccount }}
+serviceAccountName: {{ . | quote }}
+{{- end }}
+automountServiceAccountToken: false
+# The variables that it would add are named after services, and the node reads variables that begin with ASSENT_.
+enableServiceLinks: false
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ . }}
+{{- end }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ . }}
+  {{- end }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.initContainers }}
+initContainers:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{- define "assent.env" -}}
+{{- with .Values.log }}
+- name: ASSENT_LOG
+  value: {{ . | quote }}
+{{- end }}
+{{- if .Values.anchor.ca }}
+- name: SSL_CERT_FILE
+  value: /etc/assent/anchor-ca.pem
+- name: SSL_CERT_DIR
+  value: /etc/ssl/certs
+{{- end }}
+{{- with .Values.extraEnv }}
+{{- toYaml . | nindent 0 }}
+{{- end }}
+{{- end }}
+
+{{- define "assent.envFrom" -}}
+{{- with .Values.anchor.credentialsSecret }}
+- secretRef:
+    name: {{ . | quote }}
+{{- end }}
+{{- with .Values.extraEnvFrom }}
+{{- toYaml . | nindent 0 }}
+{{- end }}
+{{- end }}
+
+{{- define "assent.mounts" -}}
+- name: data
+  mountPath: /data
+{{- if not .Values.anchor.url }}
+- name: anchors
+  mountPath: /anchors
+{{- end }}
+{{- if .Values.backup.claim }}
+- name: backups
+  mountPath: /backups
+{{- end }}
+- name: config
+  mountPath: /etc/assent
+  readOnly: true
+- name: keys
+  mountPath: /keys
+  readOnly: true
+- name: certificates
+  mountPath: /certificates
+  readOnly: true
+{{- with .Values.extraVolumeMounts }}
+{{- toYaml . | nindent 0 }}
+{{- end }}
+{{- end }}
+
+{{- define "assent.volumes" -}}
+{{- $name := include "assent.name" . -}}
+{{- if not .Values.anchor.url }}
+- name: anchors
+  persistentVolumeClaim:
+    claimName: {{ .Values.anchor.claim | default (printf "%s-anchors" $name) }}
+{{- end }}
+{{- with .Values.backup.claim }}
+- name: backups
+  persistentVolumeClaim:
+    claimName: {{ . }}
+{{- end }}
+- name: config
+  configMap:
+    name: {{ $name }}
+- name: keys
+  secret:
+    secretName: {{ .Values.keys.secret }}
+    # Read by the process's group and by nobody else. Whatever else the secret has stays outside.
+    defaultMode: 0440
+    items:
+      {{- range concat (list "log.key" "storage.key") .Values.keys.earlier }}
+      - key: {{ . }}
+        path: {{ . }}
+      {{- end }}
+- name: certificates
+  secret:
+    secretName: {{ include "assent.certificate" . }}
+    defaultMode: 0440
+{{- with .Values.extraVolumes }}
+{{- toYaml . | nindent 0 }}
+{{- end }}
+{{- end }}
+
+{{- define "assent.claim" -}}
+accessModes: [ReadWriteOnce]
+{{- with .Values.data.storageClass }}
+storageClassName: {{ . }}
+{{- end }}
+resources:
+  requests:
+    storage: {{ .Values.data.size }}
+{{- end }}

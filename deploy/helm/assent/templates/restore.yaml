@@ -1,0 +1,118 @@
+{{- if (.Values.restore).enabled -}}
+{{- $name := include "assent.name" . -}}
+{{- $restore := .Values.restore -}}
+{{- $pod := printf "%s-%d" $name (int $restore.node) -}}
+{{- $labels := dict "app.kubernetes.io/name" "assent" "app.kubernetes.io/instance" $name "app.kubernetes.io/component" "restore" -}}
+# The StatefulSet finds this claim by its name, and it outlives the restore.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: data-{{ $pod }}
+  labels:
+    {{- include "assent.selector" . | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+spec:
+  {{- include "assent.claim" . | trim | nindent 2 }}
+{{- with $restore.lineage }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-lineage
+  labels:
+    {{- include "assent.labels" $ | nindent 4 }}
+data:
+  signed: {{ toJson . }}
+{{- end }}
+---
+# First NAME-restore fills the volume and prints the lineage; then NAME-lineage puts the signed one into the archive.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-{{ empty $restore.lineage | ternary "restore" "lineage" }}
+  labels:
+    {{- include "assent.labels" . | nindent 4 }}
+spec:
+  # Each attempt makes another node identity, so there must be only one log to take the lineage from.
+  backoffLimit: 0
+  template:
+    metadata:
+      labels:
+        {{- merge (dict) $labels .Values.podLabels | toYaml | nindent 8 }}
+      {{- with .Values.podAnnotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      restartPolicy: Never
+      {{- include "assent.pod" . | trim | nindent 6 }}
+      securityContext:
+        {{- include "assent.podSecurity" . | nindent 8 }}
+      containers:
+        - name: assentd
+          image: {{ include "assent.image" . }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          args:
+            - restore
+            - --config=/etc/assent/assentd.toml
+            {{- if $restore.lineage }}
+            - --lineage=/restore/signed
+            {{- else }}
+            - --from={{ empty $restore.fromClaim | ternary "/backups" "/restore/ledger" }}
+            - --out=/data/restored
+            - --print-lineage
+            {{- end }}
+          env:
+            - name: POD_NAME
+              value: {{ $pod }}
+            {{- with include "assent.env" . | trim }}
+            {{- . | nindent 12 }}
+            {{- end }}
+          {{- with include "assent.envFrom" . | trim }}
+          envFrom:
+            {{- . | nindent 12 }}
+          {{- end }}
+          resources:
+            {{- toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            {{- include "assent.containerSecurity" . | nindent 12 }}
+          volumeMounts:
+            {{- include "assent.mounts" . | trim | nindent 12 }}
+            {{- if or $restore.lineage $restore.fromClaim }}
+            - name: restore
+              mountPath: /restore
+            {{- end }}
+      volumes:
+        - name: data
+          persistentVolumeClaim:
+            claimName: data-{{ $pod }}
+        {{- include "assent.volumes" . | trim | nindent 8 }}
+        {{- if $restore.lineage }}
+        - name: restore
+          configMap:
+            name: {{ $name }}-lineage
+        {{- else if $restore.fromClaim }}
+        - name: restore
+          persistentVolumeClaim:
+            claimName: {{ $restore.fromClaim }}
+        {{- end }}
+{{- if .Values.networkPolicy.enabled }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}-restore
+  labels:
+    {{- include "assent.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- toYaml $labels | nindent 6 }}
+  policyTypes: [Ingress, Egress]
+  egress:
+    {{- include "assent.egress" . | nindent 4 }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,138 @@
+"""Restores, egress, and what an operator adds to the pods."""
+
+from __future__ import annotations
+
+import unittest
+from typing import Any
+
+import kubernetes_validate
+from helm_python.errors import HelmError
+
+from chart import ALL, BUCKET, NAME, NEEDED, Values, merged, notes, one, render
+
+RESTORE: Values = {"replicas": 0, "restore": {"enabled": True}}
+SIGNED = "a lineage\n\n— root c2lnbmVk\n"
+EXTRAS: Values = {
+    "extraEnv": [{"name": "HTTPS_PROXY", "value": "http://proxy:3128"}],
+    "extraEnvFrom": [{"configMapRef": {"name": "more"}}],
+    "extraVolumes": [{"name": "kms", "emptyDir": {}}],
+    "extraVolumeMounts": [{"name": "kms", "mountPath": "/kms"}],
+    "initContainers": [{"name": "fetch", "image": "fetch"}],
+    "podSecurityContext": {"runAsUser": 1000, "fsGroup": None},
+    "securityContext": {"readOnlyRootFilesystem": False},
+}
+
+
+def pod(values: Values, kind: str = "StatefulSet", name: str = NAME) -> Any:
+    return one(render(values), kind, name)["spec"]["template"]["spec"]
+
+
+def egress(values: Values) -> Any:
+    """The rules after those for the other nodes and DNS."""
+    return one(render(values), "NetworkPolicy")["spec"]["egress"][2:]
+
+
+def port(number: int, cidr: str = "") -> Values:
+    return {"ports": [{"port": number}], **({"to": [{"ipBlock": {"cidr": cidr}}]} if cidr else {})}
+
+
+class Restore(unittest.TestCase):
+    def test_kubernetes_knows_every_field(self) -> None:
+        for more in ({}, {"lineage": SIGNED}, {"fromClaim": "data-fleet-2"}):
+            for manifest in render(merged(merged({**BUCKET, **EXTRAS}, RESTORE), {"restore": more})):
+                if manifest["kind"] in ("Job", "PersistentVolumeClaim", "NetworkPolicy", "StatefulSet"):
+                    kubernetes_validate.validate(manifest, "1.30", strict=True)
+
+    def test_the_first_job_fills_the_claim_that_the_node_will_use(self) -> None:
+        values = merged(ALL, RESTORE)
+        manifests = render(values)
+        claim = one(manifests, "PersistentVolumeClaim", "data-fleet-0")
+        self.assertEqual(claim["spec"], one(manifests, "StatefulSet")["spec"]["volumeClaimTemplates"][0]["spec"])
+        self.assertEqual(claim["metadata"]["annotations"]["helm.sh/resource-policy"], "keep")
+        job = pod(values, "Job", "fleet-restore")
+        self.assertIn({"name": "data", "persistentVolumeClaim": {"claimName": "data-fleet-0"}}, job["volumes"])
+        self.assertIn("--from=/backups", job["containers"][0]["args"])
+        self.assertIn("job/fleet-restore", notes(values, is_upgrade=True))
+
+    def test_the_second_job_gets_the_signed_text_unchanged(self) -> None:
+        manifests = render(merged(merged(ALL, RESTORE), {"restore": {"lineage": SIGNED}}))
+        self.assertEqual([m["metadata"]["name"] for m in manifests if m["kind"] == "Job"], ["fleet-lineage"])
+        self.assertEqual(one(manifests, "ConfigMap", "fleet-lineage")["data"], {"signed": SIGNED})
+
+    def test_a_surviving_volume_needs_no_backup(self) -> None:
+        values = merged(merged(NEEDED, RESTORE), {"restore": {"fromClaim": "data-fleet-0", "node": 1}})
+        job = pod(values, "Job", "fleet-restore")
+        self.assertIn({"name": "restore", "persistentVolumeClaim": {"claimName": "data-fleet-0"}}, job["volumes"])
+        self.assertIn("--from=/restore/ledger", job["containers"][0]["args"])
+        self.assertEqual(job["containers"][0]["env"], [{"name": "POD_NAME", "value": "fleet-1"}])
+
+    def test_the_job_reaches_the_bucket(self) -> None:
+        policy = one(render(merged(BUCKET, RESTORE)), "NetworkPolicy", "fleet-restore")
+        self.assertEqual(policy["spec"]["egress"][1:], egress(BUCKET))
+
+    def test_what_cannot_work_is_refused(self) -> None:
+        restore = merged(ALL, RESTORE)
+        for values, words in (
+            (merged(restore, {"replicas": 3}), "needs replicas: 0"),
+            (merged(NEEDED, RESTORE), "nothing to restore from"),
+            (merged(restore, {"restore": {"node": 3}}), "below founders"),
+            (merged(restore, {"restore": {"fromClaim": "data-fleet-0"}}), "restore.node"),
+            (merged(ALL, {"restore": {"lineage": SIGNED}}), "without restore.enabled"),
+            (merged(NEEDED, {"settings": {"backup": {"copy_hours": 6}}}), "backup.claim"),
+            (merged(ALL, {"settings": {"backup": {"directory": "/tmp"}}}), "directory"),
+        ):
+            with self.subTest(words=words), self.assertRaisesRegex(HelmError, words):
+                render(values)
+
+
+class Nodes(unittest.TestCase):
+    def test_stopped_nodes_keep_their_certificate(self) -> None:
+        stopped = render(merged(NEEDED, {"replicas": 0}))
+        self.assertEqual(one(stopped, "StatefulSet")["spec"]["replicas"], 0)
+        self.assertEqual(one(stopped, "Certificate", "fleet-tls"), one(render(NEEDED), "Certificate", "fleet-tls"))
+
+    def test_backup_settings_join_the_charts_table(self) -> None:
+        config = one(render(ALL), "ConfigMap")["data"]["assentd.toml"]
+        self.assertEqual(config.count("[backup]"), 1)
+        self.assertIn('[backup]\ndirectory = "/backups"\ncopy_hours = 6\n', config)
+
+    def test_the_claim_template_is_as_the_api_server_stores_it(self) -> None:
+        [claim] = one(render(NEEDED), "StatefulSet")["spec"]["volumeClaimTemplates"]
+        self.assertEqual((claim["apiVersion"], claim["kind"]), ("v1", "PersistentVolumeClaim"))
+
+    def test_additions_reach_nodes_and_jobs(self) -> None:
+        values = merged({**BUCKET, **EXTRAS}, RESTORE)
+        for spec in (pod(values), pod(values, "Job", "fleet-restore")):
+            [container] = spec["containers"]
+            self.assertEqual(container["env"][-1:], EXTRAS["extraEnv"])
+            self.assertEqual(container["envFrom"], [{"secretRef": {"name": "bucket"}}, *EXTRAS["extraEnvFrom"]])
+            self.assertEqual(container["volumeMounts"][-1:], EXTRAS["extraVolumeMounts"])
+            self.assertEqual(spec["volumes"][-1:], EXTRAS["extraVolumes"])
+            self.assertEqual(spec["initContainers"], EXTRAS["initContainers"])
+            self.assertEqual(spec["securityContext"]["runAsUser"], 1000)
+            self.assertNotIn("fsGroup", spec["securityContext"])
+            self.assertTrue(spec["securityContext"]["runAsNonRoot"])
+            self.assertFalse(container["securityContext"]["readOnlyRootFilesystem"])
+            self.assertEqual(container["securityContext"]["capabilities"], {"drop": ["ALL"]})
+
+
+class Egress(unittest.TestCase):
+    def test_the_collector_is_reachable(self) -> None:
+        self.assertEqual(egress(NEEDED), [])
+        for url, rule in (
+            ("http://otel.observability:4317", port(4317)),
+            ("https://otel.example/", port(443)),
+            ("http://192.0.2.7:4317", port(4317, "192.0.2.7/32")),
+            ("http://[2001:db8::7]", port(80, "2001:db8::7/128")),
+        ):
+            self.assertEqual(egress(merged(NEEDED, {"settings": {"telemetry": {"otlp": url}}})), [rule])
+
+    def test_the_archives_destinations_are_reachable(self) -> None:
+        values = merged(BUCKET, {"anchor": {"url": "s3://books?endpoint=http://minio:9000&region=x"}})
+        self.assertEqual(egress(values), [*ALL["networkPolicy"]["egress"], port(443), port(9000)])
+
+    def test_an_operators_rule_is_not_widened(self) -> None:
+        narrow = port(443, "192.0.2.0/24")
+        for policy in ({"egress": [narrow]}, {"egress": [{"to": narrow["to"]}]}, {"configured": False}):
+            values = merged(BUCKET, {"networkPolicy": policy})
+            self.assertEqual(egress(values), values["networkPolicy"]["egress"])
