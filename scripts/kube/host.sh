@@ -51,7 +51,9 @@ keep() { # log, program, arguments
 }
 
 control() {
-    local node pid
+    # Go names the program after its module.
+    local node pid etcd=$programs/server
+    [[ -e $etcd ]] || etcd=$programs/etcd
     ip link add lan type bridge
     ip address add "$HOSTS.1/24" dev lan
     ip link set lan up
@@ -67,7 +69,7 @@ control() {
     done
 
     # Nothing here has to survive the machine.
-    keep "$folder/etcd.log" "$programs/server" --data-dir "$folder/etcd" --unsafe-no-fsync
+    keep "$folder/etcd.log" "$etcd" --data-dir "$folder/etcd" --unsafe-no-fsync
     keep "$folder/apiserver.log" "$programs/kube-apiserver" --etcd-servers http://127.0.0.1:2379 --advertise-address "$HOSTS.1" \
         --tls-cert-file "$folder/tls.crt" --tls-private-key-file "$folder/tls.key" --token-auth-file "$folder/tokens" \
         --kubelet-preferred-address-types InternalIP --authorization-mode RBAC --service-cluster-ip-range "$SERVICES" \

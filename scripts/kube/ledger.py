@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 from pathlib import Path
 from typing import Any
@@ -12,6 +13,7 @@ from cluster import HERE, Cluster, Failure, run, until
 ROOT = HERE.parents[1]
 CHART = ROOT / "deploy/helm/assent"
 FLEET = ROOT / "examples/fleet"
+GUIDE = ROOT / "docs/guides/kubernetes.md"
 NODES, NODES_MAX = 3, 5
 
 
@@ -25,6 +27,7 @@ class Ledger:
         self.pods = [f"{name}-{number}" for number in range(NODES)]
         self.service = f"{name}.{name}.svc.cluster.local"
         self._peers = f"{name}-peers.{name}.svc.cluster.local"
+        self._values: dict[str, Any] = {}
 
     # --- Keys and certificates ----------------------------------------------------------------------------------------------------------
 
@@ -89,11 +92,36 @@ class Ledger:
             "anchor": {"storageClass": "shared"},
             # The machine is shared by all hosts of the cluster.
             "resources": {"requests": {"cpu": "100m", "memory": "256Mi"}, "limits": {"memory": "2Gi"}},
+            **self._values,
             **more,
         }
-        file = self.folder / "values.json"
+        file = self.folder / "values.yaml"
         file.write_text(json.dumps(values))
         self.cluster.run("helm", command, self.name, CHART, "--namespace", self.name, "--values", file, *options)
+
+    def keep_backups(self) -> None:
+        """Makes a claim for backups, which the release uses from its next installation or upgrade on."""
+        room = {"requests": {"storage": "1Gi"}}
+        spec = {"storageClassName": "shared", "accessModes": ["ReadWriteMany"], "resources": room}
+        metadata = {"name": "backups", "namespace": self.name}
+        self.cluster.apply({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec})
+        self._values = {"backup": {"claim": "backups"}, "settings": {"backup": {"copy_hours": 6}}}
+
+    def follow_guide(self, heading: str) -> None:
+        """Runs the commands of a section of the guide, unchanged, in a directory with the files that they name."""
+        section = GUIDE.read_text().partition(f"\n## {heading}\n")[2].partition("\n##")[0]
+        commands = "".join(re.findall(r"(?ms)^```sh\n(.*?)^```", section))
+        if not commands:
+            raise Failure(f"{GUIDE} has no commands under {heading}")
+        desk = self.folder / heading.lower()
+        desk.mkdir()
+        (desk / "deploy").symlink_to(ROOT / "deploy")
+        for file in (self.folder / "values.yaml", self.folder / "keys/root.key", self.cluster.folder / "kubeconfig"):
+            shutil.copy(file, desk)
+        before = 'cd "$1"; export KUBECONFIG=$1/kubeconfig PATH=$2:$PATH ASSENT_CONFIG=$3; exec >commands.log\n'
+        before += f"kubectl config set-context --current --namespace {self.name}\n"
+        shell = ("timeout", "15m", "bash", "-euxo", "pipefail", "-c", before + commands, "guide")
+        self.cluster.run(*shell, desk, self.programs, self.folder / "client.toml")
 
     def uninstall(self) -> None:
         self.cluster.run("helm", "uninstall", self.name, "--namespace", self.name, "--wait")

@@ -11,6 +11,7 @@ against the archive; what is printed is how long nobody got an answer meanwhile.
 from __future__ import annotations
 
 import json
+import shutil
 import signal
 import subprocess
 import sys
@@ -113,6 +114,7 @@ class Scenario:
     def install(self) -> None:
         with self.step("install"):
             self.ledger.prepare()
+            self.ledger.keep_backups()
             self.ledger.helm("install", self.image)
             self.ledger.found(self.ledger.identities())
             self.ledger.rolled_out()
@@ -179,6 +181,24 @@ class Scenario:
             self.ledger.helm("install", self.image)
             self.ledger.rolled_out()
 
+    def restore(self) -> None:
+        """Call it at rest: what was acknowledged in the last second before such a loss may be missing from the backup."""
+        with self.step("lose all three volumes, and restore as the guide says"):
+            ledger = self.ledger
+            before = ledger.nodes()
+            volumes = [ledger.volume(f"data-{pod}") for pod in ledger.pods]
+            for volume in volumes:
+                shutil.rmtree((volume / "ledger").rename(volume / "lost"), ignore_errors=True)
+            ledger.kubectl("delete", "pod", *ledger.pods, "--grace-period=1")
+            ledger.follow_guide("Restore")
+            after = ledger.nodes()
+            if {node["node"] for node in before} & {node["node"] for node in after}:
+                raise Failure("a node has survived the loss of its volume")
+            if sum(node["role"] != "learner" for node in after) != len(ledger.pods):
+                raise Failure(f"not all three nodes vote: {after}")
+            if max(int(node["size"]) for node in after) <= int(before[0]["size"]):
+                raise Failure(f"the restored ledger is shorter than the lost one: {after}")
+
 
 def run(cluster: Cluster, image: Path, programs: Path, first: Path, first_programs: Path) -> None:
     cluster.up(image, first)
@@ -201,6 +221,10 @@ def run(cluster: Cluster, image: Path, programs: Path, first: Path, first_progra
     fleet.rest()
     fleet.reinstall()
     fleet.go_on()
+    fleet.rest()
+    fleet.restore()
+    fleet.go_on()
+    fleet.lose_the_leader()
     fleet.rest()
 
 

@@ -6,7 +6,8 @@
 # FOLDER gets all of its state, and `FOLDER/run`, which runs a command where the cluster's names and addresses hold: `FOLDER/run kubectl get
 # nodes`. Its network leads nowhere else, so images come from archives such as `make image` writes; for a cluster that runs, this only loads
 # them. `down.sh FOLDER` ends it all. HOSTS says how many nodes there are, 4 unless it is set. Needs root, and Go when the programs have to
-# be built first. KUBE_PROGRAMS names a folder that has them already: the tools of go.mod, with etcd as `server`, and coredns.
+# be built first. KUBE_PROGRAMS names a folder that has them already: the tools of go.mod and coredns, as conda-forge has
+# them (docs/testing.md).
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
