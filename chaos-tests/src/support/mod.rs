@@ -13,6 +13,7 @@ pub mod raw_client;
 pub mod real_cluster;
 pub mod sim_cluster;
 pub mod sim_network;
+pub mod stalled_disk;
 pub mod test_node;
 pub mod torn_database;
 pub mod transfer;
