@@ -1,7 +1,7 @@
 //! The network of a cluster in one process: messages are encoded, carried by a function call, decoded, and lost where a
-//! link is cut.
+//! node is unplugged.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::sync::{Arc, Mutex};
 
@@ -35,7 +35,6 @@ pub struct Socket {
 #[derive(Default)]
 struct Board {
     sockets: BTreeMap<u64, Socket>,
-    cut: BTreeSet<(u64, u64)>,
 }
 
 /// All the cluster's links.
@@ -54,21 +53,9 @@ impl Switchboard {
         drop(sockets);
     }
 
-    /// Cuts or mends both directions between two nodes.
-    pub fn set_link(&self, a: u64, b: u64, up: bool) {
-        let cut = &mut self.0.lock().unwrap().cut;
-        for link in [(a, b), (b, a)] {
-            if up {
-                cut.remove(&link)
-            } else {
-                cut.insert(link)
-            };
-        }
-    }
-
     fn reach(&self, from: u64, to: u64) -> Rpc<Socket> {
         let board = self.0.lock().unwrap();
-        let socket = board.sockets.get(&to).filter(|_| !board.cut.contains(&(from, to)));
+        let socket = board.sockets.get(&to);
         socket.cloned().ok_or_else(|| unreachable(format!("no link from {from} to {to}")))
     }
 
