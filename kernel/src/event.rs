@@ -16,7 +16,7 @@ mod orchestration;
 mod parts;
 mod payload;
 mod plain;
-
+mod recovery;
 mod run;
 mod signal;
 
@@ -49,6 +49,7 @@ pub use payload::{
     JUSTIFICATION_ROLE, MESSAGE_ROLE, MODIFIED_ROLE, OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, PAYLOAD_ROLES, PayloadIntent,
     QUERY_ROLE, REPLACEMENT_ROLE, SALT_ROLE, STEP_ROLE, VALUE_ROLE,
 };
+pub use recovery::{LedgerRestored, OperatorRecovered};
 pub use run::{RunModeChanged, RunStep, TaintAttached};
 pub use signal::SignalReported;
 
@@ -182,6 +183,8 @@ event_bodies! {
         SignalReported(SignalReported),
         RetentionSet(RetentionSet),
         StorageChecked(StorageChecked),
+        OperatorRecovered(OperatorRecovered),
+        LedgerRestored(LedgerRestored),
     }
     others {
         LedgerCreated(LedgerCreated),

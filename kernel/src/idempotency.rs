@@ -3,13 +3,20 @@
 //! Rows are kept by the minute of the id's own time. What leaves the window takes whole minutes with it and moves the window's
 //! start up, so that an id is either remembered or refused. Rows follow from the committed commands and not from the leaves,
 //! which must not give away a digest of what was asked: this is the one part of the state that replaying leaves cannot rebuild.
+//!
+//! From kernel version 12 on the last ten minutes are never forgotten; `shares` decides who is refused when they alone fill the window.
+
+mod shares;
 
 use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::{Seq, TenantId, Time};
 
-use crate::command::{Command, RequestId};
-use crate::limits::{REQUEST_BUCKET_SECONDS, REQUEST_FUTURE_SECONDS, REQUEST_WINDOW_SECONDS, REQUESTS_MAX};
+use crate::command::{Command, RequestId, Role};
+use crate::limits::{
+    REQUEST_BUCKET_SECONDS, REQUEST_FUTURE_SECONDS, REQUEST_KEPT_SECONDS, REQUEST_WINDOW_SECONDS, REQUESTS_MAX,
+};
 use crate::refusal::Refusal;
+use crate::rules::{Rules, version_in_force};
 use crate::state::keys::{DecidedRecord, RequestBucketRecord, RequestRecord, RequestWindowRecord, RuledRecord};
 use crate::state::{Record, StateKey, StateRead, StateWrite};
 
@@ -25,18 +32,28 @@ pub fn request_key(tenant: &TenantId, principal: String, id: RequestId) -> State
     StateKey::Request(bucket_of(id.time()), tenant.clone(), id, principal)
 }
 
-/// What an earlier command with this request id came to. Errors: the id is outside the window, or its content was another.
+/// What an earlier command with this request id came to. Errors: the id is outside the window, its content was another, or
+/// it is new and the window is full.
 pub fn lookup(state: &impl StateRead, command: &Command, now: Time) -> Result<Option<RequestRecord>, Refusal> {
     let time = command.request_id.time();
     if time.0 > now.0.saturating_add(REQUEST_FUTURE_SECONDS * MICROS) {
         return Err(Refusal::RequestIdInFuture);
     }
-    if time < window_start(now) || bucket_of(time) < window(state).oldest {
+    if time < window_start(now) {
         return Err(Refusal::RequestIdTooOld);
+    }
+    let window = window(state);
+    if bucket_of(time) < window.oldest {
+        // An earlier version may have moved the window past the present. Its start never moves back, or a forgotten request could be decided
+        // twice. The nodes' commands are safe to repeat, because each is checked against the state.
+        let passes = command.caller.role == Role::Node && keeps_recent(state);
+        return if passes { Ok(None) } else { Err(Refusal::RequestIdTooOld) };
     }
     let key = request_key(&command.caller.tenant, command.principal(), command.request_id);
     let found = state.get(&key);
-    let Some(Record::Request(row)) = found.as_deref() else { return Ok(None) };
+    let Some(Record::Request(row)) = found.as_deref() else {
+        return shares::admit(state, command, &window, first_kept(now)).map(|()| None);
+    };
     if row.content == command.content_hash() { Ok(Some(row.clone())) } else { Err(Refusal::RequestIdReused) }
 }
 
@@ -78,6 +95,12 @@ fn remember_capped(
     let mut window = window(state);
     forget_before(state, &mut window, bucket_of(window_start(now)));
     let bucket = bucket_of(command.request_id.time());
+    let keeps_recent = keeps_recent(state);
+    if keeps_recent && bucket < window.oldest {
+        // A node's command that `lookup` let pass: nothing would ever remove its row.
+        state.put(StateKey::RequestWindow, Record::RequestWindow(window));
+        return;
+    }
     let bucket_key = StateKey::RequestBucket(bucket);
     let mut summary = match state.get(&bucket_key).as_deref() {
         Some(Record::RequestBucket(summary)) => summary.clone(),
@@ -88,11 +111,15 @@ fn remember_capped(
     let row = Record::Request(RequestRecord { content, first_seq, count, order: summary.count, decided, ruled });
     summary.digest = chain_digest(&summary.digest, &key.encode(), &row.encode());
     summary.count += 1;
+    if keeps_recent {
+        shares::count(state, &command.caller.tenant, bucket, summary.count);
+    }
     state.put(key, row);
     state.put(bucket_key, Record::RequestBucket(summary));
     window.newest = window.newest.max(bucket);
     window.count += 1;
-    while window.count > max && window.oldest <= window.newest {
+    let kept = if keeps_recent { first_kept(now) } else { u64::MAX };
+    while window.count > max && window.oldest <= window.newest && window.oldest < kept {
         let next = window.oldest + 1;
         forget_before(state, &mut window, next);
     }
@@ -111,6 +138,15 @@ fn window(state: &impl StateRead) -> RequestWindowRecord {
     }
 }
 
+fn keeps_recent(state: &impl StateRead) -> bool {
+    Rules::of(version_in_force(state)).recent_requests_are_kept
+}
+
+/// The first bucket that is kept however full the window is.
+const fn first_kept(now: Time) -> u64 {
+    bucket_of(Time(now.0.saturating_sub(REQUEST_KEPT_SECONDS * MICROS)))
+}
+
 const fn window_start(now: Time) -> Time {
     Time(now.0.saturating_sub(REQUEST_WINDOW_SECONDS * MICROS))
 }
@@ -123,6 +159,7 @@ fn forget_before(state: &mut impl StateWrite, window: &mut RequestWindowRecord, 
             window.count = window.count.saturating_sub(summary.count);
             state.delete(key);
             state.drop_requests(old);
+            shares::forget(state, old);
         }
     }
     window.oldest = window.oldest.max(bucket);

@@ -162,6 +162,14 @@ pub const REQUEST_FUTURE_SECONDS: u64 = 5 * 60;
 pub const REQUEST_BUCKET_SECONDS: u64 = 60;
 /// Most request ids that are remembered; beyond it the oldest buckets go and the window's start moves up.
 pub const REQUESTS_MAX: u64 = 4_000_000;
+/// How long a request id is remembered even beyond `REQUESTS_MAX`, in seconds.
+pub const REQUEST_KEPT_SECONDS: u64 = 10 * 60;
+/// Number of ids in one bucket beyond which they are counted by tenant. A tenant with fewer counted ids is never refused.
+pub const REQUEST_SHARE_MIN: u64 = REQUESTS_MAX / 64;
+/// Most tenants whose ids are counted in one bucket.
+pub const REQUEST_SHARES_MAX: usize = 16;
+/// Most operators that the state lists as possible successors of an operator that revokes itself.
+pub const OPERATORS_LISTED_MAX: usize = 64;
 
 /// How long after its end a run is remembered, in microseconds: everything that was bound to it has ended by then.
 pub const CLOSED_RUN_MICROS: u64 = 30 * 24 * 3_600 * 1_000_000;
@@ -187,4 +195,9 @@ const _: () = assert!(NAME_BYTES_MAX <= ledger::ID_BYTES_MAX);
 const _: () = assert!(NAME_BYTES_MAX <= ledger::CONTENT_TYPE_BYTES_MAX);
 const _: () = assert!(SUBJECT_BYTES_MAX <= ledger::ACTOR_BYTES_MAX);
 const _: () = assert!(REQUEST_WINDOW_SECONDS.is_multiple_of(REQUEST_BUCKET_SECONDS));
+// Most ids of a full window are counted by tenant.
+const _: () = assert!(
+    ((REQUEST_KEPT_SECONDS + REQUEST_FUTURE_SECONDS) / REQUEST_BUCKET_SECONDS + 1) * REQUEST_SHARE_MIN
+        <= REQUESTS_MAX / 4
+);
 const _: () = assert!(GENESIS_ENDORSEMENTS_MAX <= KEY_EVENTS_MAX);

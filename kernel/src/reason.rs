@@ -77,9 +77,9 @@ reason_codes! {
     TokenExpired = 172, "TOKEN_EXPIRED", "the decision's token has expired";
     RequestMismatch = 173, "REQUEST_MISMATCH", "what is to be executed is not the request that was decided";
     AudienceMismatch = 174, "AUDIENCE_MISMATCH", "the token was issued for another enforcement point";
-    TokenVoid = 175, "TOKEN_VOID", "a run mode, a revocation or a kill switch has voided the token since it was issued";
+    TokenVoid = 175, "TOKEN_VOID", "a run mode, a revocation, a kill switch or a restore has voided the token since it was issued";
     MessageExpired = 180, "MESSAGE_EXPIRED", "the message has expired";
-    NonceReplayed = 181, "NONCE_REPLAYED", "a message with this nonce was already received";
+    NonceReplayed = 181, "NONCE_REPLAYED", "a message with this nonce was already received, or the message is older than a restore";
     SignatureInvalid = 182, "SIGNATURE_INVALID", "the signature does not verify under the sender's registered key";
     RecipientUnknown = 183, "RECIPIENT_UNKNOWN", "the recipient is not a registered principal";
     ProtocolUnsupported = 184, "PROTOCOL_UNSUPPORTED", "the message is of a protocol or version that is not supported";
@@ -97,7 +97,7 @@ reason_codes! {
     LeaseRequired = 202, "LEASE_REQUIRED", "the capability needs a lease and the subject holds none";
     LeaseExpired = 203, "LEASE_EXPIRED", "the lease has expired";
     LeaseExhausted = 204, "LEASE_EXHAUSTED", "the lease has no calls left";
-    LeaseRevoked = 205, "LEASE_REVOKED", "the lease was revoked";
+    LeaseRevoked = 205, "LEASE_REVOKED", "the lease was revoked, or is older than a restore";
     LeaseTainted = 206, "LEASE_TAINTED", "the run is tainted by an untrusted source and the class is too risky for a lease";
     CapabilityNotGrantable = 207, "CAPABILITY_NOT_GRANTABLE", "the bundle gives the subject no capability that covers the lease";
     DelegationTooDeep = 208, "DELEGATION_TOO_DEEP", "the chain of delegations is longer than allowed";

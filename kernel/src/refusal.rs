@@ -91,6 +91,8 @@ refusals! {
     RequestIdTooOld = 21, "REQUEST_ID_TOO_OLD", "this request id is older than what is remembered; draw a new id; nothing was recorded";
     /// The request id lies too far in the future.
     RequestIdInFuture = 22, "REQUEST_ID_IN_FUTURE", "this request id lies in the future; check the caller's clock; nothing was recorded";
+    /// The window of request ids is full, and the caller's tenant has the most ids in it.
+    TooManyRequests = 23, "TOO_MANY_REQUESTS", "the ledger cannot remember more request ids, and this tenant has the most; send fewer requests and retry; nothing was recorded";
     /// The role may not do this.
     RoleNotPermitted {
         /// The caller's role.
@@ -179,6 +181,8 @@ refusals! {
     } = 71, "TOO_MANY_KEYS", "the ledger holds its limit of {max} key events; nothing was recorded";
     /// The name of the agent's key is taken, perhaps by a key that has ended.
     AgentKeyExists = 72, "AGENT_KEY_EXISTS", "the subject has had a key of this name; choose a new name; nothing was recorded";
+    /// The revocation could leave the ledger without an operator.
+    LastOperator = 73, "LAST_OPERATOR", "this may be the last operator credential; issue another one and revoke this one with it; nothing was recorded";
     /// The seal was proposed for another span than the open one.
     StaleSeal {
         /// Where the open span starts.

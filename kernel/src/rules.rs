@@ -48,6 +48,11 @@ pub struct Rules {
     pub release_honours_writes: bool,
     /// A step opens its run as a call does, may use the implicit run, and keeps that run from becoming idle.
     pub steps_open_runs: bool,
+    /// The request ids of the last ten minutes are never forgotten: a full window refuses the tenant with the most ids. Before version 12 it
+    /// could forget the present minute, and then refused every tenant and the nodes.
+    pub recent_requests_are_kept: bool,
+    /// An operator cannot revoke its own credential unless another operator is known to remain.
+    pub an_operator_remains: bool,
 }
 
 impl Rules {
@@ -71,6 +76,8 @@ impl Rules {
             case_variants_are_denied: version >= 12,
             release_honours_writes: version >= 12,
             steps_open_runs: version >= 12,
+            recent_requests_are_kept: version >= 12,
+            an_operator_remains: version >= 12,
         }
     }
 }

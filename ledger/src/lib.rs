@@ -23,6 +23,7 @@ pub mod note;
 pub mod payload;
 pub mod proof;
 pub mod receipt;
+pub mod recovery;
 pub mod saved;
 pub mod seal;
 pub mod tlog_proof;

@@ -203,6 +203,7 @@ impl From<&Refusal> for ApiError {
             Refusal::RequestIdReused => (Code::AlreadyExists, Refused, 0),
             // What only has to wait is told apart from what would be refused again.
             Refusal::SealPending { .. } | Refusal::SpanFull => (Code::Unavailable, NotAccepted, 100),
+            Refusal::TooManyRequests => (Code::ResourceExhausted, NotAccepted, 1_000),
             _ => (Code::FailedPrecondition, Refused, 0),
         };
         // Every message ends by saying what happened to the write; the kernel's own texts do so, too.

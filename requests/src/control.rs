@@ -1,7 +1,9 @@
 //! Switches, settings, erasure and the kernel's version.
 
 use assent_kernel::command::{CommandBody, ControlCommand, KillTarget, TenantSettings, WriteOnce};
+use assent_kernel::event::OperatorRecovered;
 use assent_ledger::ids::Seq;
+use assent_ledger::json;
 use assent_proto::v1;
 
 use crate::field::{hash, request_id, shown, tenant, wrong};
@@ -98,6 +100,16 @@ impl Ask for v1::RecordStorageCheckRequest {
         })?;
         let command = ControlCommand::RecordStorageCheck { storage: self.storage, write_once, reason: self.reason };
         asked(&self.request_id, command)
+    }
+}
+
+impl Ask for v1::RecoverOperatorRequest {
+    fn ask(self) -> CommandParts {
+        let value = json::parse(self.statement.trim_ascii_end()).ok();
+        let statement = value.and_then(|value| OperatorRecovered::from_value(&value).ok());
+        let statement = statement
+            .ok_or_else(|| wrong("statement", "cannot be read", "the file that `assent keys operator` writes"))?;
+        Ok((request_id(&self.request_id)?, statement.into_command()))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Control: what operators and tenants' admins do besides registering: switches, settings, erasure, versions.
 
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::{NodeId, Seq, TenantId};
+use assent_ledger::ids::{NodeId, Seq, TenantId, Time};
 
 use super::field::{Days, Name, Payload, Subject};
 use super::rows::commands;
@@ -90,6 +90,24 @@ commands! {
             write_once: WriteOnce as ByName,
             /// Why, in a word.
             reason: String as Name,
+        };
+        /// Registers an operator on the root key's authority. A node proposes it for a caller without a credential.
+        49 "recover-operator" since 12 [Node] RecoverOperator {
+            /// The new credential's name.
+            name: String as Name,
+            /// SHA-256 of its token.
+            token_hash: Hash,
+            /// The time from which the statement is refused.
+            expires: Time,
+            /// The root key's signature.
+            signature: [u8; 64],
+        };
+        /// Records a restore, which voids all decisions, votes and leases before it.
+        50 "record-restore" since 12 [Node] RecordRestore {
+            /// The number of the lineage that begins.
+            lineage: u32,
+            /// The root of the restored ledger.
+            root: Hash,
         };
     }
 }

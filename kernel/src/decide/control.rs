@@ -4,17 +4,17 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::{NodeId, Seq, TenantId};
 
 use super::context::{Context, ledger, progress};
-use super::policy;
 use super::spans::retention_days;
+use super::{credentials, policy};
 use crate::command::{ControlCommand, KillTarget, TenantSettings};
 use crate::event::{
-    Event, EventBody, JUSTIFICATION_ROLE, KernelActivated, KillSwitchSet, PayloadErased, PayloadIntent,
-    PrincipalEnabled, RetentionSet, StorageChecked, TenantConfigured, TenantDisabled,
+    Event, EventBody, JUSTIFICATION_ROLE, KernelActivated, KillSwitchSet, LedgerRestored, OperatorRecovered,
+    PayloadErased, PayloadIntent, PrincipalEnabled, RetentionSet, StorageChecked, TenantConfigured, TenantDisabled,
 };
 use crate::limits::{KERNEL_VERSION, KERNEL_VERSIONS};
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
-use crate::state::keys::{KillSwitchRecord, TenantRecord};
+use crate::state::keys::{KillSwitchRecord, RestoredRecord, TenantRecord};
 use crate::state::{Record, StateKey, StateRead};
 
 /// Decides a control command.
@@ -70,6 +70,15 @@ pub(super) fn control<S: StateRead>(ctx: &Context<'_, S>, asked: &ControlCommand
             }
             let body = StorageChecked { reason: reason.clone(), storage: storage.clone(), write_once: *write_once };
             Ok(vec![ctx.event(&TenantId::system(), body)])
+        }
+        &ControlCommand::RecoverOperator { ref name, token_hash, expires, signature } => {
+            credentials::recover(ctx, OperatorRecovered { expires, name: name.clone(), signature, token_hash })
+        }
+        &ControlCommand::RecordRestore { lineage, root } => {
+            if RestoredRecord::of(ctx.state).is_some_and(|last| last.root == root) {
+                return Err(Refusal::Unchanged);
+            }
+            Ok(vec![ctx.event(&TenantId::system(), LedgerRestored { lineage, root })])
         }
     }
 }

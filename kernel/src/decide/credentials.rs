@@ -1,12 +1,15 @@
 //! Credentials: the roles that a tenant can give, names unique within it, tokens unique on the ledger.
 
+use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 
-use super::context::Context;
+use super::context::{Context, ledger};
 use super::principals;
 use crate::command::{NewCredential, Role};
-use crate::event::{CredentialRegistered, CredentialRevoked, Event};
+use crate::event::{CredentialRegistered, CredentialRevoked, Event, OperatorRecovered};
 use crate::refusal::Refusal;
+use crate::rules::{Rules, version_in_force};
+use crate::state::keys::OperatorsRecord;
 use crate::state::{Record, StateKey, StateRead};
 
 /// Makes a credential known.
@@ -47,12 +50,40 @@ pub(super) fn revoke<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, name
     let Some(Record::CredentialName(found)) = found.as_deref() else { return Err(Refusal::CredentialUnknown) };
     match ctx.state.get(&StateKey::Credential(found.token_hash)).as_deref() {
         Some(Record::Credential(credential)) if credential.revoked => Err(Refusal::CredentialRevoked),
+        Some(Record::Credential(_)) if is_last_operator(ctx, tenant, name, found.token_hash) => {
+            Err(Refusal::LastOperator)
+        }
         Some(Record::Credential(_)) => {
             let body = CredentialRevoked { name: name.to_owned(), token_hash: found.token_hash };
             Ok(vec![ctx.event(tenant, body)])
         }
         _ => Err(Refusal::CredentialUnknown),
     }
+}
+
+/// Only operators revoke in the system tenant, and the caller's credential is valid: an operator remains unless it revokes itself.
+fn is_last_operator<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, name: &str, token: Hash) -> bool {
+    let is_valid = |other: &Hash| matches!(ctx.state.get(&StateKey::Credential(*other)).as_deref(), Some(Record::Credential(known)) if !known.revoked);
+    tenant.is_system()
+        && ctx.command.caller.credential == name
+        && Rules::of(version_in_force(ctx.state)).an_operator_remains
+        && !OperatorsRecord::of(ctx.state).tokens.iter().any(|other| *other != token && is_valid(other))
+}
+
+/// Registers the operator of a statement by the root key. It is usable once, because a name and a token stay taken after their revocation.
+pub(super) fn recover<S: StateRead>(ctx: &Context<'_, S>, statement: OperatorRecovered) -> Result<Vec<Event>, Refusal> {
+    let ledger = ledger(ctx.state).ok_or(Refusal::NotCreated)?;
+    let refused = |reason: &str| Err(Refusal::KeyRefused { reason: reason.to_owned() });
+    if ledger.root_key.verify(statement.text(&ledger.origin).as_bytes(), &statement.signature).is_err() {
+        return refused("the statement is not signed by this ledger's root key for this ledger's origin");
+    }
+    if statement.expires <= ctx.now {
+        return refused("the statement has expired; sign a new one");
+    }
+    let (tenant, name, token_hash) = (TenantId::system(), statement.name.clone(), statement.token_hash);
+    let mut events = vec![ctx.event(&tenant, statement)];
+    events.extend(register(ctx, &NewCredential { tenant, name, token_hash, role: Role::Operator, subject: None })?);
+    Ok(events)
 }
 
 /// The system tenant needs no record; whoever may act in it was found to be its operator.

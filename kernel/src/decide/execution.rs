@@ -16,7 +16,7 @@ use crate::limits::CHAIN_MAX;
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
 use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{OutstandingRecord, RunMode};
+use crate::state::keys::{OutstandingRecord, RestoredRecord, RunMode};
 use crate::state::{Record, StateKey, StateRead};
 use crate::verdict::Verdict;
 
@@ -166,6 +166,7 @@ fn not_open<S: StateRead>(ctx: &Context<'_, S>, decision: Seq, found: &Outstandi
     }
     let subjects = subjects(found);
     let void = decision < void_before
+        || RestoredRecord::voids(ctx.state, decision)
         || killed_since(ctx.state, tenant, subjects, &found.tool, decision)
         || found.leases.first().is_some_and(|lease| is_revoked(ctx, tenant, lease));
     void.then_some(ReasonCode::TokenVoid)

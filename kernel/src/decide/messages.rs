@@ -15,7 +15,7 @@ use crate::limits::{MESSAGE_GENERATION_MAX, MESSAGE_LIFE_MICROS};
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
 use crate::stamp::Purpose;
-use crate::state::keys::{AgentKeyRecord, pair_text};
+use crate::state::keys::{AgentKeyRecord, RestoredRecord, pair_text};
 use crate::state::{Record, StateKey, StateRead};
 use crate::verdict::Verdict;
 
@@ -77,7 +77,9 @@ fn judge<S: StateRead>(ctx: &Context<'_, S>, message: &AgentMessage, actor: &Act
     }
     verify(ctx, actor.subject, message)?;
     let nonce = StateKey::MessageNonce(tenant.clone(), pair_text(&message.sender, &message.nonce));
-    if ctx.state.get(&nonce).is_some() {
+    // A restore may have lost the entry that used the nonce.
+    let may_be_lost = RestoredRecord::of(ctx.state).is_some_and(|restored| message.time < restored.time);
+    if may_be_lost || ctx.state.get(&nonce).is_some() {
         return Err(ReasonCode::NonceReplayed);
     }
     recipient_run(ctx, message)?;

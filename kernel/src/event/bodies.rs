@@ -8,7 +8,9 @@ use super::parts::Positive;
 use super::plain::Plain;
 use crate::codec::json::{Fielded, Fields, Flat, Object, body, object};
 use crate::command::{CommandBody, NewCredential};
-use crate::state::keys::{CredentialNameRecord, CredentialRecord, PrincipalRecord};
+use crate::limits::OPERATORS_LISTED_MAX;
+use crate::rules::{Rules, version_in_force};
+use crate::state::keys::{CredentialNameRecord, CredentialRecord, OperatorsRecord, PrincipalRecord};
 use crate::state::{Record, StateKey, StateWrite};
 use crate::terms::role::Role;
 use crate::terms::run::RunCloseReason;
@@ -163,6 +165,14 @@ impl Plain for CredentialRegistered {
         state.put(StateKey::Credential(token_hash), Record::Credential(record));
         let name = StateKey::CredentialName(tenant.clone(), self.name.clone());
         state.put(name, Record::CredentialName(CredentialNameRecord { token_hash }));
+        if self.role == Role::Operator && Rules::of(version_in_force(state)).an_operator_remains {
+            let mut operators = OperatorsRecord::of(state);
+            if operators.tokens.len() >= OPERATORS_LISTED_MAX {
+                operators.tokens.remove(0);
+            }
+            operators.tokens.push(token_hash);
+            state.put(StateKey::Operators, Record::Operators(operators));
+        }
     }
 
     fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {

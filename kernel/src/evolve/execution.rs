@@ -12,7 +12,7 @@ use crate::event::{Event, PolicyDecision, TokenExpired, ToolRequest, ToolRespons
 use crate::expiry;
 use crate::limits::EFFECT_KEY_MICROS;
 use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{EffectKeyRecord, OutstandingRecord, RedeemedRecord, RunRecord};
+use crate::state::keys::{EffectKeyRecord, OutstandingRecord, RedeemedRecord, RestoredRecord, RunRecord};
 use crate::state::{Record, StateKey, StateWrite};
 use crate::taint::{TaintLabel, TaintSource};
 use crate::verdict::Verdict;
@@ -123,9 +123,14 @@ pub(super) fn expired(state: &mut impl StateWrite, tenant: &TenantId, body: &Tok
 /// Ends a decision that was not redeemed and cannot be any more.
 pub(crate) fn end_unredeemed(state: &mut impl StateWrite, tenant: &TenantId, decision: Seq) {
     let Some(record) = outstanding(state, decision.0).filter(|record| record.redeemed.is_none()) else { return };
-    budgets::settle(state, charged(tenant, &record), &record.reserved, |_, _| 0);
-    grants::give_back(state, tenant, &record.leases);
-    free_effect(state, tenant, &record, decision);
+    if RestoredRecord::voids(state, decision) {
+        // The restore may have lost its redemption: the reservation counts as used, and the effect's key stays taken.
+        budgets::settle(state, charged(tenant, &record), &record.reserved, |reservation, _| reservation.amount);
+    } else {
+        budgets::settle(state, charged(tenant, &record), &record.reserved, |_, _| 0);
+        grants::give_back(state, tenant, &record.leases);
+        free_effect(state, tenant, &record, decision);
+    }
     standing::not_redeemed(state, decision);
     state.delete(StateKey::Outstanding(decision.0));
 }

@@ -10,7 +10,7 @@ use crate::event::{
 };
 use crate::expiry;
 use crate::limits::{CHAIN_MAX, LEASES_PER_SUBJECT_MAX};
-use crate::state::keys::{LeaseConstraints, LeaseIndexRecord, LeaseRecord};
+use crate::state::keys::{LeaseConstraints, LeaseIndexRecord, LeaseRecord, RestoredRecord};
 use crate::state::{Record, StateKey, StateRead, StateWrite};
 use crate::verdict::Verdict;
 
@@ -92,7 +92,8 @@ fn hold(
 
 fn is_live(state: &impl StateRead, at: &EntryFacts, tenant: &TenantId, id: &str) -> bool {
     let lease = state.get(&StateKey::Lease(tenant.clone(), id.to_owned()));
-    matches!(lease.as_deref(), Some(Record::Lease(lease)) if !lease.revoked && lease.expires > at.time && lease.calls_left > 0)
+    matches!(lease.as_deref(), Some(Record::Lease(lease)) if !lease.revoked && lease.expires > at.time && lease.calls_left > 0
+        && !RestoredRecord::voids(state, lease.granted))
 }
 
 pub(super) fn revoked(state: &mut impl StateWrite, tenant: &TenantId, body: &CapabilityRevoked) {

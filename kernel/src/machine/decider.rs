@@ -194,6 +194,12 @@ fn reserve(state: &impl StateRead, body: &CommandBody) -> u64 {
         CommandBody::Seal { .. } => 0,
         // Nothing may refuse the way out of a version that cannot close a full span.
         CommandBody::Control(asked) if closes_full_spans(asked) => 1,
+        // Closing a full span may need both first: new nodes, and an operator who endorses them.
+        CommandBody::Control(asked)
+            if matches!(**asked, ControlCommand::RecoverOperator { .. } | ControlCommand::RecordRestore { .. }) =>
+        {
+            CLOSING_RESERVE / 2
+        }
         // A long backlog must not take the room that cosignatures need.
         CommandBody::Anchored(span) if state.get(&StateKey::Backlog(span.size.0)).is_some() => SPAN_RESERVE,
         CommandBody::Cosigned(_) | CommandBody::Anchored(_) if rules.full_span_takes_what_closes_it => 1,

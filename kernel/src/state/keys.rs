@@ -18,6 +18,7 @@ pub(crate) mod outstanding;
 pub(crate) mod pending_call;
 pub(crate) mod progress;
 pub(crate) mod recent_calls;
+pub(crate) mod recovery;
 pub(crate) mod request;
 pub(crate) mod run;
 pub(crate) mod run_counts;
@@ -49,7 +50,8 @@ pub use outstanding::{EffectKeyRecord, InOrderRecord, OutstandingRecord, Redeeme
 pub use pending_call::PendingCall;
 pub use progress::{CosignedRecord, ProgressRecord};
 pub use recent_calls::{CallDigest, RecentCalls, call_digest};
-pub use request::{RequestBucketRecord, RequestRecord, RequestWindowRecord};
+pub use recovery::{OperatorsRecord, RestoredRecord};
+pub use request::{RequestBucketRecord, RequestRecord, RequestSharesRecord, RequestWindowRecord};
 pub use run::{ImplicitRunRecord, RunRecord, ShadowState};
 pub use run_counts::{Counted, CountedKind, RunCountsRecord, is_among};
 pub use run_rate::{Bucket, RunRate};

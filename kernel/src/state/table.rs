@@ -26,7 +26,8 @@ use super::keys::nesting::NestingRecord;
 use super::keys::outstanding::{EffectKeyRecord, InOrderRecord, OutstandingRecord};
 use super::keys::pending_call::PendingCall;
 use super::keys::progress::{CosignedRecord, ProgressRecord};
-use super::keys::request::{RequestBucketRecord, RequestRecord, RequestWindowRecord};
+use super::keys::recovery::{OperatorsRecord, RestoredRecord};
+use super::keys::request::{RequestBucketRecord, RequestRecord, RequestSharesRecord, RequestWindowRecord};
 use super::keys::run::{ImplicitRunRecord, RunRecord};
 use super::keys::run_counts::RunCountsRecord;
 use super::keys::signal::{AdjustmentRecord, SignalRecord};
@@ -256,6 +257,12 @@ state! {
     51 StorageCheck => StorageCheckRecord 1;
     /// A cosigned span that waits for its anchor and is not the newest, by its size.
     52 Backlog(size: u64) => CosignedRecord 1;
+    /// The tenants with the most request ids in a crowded minute.
+    54 RequestShares(minute: u64) => RequestSharesRecord 1;
+    /// The newest operators.
+    55 Operators => OperatorsRecord 1;
+    /// The last restore.
+    56 Restored => RestoredRecord 1;
 }
 
 impl StateKey {

@@ -39,7 +39,7 @@ pub(super) fn new_key(subject: &str, key_id: &str, key: &SecretKey) -> NewAgentK
 }
 
 /// Three agents with credentials, keys and a run each.
-fn world(seed: u64) -> World {
+pub(super) fn world(seed: u64) -> World {
     let mut world = World::ready(seed);
     for subject in [A, B, C] {
         if subject != A {

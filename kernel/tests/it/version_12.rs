@@ -47,7 +47,7 @@ rules:
   - {id: rest, match: {toolClass: any}, decision: allow}
 ";
 
-fn activate_version(world: &mut World, version: u32) {
+pub(super) fn activate_version(world: &mut World, version: u32) {
     let supports = vec![NodeId(1), NodeId(2), NodeId(3)];
     world.must(operator(), control(ControlCommand::ActivateKernelVersion { version, supports }));
 }

@@ -44,7 +44,7 @@ fn approved(world: &mut World) -> String {
     approval
 }
 
-fn redeem(world: &mut World, decision: &Seen, inputs: &str) -> ReasonCode {
+pub(super) fn redeem(world: &mut World, decision: &Seen, inputs: &str) -> ReasonCode {
     let bundle = assent_kernel::bundle::compile(GRANTS.as_bytes()).unwrap();
     let schema = bundle.tool("pay.send").unwrap().schema_hash();
     let redeem = Redeem {

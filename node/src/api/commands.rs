@@ -61,6 +61,7 @@ impl Api {
         let (request_id, body) = make(self, request, &caller)?;
         let command = convert::admitted(Command { request_id, stamp: self.node.stamp(), caller, body })?;
         rules::admits(self.node.store().view().as_ref(), &command.body).map_err(|e| errors::refused(&e))?;
+        self.keep_an_operator(&command)?;
         self.compile_ahead(&command).await;
         Ok(self.submit(command).await?.1)
     }

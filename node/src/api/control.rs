@@ -31,6 +31,14 @@ plain_commands_of!(Control, command_service, {
             let done = self.api.command_as(request, make, Api::recorded, at_leader).await;
             done.map(Response::new).map_err(|e| self.api.failed(e))
         }
+
+        async fn recover_operator(
+            &self,
+            request: Request<v1::RecoverOperatorRequest>,
+        ) -> ServiceResult<v1::CommandResponse> {
+            let (metadata, _, request) = request.into_parts();
+            self.api.recover_operator(&metadata, request).await.map(Response::new).map_err(|e| self.api.failed(e))
+        }
     }
 });
 

@@ -34,6 +34,7 @@ mod payloads;
 pub mod place;
 mod process;
 pub mod proofs;
+mod recovery;
 pub mod resume;
 pub mod runs;
 pub mod server;

@@ -16,6 +16,7 @@ mod ship;
 mod source;
 mod status;
 mod vault;
+mod void;
 
 pub use restore::{RestoreError, Restored, begin_lineage, is_unfinished, restore};
 pub use ship::{keep_copies, keep_log};

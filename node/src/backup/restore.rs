@@ -202,7 +202,9 @@ pub async fn begin_lineage(config: &Config, file: &Path) -> Result<u32, RestoreE
     let progress = store.progress().borrow().clone();
     note.verify(&ledger.root_key).map_err(|_| wrong(&"not signed by the ledger's root key: assent keys lineage"))?;
     let lineage = &note.lineage;
-    if (lineage.size, lineage.root) != (progress.size, progress.root) || !lineage.was_begun_by(identity.id) {
+    let is_same =
+        (lineage.size, lineage.root) == (progress.size, progress.root) || super::void::is_done(&store, lineage);
+    if !is_same || !lineage.was_begun_by(identity.id) {
         return Err(wrong(&"it is about another restored copy than the one in data_dir"));
     }
     let anchor = AnchorTarget::new(&config.anchor, &config.origin);
@@ -218,6 +220,7 @@ pub async fn begin_lineage(config: &Config, file: &Path) -> Result<u32, RestoreE
         let archive = anchor.of_lineage(lineage.number);
         archive.begin_with(&archive_of(&anchor, &before), until).await.map_err(failed)?;
     }
+    super::void::outstanding(&store, lineage).await.map_err(failed)?;
     fs::remove_file(data_dir.join(UNFINISHED)).map_err(failed)?;
     files::sync_folder_of(&data_dir.join(UNFINISHED)).map_err(failed)?;
     Ok(lineage.number)

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use assent_kernel::command::CommandBody;
+use assent_kernel::command::{CommandBody, ControlCommand};
 use assent_kernel::state::keys::KeyEvent;
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::{NodeId, TreeSize};
@@ -52,6 +52,18 @@ impl Node {
         Some(endorsed(events, self.store().progress().borrow().size))
     }
 
+    /// The nodes that had a key endorsed at any time, including those whose keys are retired.
+    pub fn ever_endorsed_nodes(&self) -> BTreeSet<NodeId> {
+        let node = |event: &KeyEvent| match event {
+            KeyEvent::Endorsed(key) => key.node,
+            KeyEvent::Retired(_) => None,
+        };
+        match self.store().view().get(&StateKey::Keyring).as_deref() {
+            Some(Record::Keyring(record)) => record.events.iter().filter_map(node).collect(),
+            _ => BTreeSet::new(),
+        }
+    }
+
     /// Whether clients believe what this node signs. Before there is a ledger there is nothing to sign.
     pub fn is_endorsed(&self) -> bool {
         // Asked for each command: once it holds it is not looked up again.
@@ -70,9 +82,12 @@ impl Node {
         self.voters().into_keys().map(NodeId).filter(|voter| !endorsed.contains(voter)).collect()
     }
 
-    /// Refuses what an unendorsed leader would have to sign receipts for; the endorsement itself passes.
+    /// Refuses what an unendorsed leader would have to sign receipts for; the endorsement itself passes, and so does the recovery of the
+    /// operator who submits it.
     pub fn admits_as_endorsed(&self, command: &CommandBody) -> Result<(), ApiError> {
-        if matches!(command, CommandBody::EndorseKey(_) | CommandBody::RetireKey(_)) || self.is_endorsed() {
+        let recovers =
+            matches!(command, CommandBody::Control(asked) if matches!(**asked, ControlCommand::RecoverOperator { .. }));
+        if recovers || matches!(command, CommandBody::EndorseKey(_) | CommandBody::RetireKey(_)) || self.is_endorsed() {
             return Ok(());
         }
         let why = format!("the keys of node {}, which leads, are not endorsed: assent cluster endorse", self.id());

@@ -3905,6 +3905,14 @@ pub struct RecordStorageCheckRequest {
     #[prost(string, tag = "4")]
     pub reason: ::prost::alloc::string::String,
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RecoverOperatorRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// JSON body of assent.operator.recovered, as `assent keys operator` writes it (docs/formats/keys-and-endorsements.md).
+    #[prost(bytes = "bytes", tag = "2")]
+    pub statement: ::prost::bytes::Bytes,
+}
 /// Generated client implementations.
 pub mod control_client {
     #![allow(
@@ -4222,6 +4230,31 @@ pub mod control_client {
                 .insert(GrpcMethod::new("assent.v1.Control", "RecordStorageCheck"));
             self.inner.unary(req, path, codec).await
         }
+        /// Registers an operator by a statement that the root key has signed. Needs no token; kernel version 12.
+        pub async fn recover_operator(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RecoverOperatorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CommandResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/RecoverOperator",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "RecoverOperator"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -4281,6 +4314,11 @@ pub mod control_server {
         async fn record_storage_check(
             &self,
             request: tonic::Request<super::RecordStorageCheckRequest>,
+        ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status>;
+        /// Registers an operator by a statement that the root key has signed. Needs no token; kernel version 12.
+        async fn recover_operator(
+            &self,
+            request: tonic::Request<super::RecoverOperatorRequest>,
         ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status>;
     }
     /// What operators and tenants' administrators do besides registering; each is an entry on the ledger.
@@ -4751,6 +4789,51 @@ pub mod control_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = RecordStorageCheckSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/RecoverOperator" => {
+                    #[allow(non_camel_case_types)]
+                    struct RecoverOperatorSvc<T: Control>(pub Arc<T>);
+                    impl<
+                        T: Control,
+                    > tonic::server::UnaryService<super::RecoverOperatorRequest>
+                    for RecoverOperatorSvc<T> {
+                        type Response = super::CommandResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RecoverOperatorRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::recover_operator(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RecoverOperatorSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -562,6 +562,12 @@ Field { name: "storage", number: 2, kind: Kind::String, label: Label::Single, ch
 Field { name: "write_once", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "proven, configured or failed" },
 Field { name: "reason", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Why, in a word." },
 ] };
+/// `RecoverOperatorRequest`.
+pub static RECOVER_OPERATOR_REQUEST: Message = Message {
+name: "RecoverOperatorRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "statement", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "JSON body of assent.operator.recovered, as `assent keys operator` writes it (docs/formats/keys-and-endorsements.md)." },
+] };
 /// `Control.ErasePayload`.
 pub static CONTROL_ERASE_PAYLOAD: Method = Method {
 service: "Control", name: "ErasePayload", path: "/assent.v1.Control/ErasePayload", doc: "Makes a payload unreadable for good; every proof stays valid.",
@@ -598,9 +604,13 @@ input: &SET_RETENTION_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, str
 pub static CONTROL_RECORD_STORAGE_CHECK: Method = Method {
 service: "Control", name: "RecordStorageCheck", path: "/assent.v1.Control/RecordStorageCheck", doc: "Records what a trial of the archive's storage came to. Operator; kernel version 8.",
 input: &RECORD_STORAGE_CHECK_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.RecoverOperator`.
+pub static CONTROL_RECOVER_OPERATOR: Method = Method {
+service: "Control", name: "RecoverOperator", path: "/assent.v1.Control/RecoverOperator", doc: "Registers an operator by a statement that the root key has signed. Needs no token; kernel version 12.",
+input: &RECOVER_OPERATOR_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control`.
 pub static CONTROL: Service = Service {
-name: "Control", doc: "What operators and tenants' administrators do besides registering; each is an entry on the ledger.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK] };
+name: "Control", doc: "What operators and tenants' administrators do besides registering; each is an entry on the ledger.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK, &CONTROL_RECOVER_OPERATOR] };
 /// `Agent`.
 pub static AGENT: Message = Message {
 name: "Agent", doc: "", fields: &[

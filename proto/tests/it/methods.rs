@@ -9,8 +9,14 @@ use protox::prost_reflect::prost_types::FileDescriptorSet;
 use crate::tables::{comment, comments};
 
 /// Commands that the node cannot make of the request alone: they are written out there.
-const BY_HAND: [&str; 5] =
-    ["Admin.OfferBundle", "Admin.SealNow", "Control.ActivateKernelVersion", "Execution.Redeem", "Memory.Read"];
+const BY_HAND: [&str; 6] = [
+    "Admin.OfferBundle",
+    "Admin.SealNow",
+    "Control.ActivateKernelVersion",
+    "Control.RecoverOperator",
+    "Execution.Redeem",
+    "Memory.Read",
+];
 
 /// Two macros with an arm for each service: all of its commands, and those that are made of their requests alone.
 pub fn write(files: &FileDescriptorSet) -> Result<String, Box<dyn Error>> {

@@ -71,6 +71,9 @@ impl<'a> Play<'a> {
         let storage = self.call("Archive.Status", "auditor", json!({})).await.unwrap()["storage"].take();
         let check = json!({"storage": storage, "write_once": "configured", "reason": self.own()});
         self.ok("Control.RecordStorageCheck", "operator", check).await;
+        let (signature, token_hash) = ("00".repeat(64), "00".repeat(32));
+        let unsigned = format!(r#"{{"expires":"1","name":"x","signature":"{signature}","token_hash":"{token_hash}"}}"#);
+        self.refused("Control.RecoverOperator", "unregistered", json!({"statement": unsigned}), "KEY_REFUSED").await;
         assert_eq!(self.call("Archive.Status", "auditor", json!({})).await.unwrap()["reason"], self.own());
         self.refused("Archive.Links", "agents", json!({}), "FORBIDDEN").await;
         self.refused("Archive.Links", "auditor", json!({"tenant": "another"}), "FORBIDDEN").await;

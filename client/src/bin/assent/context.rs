@@ -130,6 +130,13 @@ impl Context {
         self.client_of(Some(endpoint))
     }
 
+    /// A client that sends no token, so that it works when the configured token file is lost.
+    pub fn client_without_token(&self) -> Result<Client, CliError> {
+        let mut settings = self.settings_of(None)?;
+        settings.token_file = None;
+        Ok(settings.client()?)
+    }
+
     /// A client for a long-running command: it picks up rotated credentials.
     pub fn reloading_client(&self) -> Result<ReloadingClient, CliError> {
         Ok(ReloadingClient::new(self.settings_of(None)?)?)

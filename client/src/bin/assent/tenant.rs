@@ -107,6 +107,12 @@ pub enum Credential {
         #[arg(long)]
         name: String,
     },
+    /// Registers an operator by a statement that the root key has signed; needs no token, and kernel version 12
+    Recover {
+        /// The file that `assent keys operator` has written
+        #[arg(value_name = "STATEMENT")]
+        statement: PathBuf,
+    },
 }
 
 /// Roles of credentials.
@@ -225,6 +231,12 @@ pub async fn run_principal(context: &Context, command: Principal) -> Result<(), 
 pub async fn run_credential(context: &Context, command: Credential) -> Result<(), CliError> {
     match command {
         Credential::Issue(args) => issue(context, args).await,
+        Credential::Recover { statement } => {
+            let statement = files::read(&statement)?.into();
+            let request = v1::RecoverOperatorRequest { request_id: context.request_id(), statement };
+            let answer = context.client_without_token()?.recover_operator(request, context.deadline()).await?;
+            recorded(context, &answer, "operator registered")
+        }
         Credential::Revoke { tenant, name } => {
             let text = format!("credential {name} of {tenant} revoked");
             let request = v1::RevokeCredentialRequest { request_id: context.request_id(), tenant, name };

@@ -8,7 +8,7 @@ use crate::bundle::CompiledBundle;
 use crate::decide::context::Context;
 use crate::decide::control::killed;
 use crate::decide::subjects::of_subject;
-use crate::state::keys::{ApprovalRecord, Vote};
+use crate::state::keys::{ApprovalRecord, RestoredRecord, Vote};
 use crate::state::{Record, StateKey, StateRead};
 
 /// What enough people have agreed to.
@@ -42,12 +42,15 @@ pub(super) fn is_stopped<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, 
     disabled || killed(ctx.state, tenant, [person], None).is_some()
 }
 
-/// Whether the word of somebody who agreed before still counts: it does not outlive the person's access.
+/// Whether the word of somebody who agreed before still counts: it does not outlive the person's access, nor a restore.
 pub(super) fn may_still<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, vote: &Vote) -> bool {
     let name = ctx.state.get(&StateKey::CredentialName(tenant.clone(), vote.credential.clone()));
     let Some(Record::CredentialName(name)) = name.as_deref() else { return false };
     let credential = ctx.state.get(&StateKey::Credential(name.token_hash));
     let valid = matches!(credential.as_deref(), Some(Record::Credential(known)) if !known.revoked);
     let since = of_subject(ctx.state, tenant, &vote.approver).void_before;
-    valid && vote.seq >= since && !is_stopped(ctx, tenant, &vote.approver)
+    valid
+        && vote.seq >= since
+        && !RestoredRecord::voids(ctx.state, vote.seq)
+        && !is_stopped(ctx, tenant, &vote.approver)
 }

@@ -9,6 +9,7 @@ use crate::decide::subjects::of_subject;
 use crate::limits::CHAIN_MAX;
 use crate::reason::ReasonCode;
 use crate::rules::{Rules, version_in_force};
+use crate::state::keys::RestoredRecord;
 use crate::state::keys::{LeaseConstraints, LeaseIndexRecord, LeaseRecord};
 use crate::state::{Record, StateKey, StateRead};
 use crate::value::Object;
@@ -192,7 +193,10 @@ pub(super) fn alive<S: StateRead>(
 ) -> Result<(), ReasonCode> {
     let giver = lease.chain.first().filter(|_| lease.parent.is_none());
     let mut people = core::iter::once(&lease.holder).chain(giver);
-    if lease.revoked || people.any(|subject| of_subject(ctx.state, tenant, subject).void_before > lease.granted) {
+    if lease.revoked
+        || RestoredRecord::voids(ctx.state, lease.granted)
+        || people.any(|subject| of_subject(ctx.state, tenant, subject).void_before > lease.granted)
+    {
         return Err(ReasonCode::LeaseRevoked);
     }
     if lease.expires <= ctx.now {

@@ -1,11 +1,11 @@
 //! Remembered requests, minute by minute. They are kept out of the trie: the digest of their minute covers them.
 
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::Seq;
+use assent_ledger::ids::{Seq, TenantId};
 
 use super::decided::{DecidedRecord, RuledRecord};
-use crate::codec::{CodecError, Form, Reader, Writer, record};
-use crate::limits::ENTRIES_PER_COMMAND_MAX;
+use crate::codec::{CodecError, Form, List, Pair, Plain, Reader, Writer, record};
+use crate::limits::{ENTRIES_PER_COMMAND_MAX, REQUEST_SHARES_MAX};
 
 record! {
     /// What became of a request: enough to answer its repetition.
@@ -32,6 +32,13 @@ record! {
         pub count: u64,
         /// `SHA-256("assent request/1\n" ‖ digest before ‖ key ‖ value)`, from zeros.
         pub digest: Hash,
+    }
+
+    /// The tenants with the most request ids in a minute, as a Misra-Gries summary: a count may be too low, never too high.
+    #[derive(Debug, Clone, PartialEq, Eq, Default)]
+    pub struct RequestSharesRecord {
+        /// Tenants and their counts.
+        pub counts: Vec<(TenantId, u64)> as List<Pair<Plain, Plain>, REQUEST_SHARES_MAX>,
     }
 
     /// The span of minutes whose requests are remembered.

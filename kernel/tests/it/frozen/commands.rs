@@ -142,6 +142,13 @@ fn control() -> Vec<CommandBody> {
             write_once: WriteOnce::Proven,
             reason: "reason".into(),
         },
+        ControlCommand::RecoverOperator {
+            name: "name".into(),
+            token_hash: hash(15),
+            expires: Time(16),
+            signature: [17; 64],
+        },
+        ControlCommand::RecordRestore { lineage: 18, root: hash(19) },
     ];
     commands.into_iter().map(|command| CommandBody::Control(Box::new(command))).collect()
 }

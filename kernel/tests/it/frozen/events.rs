@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use assent_kernel::command::{KillTarget, Role, TenantSettings, WriteOnce};
 use assent_kernel::event::{
     BundleActivated, BundleOffered, CredentialRegistered, CredentialRevoked, EventBody, ExpirySwept, KernelActivated,
-    KillSwitchSet, NamedTenant, PayloadErased, PrincipalDisabled, PrincipalEnabled, PrincipalRegistered, RetentionSet,
-    RuntimeRulesSet, StorageChecked, TenantConfigured, TenantCreated, TenantDisabled,
+    KillSwitchSet, LedgerRestored, NamedTenant, OperatorRecovered, PayloadErased, PrincipalDisabled, PrincipalEnabled,
+    PrincipalRegistered, RetentionSet, RuntimeRulesSet, StorageChecked, TenantConfigured, TenantCreated,
+    TenantDisabled,
 };
-use assent_ledger::ids::{NodeId, Seq, TreeSize};
+use assent_ledger::ids::{NodeId, Seq, Time, TreeSize};
 use assent_ledger::json::Value;
 use assent_ledger::seal::{SealReason, SpanSealed};
 
@@ -69,6 +70,8 @@ fn ledger() -> Vec<EventBody> {
         plain.into(),
         KernelActivated { previous: 1, supports: vec![NodeId(7), NodeId(8)], version: 2 }.into(),
         ExpirySwept { minute: 12, row: 13, tokens: Seq(14) }.into(),
+        OperatorRecovered { expires: Time(12), name: "name".into(), signature: [13; 64], token_hash: hash(14) }.into(),
+        LedgerRestored { lineage: 12, root: hash(13) }.into(),
     ]
 }
 

@@ -4,9 +4,9 @@ use assent_kernel::command::{KillTarget, Role, TenantSettings, WriteOnce};
 use assent_kernel::state::keys::{
     ActiveBundleRecord, AgentKeyRecord, BundleRecord, CosignedRecord, CredentialNameRecord, CredentialRecord,
     EnvironmentsRecord, ErasedPayloadRecord, ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord, InOrderRecord,
-    KeyEvent, KeyringRecord, KillSwitchRecord, LedgerRecord, OfferedBundleRecord, PrincipalRecord, ProgressRecord,
-    RequestBucketRecord, RequestWindowRecord, RetentionRecord, RuntimeRulesRecord, StorageCheckRecord, TenantRecord,
-    TenantSettingsRecord, pair_text,
+    KeyEvent, KeyringRecord, KillSwitchRecord, LedgerRecord, OfferedBundleRecord, OperatorsRecord, PrincipalRecord,
+    ProgressRecord, RequestBucketRecord, RequestSharesRecord, RequestWindowRecord, RestoredRecord, RetentionRecord,
+    RuntimeRulesRecord, StorageCheckRecord, TenantRecord, TenantSettingsRecord, pair_text,
 };
 use assent_kernel::state::{Record, StateKey};
 use assent_ledger::ids::{Seq, Time, TreeSize};
@@ -14,7 +14,7 @@ use assent_ledger::ids::{Seq, Time, TreeSize};
 use super::parts::*;
 
 pub fn all() -> Vec<(StateKey, Record)> {
-    [ledger(), tenants(), policies(), switches(), ends(), archive()].concat()
+    [ledger(), tenants(), policies(), switches(), ends(), archive(), recovery()].concat()
 }
 
 fn ledger() -> Vec<(StateKey, Record)> {
@@ -141,5 +141,13 @@ fn archive() -> Vec<(StateKey, Record)> {
         (StateKey::InOrder, Record::InOrder(InOrderRecord { from: Seq(909) })),
         (StateKey::StorageCheck, Record::StorageCheck(check)),
         (StateKey::Backlog(16), Record::Backlog(span)),
+    ]
+}
+
+fn recovery() -> Vec<(StateKey, Record)> {
+    vec![
+        (StateKey::RequestShares(12), Record::RequestShares(RequestSharesRecord { counts: vec![(tenant(), 13)] })),
+        (StateKey::Operators, Record::Operators(OperatorsRecord { tokens: vec![hash(14), hash(15)] })),
+        (StateKey::Restored, Record::Restored(RestoredRecord { seq: Seq(16), time: Time(17), root: hash(18) })),
     ]
 }

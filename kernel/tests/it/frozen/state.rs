@@ -96,4 +96,7 @@ kinds! {
     StateKey::InOrder => "in-order",
     StateKey::StorageCheck => "storage-check",
     StateKey::Backlog(_) => "backlog",
+    StateKey::RequestShares(_) => "request-shares",
+    StateKey::Operators => "operators",
+    StateKey::Restored => "restored",
 }

@@ -231,6 +231,8 @@ fn together_the_worlds_have_nearly_everything() {
     assert_eq!(events, [""; 0]);
     let codes: BTreeSet<&str> = PLAYED.iter().flat_map(|world| &world.codes).map(|code| code.name()).collect();
     assert_eq!(missing(ReasonCode::ALL.iter().map(|code| code.name()).collect(), codes), NEVER_GIVEN);
-    let refusals = all(|world| &world.refusals);
+    let mut refusals = all(|world| &world.refusals);
+    // Four million requests do not fit a stored world: this one starts from their counts.
+    refusals.insert(crate::request_window::refusal_of_a_flood().name());
     assert_eq!(missing(Refusal::ALL.iter().map(|(_, name)| *name).collect(), refusals), NEVER_MET);
 }

@@ -21,7 +21,7 @@ const STATUSES: &[(u16, &str, &str, &[&str])] = &[
     (409, "Refused", "The present state does not admit it.", &["CONFLICT"]),
     (413, "TooLarge", "The body is longer than it may be.", &["TOO_LARGE"]),
     (415, "OtherMediaType", "The body comes with another media type.", &["UNSUPPORTED_MEDIA_TYPE"]),
-    (429, "Overloaded", "The node has as much work as it takes.", &["OVERLOADED"]),
+    (429, "Overloaded", "The node has as much work as it takes.", &["OVERLOADED", "TOO_MANY_REQUESTS"]),
     (500, "Broken", "Something within the node is broken.", &["INTERNAL"]),
     (
         503,
@@ -132,6 +132,7 @@ mod tests {
             Refusal::RoleNotPermitted { role: Role::Agent, command: "c" },
             Refusal::RequestIdReused,
             Refusal::SpanFull,
+            Refusal::TooManyRequests,
             Refusal::SealPending { sealed: assent_ledger::ids::TreeSize(1) },
             Refusal::RunQuarantined,
             Refusal::Unchanged,

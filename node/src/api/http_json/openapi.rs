@@ -70,6 +70,9 @@ fn operation(route: &Route) -> Value {
     if !rest.is_empty() {
         operation.insert("description".to_owned(), json!(rest.join("\n")));
     }
+    if method.name == "RecoverOperator" {
+        operation.insert("security".to_owned(), json!([{"certificate": []}]));
+    }
     let parameters = parameters(route);
     if !parameters.is_empty() {
         operation.insert("parameters".to_owned(), json!(parameters));

@@ -138,6 +138,7 @@ pub static ROUTES: &[Route] = &[
     get("/v1/archive/attestations", &describe::ARCHIVE_ATTESTATIONS),
     post("/v1/archive/checks", &describe::CONTROL_RECORD_STORAGE_CHECK),
     post("/v1/kernel/version", &describe::CONTROL_ACTIVATE_KERNEL_VERSION),
+    post("/v1/operators/recover", &describe::CONTROL_RECOVER_OPERATOR),
     get("/v1/cluster", &describe::CLUSTER_INFO),
     get("/v1/cluster/identities", &describe::CLUSTER_IDENTITIES),
     get("/v1/cluster/findings", &describe::CLUSTER_EXAMINE),

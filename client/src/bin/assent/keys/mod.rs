@@ -5,8 +5,9 @@ mod dev;
 mod endorse;
 mod genesis;
 mod lineage;
+mod operator;
 
-pub use endorse::{endorse_node, read_endorsements, submit_all};
+pub use endorse::{Statement, endorse_node, read_endorsements, submit_all};
 pub use genesis::{canonical as canonical_genesis, read_genesis};
 
 use std::path::{Path, PathBuf};
@@ -38,6 +39,8 @@ pub enum Keys {
     Retire(endorse::RetireArgs),
     /// Signs with the root key that a restored ledger is gone on with
     Lineage(lineage::LineageArgs),
+    /// Signs a statement that registers a new operator, for `assent credential recover`
+    Operator(operator::OperatorArgs),
     /// Shows a key file, identity file, genesis or list of endorsements; never a secret
     Show(endorse::ShowArgs),
     /// Puts endorsements and retirements on the ledger
@@ -65,6 +68,7 @@ pub async fn run(context: &Context, command: Keys) -> Result<(), CliError> {
         Keys::Endorse(args) => endorse::endorse(context, &args),
         Keys::Retire(args) => endorse::retire(context, &args),
         Keys::Lineage(args) => lineage::run(context, &args),
+        Keys::Operator(args) => operator::run(context, &args),
         Keys::Show(args) => endorse::show(context, &args),
         Keys::Submit(args) => endorse::submit(context, &args).await,
     }

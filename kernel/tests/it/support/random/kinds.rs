@@ -88,6 +88,8 @@ kinds! {
         ControlCommand::EnablePrincipal { .. } => "enable-principal",
         ControlCommand::SetRetention { .. } => "set-retention",
         ControlCommand::RecordStorageCheck { .. } => "record-storage-check",
+        ControlCommand::RecoverOperator { .. } => "recover-operator",
+        ControlCommand::RecordRestore { .. } => "record-restore",
     };
     grant(GRANT) of GrantCommand {
         GrantCommand::Request { .. } => "request-capability",

@@ -1,0 +1,72 @@
+//! `assent keys operator`: signs, offline, the statement that registers a new operator.
+
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use assent_ledger::hash::sha256;
+use assent_ledger::ids::Time;
+use assent_ledger::json::Value;
+use assent_ledger::recovery::operator_text;
+use clap::Args;
+use serde_json::json;
+
+use super::{endorse, warn_root};
+use crate::context::Context;
+use crate::files;
+use crate::output::{CliError, fields};
+
+/// A new operator.
+#[derive(Debug, Args)]
+pub struct OperatorArgs {
+    /// The root key's file
+    #[arg(long, value_name = "FILE")]
+    root: PathBuf,
+    /// The ledger's origin
+    #[arg(long, value_name = "ORIGIN")]
+    origin: String,
+    /// The new credential's name; no credential of the system tenant may ever have had it
+    #[arg(long)]
+    name: String,
+    /// Hours for which the statement can be submitted; the credential itself does not expire
+    #[arg(long, value_name = "HOURS", default_value_t = 24, value_parser = clap::value_parser!(u64).range(1..=87_600))]
+    valid_hours: u64,
+    /// The file for the new token, which is secret
+    #[arg(long, value_name = "FILE")]
+    token_out: PathBuf,
+    /// The file for the statement
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+}
+
+pub fn run(context: &Context, args: &OperatorArgs) -> Result<(), CliError> {
+    let origin = endorse::origin(&args.origin)?;
+    let root = files::read_signing_key(&args.root)?;
+    if args.out == args.token_out {
+        return Err(CliError::Usage("--out and --token-out must be different files".to_owned()));
+    }
+    files::refuse_existing([args.out.as_path(), args.token_out.as_path()])?;
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let expires = Time((now + Duration::from_secs(args.valid_hours * 3_600)).as_secs() * 1_000_000);
+    let token = files::hex_line(&*files::random()?);
+    let token_hash = sha256(&[token.trim_ascii_end()]);
+    let signature = root.sign(operator_text(&origin, &args.name, &token_hash, expires).as_bytes());
+    let statement = Value::map([
+        ("expires", Value::decimal(expires.0)),
+        ("name", Value::str(args.name.as_str())),
+        ("signature", Value::hex(&signature)),
+        ("token_hash", Value::from(token_hash)),
+    ]);
+    let mut bytes = statement.to_bytes().map_err(|e| CliError::Usage(e.to_string()))?;
+    bytes.push(b'\n');
+    warn_root(&args.root);
+    files::write_secret(&args.token_out, &token)?;
+    files::write_public(&args.out, &bytes)?;
+    let value = json!({"name": args.name, "statement": args.out, "token_file": args.token_out});
+    context.out().emit(&value, || {
+        fields(&[
+            ("operator", args.name.clone()),
+            ("token", args.token_out.display().to_string()),
+            ("submit", format!("assent credential recover {}, within {} hours", args.out.display(), args.valid_hours)),
+        ])
+    })
+}

@@ -1,0 +1,79 @@
+//! Tenants' shares of a full window of request ids: the tenant with the largest share is refused.
+//!
+//! Only crowded minutes are counted by tenant, so ordinary load writes no further record.
+
+use std::collections::BTreeMap;
+
+use assent_ledger::ids::TenantId;
+
+use crate::command::{Command, CommandBody, ControlCommand};
+use crate::limits::{REQUEST_SHARE_MIN, REQUEST_SHARES_MAX, REQUESTS_MAX};
+use crate::refusal::Refusal;
+use crate::state::keys::{RequestSharesRecord, RequestWindowRecord};
+use crate::state::{Record, StateKey, StateRead, StateWrite};
+
+/// Refuses a new request if the buckets from `first_kept` on fill the window and its tenant has the most ids in them.
+pub(super) fn admit(
+    state: &impl StateRead,
+    command: &Command,
+    window: &RequestWindowRecord,
+    first_kept: u64,
+) -> Result<(), Refusal> {
+    if window.count < REQUESTS_MAX || is_exempt(command) || !super::keeps_recent(state) {
+        return Ok(());
+    }
+    let (mut total, mut shares) = (0, BTreeMap::<TenantId, u64>::new());
+    for bucket in first_kept.max(window.oldest)..=window.newest {
+        if let Some(Record::RequestBucket(summary)) = state.get(&StateKey::RequestBucket(bucket)).as_deref() {
+            total += summary.count;
+        }
+        for (tenant, count) in of(state, bucket).counts {
+            *shares.entry(tenant).or_default() += count;
+        }
+    }
+    let own = shares.get(&command.caller.tenant).copied().unwrap_or(0);
+    let has_most = own >= REQUEST_SHARE_MIN && shares.values().all(|other| *other <= own);
+    if total >= REQUESTS_MAX && has_most { Err(Refusal::TooManyRequests) } else { Ok(()) }
+}
+
+/// Nodes and operators always get through, and so does an administrator who stops the agent that floods.
+fn is_exempt(command: &Command) -> bool {
+    command.caller.tenant.is_system()
+        || match &command.body {
+            CommandBody::RevokeCredential { .. } | CommandBody::DisablePrincipal { .. } => true,
+            CommandBody::Control(asked) => matches!(**asked, ControlCommand::KillSwitch { engaged: true, .. }),
+            _ => false,
+        }
+}
+
+/// Counts the `nth` id of a bucket.
+pub(super) fn count(state: &mut impl StateWrite, tenant: &TenantId, bucket: u64, nth: u64) {
+    if nth <= REQUEST_SHARE_MIN || tenant.is_system() {
+        return;
+    }
+    let mut counts = of(state, bucket).counts;
+    if let Some((_, count)) = counts.iter_mut().find(|(known, _)| known == tenant) {
+        *count += 1;
+    } else if counts.len() < REQUEST_SHARES_MAX {
+        counts.push((tenant.clone(), 1));
+    } else {
+        counts.iter_mut().for_each(|(_, count)| *count = count.saturating_sub(1));
+        counts.retain(|(_, count)| *count > 0);
+    }
+    state.put(StateKey::RequestShares(bucket), Record::RequestShares(RequestSharesRecord { counts }));
+}
+
+/// Removes the counts of a bucket that leaves the window.
+pub(super) fn forget(state: &mut impl StateWrite, bucket: u64) {
+    let key = StateKey::RequestShares(bucket);
+    if state.get(&key).is_some() {
+        state.delete(key);
+    }
+}
+
+fn of(state: &impl StateRead, bucket: u64) -> RequestSharesRecord {
+    match state.get(&StateKey::RequestShares(bucket)).as_deref() {
+        Some(Record::RequestShares(known)) => known.clone(),
+        _ => RequestSharesRecord::default(),
+    }
+}
