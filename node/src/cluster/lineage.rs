@@ -31,14 +31,14 @@ pub async fn watch(node: Arc<Node>) {
 
 /// Why this node must neither lead nor sign, if the ledger went on without it.
 ///
-/// Of a lineage that took over, every copy knows a founder: as a member, or by its keys, whose endorsement is the first thing that the lineage
-/// records. A note that the root key did not sign says nothing.
+/// Of a lineage that took over, every copy knows a founder: as a member, or by its keys, which stay on the record when they
+/// are retired. A note that the root key did not sign says nothing.
 pub async fn taken_over(node: &Node) -> Result<Option<String>, AnchorError> {
     let Some(LineageNote { lineage, .. }) = newest(node).await? else { return Ok(None) };
     let begun_by = |id: &NodeId| lineage.was_begun_by(*id);
     let follows = begun_by(&node.id())
         || node.members().keys().any(|id| begun_by(&NodeId(*id)))
-        || node.endorsed_nodes().is_some_and(|known| known.iter().any(begun_by));
+        || node.ever_endorsed_nodes().iter().any(begun_by);
     let founders = lineage.founders.iter().map(|founder| (founder.node, founder.name.clone()));
     Ok((!follows).then(|| {
         format!(

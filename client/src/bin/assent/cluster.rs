@@ -1,6 +1,7 @@
 //! `assent cluster`: creating the ledger, looking at the nodes, changing the membership.
 
 mod identities;
+pub mod retirement;
 
 use std::path::PathBuf;
 
@@ -26,7 +27,7 @@ pub enum Cluster {
     Info(InfoArgs),
     /// Asks the members for their public keys and writes an identity file for each, as assentd init does
     Identities(identities::IdentitiesArgs),
-    /// Lets the root key endorse the members whose keys it has not endorsed yet: a replacement leads only then
+    /// Endorses the keys of new members, which lead only then, and retires the keys of nodes that are no longer members
     Endorse(identities::EndorseArgs),
     /// Adds a node that follows without a vote, or corrects the addresses of a member, voter or not
     AddLearner {

@@ -40,6 +40,7 @@ pub async fn run(context: &Context, args: DoctorArgs) -> Result<(), CliError> {
         rows.extend(rows_of(&member.name, found.unwrap_or_else(|error| vec![unreachable(member, &error)])));
     }
     rows.extend(rows_of("-", tried));
+    rows.extend(rows_of("-", Vec::from_iter(crate::cluster::retirement::finding(&client, &first).await)));
     let bad = rows.iter().filter(|(_, finding)| !finding.good).count();
     let value: Vec<_> = rows
         .iter()

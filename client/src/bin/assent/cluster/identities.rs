@@ -8,6 +8,7 @@ use assent_ledger::ids::TreeSize;
 use clap::Args;
 use serde_json::json;
 
+use super::retirement;
 use crate::context::Context;
 use crate::identity::NodeIdentity;
 use crate::output::{CliError, table, warn};
@@ -28,6 +29,9 @@ pub struct EndorseArgs {
     /// offline, then assent keys submit
     #[arg(long, value_name = "FILE")]
     root: PathBuf,
+    /// Do not retire the keys of non-members, such as a node that was endorsed in advance and has not joined yet
+    #[arg(long)]
+    no_retire: bool,
 }
 
 pub async fn write(context: &Context, args: &IdentitiesArgs) -> Result<(), CliError> {
@@ -57,7 +61,7 @@ pub async fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliErr
         let text = format!("{} is not the root key of {origin}, which is {pinned}", args.root.display());
         return Err(CliError::Usage(text));
     }
-    let client = context.client()?;
+    let (client, trust) = context.verifying_client()?;
     let info = client.cluster_info(context.deadline()).await?;
     if info.size == 0 {
         let text = "there is no ledger yet: assent cluster bootstrap creates it, and endorses its first nodes";
@@ -67,9 +71,15 @@ pub async fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliErr
     nodes.retain(|node| !node.endorsed);
     // They sign what is sealed and not co-signed yet, too: after the loss of a majority nobody else can.
     let from = TreeSize(info.last_cosigned_size);
+    let keyring = trust.extend(&client).await?;
     let mut statements = Vec::new();
     for identity in told(&nodes)? {
-        statements.extend(keys::endorse_node(&origin, &root, &identity, (from, None))?);
+        for statement in keys::endorse_node(&origin, &root, &identity, (from, None))? {
+            statements.extend(retirement::after_earlier(&keyring, &root, statement));
+        }
+    }
+    if !args.no_retire {
+        statements.extend(retirement::of_non_members(context, &client, &keyring, &root).await?);
     }
     if statements.is_empty() {
         return context.out().emit(&json!([]), || "the keys of all members that answer are endorsed".to_owned());

@@ -1,0 +1,103 @@
+//! The keys of nodes that are no longer members: finding them, and retiring them without invalidating what they signed.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use assent_client::{Client, v1};
+use assent_ledger::endorse::{EndorsedKey, Keyring, endorsement_text, retire};
+use assent_ledger::ids::TreeSize;
+use assent_ledger::keys::SecretKey;
+
+use crate::context::Context;
+use crate::keys::Statement;
+use crate::output::{CliError, warn};
+
+/// How long to wait for a node to apply its log: this many pauses.
+const ATTEMPTS_MAX: u32 = 150;
+const PAUSE: Duration = Duration::from_millis(100);
+/// Releases without this kernel version fence themselves when the keys of the node that restored their ledger are retired.
+const SAFE_FROM_KERNEL: u32 = 12;
+
+/// The keys of non-members that are valid now and stay valid.
+fn stale<'a>(keyring: &'a Keyring, info: &v1::ClusterInfoResponse) -> Vec<&'a EndorsedKey> {
+    let is_member = |id: String| info.members.iter().any(|member| member.node_id == id);
+    let stays_valid = |key: &EndorsedKey| key.valid_at(TreeSize(info.size)) && key.valid_at(TreeSize(info.size + 1));
+    let is_stale = |key: &&EndorsedKey| key.node.is_some_and(|node| !is_member(node.to_string())) && stays_valid(key);
+    // A node that knows no members cannot tell who has left.
+    keyring.keys().filter(is_stale).filter(|_| !info.members.is_empty()).collect()
+}
+
+/// Signs their retirements. The keys stay valid up to the present size, which covers all that they signed as members.
+pub async fn of_non_members(
+    context: &Context,
+    client: &Client,
+    keyring: &Keyring,
+    root: &SecretKey,
+) -> Result<Vec<Statement>, CliError> {
+    let info = client.cluster_info(context.deadline()).await?;
+    let keys = stale(keyring, &info);
+    if keys.is_empty() {
+        return Ok(Vec::new());
+    }
+    if !is_upgraded(context, client, &info).await {
+        warn("warning: the keys of former members are not retired until every member answers and runs this release");
+        return Ok(Vec::new());
+    }
+    let size = size_after(context, client, info.last_log_index).await?;
+    let sign = |key: &EndorsedKey| retire(keyring.origin(), root, key.role, &key.key_name, key.public_key, size);
+    Ok(keys.into_iter().filter(|key| key.valid_at(size)).map(sign).map(Statement::Retired).collect())
+}
+
+async fn is_upgraded(context: &Context, client: &Client, info: &v1::ClusterInfoResponse) -> bool {
+    if info.kernel_version >= SAFE_FROM_KERNEL {
+        return true;
+    }
+    for member in info.members.iter().filter(|member| member.node_id != info.node_id) {
+        let other = client.cluster_info_of(&member.client_address, context.deadline()).await;
+        if !other.is_ok_and(|other| other.kernel_versions.contains(&SAFE_FROM_KERNEL)) {
+            return false;
+        }
+    }
+    info.kernel_versions.contains(&SAFE_FROM_KERNEL)
+}
+
+/// The ledger's size once a Raft entry is applied. A node knows of a membership change before it has applied the entries before it, and the
+/// removed node may have signed receipts for those.
+async fn size_after(context: &Context, client: &Client, index: u64) -> Result<TreeSize, CliError> {
+    let mut is_applied = false;
+    for _ in 0..ATTEMPTS_MAX {
+        let info = client.cluster_info(context.deadline()).await?;
+        // Twice, because the size may be read before the index, and the index may be ahead of what is written.
+        if is_applied && info.applied_index >= index {
+            return Ok(TreeSize(info.size));
+        }
+        is_applied = info.applied_index >= index;
+        tokio::time::sleep(PAUSE).await;
+    }
+    Err(CliError::Failed("the node is still applying its log; retry, or use another --endpoint".to_owned()))
+}
+
+/// Moves the start of an endorsement past the key's retirement, for a node that joins again. Nothing if the key is still endorsed.
+pub fn after_earlier(keyring: &Keyring, root: &SecretKey, statement: Statement) -> Option<Statement> {
+    let Statement::Endorsed(mut body) = statement else { return Some(statement) };
+    for earlier in keyring.keys().filter(|key| key.public_key == body.public_key) {
+        body.from_size = body.from_size.max(TreeSize(earlier.to_size?.0.saturating_add(1)));
+    }
+    body.signature = root.sign(endorsement_text(keyring.origin(), &body).as_bytes());
+    Some(Statement::Endorsed(body))
+}
+
+/// The finding of `assent doctor` about the keys of non-members, if there are any. It needs a pinned root key.
+pub async fn finding(client: &Client, info: &v1::ClusterInfoResponse) -> Option<v1::Finding> {
+    let keyring = match client.trust().filter(|_| info.size > 0)?.extend(client).await {
+        Ok(keyring) => keyring,
+        Err(error) => {
+            warn(&format!("warning: the keys of former members were not checked: {error}"));
+            return None;
+        }
+    };
+    let nodes: BTreeSet<String> = stale(&keyring, info).iter().filter_map(|key| Some(key.node?.to_string())).collect();
+    let nodes = Vec::from_iter(nodes).join(", ");
+    let found = format!("the keys of non-members are still valid: {nodes}; retire them with assent cluster endorse");
+    (!nodes.is_empty()).then(|| v1::Finding { subject: "node keys".to_owned(), found, good: false })
+}
