@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup build programs release packages image demo test test-kernel test-programs test-s3 kube-test up down lint bench bench-kernel
+.PHONY: help setup build programs release packages image demo test test-kernel test-programs test-s3 chaos kube-test up down lint bench bench-kernel
 
 # A toolchain that rustup installed a moment ago is found without a new shell.
 export PATH := $(PATH):$(HOME)/.cargo/bin
@@ -72,6 +72,9 @@ test: ## Run all tests
 
 test-s3: setup test-programs ## Anchor to MinIO, Ceph and others on this machine, which it installs; needs Go
 	@$(STEP) "real storage" scripts/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)"
+
+chaos: setup test-programs ## Run 60 seeds of random faults against real clusters, and print totals
+	@ASSENT_SEEDS="$${ASSENT_SEEDS:-60}" $(STEP) "nemesis" cargo test --workspace $(FEATURES) --test it nemesis:: -- --nocapture
 
 kube-test: image ## Run the chart on a real Kubernetes on this machine; needs root
 	@$(STEP) "the first image" scripts/kube/first.sh "$(CARGO_TARGET_DIR)/first-image"

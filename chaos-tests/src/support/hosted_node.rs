@@ -2,7 +2,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicI64, Ordering};
 
 use assent_ledger::ids::Time;
 use assent_node::api::Api;
@@ -13,18 +13,23 @@ use assent_node::node::Node;
 
 /// The system's clock, set wrong by as much as the test says.
 #[derive(Default)]
-pub struct WrongClock(AtomicU64);
+pub struct WrongClock(AtomicI64);
 
 impl WrongClock {
     /// Sets it ahead of the system's.
     pub fn set_ahead(&self, seconds: u64) {
+        self.set_offset(seconds.try_into().unwrap());
+    }
+
+    /// Sets it ahead of the system's, or behind if `seconds` is negative.
+    pub fn set_offset(&self, seconds: i64) {
         self.0.store(seconds * 1_000_000, Ordering::SeqCst);
     }
 }
 
 impl Clock for WrongClock {
     fn now(&self) -> Time {
-        Time(SystemClock.now().0 + self.0.load(Ordering::SeqCst))
+        Time(SystemClock.now().0.saturating_add_signed(self.0.load(Ordering::SeqCst)))
     }
 }
 

@@ -16,6 +16,7 @@ mod many_tenants;
 mod mcp;
 mod mixed_versions;
 mod negative_control_ack_before_fsync;
+mod nemesis;
 mod nodes_form_a_cluster;
 mod one_of_many_nodes;
 mod openraft_suite;

@@ -18,6 +18,7 @@ mod join;
 mod wait;
 
 use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -301,13 +302,18 @@ impl Cluster {
 
     /// Starts a node that does not run; nothing happens when it does. Returns without waiting for it to be ready.
     pub fn start(&mut self, index: usize) -> Result<()> {
+        self.start_with_environment(index, &[])
+    }
+
+    /// The same with additional environment variables for this one process.
+    pub fn start_with_environment(&mut self, index: usize, variables: &[(&str, OsString)]) -> Result<()> {
         if self.node_mut(index)?.pid().is_some() {
             return Ok(());
         }
         let (environment, detached) = (self.environment.clone(), self.detached);
         let mut command = self.commands.program(Program::Assentd);
         let node = self.node_mut(index)?;
-        command.arg("run").arg("--config").arg(&node.config).envs(environment);
+        command.arg("run").arg("--config").arg(&node.config).envs(environment).envs(variables.iter().cloned());
         let process = Process::start(command, &node.name, &node.log(), detached)?;
         if detached {
             let file = node.pid_file();
