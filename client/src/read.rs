@@ -29,6 +29,15 @@ impl Client {
         .await
     }
 
+    /// The genesis and the changes of keys, from a node with at least `min_size` entries, unverified; see [`crate::Trust::extend`].
+    pub async fn keyring(&self, min_size: u64, deadline: Deadline) -> Result<v1::KeyringResponse, ClientError> {
+        let request = v1::KeyringRequest { min_size };
+        call(&self.endpoints, Kind::Read, deadline, request, |channel, message| async move {
+            ledger(channel).keyring(message).await
+        })
+        .await
+    }
+
     /// The path of entry `seq` in the tree of `size` leaves (0: the newest co-signed size), unverified.
     pub async fn inclusion_proof(
         &self,

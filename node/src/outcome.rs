@@ -125,6 +125,12 @@ impl ApiError {
         ApiError { message: message.to_owned(), ..Self::no_leader() }
     }
 
+    /// This node has applied fewer entries than the caller needs.
+    pub fn behind(size: u64, needed: u64) -> Self {
+        let message = format!("this node has applied only {size} of {needed} entries; ask another node");
+        ApiError { code: "BEHIND", message, ..Self::no_leader() }
+    }
+
     /// This node may not serve: its record contradicts the quorum's.
     pub fn fenced(reason: &str) -> Self {
         let message = format!("this node is fenced off ({reason}); ask another node");

@@ -22,6 +22,7 @@ mod one_of_many_nodes;
 mod openraft_suite;
 mod plain_answers;
 mod power_loss_of_all_nodes;
+mod reads_are_bounded;
 mod recovery;
 mod replica_divergence;
 mod restored_backup;

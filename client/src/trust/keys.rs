@@ -1,17 +1,20 @@
-//! The keyring: built from the ledger's system entries when it is first needed, extended when a key is missing.
+//! The keyring: fetched when it is first needed, extended when a key is missing.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use assent_ledger::chain::TenantHead;
 use assent_ledger::checkpoint::VerifiedCheckpoint;
 use assent_ledger::cosignature;
-use assent_ledger::endorse::Keyring;
+use assent_ledger::endorse::{Keyring, KeyringError};
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, leaf_hash};
-use assent_ledger::ids::{Origin, TenantId, TreeSize};
+use assent_ledger::ids::{Origin, Seq, TenantId};
+use assent_ledger::json::{self, Value};
 use assent_ledger::keys::PublicKey;
 use assent_ledger::proof::{verify_consistency, verify_inclusion};
 use assent_ledger::receipt::{Receipt, ReceiptError, VerifiedReceipt};
+use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated};
 use tokio::sync::{Mutex, RwLock};
 
 use super::{CheckedCheckpoint, TrustError, hashes};
@@ -24,14 +27,15 @@ use crate::v1;
 pub struct Trust {
     origin: Origin,
     keyring: RwLock<Arc<Keyring>>,
-    /// How far the system chain has been read; held while reading on, so that callers do not read the same entries
-    /// twice.
+    /// Held while keys are fetched, so that one update does not overwrite another.
     progress: Mutex<Progress>,
 }
 
 #[derive(Debug, Clone)]
 struct Progress {
-    /// The first global position that has not been looked at.
+    /// The bodies that are in the keyring. Nodes repeat them, and a lagging node returns only some.
+    applied: BTreeSet<Vec<u8>>,
+    /// The first global position that has not been read from the system chain, which only older nodes are asked for.
     next_seq: u64,
     head: TenantHead,
 }
@@ -42,7 +46,7 @@ impl Trust {
         let head = TenantHead::genesis(&origin, &TenantId::system());
         Trust {
             keyring: RwLock::new(Arc::new(Keyring::new(origin.clone(), root_key))),
-            progress: Mutex::new(Progress { next_seq: 0, head }),
+            progress: Mutex::new(Progress { applied: BTreeSet::new(), next_seq: 0, head }),
             origin,
         }
     }
@@ -57,16 +61,28 @@ impl Trust {
         self.keyring.read().await.clone()
     }
 
-    /// Reads the system entries that are new since the last time, checks their chain and folds their keys in.
+    /// Fetches the keyring and adds what is new in it, verified against the root key. A node that does not serve the
+    /// keyring is asked for its system chain.
     pub async fn extend(&self, client: &Client) -> Result<Arc<Keyring>, ClientError> {
+        self.extend_to(client, 0).await
+    }
+
+    /// The same from a node with at least `min_size` entries.
+    async fn extend_to(&self, client: &Client, min_size: u64) -> Result<Arc<Keyring>, ClientError> {
         let mut progress = self.progress.lock().await;
         let mut next = progress.clone();
         let mut keyring = Keyring::clone(&*self.keyring().await);
-        let request =
-            v1::EntriesRequest { from_seq: next.next_seq, tenant: "-".to_owned(), ..v1::EntriesRequest::default() };
-        let mut entries = client.entries(request, client.own_deadline()).await?;
-        while let Some(record) = entries.next().await? {
-            fold(&mut keyring, &mut next, &self.origin, &record.leaf)?;
+        match client.keyring(min_size, client.own_deadline()).await {
+            Ok(served) => merge(&mut keyring, &mut next, &served)?,
+            Err(ClientError::Refused { code, .. }) if code == "UNIMPLEMENTED" => {
+                let request =
+                    v1::EntriesRequest { from_seq: next.next_seq, tenant: "-".to_owned(), ..Default::default() };
+                let mut entries = client.entries(request, client.own_deadline()).await?;
+                while let Some(record) = entries.next().await? {
+                    fold(&mut keyring, &mut next, &self.origin, &record.leaf)?;
+                }
+            }
+            Err(error) => return Err(error),
         }
         // Only what was read to its end without an error is kept.
         let keyring = Arc::new(keyring);
@@ -76,25 +92,26 @@ impl Trust {
     }
 
     /// Verifies a receipt document: canonical form, leaf, path, and a signature by a receipt key that the root key
-    /// endorsed for these sizes. Reads on in the ledger once when the key is not known yet.
+    /// endorsed for these sizes. Fetches the keyring when the key is not known yet.
     pub async fn receipt(&self, client: &Client, document: &[u8]) -> Result<VerifiedReceipt, ClientError> {
         if document.is_empty() {
             return Err(TrustError::NoReceipt.into());
         }
         let receipt = Receipt::parse(document).map_err(TrustError::from)?;
-        let known = self.keyring().await;
-        match receipt.clone().verify_with(&known) {
-            Ok(verified) => Ok(verified),
-            Err(ReceiptError::Keyring(_)) => {
-                let extended = self.extend(client).await?;
-                Ok(receipt.verify_with(&extended).map_err(TrustError::from)?)
+        let mut verified = receipt.clone().verify_with(&*self.keyring().await);
+        // Any node is asked first. If it lacks the key it may be lagging, so the second request needs a node that has
+        // the receipt's entries.
+        for min_size in [0, receipt.first_seq.0.saturating_add(receipt.count)] {
+            if matches!(verified, Err(ReceiptError::Keyring(_))) {
+                let keyring = self.extend_to(client, min_size).await?;
+                verified = receipt.clone().verify_with(&keyring);
             }
-            Err(error) => Err(TrustError::from(error).into()),
         }
+        Ok(verified.map_err(TrustError::from)?)
     }
 
     /// Verifies a checkpoint: the endorsed log key's signature, and as many endorsed cosigners as the ledger requires.
-    /// The keys are read on first, so that a key that was retired before this size is not accepted.
+    /// The keyring is fetched first, so that a key that was retired before this size is not accepted.
     pub async fn checkpoint(&self, client: &Client, note: &[u8]) -> Result<CheckedCheckpoint, ClientError> {
         let keyring = self.extend(client).await?;
         Ok(check_checkpoint(&keyring, note)?)
@@ -140,6 +157,30 @@ fn check_checkpoint(keyring: &Keyring, note: &[u8]) -> Result<CheckedCheckpoint,
     Ok(CheckedCheckpoint { verified, cosigned })
 }
 
+/// Adds what is new in a node's keyring.
+fn merge(keyring: &mut Keyring, progress: &mut Progress, served: &v1::KeyringResponse) -> Result<(), TrustError> {
+    if progress.applied.insert(served.genesis.to_vec()) {
+        let created = keyring.apply(Seq(0), LedgerCreated::KIND, &json::parse(&served.genesis)?);
+        created.map_err(|source| TrustError::Keyring { seq: Seq(0), source })?;
+    }
+    for change in &served.changes {
+        let is_retirement = change.endorsement.is_empty();
+        let body = if is_retirement { &change.retirement } else { &change.endorsement };
+        if progress.applied.insert(body.to_vec()) {
+            apply_change(keyring, is_retirement, &json::parse(body)?).map_err(TrustError::KeyChange)?;
+        }
+    }
+    Ok(())
+}
+
+fn apply_change(keyring: &mut Keyring, is_retirement: bool, body: &Value) -> Result<(), KeyringError> {
+    if is_retirement {
+        keyring.retire(&KeyRetired::from_value(body)?)
+    } else {
+        keyring.endorse(&KeyEndorsed::from_value(body)?)
+    }
+}
+
 /// Checks one system entry's place in its chain and folds it in. Entries at positions that were folded in before are an
 /// error.
 fn fold(keyring: &mut Keyring, progress: &mut Progress, origin: &Origin, leaf: &[u8]) -> Result<(), TrustError> {
@@ -160,10 +201,12 @@ fn fold(keyring: &mut Keyring, progress: &mut Progress, origin: &Origin, leaf: &
     if view.tprev != progress.head.last {
         return Err(broken("it follows another system entry than the last one"));
     }
-    keyring
-        .apply(view.seq, view.kind, &view.body_value()?)
-        .map_err(|source| TrustError::Keyring { seq: view.seq, source })?;
-    progress.next_seq = TreeSize(view.seq.0).0.saturating_add(1);
+    let body = view.body_value()?;
+    let is_about_keys = [LedgerCreated::KIND, KeyEndorsed::KIND, KeyRetired::KIND].contains(&view.kind);
+    if !is_about_keys || progress.applied.insert(body.to_bytes()?) {
+        keyring.apply(view.seq, view.kind, &body).map_err(|source| TrustError::Keyring { seq: view.seq, source })?;
+    }
+    progress.next_seq = view.seq.0.saturating_add(1);
     progress.head = progress.head.after(leaf_hash(leaf));
     Ok(())
 }

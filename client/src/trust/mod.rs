@@ -2,9 +2,8 @@
 //! verification.
 //!
 //! The root key and the ledger's origin come from outside. Everything else, the log key, the receipt keys and the
-//! quorum, is read from the ledger's system entries and believed because the root key signed it. The system chain is
-//! checked link by link, so that nothing can be left out of its middle; a node that withholds its newest entries can
-//! hide a retirement until a checkpoint is checked.
+//! quorum, comes from a node and is believed because the root key signed it. A node cannot invent or alter a key, nor
+//! undo a retirement that the client has seen. It can withhold a retirement that the client has not seen.
 
 mod check;
 mod keys;
@@ -51,6 +50,9 @@ pub enum TrustError {
         /// Why.
         source: KeyringError,
     },
+    /// An endorsement or a retirement in a node's keyring is not accepted.
+    #[error("the node's keyring is not accepted: {0}")]
+    KeyChange(KeyringError),
     /// A system entry is malformed.
     #[error("a system entry is malformed: {0}")]
     Entry(#[from] EntryError),

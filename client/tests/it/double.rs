@@ -42,6 +42,10 @@ pub struct State {
     pub cuts: VecDeque<(usize, Option<Status>)>,
     /// The ledger size that each of the next listings reports.
     pub sizes: VecDeque<u64>,
+    /// The responses to the next requests for the keyring. Without one the double is an older node, which lacks the method.
+    pub keyrings: VecDeque<Result<v1::KeyringResponse, Status>>,
+    /// The `min_size` of each of those requests.
+    pub min_sizes: Vec<u64>,
     pub withhold: Option<usize>,
     pub cosigned: bool,
     pub ledger: Option<Ledger>,
@@ -298,6 +302,15 @@ impl v1::ledger_server::Ledger for Double {
 
     async fn token_keys(&self, _: Request<v1::TokenKeysRequest>) -> Result<Response<v1::TokenKeysResponse>, Status> {
         Err(Status::unimplemented("not in the double"))
+    }
+
+    async fn keyring(&self, request: Request<v1::KeyringRequest>) -> Result<Response<v1::KeyringResponse>, Status> {
+        let mut state = self.state.lock().unwrap();
+        state.min_sizes.push(request.get_ref().min_size);
+        let mut unknown = Status::unimplemented("");
+        unknown.metadata_mut().insert("assent-code", "UNIMPLEMENTED".parse().unwrap());
+        unknown.metadata_mut().insert("assent-write", "refused".parse().unwrap());
+        state.keyrings.pop_front().unwrap_or(Err(unknown)).map(Response::new)
     }
 
     async fn seals(&self, _: Request<v1::SealsRequest>) -> Result<Response<v1::SealsResponse>, Status> {

@@ -4,6 +4,7 @@
 mod believing;
 mod ceremony;
 mod double;
+mod keyring;
 mod ledger;
 mod mcp_reader;
 #[cfg(feature = "policy")]

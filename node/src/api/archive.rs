@@ -14,6 +14,7 @@ use assent_proto::v1::archive_server::Archive;
 use tonic::{Request, Response};
 
 use super::commands::ServiceResult;
+use super::scans::Scan;
 use super::{Api, errors};
 use crate::cluster::lineage;
 use crate::node::Node;
@@ -44,14 +45,15 @@ impl Archive for ArchiveService {
     }
 
     async fn links(&self, request: Request<v1::LinksRequest>) -> ServiceResult<v1::LinksResponse> {
-        let caller = self.api.current_reader(request.metadata()).await.map_err(|e| self.api.failed(e))?;
-        links::page(&self.api.node, request.get_ref(), &caller).await.map(Response::new).map_err(|e| self.api.failed(e))
+        let scan = Scan::current(&self.api, request.metadata()).await.map_err(|e| self.api.failed(e))?;
+        let page = scan.archive(links::page(&self.api.node, request.get_ref(), &scan.caller)).await;
+        page.map(Response::new).map_err(|e| self.api.failed(e))
     }
 
     async fn attestations(&self, request: Request<v1::AttestationsRequest>) -> ServiceResult<v1::AttestationsResponse> {
-        self.api.reader(request.metadata()).await.map_err(|e| self.api.failed(e))?;
+        let scan = Scan::local(&self.api, request.metadata()).await.map_err(|e| self.api.failed(e))?;
         let from = TreeSize(request.get_ref().from_size);
-        attestations(&self.api.node, from).await.map(Response::new).map_err(|e| self.api.failed(e))
+        scan.archive(attestations(&self.api.node, from)).await.map(Response::new).map_err(|e| self.api.failed(e))
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use assent_kernel::command::Caller;
 use assent_kernel::verdict::Verdict;
 use assent_ledger::entry::EntryView;
-use assent_ledger::hash::{Hash, leaf_hash};
+use assent_ledger::hash::leaf_hash;
 use assent_ledger::ids::{Seq, TenantId, Time};
 use assent_ledger::limits::{ID_BYTES_MAX, KIND_BYTES_MAX};
 use assent_proto::v1;
@@ -19,12 +19,13 @@ use tonic::metadata::MetadataMap;
 use tonic::{Response, Status};
 
 use super::access::RECHECK_INTERVAL;
-use super::{Api, auth, convert, errors, sees_everything};
+use super::scans::{SLICE_ROWS, Scan};
+use super::{Api, convert, errors, sees_everything};
 use crate::outcome::ApiError;
 use crate::store::{Store, StoreError};
 
 /// Entries read at once.
-const PAGE_ENTRIES: usize = 256;
+const PAGE_ENTRIES: usize = SLICE_ROWS;
 /// Entries read ahead of a slow reader.
 const AHEAD_ENTRIES: usize = 64;
 /// Response metadata with the ledger's size when the stream was opened. A client that resumes a listing uses it to avoid a node that is behind.
@@ -189,6 +190,21 @@ fn page(store: &Store, source: &Source, from: Seq, end: u64) -> Result<(Vec<Leaf
     Ok((entries, next))
 }
 
+/// The entries of the query's next page that pass its filters, and where the page after it begins.
+fn matching(store: &Store, query: &Query, end: u64) -> Result<(Vec<EntryRecord>, Seq), ApiError> {
+    let (entries, next) = page(store, &query.source, query.from, end).map_err(errors::storage)?;
+    let mut records = Vec::new();
+    for (seq, leaf) in entries {
+        if query.left == Some(records.len() as u64) {
+            break;
+        }
+        if query.wanted.admits(&leaf)? {
+            records.push(EntryRecord { seq: seq.0, leaf_hash: leaf_hash(&leaf).0.to_vec().into(), leaf: leaf.into() });
+        }
+    }
+    Ok((records, next))
+}
+
 /// The first page of several lists that each hold their first page.
 fn first_of(mut seqs: Vec<Seq>) -> Vec<Seq> {
     seqs.sort_unstable();
@@ -210,11 +226,12 @@ impl Api {
     ) -> Result<Response<Records>, ApiError> {
         // Clients verify checkpoints and receipts with the keys in the system's chain, which must be possible without a quorum.
         let needs_leader = request.follow || request.tenant != TenantId::system().as_str();
-        let caller = if needs_leader { self.current_reader(metadata).await? } else { self.reader(metadata).await? };
-        let (query, token) = (Query::new(request, &caller)?, auth::token_hash_of(metadata)?);
+        let scan =
+            if needs_leader { Scan::current(self, metadata).await? } else { Scan::local(self, metadata).await? };
+        let query = Query::new(request, &scan.caller)?;
         let size = self.node.store().progress().borrow().size.0;
         let (records, receiver) = mpsc::channel(AHEAD_ENTRIES);
-        let task = tokio::spawn(Listing { api: self.clone(), token, needs_leader, query, records }.run(size));
+        let task = tokio::spawn(Listing { scan, query, records }.run(size));
         // The task's result ends the stream, so that not even a panic looks like the end of the listing.
         let failure = futures::stream::once(task).filter_map(|result| async {
             let error = result.unwrap_or_else(|e| Err(ApiError::internal(e.to_string()))).err()?;
@@ -228,11 +245,7 @@ impl Api {
 
 /// The task that feeds one stream of entries.
 struct Listing {
-    api: Arc<Api>,
-    /// Hash of the caller's token.
-    token: Hash,
-    /// Whether the stream fails when this node loses contact with the leader.
-    needs_leader: bool,
+    scan: Scan,
     query: Query,
     records: mpsc::Sender<EntryRecord>,
 }
@@ -240,7 +253,7 @@ struct Listing {
 impl Listing {
     /// Sends the entries below `end`, and later ones if the query follows. Succeeds only when the listing is complete or the caller has left.
     async fn run(mut self, mut end: u64) -> Result<(), ApiError> {
-        let node = self.api.node.clone();
+        let node = self.scan.api.node.clone();
         let mut progress = node.store().progress();
         loop {
             while self.query.from.0 < end {
@@ -258,31 +271,20 @@ impl Listing {
                     () = node.stopped() => {}
                     () = tokio::time::sleep(RECHECK_INTERVAL) => {}
                 }
-                self.check_access()?;
+                self.scan.check_access()?;
             }
             end = progress.borrow_and_update().size.0;
         }
     }
 
-    /// Repeats the checks that admitted the caller.
-    fn check_access(&self) -> Result<(), ApiError> {
-        self.api.open()?;
-        self.api.check_credential(&self.token)?;
-        if self.needs_leader { self.api.check_leader_contact() } else { Ok(()) }
-    }
-
     /// Sends one page; returns whether another is wanted.
     async fn send_page(&mut self, end: u64) -> Result<bool, ApiError> {
-        let (store, source, from) = (self.api.node.store().clone(), self.query.source.clone(), self.query.from);
-        let read = tokio::task::spawn_blocking(move || page(&store, &source, from, end)).await;
-        let (entries, next) = read.map_err(|e| ApiError::internal(e.to_string()))?.map_err(errors::storage)?;
-        // After the read, so that no entry recorded after a revocation is sent.
-        self.check_access()?;
-        for (seq, leaf) in entries {
-            if !self.query.wanted.admits(&leaf)? {
-                continue;
-            }
-            let record = EntryRecord { seq: seq.0, leaf_hash: leaf_hash(&leaf).0.to_vec().into(), leaf: leaf.into() };
+        let query = self.query.clone();
+        let (records, next) = tokio::select! {
+            slice = self.scan.slice(move |api| matching(api.node.store(), &query, end)) => slice?,
+            () = self.records.closed() => return Ok(false),
+        };
+        for record in records {
             if self.records.send(record).await.is_err() {
                 return Ok(false);
             }

@@ -6,15 +6,16 @@ use std::sync::Arc;
 use assent_proto::v1::ledger_server::Ledger;
 use assent_proto::v1::{
     CheckResponse, CheckpointRequest, CheckpointResponse, ConsistencyProofRequest, EntriesRequest, EvaluateManyRequest,
-    EvaluateManyResponse, EvaluateRequest, EvaluateResponse, EvaluateResult, InclusionProofRequest, PayloadRequest,
-    PayloadResponse, ProofResponse, SealsRequest, SealsResponse, StatusRequest, StatusResponse, TokenKeysRequest,
-    TokenKeysResponse,
+    EvaluateManyResponse, EvaluateRequest, EvaluateResponse, EvaluateResult, InclusionProofRequest, KeyringRequest,
+    KeyringResponse, PayloadRequest, PayloadResponse, ProofResponse, SealsRequest, SealsResponse, StatusRequest,
+    StatusResponse, TokenKeysRequest, TokenKeysResponse,
 };
 use futures::{Stream, StreamExt};
 use tonic::{Request, Response, Status, Streaming};
 
-use super::Api;
 use super::entries::Records;
+use super::scans::Scan;
+use super::{Api, payloads, proofs};
 use crate::outcome::ApiError;
 
 /// Serves `Ledger`.
@@ -28,14 +29,15 @@ impl LedgerService {
         LedgerService { api }
     }
 
-    /// A call that only reads what is applied here.
-    async fn read<Q, A>(
+    /// A call that reads a bounded amount of what is applied here, in one slice.
+    async fn read<Q: Send + 'static, A: Send + 'static>(
         &self,
         request: Request<Q>,
-        answer: impl FnOnce(&Api, &Q) -> Result<A, ApiError>,
+        answer: impl FnOnce(&Api, &Q) -> Result<A, ApiError> + Send + 'static,
     ) -> Result<Response<A>, Status> {
-        let answered = match self.api.reader(request.metadata()).await {
-            Ok(_) => answer(&self.api, request.get_ref()),
+        let (metadata, _, request) = request.into_parts();
+        let answered = match Scan::local(&self.api, &metadata).await {
+            Ok(scan) => scan.slice(move |api| answer(api, &request)).await,
             Err(error) => Err(error),
         };
         answered.map(Response::new).map_err(|e| self.api.failed(e))
@@ -90,8 +92,8 @@ impl Ledger for LedgerService {
 
     async fn payload(&self, request: Request<PayloadRequest>) -> Result<Response<PayloadResponse>, Status> {
         let (metadata, _, request) = request.into_parts();
-        let payload = match self.api.current_reader(&metadata).await {
-            Ok(caller) => self.api.payload(&request, &caller),
+        let payload = match Scan::current(&self.api, &metadata).await {
+            Ok(scan) => payloads::read(&scan, &request).await,
             Err(error) => Err(error),
         };
         payload.map(Response::new).map_err(|e| self.api.failed(e))
@@ -119,10 +121,20 @@ impl Ledger for LedgerService {
         self.api.token_keys().map(Response::new).map_err(|e| self.api.failed(e))
     }
 
+    async fn keyring(&self, request: Request<KeyringRequest>) -> Result<Response<KeyringResponse>, Status> {
+        let (metadata, _, request) = request.into_parts();
+        // No slice: a client's first call must not wait behind the scans of its credential.
+        let keyring = match self.api.reader(&metadata).await {
+            Ok(_) => self.api.keyring(&request).await,
+            Err(error) => Err(error),
+        };
+        keyring.map(Response::new).map_err(|e| self.api.failed(e))
+    }
+
     async fn seals(&self, request: Request<SealsRequest>) -> Result<Response<SealsResponse>, Status> {
         let (metadata, _, request) = request.into_parts();
-        let seals = match self.api.reader(&metadata).await {
-            Ok(_) => self.api.seals(&request).await,
+        let seals = match Scan::local(&self.api, &metadata).await {
+            Ok(scan) => proofs::seals(&scan, &request).await,
             Err(error) => Err(error),
         };
         seals.map(Response::new).map_err(|e| self.api.failed(e))

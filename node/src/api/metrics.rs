@@ -34,6 +34,7 @@ pub struct Metrics {
     process: Process,
     decisions: Family<VerdictLabels, Counter>,
     refused: Family<CodeLabels, Counter>,
+    pub(super) scan_slices: Counter,
     batch_commands: Histogram,
     commit_seconds: Histogram,
     /// Size of the ledger after the newest batch that was counted: each batch is counted once, by the first of its commands that is answered.
@@ -53,6 +54,8 @@ impl Metrics {
         let commit_seconds = Histogram::new(exponential_buckets(0.000_5, 2.0, 15));
         r.register("decisions", "Decisions that were committed and answered here", decisions.clone());
         r.register("refused", "Calls that failed, by the error's name", refused.clone());
+        let scan_slices = Counter::default();
+        r.register("scan_slices", "Slices of listings, searches and proofs that were run", scan_slices.clone());
         r.register("batch_commands", "Commands per Raft entry", batch_commands.clone());
         r.register("commit_seconds", "From queued to committed and applied", commit_seconds.clone());
         r.register("log_sync_seconds", "How long the disk takes to make new Raft entries durable", log_sync);
@@ -64,6 +67,7 @@ impl Metrics {
             process,
             decisions,
             refused,
+            scan_slices,
             batch_commands,
             commit_seconds,
             counted_size: AtomicU64::new(0),

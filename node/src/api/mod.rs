@@ -23,6 +23,7 @@ pub mod forward;
 pub mod grants;
 pub mod http;
 pub mod http_json;
+mod keyring;
 pub mod ledger;
 mod listen;
 pub mod membership;
@@ -37,6 +38,7 @@ pub mod proofs;
 mod recovery;
 pub mod resume;
 pub mod runs;
+mod scans;
 pub mod server;
 pub mod settle;
 pub mod signals;
@@ -60,6 +62,7 @@ use crate::tls::TlsMaterial;
 use errors::CallError;
 use forward::Forwarder;
 use metrics::Metrics;
+use scans::Slots;
 use under_way::UnderWay;
 
 /// How long a node that may be behind waits for a credential that it does not know yet: a few heartbeats.
@@ -71,6 +74,8 @@ pub struct Api {
     forwarder: Forwarder,
     metrics: Arc<Metrics>,
     under_way: UnderWay,
+    scan_slots: Slots,
+    archive_slots: Slots,
 }
 
 impl Api {
@@ -78,7 +83,8 @@ impl Api {
     pub fn new(node: Arc<Node>, tls: TlsMaterial) -> Arc<Self> {
         let forwarder = Forwarder::new(tls, node.config().limits.request_timeout());
         let metrics = Arc::new(Metrics::new(node.raft_log().sync_seconds().clone()).of(node.store()));
-        Arc::new(Api { node, forwarder, metrics, under_way: UnderWay::default() })
+        let (scan_slots, archive_slots) = (Slots::default(), Slots::default());
+        Arc::new(Api { node, forwarder, metrics, under_way: UnderWay::default(), scan_slots, archive_slots })
     }
 
     /// The node behind the services.

@@ -9,6 +9,7 @@ use assent_ledger::payload::PayloadError;
 use assent_proto::v1::{PayloadRequest, PayloadResponse};
 use assent_requests::field;
 
+use super::scans::{SLICE_ROWS, Scan};
 use super::{Api, errors};
 use crate::outcome::ApiError;
 use crate::store::StoreError;
@@ -16,15 +17,20 @@ use crate::store::StoreError;
 /// So many of a tenant's newest entries are looked through for the one that a payload belongs to, when its writer does not name it.
 const LOOKED_AT_MAX: u64 = 4_096;
 
+/// A payload for whoever may read it.
+pub(super) async fn read(scan: &Scan, request: &PayloadRequest) -> Result<PayloadResponse, ApiError> {
+    let tenant = tenant_of(&request.tenant, &scan.caller)?;
+    let commitment = field::hash("commitment", &request.commitment)?;
+    if !reads_all(&scan.caller) {
+        must_have_written(scan, &tenant, commitment, request).await?;
+    }
+    let with_key = request.with_key;
+    scan.slice(move |api| api.payload(&tenant, commitment, with_key)).await
+}
+
 impl Api {
-    /// A payload for whoever may read it.
-    pub(super) fn payload(&self, request: &PayloadRequest, caller: &Caller) -> Result<PayloadResponse, ApiError> {
-        let tenant = tenant_of(&request.tenant, caller)?;
-        let commitment = field::hash("commitment", &request.commitment)?;
-        if !reads_all(caller) {
-            self.must_have_written(&tenant, &commitment, request, caller)?;
-        }
-        let opened = match self.node.store().payload_and_key(&tenant, &commitment) {
+    fn payload(&self, tenant: &TenantId, commitment: Hash, with_key: bool) -> Result<PayloadResponse, ApiError> {
+        let opened = match self.node.store().payload_and_key(tenant, &commitment) {
             Ok(opened) => opened,
             // Another tenant's payload does not open under this tenant's key: it is not there for this tenant.
             Err(StoreError::Payload(PayloadError::NotAuthentic)) => None,
@@ -34,36 +40,49 @@ impl Api {
             ApiError::not_found(format!("tenant {tenant} has no payload {commitment}; it may have been erased"))
         })?;
         // Who may read the payload may have its key: it opens nothing else.
-        let data_key = if request.with_key { key.to_vec().into() } else { Default::default() };
+        let data_key = if with_key { key.to_vec().into() } else { Default::default() };
         Ok(PayloadResponse { salt: opened.salt.to_vec().into(), content: opened.bytes.to_vec().into(), data_key })
     }
+}
 
-    /// An entry of the caller's own commits to the payload. What is there and what is not looks alike to others.
-    fn must_have_written(
-        &self,
-        tenant: &TenantId,
-        commitment: &Hash,
-        request: &PayloadRequest,
-        caller: &Caller,
-    ) -> Result<(), ApiError> {
-        let stated = field::text_opt(request.subject.clone());
-        let writer = caller.subject.clone().or(stated).unwrap_or_else(|| format!("credential:{}", caller.credential));
-        let store = self.node.store();
-        let candidates = match request.seq {
-            0 => store.newest_tenant_entries(tenant, LOOKED_AT_MAX).map_err(errors::storage)?,
-            seq => vec![Seq(seq)],
-        };
-        for seq in candidates.into_iter().rev() {
-            let Some(leaf) = store.entry(seq).map_err(errors::storage)? else { continue };
-            if is_by(&leaf, tenant, &writer, commitment) {
-                return Ok(());
-            }
+/// An entry of the caller's own commits to the payload. What is there and what is not looks alike to others.
+async fn must_have_written(
+    scan: &Scan,
+    tenant: &TenantId,
+    commitment: Hash,
+    request: &PayloadRequest,
+) -> Result<(), ApiError> {
+    let (caller, stated) = (&scan.caller, field::text_opt(request.subject.clone()));
+    let writer = caller.subject.clone().or(stated).unwrap_or_else(|| format!("credential:{}", caller.credential));
+    let candidates = match request.seq {
+        0 => {
+            let tenant = tenant.clone();
+            let newest = move |api: &Api| {
+                api.node.store().newest_tenant_entries(&tenant, LOOKED_AT_MAX).map_err(errors::storage)
+            };
+            scan.slice(newest).await?
         }
-        Err(ApiError::forbidden(
-            "payloads are for the tenant's admins and auditors, and for whoever wrote them; name the entry with seq, and the subject that the credential \
-             stated",
-        ))
+        seq => vec![Seq(seq)],
+    };
+    for seqs in candidates.rchunks(SLICE_ROWS) {
+        let (seqs, tenant, writer) = (seqs.to_vec(), tenant.clone(), writer.clone());
+        let search = move |api: &Api| {
+            for seq in seqs.into_iter().rev() {
+                let leaf = api.node.store().entry(seq).map_err(errors::storage)?;
+                if leaf.is_some_and(|leaf| is_by(&leaf, &tenant, &writer, &commitment)) {
+                    return Ok(true);
+                }
+            }
+            Ok(false)
+        };
+        if scan.slice(search).await? {
+            return Ok(());
+        }
     }
+    Err(ApiError::forbidden(
+        "payloads are for the tenant's admins and auditors, and for whoever wrote them; name the entry with seq, and the subject that the credential \
+         stated",
+    ))
 }
 
 fn is_by(leaf: &[u8], tenant: &TenantId, writer: &str, commitment: &Hash) -> bool {

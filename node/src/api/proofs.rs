@@ -10,6 +10,7 @@ use assent_proto::v1::{
     SealsResponse,
 };
 
+use super::scans::Scan;
 use super::{Api, convert, errors};
 use crate::outcome::ApiError;
 use crate::seal::span;
@@ -17,6 +18,8 @@ use crate::store::seals::SealRow;
 
 /// Seals in one answer.
 const SEALS_MAX: u32 = 256;
+/// Seals in one slice: each costs a signature and a verification of the keyring.
+const SLICE_SEALS: usize = 16;
 
 impl Api {
     /// The newest co-signed checkpoint.
@@ -88,12 +91,9 @@ impl Api {
         Ok(TreeSize(size))
     }
 
-    /// Seals with checkpoints of at least a size. A manifest is made anew from the span's entries, so that it is given only for a
-    /// single seal.
-    pub(super) async fn seals(&self, request: &SealsRequest) -> Result<SealsResponse, ApiError> {
-        let limit = if request.limit == 0 { SEALS_MAX } else { request.limit.min(SEALS_MAX) };
-        let rows = self.node.store().seals(TreeSize(request.from_size), limit as usize).map_err(errors::storage)?;
-        let with_manifest = request.limit == 1;
+    /// Up to `limit` seals with checkpoints of at least a size.
+    fn seal_infos(&self, from: TreeSize, limit: usize, with_manifest: bool) -> Result<Vec<SealInfo>, ApiError> {
+        let rows = self.node.store().seals(from, limit).map_err(errors::storage)?;
         let mut seals = Vec::with_capacity(rows.len());
         for row in rows {
             let checkpoint = match self.note_of(&row) {
@@ -102,7 +102,7 @@ impl Api {
                 Err(error) if error.code == "CONFLICT" => Vec::new(),
                 Err(error) => return Err(error),
             };
-            let manifest = if with_manifest { self.manifest_of(&row).await? } else { Vec::new() };
+            let manifest = if with_manifest { self.manifest_of(&row)? } else { Vec::new() };
             seals.push(SealInfo {
                 start: row.start.0,
                 size: row.size.0,
@@ -115,21 +115,36 @@ impl Api {
                 sink_uri: row.anchored.map(|anchor| anchor.sink_uri).unwrap_or_default(),
             });
         }
-        Ok(SealsResponse { seals })
+        Ok(seals)
     }
 
     /// The manifest of a co-signed seal, which must come out as it was committed.
-    async fn manifest_of(&self, seal: &SealRow) -> Result<Vec<u8>, ApiError> {
+    fn manifest_of(&self, seal: &SealRow) -> Result<Vec<u8>, ApiError> {
         let Some(cosigned) = &seal.cosigned else { return Ok(Vec::new()) };
-        let (node, row) = (self.node.clone(), seal.clone());
-        let key = node.log_key_at(row.size).map_err(ApiError::internal)?;
-        let build = move || span::build(node.store(), node.origin(), &key, &row);
-        let objects = tokio::task::spawn_blocking(build).await.map_err(|e| ApiError::internal(e.to_string()))?;
+        let key = self.node.log_key_at(seal.size).map_err(ApiError::internal)?;
+        let objects = span::build(self.node.store(), self.node.origin(), &key, seal);
         let manifest = objects.map_err(|e| ApiError::internal(e.to_string()))?.manifest;
         if manifest.digest() != cosigned.manifest {
             return Err(ApiError::internal(format!("the manifest of size {} is not what was committed", seal.size)));
         }
         Ok(manifest.to_bytes())
+    }
+}
+
+/// Seals with checkpoints of at least a size. A manifest is rebuilt from the span's entries, so it is returned only for a single seal.
+pub(super) async fn seals(scan: &Scan, request: &SealsRequest) -> Result<SealsResponse, ApiError> {
+    let limit = if request.limit == 0 { SEALS_MAX } else { request.limit.min(SEALS_MAX) } as usize;
+    let with_manifest = request.limit == 1;
+    let mut seals: Vec<SealInfo> = Vec::new();
+    loop {
+        let from = TreeSize(seals.last().map_or(request.from_size, |last| last.size.saturating_add(1)));
+        let count = SLICE_SEALS.min(limit - seals.len());
+        let slice = scan.slice(move |api| api.seal_infos(from, count, with_manifest)).await?;
+        let exhausted = slice.len() < count;
+        seals.extend(slice);
+        if exhausted || seals.len() == limit {
+            return Ok(SealsResponse { seals });
+        }
     }
 }
 

@@ -14,6 +14,7 @@ use prost::Message;
 use tonic::{Request, Response, Status};
 
 use super::convert::state as write;
+use super::scans::{SLICE_ROWS, Scan};
 use super::server::MESSAGE_BYTES_MAX;
 use super::{Api, convert, errors};
 use crate::outcome::ApiError;
@@ -43,75 +44,145 @@ impl StateService {
         &self,
         request: Request<ListRequest>,
         key: fn(TenantId, String) -> StateKey,
-        item: impl Fn(&ListRequest, String, Record) -> Option<T> + Send + 'static,
+        item: impl Fn(&ListRequest, String, Record) -> Option<T> + Copy + Send + 'static,
     ) -> Result<(Vec<T>, String), Status> {
         let (metadata, _, request) = request.into_parts();
-        let listed = match self.api.current_reader(&metadata).await {
-            Ok(caller) => self.api.list(request, &caller, key, item).await,
+        let listed = match Scan::current(&self.api, &metadata).await {
+            Ok(scan) => list(&scan, request, key, item).await,
             Err(error) => Err(error),
         };
         listed.map_err(|e| self.api.failed(e))
     }
 }
 
-impl Api {
-    async fn list<T: Message + 'static>(
-        &self,
+/// A page that is being filled, slice by slice.
+struct Page<T> {
+    request: ListRequest,
+    limit: usize,
+    items: Vec<T>,
+    bytes: usize,
+    looked_at: usize,
+    /// Where the next slice, or the next page, begins; empty when the page is complete and the last one.
+    after: String,
+    is_complete: bool,
+}
+
+impl<T: Message + 'static> Page<T> {
+    /// Runs `step` in one slice after another until it completes the page.
+    async fn fill(
+        scan: &Scan,
         request: ListRequest,
-        caller: &Caller,
-        key: fn(TenantId, String) -> StateKey,
-        item: impl Fn(&ListRequest, String, Record) -> Option<T> + Send + 'static,
+        step: impl Fn(&Api, &mut Self) -> Result<(), ApiError> + Clone + Send + 'static,
     ) -> Result<(Vec<T>, String), ApiError> {
-        let tenant = tenant_of(&request.tenant, caller)?;
-        let limit = limit_of(&request)?;
-        let store = self.node.store().clone();
-        let read = move || {
-            let key = |name: String| key(tenant.clone(), name);
-            let (mut items, mut last, mut looked_at) = (Vec::new(), request.after.clone(), 0);
-            let mut bytes = 0;
-            for (name, record) in store.records(key, &request.after, LOOKED_AT_MAX)? {
-                if items.len() == limit as usize || bytes > PAGE_BYTES_MAX {
-                    return Ok((items, last));
-                }
-                looked_at += 1;
-                last.clone_from(&name);
-                let listed = item(&request, name, record);
-                bytes += listed.as_ref().map_or(0, Message::encoded_len);
-                items.extend(listed);
-            }
-            let next = if looked_at == LOOKED_AT_MAX { last } else { String::new() };
-            Ok((items, next))
-        };
-        let read = tokio::task::spawn_blocking(read).await.map_err(|e| ApiError::internal(e.to_string()))?;
-        read.map_err(|e: crate::store::StoreError| errors::storage(e))
+        let (limit, after) = (limit_of(&request)? as usize, request.after.clone());
+        let mut page = Page { request, limit, items: Vec::new(), bytes: 0, looked_at: 0, after, is_complete: false };
+        while !page.is_complete {
+            let step = step.clone();
+            page = scan.slice(move |api| step(api, &mut page).map(|()| page)).await?;
+        }
+        Ok((page.items, page.after))
     }
+
+    /// How many rows the next slice reads.
+    fn rows_wanted(&self) -> usize {
+        SLICE_ROWS.min(LOOKED_AT_MAX - self.looked_at)
+    }
+
+    /// Adds the rows of a slice, each with its name.
+    fn add<R>(&mut self, rows: Vec<(String, R)>, item: impl Fn(&ListRequest, String, R) -> Option<T>) {
+        let is_last = rows.len() < self.rows_wanted();
+        for (name, row) in rows {
+            if self.items.len() == self.limit || self.bytes > PAGE_BYTES_MAX {
+                self.is_complete = true;
+                return;
+            }
+            self.looked_at += 1;
+            self.after.clone_from(&name);
+            let listed = item(&self.request, name, row);
+            self.bytes += listed.as_ref().map_or(0, Message::encoded_len);
+            self.items.extend(listed);
+        }
+        if is_last {
+            self.after.clear();
+        }
+        self.is_complete = is_last || self.looked_at == LOOKED_AT_MAX;
+    }
+}
+
+async fn list<T: Message + 'static>(
+    scan: &Scan,
+    request: ListRequest,
+    key: fn(TenantId, String) -> StateKey,
+    item: impl Fn(&ListRequest, String, Record) -> Option<T> + Copy + Send + 'static,
+) -> Result<(Vec<T>, String), ApiError> {
+    let tenant = tenant_of(&request.tenant, &scan.caller)?;
+    let step = move |api: &Api, page: &mut Page<T>| {
+        let rows = api.node.store().records(|name| key(tenant.clone(), name), &page.after, page.rows_wanted());
+        page.add(rows.map_err(errors::storage)?, item);
+        Ok(())
+    };
+    Page::fill(scan, request, step).await
+}
+
+/// Outstanding decisions lie in the order of their positions, of all tenants together.
+async fn intents(scan: &Scan, request: ListRequest) -> Result<v1::IntentsResponse, ApiError> {
+    let tenant = tenant_of(&request.tenant, &scan.caller)?;
+    let step = move |api: &Api, page: &mut Page<v1::IntentInfo>| {
+        let from = match page.after.as_str() {
+            "" => 0,
+            text => {
+                let wrong = |_| convert::wrong("after", "is no position", "the last page's next_after");
+                text.parse::<u64>().map_err(wrong)?.saturating_add(1)
+            }
+        };
+        let rows = api.node.store().outstanding(Seq(from), page.rows_wanted()).map_err(errors::storage)?;
+        let rows: Vec<_> = rows.into_iter().map(|(seq, record)| (seq.to_string(), (seq, record))).collect();
+        page.add(
+            rows,
+            |request, _, (seq, record)| {
+                if record.tenant == tenant { write::intent(request, seq, record) } else { None }
+            },
+        );
+        Ok(())
+    };
+    let (intents, next_after) = Page::fill(scan, request, step).await?;
+    Ok(v1::IntentsResponse { intents, next_after })
+}
+
+async fn approvals(scan: &Scan, request: ListRequest) -> Result<v1::ApprovalsResponse, ApiError> {
+    let (tenant, role) = (tenant_of(&request.tenant, &scan.caller)?, scan.caller.role);
+    let (approvals, next_after) = list(scan, request, StateKey::Approval, write::approval).await?;
+    scan.slice(move |api| Ok(api.detailed(&tenant, role, approvals, next_after))).await
 }
 
 impl Api {
     /// Approvals, with the arguments that people are asked about for those who answer and those who audit.
-    async fn approvals(&self, request: ListRequest, caller: &Caller) -> Result<v1::ApprovalsResponse, ApiError> {
-        let tenant = tenant_of(&request.tenant, caller)?;
-        let listed = self.list(request, caller, StateKey::Approval, write::approval).await?;
-        let (mut approvals, mut next_after) = listed;
+    fn detailed(
+        &self,
+        tenant: &TenantId,
+        role: Role,
+        mut approvals: Vec<v1::ApprovalInfo>,
+        mut next_after: String,
+    ) -> v1::ApprovalsResponse {
         for approval in &mut approvals {
             let view = self.node.store().view();
-            let successor = successor(view.as_ref(), &tenant, &approval.decision_id, &approval.approval_id);
+            let successor = successor(view.as_ref(), tenant, &approval.decision_id, &approval.approval_id);
             approval.successor = successor.unwrap_or_default();
         }
-        if !matches!(caller.role, Role::Approver | Role::TenantAdmin | Role::Auditor) {
-            return Ok(v1::ApprovalsResponse { approvals, next_after });
+        if !matches!(role, Role::Approver | Role::TenantAdmin | Role::Auditor) {
+            return v1::ApprovalsResponse { approvals, next_after };
         }
         let mut bytes = 0;
         for position in 0..approvals.len() {
             let Some(approval) = approvals.get_mut(position) else { break };
-            approval.inputs = self.waiting_inputs(&tenant, &approval.approval_id).into();
+            approval.inputs = self.waiting_inputs(tenant, &approval.approval_id).into();
             bytes += approval.encoded_len();
             if bytes > PAGE_BYTES_MAX {
                 next_after.clone_from(&approval.approval_id);
                 approvals.truncate(position + 1);
             }
         }
-        Ok(v1::ApprovalsResponse { approvals, next_after })
+        v1::ApprovalsResponse { approvals, next_after }
     }
 
     /// The arguments that are to run when an approval is given; empty when it does not wait any more, or when they were erased.
@@ -124,38 +195,6 @@ impl Api {
             return Vec::new();
         }
         call.modified.clone().unwrap_or_else(|| call.evaluate.inputs.clone())
-    }
-
-    /// Outstanding decisions lie in the order of their positions, of all tenants together.
-    async fn intents(&self, request: ListRequest, caller: &Caller) -> Result<v1::IntentsResponse, ApiError> {
-        let (tenant, limit) = (tenant_of(&request.tenant, caller)?, limit_of(&request)?);
-        let from = match request.after.as_str() {
-            "" => 0,
-            text => {
-                let after: u64 = text
-                    .parse()
-                    .map_err(|_| convert::wrong("after", "is no position", "the last page's next_after"))?;
-                after.saturating_add(1)
-            }
-        };
-        let store = self.node.store().clone();
-        let read = move || {
-            let rows = store.outstanding(Seq(from), LOOKED_AT_MAX)?;
-            let (mut intents, mut next_after) = (Vec::new(), String::new());
-            let last_of_look = (rows.len() == LOOKED_AT_MAX).then(|| rows.last().map(|(seq, _)| seq.to_string()));
-            for (seq, record) in rows {
-                if intents.len() == limit as usize {
-                    return Ok(v1::IntentsResponse { intents, next_after });
-                }
-                if record.tenant == tenant {
-                    next_after = seq.to_string();
-                    intents.extend(write::intent(&request, seq, record));
-                }
-            }
-            Ok(v1::IntentsResponse { intents, next_after: last_of_look.flatten().unwrap_or_default() })
-        };
-        let read = tokio::task::spawn_blocking(read).await.map_err(|e| ApiError::internal(e.to_string()))?;
-        read.map_err(|e: crate::store::StoreError| errors::storage(e))
     }
 }
 
@@ -198,8 +237,8 @@ impl State for StateService {
 
     async fn approvals(&self, request: Request<ListRequest>) -> Result<Response<v1::ApprovalsResponse>, Status> {
         let (metadata, _, request) = request.into_parts();
-        let listed = match self.api.current_reader(&metadata).await {
-            Ok(caller) => self.api.approvals(request, &caller).await,
+        let listed = match Scan::current(&self.api, &metadata).await {
+            Ok(scan) => approvals(&scan, request).await,
             Err(error) => Err(error),
         };
         listed.map(Response::new).map_err(|e| self.api.failed(e))
@@ -212,8 +251,8 @@ impl State for StateService {
 
     async fn intents(&self, request: Request<ListRequest>) -> Result<Response<v1::IntentsResponse>, Status> {
         let (metadata, _, request) = request.into_parts();
-        let listed = match self.api.current_reader(&metadata).await {
-            Ok(caller) => self.api.intents(request, &caller).await,
+        let listed = match Scan::current(&self.api, &metadata).await {
+            Ok(scan) => intents(&scan, request).await,
             Err(error) => Err(error),
         };
         listed.map(Response::new).map_err(|e| self.api.failed(e))

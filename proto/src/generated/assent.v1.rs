@@ -5405,6 +5405,32 @@ pub struct TokenKey {
     pub x: ::prost::alloc::string::String,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct KeyringRequest {
+    /// A node that has applied fewer entries fails the call with BEHIND; retry on another node.
+    #[prost(uint64, tag = "1")]
+    pub min_size: u64,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct KeyringResponse {
+    /// The body of the ledger's first entry, as canonical JSON.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub genesis: ::prost::bytes::Bytes,
+    /// In the order of the ledger.
+    #[prost(message, repeated, tag = "2")]
+    pub changes: ::prost::alloc::vec::Vec<KeyChange>,
+    /// The response includes every change among this many entries.
+    #[prost(uint64, tag = "3")]
+    pub size: u64,
+}
+/// The body of one entry about a key, as canonical JSON. Exactly one field is set.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct KeyChange {
+    #[prost(bytes = "bytes", tag = "1")]
+    pub endorsement: ::prost::bytes::Bytes,
+    #[prost(bytes = "bytes", tag = "2")]
+    pub retirement: ::prost::bytes::Bytes,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SealsRequest {
     #[prost(uint64, tag = "1")]
     pub from_size: u64,
@@ -5834,6 +5860,28 @@ pub mod ledger_client {
                 .insert(GrpcMethod::new("assent.v1.Ledger", "TokenKeys"));
             self.inner.unary(req, path, codec).await
         }
+        /// The genesis and every endorsement and retirement, each signed by the root key. The cost does not depend on the ledger's size.
+        pub async fn keyring(
+            &mut self,
+            request: impl tonic::IntoRequest<super::KeyringRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::KeyringResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.Ledger/Keyring");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Keyring"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -5936,6 +5984,11 @@ pub mod ledger_server {
             tonic::Response<super::TokenKeysResponse>,
             tonic::Status,
         >;
+        /// The genesis and every endorsement and retirement, each signed by the root key. The cost does not depend on the ledger's size.
+        async fn keyring(
+            &self,
+            request: tonic::Request<super::KeyringRequest>,
+        ) -> std::result::Result<tonic::Response<super::KeyringResponse>, tonic::Status>;
     }
     /// Deciding, reading and proving. Authentication: mutual TLS, and `authorization: Bearer <token>` naming tenant and role.
     ///
@@ -6533,6 +6586,49 @@ pub mod ledger_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = TokenKeysSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Ledger/Keyring" => {
+                    #[allow(non_camel_case_types)]
+                    struct KeyringSvc<T: Ledger>(pub Arc<T>);
+                    impl<T: Ledger> tonic::server::UnaryService<super::KeyringRequest>
+                    for KeyringSvc<T> {
+                        type Response = super::KeyringResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::KeyringRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::keyring(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = KeyringSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -884,6 +884,24 @@ Field { name: "use", number: 4, kind: Kind::String, label: Label::Single, choice
 Field { name: "kid", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "Name of the key on the ledger." },
 Field { name: "x", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "The key, base64url." },
 ] };
+/// `KeyringRequest`.
+pub static KEYRING_REQUEST: Message = Message {
+name: "KeyringRequest", doc: "", fields: &[
+Field { name: "min_size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "A node that has applied fewer entries fails the call with BEHIND; retry on another node." },
+] };
+/// `KeyringResponse`.
+pub static KEYRING_RESPONSE: Message = Message {
+name: "KeyringResponse", doc: "", fields: &[
+Field { name: "genesis", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The body of the ledger's first entry, as canonical JSON." },
+Field { name: "changes", number: 2, kind: Kind::Message(&KEY_CHANGE), label: Label::Repeated, choice: None, doc: "In the order of the ledger." },
+Field { name: "size", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The response includes every change among this many entries." },
+] };
+/// `KeyChange`.
+pub static KEY_CHANGE: Message = Message {
+name: "KeyChange", doc: "The body of one entry about a key, as canonical JSON. Exactly one field is set.", fields: &[
+Field { name: "endorsement", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+Field { name: "retirement", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+] };
 /// `SealsRequest`.
 pub static SEALS_REQUEST: Message = Message {
 name: "SealsRequest", doc: "", fields: &[
@@ -964,9 +982,13 @@ input: &SEALS_REQUEST, output: &SEALS_RESPONSE, streams_in: false, streams_out: 
 pub static LEDGER_TOKEN_KEYS: Method = Method {
 service: "Ledger", name: "TokenKeys", path: "/assent.v1.Ledger/TokenKeys", doc: "The keys that sign tokens now, as a JSON Web Key Set. Anybody may ask, without a credential.",
 input: &TOKEN_KEYS_REQUEST, output: &TOKEN_KEYS_RESPONSE, streams_in: false, streams_out: false };
+/// `Ledger.Keyring`.
+pub static LEDGER_KEYRING: Method = Method {
+service: "Ledger", name: "Keyring", path: "/assent.v1.Ledger/Keyring", doc: "The genesis and every endorsement and retirement, each signed by the root key. The cost does not depend on the ledger's size.",
+input: &KEYRING_REQUEST, output: &KEYRING_RESPONSE, streams_in: false, streams_out: false };
 /// `Ledger`.
 pub static LEDGER: Service = Service {
-name: "Ledger", doc: "Deciding, reading and proving. Authentication: mutual TLS, and `authorization: Bearer <token>` naming tenant and role.\nA failed call carries in its metadata `assent-code` (a name from the table of errors) and `assent-write`: `refused` (nothing was recorded), `not-accepted` (nothing was recorded, try again) or `outcome-unknown` (retry with the same request id only).", methods: &[&LEDGER_EVALUATE, &LEDGER_EVALUATE_MANY, &LEDGER_EVALUATE_STREAM, &LEDGER_CHECK, &LEDGER_STATUS, &LEDGER_ENTRIES, &LEDGER_PAYLOAD, &LEDGER_CHECKPOINT, &LEDGER_INCLUSION_PROOF, &LEDGER_CONSISTENCY_PROOF, &LEDGER_SEALS, &LEDGER_TOKEN_KEYS] };
+name: "Ledger", doc: "Deciding, reading and proving. Authentication: mutual TLS, and `authorization: Bearer <token>` naming tenant and role.\nA failed call carries in its metadata `assent-code` (a name from the table of errors) and `assent-write`: `refused` (nothing was recorded), `not-accepted` (nothing was recorded, try again) or `outcome-unknown` (retry with the same request id only).", methods: &[&LEDGER_EVALUATE, &LEDGER_EVALUATE_MANY, &LEDGER_EVALUATE_STREAM, &LEDGER_CHECK, &LEDGER_STATUS, &LEDGER_ENTRIES, &LEDGER_PAYLOAD, &LEDGER_CHECKPOINT, &LEDGER_INCLUSION_PROOF, &LEDGER_CONSISTENCY_PROOF, &LEDGER_SEALS, &LEDGER_TOKEN_KEYS, &LEDGER_KEYRING] };
 /// `RedeemRequest`.
 pub static REDEEM_REQUEST: Message = Message {
 name: "RedeemRequest", doc: "", fields: &[

@@ -262,6 +262,8 @@ impl<'a> Play<'a> {
         self.ruled("Execution.Complete", "agents", unseen, "allow").await;
         let keys = self.ok("Ledger.TokenKeys", "agents", json!({})).await;
         assert_eq!((&keys["keys"][0]["kty"], &keys["keys"][0]["alg"]), (&json!("OKP"), &json!("EdDSA")));
+        let keyring = self.ok("Ledger.Keyring", "agents", json!({})).await;
+        assert!(keyring["genesis"].is_string() && keyring["changes"][0]["endorsement"].is_string());
     }
 
     async fn erasure(&mut self, decision: &Value) {

@@ -30,6 +30,7 @@ const STATUSES: &[(u16, &str, &str, &[&str])] = &[
         &[
             "NO_LEADER",
             "NOT_BOOTSTRAPPED",
+            "BEHIND",
             "FENCED",
             "HELD",
             "OUTDATED",

@@ -85,6 +85,7 @@ pub static ROUTES: &[Route] = &[
     get("/v1/proofs/inclusion", &describe::LEDGER_INCLUSION_PROOF),
     get("/v1/proofs/consistency", &describe::LEDGER_CONSISTENCY_PROOF),
     get("/v1/seals", &describe::LEDGER_SEALS),
+    get("/v1/keyring", &describe::LEDGER_KEYRING),
     get("/v1/jwks", &describe::LEDGER_TOKEN_KEYS),
     post("/v1/seals", &describe::ADMIN_SEAL_NOW),
     post("/v1/tenants", &describe::ADMIN_CREATE_TENANT),

@@ -1,0 +1,57 @@
+//! The root-signed keyring, served from two records of the state, whatever the ledger's size.
+
+use std::time::Duration;
+
+use assent_kernel::state::keys::KeyEvent;
+use assent_kernel::state::{Record, StateKey, StateRead};
+use assent_ledger::json::Value;
+use assent_ledger::seal::LedgerCreated;
+use assent_proto::v1::{KeyChange, KeyringRequest, KeyringResponse};
+use bytes::Bytes;
+
+use super::Api;
+use crate::outcome::ApiError;
+
+/// How long a node waits to reach the requested size: a few heartbeats.
+const CATCH_UP: Duration = Duration::from_millis(300);
+
+impl Api {
+    /// The genesis, endorsements and retirements. Nothing is verified here: the client does that.
+    pub(super) async fn keyring(&self, request: &KeyringRequest) -> Result<KeyringResponse, ApiError> {
+        let mut progress = self.node.store().progress();
+        let _ = tokio::time::timeout(CATCH_UP, progress.wait_for(|now| now.size.0 >= request.min_size)).await;
+        // Before the records are read, so that they are at least as new.
+        let size = progress.borrow().size.0;
+        if size < request.min_size {
+            return Err(ApiError::behind(size, request.min_size));
+        }
+        let view = self.node.store().view();
+        let ledger = view.ledger().ok_or_else(ApiError::not_bootstrapped)?;
+        let genesis = LedgerCreated {
+            interval_max_seconds: ledger.interval_max_seconds,
+            kernel_version: ledger.first_kernel_version,
+            origin: ledger.origin,
+            quorum: ledger.quorum,
+            root_key: ledger.root_key,
+            seal_entries: ledger.seal_entries,
+            seal_seconds: ledger.seal_seconds,
+            signature: ledger.signature,
+        };
+        let changes = match view.get(&StateKey::Keyring).as_deref() {
+            Some(Record::Keyring(record)) => record.events.iter().map(change).collect::<Result<_, _>>()?,
+            _ => Vec::new(),
+        };
+        Ok(KeyringResponse { genesis: json(&genesis.to_value())?, changes, size })
+    }
+}
+
+fn change(event: &KeyEvent) -> Result<KeyChange, ApiError> {
+    Ok(match event {
+        KeyEvent::Endorsed(body) => KeyChange { endorsement: json(&body.to_value())?, retirement: Bytes::new() },
+        KeyEvent::Retired(body) => KeyChange { endorsement: Bytes::new(), retirement: json(&body.to_value())? },
+    })
+}
+
+fn json(body: &Value) -> Result<Bytes, ApiError> {
+    body.to_bytes().map(Bytes::from).map_err(|e| ApiError::internal(e.to_string()))
+}
