@@ -15,6 +15,7 @@ const CALLED = [
   "Execution.Redeem",
   "Execution.Complete",
   "Ledger.Entries",
+  "Ledger.Keyring",
   "State.Approvals",
   "Approvals.Resolve",
 ];

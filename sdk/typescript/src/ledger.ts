@@ -5,7 +5,7 @@ import { Agent, fetch } from "undici";
 import { NotDecided } from "./errors.js";
 import { trace } from "./trace.js";
 import { Turns } from "./turns.js";
-import { type Pinned, type Stated, Trust } from "./trust.js";
+import { exact, type Fields, type KeyChanges, type Pinned, type Stated, Trust } from "./trust.js";
 import type {
   ApprovalInfo,
   ApprovalsResponse,
@@ -13,6 +13,7 @@ import type {
   EntriesPage,
   EvaluateRequest,
   EvaluateResponse,
+  KeyringResponse,
   Problem,
   Redemption,
 } from "./wire.js";
@@ -114,23 +115,40 @@ export class Ledger {
   async prove(receipt: string | undefined, stated: Stated): Promise<void> {
     const { pinned } = (await this.#connected()).place;
     if (!pinned) return;
-    this.#trust ??= new Trust(pinned, type => this.#systemEntries(type));
+    this.#trust ??= new Trust(pinned, minSize => this.#keyChanges(minSize));
     await this.#trust.prove(receipt, stated).catch((error: unknown) => {
       if (error instanceof NotDecided) throw error;
       throw new NotDecided("NOT_PROVEN", "outcome-unknown", said(error), { cause: error });
     });
   }
 
-  /** All entries of a type that are the ledger's own. */
-  async #systemEntries(type: string): Promise<string[]> {
-    const leaves: string[] = [];
+  /** The endorsements and retirements, from a node with at least `minSize` entries. */
+  async #keyChanges(minSize: number): Promise<KeyChanges> {
+    try {
+      const { answer } = await this.#repeat<KeyringResponse>(`/v1/keyring?min_size=${minSize}`, { method: "GET" });
+      const bodies = (field: "endorsement" | "retirement") =>
+        answer.changes.flatMap(({ [field]: text }) => (text ? [exact(text) as Fields] : []));
+      return { endorsed: bodies("endorsement"), retired: bodies("retirement") };
+    } catch (error) {
+      if (!(error instanceof NotDecided && error.code === "NO_SUCH_PATH")) throw error;
+    }
+    // An older node. When it stops, it cuts a listing without an error and refuses the next request. A missing endorsement fails the call,
+    // but a missing retirement would go unnoticed, so those are listed twice.
+    const endorsed = await this.#systemEntries("assent.key.endorsed");
+    const retired = await this.#systemEntries("assent.key.retired");
+    return { endorsed, retired: [...retired, ...(await this.#systemEntries("assent.key.retired"))] };
+  }
+
+  /** The bodies of the system entries of a type. */
+  async #systemEntries(type: string): Promise<Fields[]> {
+    const bodies: Fields[] = [];
     for (let from: number | undefined = 0; from !== undefined;) {
       const query = new URLSearchParams({ tenant: "-", type, from_seq: String(from), limit: "1000" });
       const { answer }: Answer<EntriesPage> = await this.#repeat(`/v1/entries?${query}`, { method: "GET" });
-      leaves.push(...answer.entries.map(entry => entry.leaf ?? ""));
+      bodies.push(...answer.entries.map(entry => (exact(entry.leaf ?? "") as { body: Fields }).body));
       from = answer.next_from_seq;
     }
-    return leaves;
+    return bodies;
   }
 
   async #repeat<A>(path: string, request: Request, patience = 1): Promise<Answer<A>> {

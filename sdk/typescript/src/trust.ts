@@ -37,20 +37,28 @@ interface Receipt {
   signature: string;
 }
 
-type Fields = Record<string, string | undefined>;
+export type Fields = Record<string, string | undefined>;
+
+/** The bodies of the ledger's endorsements and retirements, unverified. */
+export interface KeyChanges {
+  endorsed: Fields[];
+  retired: Fields[];
+}
 
 /** An answer that the ledger has not signed. */
 export class NotProven extends Error {}
 
 export class Trust {
   readonly #pinned: Pinned;
-  readonly #entries: (type: string) => Promise<string[]>;
-  #keys: Promise<ReceiptKey[]> | undefined;
+  readonly #changes: (minSize: number) => Promise<KeyChanges>;
+  readonly #keys: ReceiptKey[] = [];
+  /** The request for any node's keys that is in flight; concurrent first calls share it. */
+  #reading: Promise<void> | undefined;
 
-  /** `entries` gives the leaves of the ledger's own entries of a type. */
-  constructor(pinned: Pinned, entries: (type: string) => Promise<string[]>) {
+  /** `changes` queries a node that has at least `minSize` entries. */
+  constructor(pinned: Pinned, changes: (minSize: number) => Promise<KeyChanges>) {
     this.#pinned = pinned;
-    this.#entries = entries;
+    this.#changes = changes;
   }
 
   /** Throws unless the receipt proves an entry that says what is stated. */
@@ -89,27 +97,22 @@ export class Trust {
 
   /** The key of a name that counts at a size. The ledger is asked again when there is none yet: nodes join. */
   async #key(name: string, size: number): Promise<KeyObject> {
-    const find = async () => {
-      this.#keys ??= this.#readKeys();
-      this.#keys.catch(() => (this.#keys = undefined));
-      return (await this.#keys).find(key => key.name === name && key.from <= size && size <= key.to)?.key;
-    };
-    const known = await find();
-    if (!known) this.#keys = undefined;
-    const key = known ?? (await find());
+    const find = () => this.#keys.find(key => key.name === name && key.from <= size && size <= key.to)?.key;
+    if (!find()) await (this.#reading ??= this.#readKeys(0).finally(() => (this.#reading = undefined)));
+    // That node may be lagging.
+    if (!find()) await this.#readKeys(size);
+    const key = find();
     if (!key) throw new NotProven(`the root key has not endorsed ${name}`);
     return key;
   }
 
   /** Reads the keys that the root key has endorsed. A node could withhold that one was retired; it could not invent one. */
-  async #readKeys(): Promise<ReceiptKey[]> {
+  async #readKeys(minSize: number): Promise<void> {
     const { origin } = this.#pinned;
     const rootKey = keyObject(this.#pinned.rootKey);
-    const bodies = async (type: string) =>
-      (await this.#entries(type))
-        .map(leaf => (exact(leaf) as { body: Fields }).body)
-        .filter(({ role }) => role === "receipt");
-    const keys = (await bodies("assent.key.endorsed")).map(body => {
+    const { endorsed, retired } = await this.#changes(minSize);
+    const forReceipts = ({ role }: Fields) => role === "receipt";
+    const keys = endorsed.filter(forReceipts).map(body => {
       const { key_name = "", public_key = "", node = "-", from_size, to_size = "-", signature = "" } = body;
       const text = `assent/endorsement/1\n${origin}\nreceipt\n${key_name}\n${public_key}\n${node}\n${from_size}\n${to_size}\n`;
       if (!isSigned(text, rootKey, signature)) throw new NotProven(`the root key has not signed for ${key_name}`);
@@ -121,20 +124,27 @@ export class Trust {
         to: to_size === "-" ? Infinity : Number(to_size),
       };
     });
-    for (const { key_name, public_key, to_size, signature = "" } of await bodies("assent.key.retired")) {
+    const retirements = retired.filter(forReceipts).filter(({ key_name, public_key, to_size, signature = "" }) => {
       const text = `assent/retirement/1\n${origin}\nreceipt\n${key_name}\n${public_key}\n${to_size}\n`;
-      const [size, retired] = [Number(to_size), isSigned(text, rootKey, signature)];
-      const key = keys.find(
+      return isSigned(text, rootKey, signature);
+    });
+    // Known keys are kept as they are: a lagging node must not undo a retirement.
+    for (const key of keys) {
+      const same = ({ name, text, from }: ReceiptKey) => name === key.name && text === key.text && from === key.from;
+      if (!this.#keys.some(same)) this.#keys.push(key);
+    }
+    for (const { key_name, public_key, to_size } of retirements) {
+      const size = Number(to_size);
+      const key = this.#keys.find(
         ({ name, text, from, to }) => name === key_name && text === public_key && from <= size && size <= to,
       );
-      if (key && retired) key.to = size;
+      if (key) key.to = size;
     }
-    return keys;
   }
 }
 
 /** Reads JSON whose text is the only one for its value: what names a field twice, for instance, is refused. */
-function exact(text: string): unknown {
+export function exact(text: string): unknown {
   const value: unknown = JSON.parse(text);
   if (JSON.stringify(value) !== text) throw new NotProven("the record is not written as records are");
   return value;

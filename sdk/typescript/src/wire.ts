@@ -31,6 +31,8 @@ export interface Calls {
   };
   /** Decides one action; answers after the decision is durable on a quorum. */
   "/v1/evaluate": { request: EvaluateRequest; answer: EvaluateResponse };
+  /** The genesis and every endorsement and retirement, each signed by the root key. The cost does not depend on the ledger's size. */
+  "/v1/keyring": { request: { min_size?: number }; answer: KeyringResponse };
   /** Asks to run what was allowed; of all that ask, at most one may. Act only when the verdict is allow. */
   "/v1/redeem": { request: RedeemRequest; answer: RulingResponse };
 }
@@ -188,6 +190,17 @@ export interface EvaluateResponse {
   /** The token that was asked for (docs/formats/tokens.md); empty when nothing may run, or when it runs already. */
   token?: string;
   verdict?: "deny" | "escalate" | "compute" | "allow";
+}
+
+export interface KeyringResponse {
+  /** In the order of the ledger. */
+  changes: Array<KeyChange>;
+  /** The body of the ledger's first entry, as canonical JSON. */
+  genesis?: string;
+  /** The bytes of `genesis` in base64, instead of it. */
+  genesis_base64?: string;
+  /** The response includes every change among this many entries. */
+  size: number;
 }
 
 export interface RedeemRequest {
@@ -350,6 +363,16 @@ export interface DecisionTerms {
   token_expires?: string;
   /** Hash of the declaration of the tool that may run, as request hashes need it; empty when the tool is not known. */
   tool_schema_hash?: string;
+}
+
+/** The body of one entry about a key, as canonical JSON. Exactly one field is set. */
+export interface KeyChange {
+  endorsement?: string;
+  /** The bytes of `endorsement` in base64, instead of it. */
+  endorsement_base64?: string;
+  retirement?: string;
+  /** The bytes of `retirement` in base64, instead of it. */
+  retirement_base64?: string;
 }
 
 /** What remains of a caller's own budgets; what is absent is not limited. */

@@ -10,12 +10,11 @@ const read = name => JSON.parse(readFileSync(`${folder}/${name}.json`, "utf8"));
 const { created, endorsed, origin } = read("endorsement/endorsement");
 const { receipts, refused } = read("receipt/receipt");
 const { root_key: rootKey } = JSON.parse(created);
-const leaf = body => `{"body":${body}}`;
-const keys = endorsed.map(({ body }) => leaf(body));
+const keys = endorsed.map(({ body }) => JSON.parse(body));
 const stated = { entry: { type: "assent.run.started" }, body: {} };
 
 function trust(pinned = {}, endorsements = keys) {
-  return new Trust({ origin, rootKey, ...pinned }, async type => (type === "assent.key.endorsed" ? endorsements : []));
+  return new Trust({ origin, rootKey, ...pinned }, async () => ({ endorsed: endorsements, retired: [] }));
 }
 
 test("receipts are proven from the root key alone", async () => {

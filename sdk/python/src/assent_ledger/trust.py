@@ -5,9 +5,10 @@ from __future__ import annotations
 import hashlib
 import json
 import math
+import threading
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import Any, cast
+from typing import Any
 from urllib.parse import urlencode
 
 from cryptography.exceptions import InvalidSignature
@@ -18,6 +19,9 @@ from .errors import Undecided
 
 FIELDS = ["@v", "count", "first_seq", "index", "key_name", "leaf", "origin", "path", "root", "signature"]
 PAGE = 1000
+
+Body = dict[str, str]
+"""An endorsement or a retirement."""
 
 Stated = Mapping[str, str | None]
 """Fields that have to say what an answer says. What is `None` is not compared."""
@@ -53,6 +57,7 @@ class Trust:
         self._pinned = pinned
         self._patience = patience
         self._keys: list[ReceiptKey] = []
+        self._lock = threading.Lock()
 
     def prove(self, receipt: str | None, entry: Stated, body: Stated) -> Steps[None]:
         """Raises unless the receipt proves an entry that says what is stated."""
@@ -63,10 +68,12 @@ class Trust:
             said = read_receipt(receipt)
             size = int(said["first_seq"]) + int(said["count"])
             key = find(self._keys, said["key_name"], size)
-            if key is None:
-                # Nodes join, and bring keys of their own.
-                self._keys = yield from self._endorsed(pinned)
-                key = find(self._keys, said["key_name"], size)
+            # Nodes join, and bring their own keys. A node that lacks the key may be lagging, so the second request needs one that has the
+            # receipt's entries.
+            for min_size in (0, size):
+                if key is None:
+                    self._add(receipt_keys(pinned, *(yield from self._changes(min_size))))
+                    key = find(self._keys, said["key_name"], size)
             if key is None:
                 raise NotProven(f"the root key has not endorsed {said['key_name']}")
             compare(proven(said, key, pinned.origin), entry, body)
@@ -75,21 +82,39 @@ class Trust:
         except Exception as error:
             raise Undecided("NOT_PROVEN", str(error) or type(error).__name__) from error
 
-    def _endorsed(self, pinned: Pinned) -> Steps[list[ReceiptKey]]:
+    def _add(self, keys: list[ReceiptKey]) -> None:
+        """Keeps the shortest interval of each key: a lagging node must not undo a retirement."""
+        with self._lock:
+            longest_first = sorted([*self._keys, *keys], key=lambda key: -key.until)
+            self._keys = list({(key.name, key.public_key, key.since): key for key in longest_first}.values())
+
+    def _changes(self, min_size: int) -> Steps[tuple[list[Body], list[Body]]]:
+        """The endorsements and the retirements, unverified, from a node with at least `min_size` entries."""
+        try:
+            keyring = yield from ask(f"/v1/keyring?min_size={min_size}", None, self._patience)
+        except Undecided as error:
+            if error.code != "NO_SUCH_PATH":
+                raise
+        else:
+            changes = keyring["changes"]
+            endorsed = [exact(change["endorsement"]) for change in changes if change.get("endorsement")]
+            return endorsed, [exact(change["retirement"]) for change in changes if change.get("retirement")]
+        # An older node. When it stops, it cuts a listing without an error and refuses the next request. A missing endorsement fails the
+        # call, but a missing retirement would go unnoticed, so those are listed twice.
         endorsed = yield from self._entries("assent.key.endorsed")
         retired = yield from self._entries("assent.key.retired")
-        return receipt_keys(pinned, endorsed, retired)
+        return endorsed, retired + (yield from self._entries("assent.key.retired"))
 
-    def _entries(self, kind: str) -> Steps[list[str]]:
-        """The leaves of the ledger's own entries of a type."""
-        leaves: list[str] = []
+    def _entries(self, kind: str) -> Steps[list[Body]]:
+        """The bodies of the system entries of a type."""
+        bodies: list[Body] = []
         start: int | None = 0
         while start is not None:
             query = urlencode({"tenant": "-", "type": kind, "from_seq": start, "limit": PAGE})
             page = yield from ask(f"/v1/entries?{query}", None, self._patience)
-            leaves += [entry["leaf"] for entry in page.get("entries", [])]
+            bodies += [exact(entry["leaf"])["body"] for entry in page["entries"]]
             start = page.get("next_from_seq")
-        return leaves
+        return bodies
 
 
 def exact(text: str) -> dict[str, Any]:
@@ -134,16 +159,16 @@ def compare(leaf: Mapping[str, Any], entry: Stated, body: Stated) -> None:
                 raise NotProven(f"the answer says that {name} is {value}, and the record says {recorded.get(name)}")
 
 
-def receipt_keys(pinned: Pinned, endorsed: list[str], retired: list[str]) -> list[ReceiptKey]:
+def receipt_keys(pinned: Pinned, endorsed: list[Body], retired: list[Body]) -> list[ReceiptKey]:
     """The keys that the root key has endorsed. A node could withhold that one was retired; it could not invent one."""
     keys = []
-    for body in bodies(endorsed):
+    for body in for_receipts(endorsed):
         name, public, since, until = body["key_name"], body["public_key"], body["from_size"], body.get("to_size", "-")
         text = f"assent/endorsement/1\n{pinned.origin}\nreceipt\n{name}\n{public}\n{body.get('node', '-')}\n{since}\n{until}\n"
         if not is_signed(text, pinned.root_key, body["signature"]):
             raise NotProven(f"the root key has not signed for {name}")
         keys.append(ReceiptKey(name, public, int(since), math.inf if until == "-" else int(until)))
-    for body in bodies(retired):
+    for body in for_receipts(retired):
         name, public, until = body["key_name"], body["public_key"], body["to_size"]
         text = f"assent/retirement/1\n{pinned.origin}\nreceipt\n{name}\n{public}\n{until}\n"
         key = find(keys, name, int(until))
@@ -152,10 +177,9 @@ def receipt_keys(pinned: Pinned, endorsed: list[str], retired: list[str]) -> lis
     return keys
 
 
-def bodies(leaves: list[str]) -> list[dict[str, str]]:
-    """What the entries say about keys for receipts."""
-    said = (cast(dict[str, str], exact(leaf)["body"]) for leaf in leaves)
-    return [body for body in said if body.get("role") == "receipt"]
+def for_receipts(bodies: list[Body]) -> list[Body]:
+    """The bodies that are about receipt keys."""
+    return [body for body in bodies if body.get("role") == "receipt"]
 
 
 def find(keys: list[ReceiptKey], name: str, size: int) -> ReceiptKey | None:
