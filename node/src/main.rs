@@ -91,6 +91,9 @@ struct RestoreArgs {
     /// Also print the text to sign, each line prefixed with `lineage:`, for containers that files cannot be copied from.
     #[arg(long, conflicts_with = "lineage")]
     print_lineage: bool,
+    /// Restore up to the first gap when entries of the backup's log are missing or damaged.
+    #[arg(long, conflicts_with = "lineage")]
+    accept_loss: bool,
     /// The lineage that the root key has signed. With it the node can be started.
     #[arg(long, value_name = "FILE")]
     lineage: Option<PathBuf>,
@@ -201,9 +204,10 @@ async fn restore(args: &RestoreArgs) -> Result<(), String> {
         return Ok(());
     }
     let from = args.from.as_deref().unwrap_or(Path::new("."));
-    let restored = backup::restore(&config, from, &args.out).await.map_err(|e| e.to_string())?;
-    let backup::Restored { origin, size, root, from_log, anchors, lineage, identity } = restored;
+    let restored = backup::restore(&config, from, &args.out, args.accept_loss).await.map_err(|e| e.to_string())?;
+    let backup::Restored { origin, size, root, from_log, warnings, anchors, lineage, identity } = restored;
     println!("{origin}: {size} entries, root {root}, with {from_log} Raft entries from the log behind the copy");
+    warnings.iter().for_each(|warning| println!("warning: {warning}"));
     println!("{anchors}");
     println!(
         "to go on with it, the root key signs {} (assent keys lineage) and endorses {} (assent keys endorse)",

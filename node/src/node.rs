@@ -229,6 +229,7 @@ impl Node {
         tokio::spawn(room::watch(self.clone()));
         tokio::spawn(outdated::keep_from_leading(self.clone()));
         tokio::spawn(renewal::watch(self.clone()));
+        tokio::spawn(backup::watch(self.clone()));
         tokio::spawn(backup::keep_log(self.clone()));
         tokio::spawn(backup::keep_copies(self.clone()));
         tokio::spawn(cluster::run(self.clone()));

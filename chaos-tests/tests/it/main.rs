@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
 mod anchor_outage;
+mod broken_backup;
 mod dead_follower;
 mod diverged_node_is_fenced;
 mod every_command;

@@ -50,6 +50,7 @@ pub struct Observed {
     certificate_ends: Number,
     unendorsed_voters: Number,
     backup_behind: Seconds,
+    backup_broken: Number,
 }
 
 impl Observed {
@@ -99,6 +100,7 @@ impl Observed {
                 "backup_behind_seconds",
                 "How long entries have waited to get into the backup; 0 where this node writes none",
             ),
+            backup_broken: add(r, "backup_broken", "1 on the leader while no backup copy is sound or one is damaged"),
         }
     }
 
@@ -129,6 +131,7 @@ impl Observed {
         self.certificate_ends.set(node.tls().ends().unwrap_or(0));
         self.unendorsed_voters.set(node.unendorsed_voters().len() as u64);
         self.backup_behind.set(node.backup().behind().as_secs_f64());
+        self.backup_broken.set(u64::from(node.backup().is_broken()));
     }
 
     fn observe_raft(&self, node: &Node, applied: u64) {

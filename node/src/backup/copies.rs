@@ -10,23 +10,22 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
 use assent_proto::v1::SnapshotChunk;
 
+use super::BackupError;
 use super::vault::Vault;
-use super::{BackupError, log};
 use crate::raft::types::Vote;
 use crate::raft::wire::{self, SnapshotFile, SnapshotHeader};
 use crate::store::snapshot::{SnapshotFolder, SnapshotStore};
 
 const VERSION: u8 = 1;
 const COPIES: &str = "copies";
-const PARTS: &str = "parts";
+/// The directory of the parts.
+pub const PARTS: &str = "parts";
 /// Bytes of a file that go into one object.
 const PART_BYTES: u64 = 8 << 20;
 /// Most parts of a file.
 const PARTS_MAX: usize = 1 << 20;
 /// Longest header of a snapshot, in bytes.
 const HEADER_BYTES_MAX: usize = 64 << 20;
-/// Copies that are kept: the newest, and the one before in case that is damaged.
-const KEPT: usize = 2;
 
 /// A copy of the store.
 #[derive(Debug, Clone, PartialEq)]
@@ -45,8 +44,12 @@ impl Copy {
         self.header.meta.last_log_id.map_or(0, |id| id.index)
     }
 
-    fn name(&self) -> String {
-        format!("{COPIES}/{:020}", self.index())
+    /// Its parts, each with the length of its content.
+    pub fn parts(&self) -> impl Iterator<Item = (&Hash, u64)> {
+        self.header.files.iter().zip(&self.parts).flat_map(|(file, parts)| {
+            let offsets = (0..file.length).step_by(PART_BYTES as usize);
+            parts.iter().zip(offsets.map(|offset| PART_BYTES.min(file.length - offset)))
+        })
     }
 
     fn encode(&self) -> Vec<u8> {
@@ -74,42 +77,56 @@ impl Copy {
     }
 }
 
-/// The complete copies, the newest last.
-pub async fn all(vault: &Vault) -> Result<Vec<Copy>, BackupError> {
-    let mut copies = Vec::new();
-    for file in vault.names(COPIES).await? {
-        copies.push(read(vault, &file).await?);
-    }
-    Ok(copies)
+/// The name of a copy's index file.
+pub fn name(index: u64) -> String {
+    format!("{COPIES}/{index:020}")
 }
 
-/// The newest complete copy.
-pub async fn newest(vault: &Vault) -> Result<Option<Copy>, BackupError> {
-    match vault.names(COPIES).await?.pop() {
-        Some(file) => read(vault, &file).await.map(Some),
-        None => Ok(None),
-    }
+/// The name of a part's file.
+pub fn part_name(part: &Hash) -> String {
+    format!("{PARTS}/{part}")
 }
 
-async fn read(vault: &Vault, file: &str) -> Result<Copy, BackupError> {
-    let name = format!("{COPIES}/{file}");
+/// The indexes of the copies, intact or not, the newest last.
+pub async fn indexes(vault: &Vault) -> Result<Vec<u64>, BackupError> {
+    vault.names(COPIES, |name| name.parse().ok().filter(|index| format!("{index:020}") == name)).await
+}
+
+/// Reads a copy's index file.
+pub async fn read(vault: &Vault, index: u64) -> Result<Copy, BackupError> {
+    let name = name(index);
     let copy = Copy::decode(&vault.get(&name).await?);
     copy.map_err(|error| BackupError::Malformed { name, reason: error.to_string() })
 }
 
-/// Writes a copy of what a snapshot holds, as long as `goes_on` says so.
+/// Writes a copy of what a snapshot holds, as long as `goes_on` says so. With `verify`, existing parts are read, and rewritten if damaged.
 ///
-/// A crash in between leaves parts that no copy names; they go with the next copy's expiry.
+/// A crash in between leaves parts that no copy names; they are deleted after the next copy.
 pub async fn put(
     vault: &Vault,
     snapshot: &SnapshotFolder,
     time: Time,
+    verify: bool,
     goes_on: impl Fn() -> bool + Sync,
 ) -> Result<Copy, BackupError> {
-    let known = all(vault).await?;
+    let mut known = Vec::new();
+    for index in indexes(vault).await? {
+        // A damaged index file only means that its files are hashed again.
+        known.extend(read(vault, index).await.ok());
+    }
     let known = known.iter().flat_map(|copy| copy.header.files.iter().map(|file| file.digest).zip(&copy.parts));
     let known: BTreeMap<[u8; 32], &Vec<Hash>> = known.collect();
     let mut there = names_of_parts(vault).await?;
+    if verify {
+        for part in there.clone() {
+            if !goes_on() {
+                return Err(BackupError::NotLeader);
+            }
+            if vault.get(&part_name(&part)).await.is_err() {
+                there.remove(&part);
+            }
+        }
+    }
     let mut copy = Copy { header: snapshot.header.clone(), time, parts: Vec::new() };
     for file in &snapshot.header.files {
         let kept = known.get(&file.digest).filter(|parts| parts.iter().all(|part| there.contains(part)));
@@ -122,15 +139,15 @@ pub async fn put(
     // Another leader may have removed parts meanwhile, which no complete copy named.
     let there = names_of_parts(vault).await?;
     match copy.parts.iter().flatten().find(|part| !there.contains(part)) {
-        Some(part) => return Err(BackupError::Lacks(format!("{PARTS}/{part}"))),
+        Some(part) => return Err(BackupError::Lacks(part_name(part))),
         None if !goes_on() => return Err(BackupError::NotLeader),
-        None => vault.put(&copy.name(), &copy.encode()).await?,
+        None => vault.put(&name(copy.index()), &copy.encode()).await?,
     }
     Ok(copy)
 }
 
 async fn names_of_parts(vault: &Vault) -> Result<BTreeSet<Hash>, BackupError> {
-    Ok(vault.names(PARTS).await?.iter().filter_map(|name| name.parse().ok()).collect())
+    Ok(vault.names(PARTS, |name| name.parse::<Hash>().ok()).await?.into_iter().collect())
 }
 
 async fn put_file(
@@ -150,7 +167,7 @@ async fn put_file(
         let content = read.await.map_err(io::Error::other)??;
         let part = vault.digest(&content);
         if there.insert(part) {
-            vault.put(&format!("{PARTS}/{part}"), &content).await?;
+            vault.put(&part_name(&part), &content).await?;
         }
         parts.push(part);
     }
@@ -175,29 +192,10 @@ pub async fn get(vault: &Vault, copy: &Copy, snapshots: &SnapshotStore) -> Resul
             if file.length.min(offset + PART_BYTES) <= held {
                 continue;
             }
-            let data = vault.get(&format!("{PARTS}/{part}")).await?.into();
+            let data = vault.get(&part_name(part)).await?.into();
             snapshots
                 .receive(&copy.header, &SnapshotChunk { file: file_number, offset, data, ..Default::default() })?;
         }
     }
     Ok(snapshots.finish(copy.header.clone())?)
-}
-
-/// Removes what the newest copies make superfluous: older copies, the log that they cover, and parts that nothing needs any more.
-///
-/// A crash in between leaves more than is needed, which the next time removes.
-pub async fn expire(vault: &Vault) -> Result<(), BackupError> {
-    let mut copies = all(vault).await?;
-    let kept = copies.split_off(copies.len().saturating_sub(KEPT));
-    for copy in copies {
-        vault.remove(&copy.name()).await?;
-    }
-    if let Some(oldest) = kept.first() {
-        log::remove_covered(vault, oldest.index()).await?;
-    }
-    let needed: BTreeSet<&Hash> = kept.iter().flat_map(|copy| copy.parts.iter().flatten()).collect();
-    for part in names_of_parts(vault).await?.iter().filter(|part| !needed.contains(part)) {
-        vault.remove(&format!("{PARTS}/{part}")).await?;
-    }
-    Ok(())
 }

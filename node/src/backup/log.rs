@@ -1,6 +1,9 @@
 //! Committed Raft entries in the backup. Entries are the same on every leader, so that pieces may overlap after a change of leader.
 
 use assent_kernel::codec::{Reader, Writer};
+use assent_kernel::command::Batch;
+use assent_ledger::ids::Time;
+use openraft::EntryPayload;
 
 use super::BackupError;
 use super::vault::Vault;
@@ -8,7 +11,8 @@ use crate::raft::codec::{put_entry, take_entry};
 use crate::raft::types::Entry;
 
 const VERSION: u8 = 1;
-const FOLDER: &str = "log";
+/// The directory of the pieces.
+pub const DIRECTORY: &str = "log";
 /// Most entries in a piece.
 const ENTRIES_MAX: usize = 1 << 20;
 
@@ -22,11 +26,13 @@ pub struct Piece {
 }
 
 impl Piece {
-    fn name(self) -> String {
-        format!("{FOLDER}/{:020}-{:020}", self.first, self.last)
+    /// The name of its file.
+    pub fn name(self) -> String {
+        format!("{DIRECTORY}/{:020}-{:020}", self.first, self.last)
     }
 
-    fn parse(name: &str) -> Option<Self> {
+    /// Parses the name of a file in the directory.
+    pub fn parse(name: &str) -> Option<Self> {
         let (first, last) = name.split_once('-')?;
         Some(Piece { first: first.parse().ok()?, last: last.parse().ok()? })
     }
@@ -34,17 +40,21 @@ impl Piece {
 
 /// The pieces that are there, in their order.
 pub async fn pieces(vault: &Vault) -> Result<Vec<Piece>, BackupError> {
-    Ok(vault.names(FOLDER).await?.iter().filter_map(|name| Piece::parse(name)).collect())
+    vault.names(DIRECTORY, Piece::parse).await
 }
 
-/// Whether the log goes on behind a copy of the store without a gap.
-pub fn goes_on_from(pieces: &[Piece], copied: u64) -> bool {
-    let mut last = copied;
-    pieces.iter().filter(|piece| piece.last > copied).all(|piece| {
-        let follows = piece.first <= last.saturating_add(1);
-        last = last.max(piece.last);
-        follows
-    })
+/// The last entry that a copy of the store and the log after it reach without a gap.
+pub fn reach(pieces: &[Piece], copied: u64) -> u64 {
+    pieces
+        .iter()
+        .fold(copied, |last, piece| if piece.first <= last.saturating_add(1) { last.max(piece.last) } else { last })
+}
+
+/// The times of an entry's commands.
+pub fn times(entry: &Entry) -> Vec<Time> {
+    let EntryPayload::Normal(batch) = &entry.payload else { return Vec::new() };
+    let commands = Batch::decode(&batch.bytes).map(|batch| batch.commands).unwrap_or_default();
+    commands.iter().map(|command| command.stamp.time).collect()
 }
 
 /// Writes entries that follow each other; gives the index of the last one.
@@ -72,14 +82,6 @@ pub async fn get(vault: &Vault, piece: Piece) -> Result<Vec<Entry>, BackupError>
     read().map_err(|error: assent_kernel::codec::CodecError| BackupError::Malformed { name, reason: error.to_string() })
 }
 
-/// Removes the pieces that a copy of the store covers.
-pub async fn remove_covered(vault: &Vault, index: u64) -> Result<(), BackupError> {
-    for piece in pieces(vault).await?.into_iter().filter(|piece| piece.last <= index) {
-        vault.remove(&piece.name()).await?;
-    }
-    Ok(())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -87,10 +89,10 @@ mod tests {
     #[test]
     fn pieces_may_overlap_and_leave_no_gap() {
         let piece = |first, last| Piece { first, last };
-        assert!(goes_on_from(&[], 5));
-        assert!(goes_on_from(&[piece(1, 4), piece(3, 7), piece(6, 9), piece(10, 10)], 5));
-        assert!(!goes_on_from(&[piece(7, 9)], 5), "right behind the copy");
-        assert!(!goes_on_from(&[piece(1, 7), piece(9, 9)], 5), "in between");
-        assert!(goes_on_from(&[piece(1, 2), piece(4, 4)], 5), "a gap before the copy harms nobody");
+        assert_eq!(reach(&[], 5), 5);
+        assert_eq!(reach(&[piece(1, 4), piece(3, 7), piece(6, 9), piece(10, 10)], 5), 10);
+        assert_eq!(reach(&[piece(7, 9)], 5), 5, "right after the copy");
+        assert_eq!(reach(&[piece(1, 7), piece(9, 9)], 5), 7, "in between");
+        assert_eq!(reach(&[piece(1, 2), piece(4, 6)], 5), 6, "a gap before the copy does no harm");
     }
 }

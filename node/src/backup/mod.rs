@@ -8,19 +8,29 @@
 //!
 //! Everything is encrypted under the storage key. The leader writes, and removes what two copies have made superfluous, so that what is erased
 //! on the ledger goes from the backup, too. It never lies in write-once storage.
+//!
+//! `ship` writes the log. `upkeep` runs `check` on the directory and carries out what `plan` decides. `restore` reads a backup through `recover`.
 
+mod check;
 mod copies;
+mod limits;
 mod log;
+mod pending;
+mod plan;
+mod recover;
 mod restore;
+mod scrub;
 mod ship;
 mod source;
 mod status;
+mod upkeep;
 mod vault;
 mod void;
 
 pub use restore::{RestoreError, Restored, begin_lineage, is_unfinished, restore};
-pub use ship::{keep_copies, keep_log};
+pub use ship::{keep_log, watch};
 pub use status::BackupStatus;
+pub use upkeep::keep_copies;
 
 use crate::store::snapshot::SnapshotError;
 
@@ -30,6 +40,9 @@ pub enum BackupError {
     /// The storage.
     #[error("backup storage: {0}")]
     Storage(#[from] object_store::Error),
+    /// A directory of the backup cannot be opened or listed.
+    #[error("{0}: {1}")]
+    Directory(std::path::PathBuf, #[source] std::io::Error),
     /// An object does not open.
     #[error(
         "{0} in the backup does not open: keys.storage is another file than that of the nodes that wrote it, or it is damaged"

@@ -21,7 +21,7 @@ use crate::cluster::own_member;
 use crate::config::Config;
 use crate::fence::Fence;
 use crate::files;
-use crate::identity::NodeIdentity;
+use crate::identity::{IdentityError, NodeIdentity};
 use crate::raft;
 use crate::raft::types::{Entry, LogId, Member, Membership, Vote};
 use crate::seal::anchor::AnchorTarget;
@@ -32,6 +32,10 @@ use crate::store::snapshot::finished_snapshots;
 
 /// The mark of a data folder that is not gone on with yet.
 const UNFINISHED: &str = "restoring";
+/// The content of that mark until the first step has succeeded; then it is empty.
+const INCOMPLETE: &[u8] = b"incomplete\n";
+/// The files of the node's identity, in `node/`.
+const IDENTITY: [&str; 3] = ["id", "cosigner.key", "receipt.key"];
 
 /// Why a ledger cannot be restored.
 #[derive(Debug, thiserror::Error)]
@@ -53,6 +57,8 @@ pub struct Restored {
     pub root: Hash,
     /// Raft entries that came from the log behind the copy of the store.
     pub from_log: u64,
+    /// The damage that was found in the backup, and the entries lost by it.
+    pub warnings: Vec<String>,
     /// What the anchors say about it.
     pub anchors: String,
     /// Text for the root key to sign.
@@ -68,18 +74,29 @@ pub fn is_unfinished(data_dir: &Path) -> bool {
 
 /// Restores a ledger into an empty data folder, and writes to `out` what the root key has to sign.
 ///
-/// A crash in between leaves a folder that no node starts from; the next attempt begins anew, with the files that were fetched already.
-pub async fn restore(config: &Config, from: &Path, out: &Path) -> Result<Restored, RestoreError> {
+/// A gap in the backup's log is an error unless `accept_loss` is set.
+///
+/// A crash in between leaves a directory that no node starts from. The next attempt starts over with the same identity and the files that were
+/// fetched already, so the same source gives the same text to sign.
+pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool) -> Result<Restored, RestoreError> {
     let data_dir = &config.data_dir;
     fs::create_dir_all(data_dir).map_err(failed)?;
     let _folder = files::keep_to_oneself(data_dir).map_err(failed)?;
     clear(data_dir)?;
-    files::write_durably(&data_dir.join(UNFINISHED), b"", 0o600).map_err(failed)?;
-    let identity = NodeIdentity::create(data_dir).map_err(failed)?;
+    let identity = kept_or_new_identity(data_dir).map_err(failed)?;
     let key = StorageKey::new(files::read_key(&config.keys.storage).map_err(failed)?);
     let fence = Arc::new(Fence::load(data_dir).map_err(failed)?);
     let store = Store::open(data_dir, config.origin.clone(), key.clone(), fence).map_err(failed)?;
-    let from_log = source::read(from, &config.origin, &key, &store).await.map_err(failed)?;
+    let source::Recovered { from_log, mut warnings, loss } =
+        source::read(from, &config.origin, &key, &store).await.map_err(failed)?;
+    let is_refused = loss.is_some() && !accept_loss;
+    warnings.extend(loss);
+    if is_refused {
+        return Err(failed(format!(
+            "{}; to restore what comes before, repeat with --accept-loss",
+            warnings.join("; ")
+        )));
+    }
     let own = own_member(config);
     take_over(&store, &identity, own.clone(), data_dir, &key).await?;
 
@@ -92,7 +109,10 @@ pub async fn restore(config: &Config, from: &Path, out: &Path) -> Result<Restore
         peer_address: own.peer_address.clone(),
     };
     let ledger = store.view().ledger().ok_or_else(|| failed("there is no ledger in what was restored"))?;
-    let notes = signed(&anchor, &ledger).await.map_err(failed)?;
+    let mut notes = signed(&anchor, &ledger).await.map_err(failed)?;
+    // An interrupted second step may have published this very lineage.
+    let is_this = |it: &Lineage| it.was_begun_by(identity.id) && (it.size, it.root) == (progress.size, progress.root);
+    let published = notes.first().is_some_and(|note| is_this(&note.lineage)).then(|| notes.remove(0).lineage);
     let (lost, anchors) = match compare(&archive_of(&anchor, &notes), &store).await {
         Ok(Finding::Later { archived, root, own }) => (
             Some(Lost { size: archived, root }),
@@ -103,14 +123,15 @@ pub async fn restore(config: &Config, from: &Path, out: &Path) -> Result<Restore
         Ok(finding) => (None, finding.to_string()),
         Err(error) => (None, format!("the anchors could not be read: {error}")),
     };
-    let lineage = Lineage {
+    let lineage = published.unwrap_or(Lineage {
         origin: config.origin.clone(),
         number: free_number(&anchor, &notes).await?,
         size: progress.size,
         root: progress.root,
         lost,
         founders: vec![founder],
-    };
+    });
+    files::write_durably(&data_dir.join(UNFINISHED), b"", 0o600).map_err(failed)?;
     fs::create_dir_all(out).map_err(failed)?;
     let write = |name: &str, text: String| {
         let path = out.join(name);
@@ -122,10 +143,18 @@ pub async fn restore(config: &Config, from: &Path, out: &Path) -> Result<Restore
         size: progress.size,
         root: progress.root,
         from_log,
+        warnings,
         anchors,
         lineage: write("lineage", LineageNote::unsigned(lineage).to_string())?,
         identity: write("identity.json", identity.public_json(&own.name, &own.client_address, &own.peer_address))?,
     })
+}
+
+fn kept_or_new_identity(data_dir: &Path) -> Result<NodeIdentity, IdentityError> {
+    match NodeIdentity::load(data_dir) {
+        Err(IdentityError::Missing(_)) => NodeIdentity::create(data_dir),
+        kept => kept,
+    }
 }
 
 /// The first number behind the newest lineage under which nothing lies.
@@ -136,12 +165,21 @@ async fn free_number(anchor: &AnchorTarget, notes: &[LineageNote]) -> Result<u32
     free.ok_or_else(|| failed("the archive has no number left for another lineage"))
 }
 
-/// Removes what an unfinished attempt has left; a folder that a node works with is left alone.
+/// Marks the directory as incomplete and removes what an earlier attempt has left, except the identity. A directory that a node works with is left alone.
 fn clear(data_dir: &Path) -> Result<(), RestoreError> {
-    let parts = ["db", "raft", "node"].map(|part| data_dir.join(part));
-    if !is_unfinished(data_dir) && parts.iter().any(|part| part.exists()) {
+    let (parts, node) = (["db", "raft"].map(|part| data_dir.join(part)), data_dir.join("node"));
+    if !is_unfinished(data_dir) && parts.iter().chain([&node]).any(|part| part.exists()) {
         let text = format!("{} has a node's data already; restore into an empty data_dir", data_dir.display());
         return Err(RestoreError(text));
+    }
+    files::write_durably(&data_dir.join(UNFINISHED), INCOMPLETE, 0o600).map_err(failed)?;
+    if node.exists() {
+        for file in fs::read_dir(&node).map_err(failed)? {
+            let file = file.map_err(failed)?;
+            if !IDENTITY.iter().any(|name| file.file_name() == *name) {
+                fs::remove_file(file.path()).map_err(failed)?;
+            }
+        }
     }
     // Raft would begin with a finished snapshot of that attempt. What it has half received stays, to be gone on with.
     for part in parts.into_iter().chain(finished_snapshots(data_dir).map_err(failed)?) {
@@ -185,15 +223,18 @@ async fn take_over(
 /// Puts the signed lineage into the archive; the node can be started after that. Gives the lineage's number.
 ///
 /// A crash before the put leaves an unfinished folder, one after it the same, and the next attempt finds the note as it is, and the spans that
-/// an archive begins with.
+/// an archive begins with. Repeating it after it has succeeded changes nothing.
 pub async fn begin_lineage(config: &Config, file: &Path) -> Result<u32, RestoreError> {
     let data_dir = &config.data_dir;
     let _folder = files::keep_to_oneself(data_dir).map_err(failed)?;
-    if !is_unfinished(data_dir) {
-        return Err(RestoreError(format!("{} has no restored ledger that waits for this", data_dir.display())));
-    }
     let wrong = |what: &dyn fmt::Display| RestoreError(format!("{}: {what}", file.display()));
     let note = LineageNote::parse(&fs::read(file).map_err(|e| wrong(&e))?).map_err(|e| wrong(&e))?;
+    if !is_unfinished(data_dir) {
+        return already_begun(config, &note).await;
+    }
+    if fs::read(data_dir.join(UNFINISHED)).map_err(failed)? == INCOMPLETE {
+        return Err(failed(format!("the restore into {} did not finish; repeat it with --from", data_dir.display())));
+    }
     let identity = NodeIdentity::load(data_dir).map_err(failed)?;
     let key = StorageKey::new(files::read_key(&config.keys.storage).map_err(failed)?);
     let fence = Arc::new(Fence::load(data_dir).map_err(failed)?);
@@ -224,4 +265,15 @@ pub async fn begin_lineage(config: &Config, file: &Path) -> Result<u32, RestoreE
     fs::remove_file(data_dir.join(UNFINISHED)).map_err(failed)?;
     files::sync_folder_of(&data_dir.join(UNFINISHED)).map_err(failed)?;
     Ok(lineage.number)
+}
+
+/// The lineage's number, if an earlier attempt has begun this lineage with this node.
+async fn already_begun(config: &Config, note: &LineageNote) -> Result<u32, RestoreError> {
+    let number = note.lineage.number;
+    let is_founder = NodeIdentity::load(&config.data_dir).is_ok_and(|identity| note.lineage.was_begun_by(identity.id));
+    let anchor = AnchorTarget::new(&config.anchor, &config.origin);
+    if is_founder && anchor.lineage(number).await.map_err(failed)?.as_ref() == Some(note) {
+        return Ok(number);
+    }
+    Err(RestoreError(format!("{} has no restored ledger that waits for this", config.data_dir.display())))
 }

@@ -1,43 +1,33 @@
-//! The leader's part: each second the entries that were committed since, and now and then a new copy of the store.
+//! Log shipping: every second the leader writes the newly committed entries. Followers track its position, to know the lag when they take over.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_ledger::ids::Time;
 use openraft::storage::RaftLogReader;
+use tokio::time::Instant;
 
+use super::limits::{SHIP_EVERY, pause_after};
+use super::status::{Position, Task};
 use super::vault::Vault;
 use super::{BackupError, copies, log};
 use crate::cluster::lineage;
-use crate::config::Backup;
 use crate::node::Node;
-use crate::store::columns::Column;
 
-/// How often entries are shipped: what is lost at most with all nodes.
-const SHIP_EVERY: Duration = Duration::from_secs(1);
-/// How often the leader looks whether a new copy is due.
-const LOOK_EVERY: Duration = Duration::from_secs(5);
-
-/// Where the shipping of the log stands.
-struct Position {
-    vault: Vault,
-    /// Index of the next entry.
-    next: u64,
-}
-
-/// Ships the log for as long as this node leads; runs until it stops.
+/// Ships the log while this node leads; runs until the node stops.
 pub async fn keep_log(node: Arc<Node>) {
-    let Some(backup) = node.config().backup.clone() else { return };
-    let mut position = None;
+    if node.config().backup.is_none() {
+        return;
+    }
+    let (mut position, mut next_look) = (None, Instant::now());
     loop {
-        if node.may_write() {
-            if let Err(error) = ship(&node, &backup, &mut position).await {
-                position = None;
-                node.backup().fails(&error.to_string());
-            }
-        } else {
-            position = None;
-            node.backup().rests();
+        if let Some(term) = writing_term(&node) {
+            let shipped = ship(&node, term, &mut position).await;
+            position = position.filter(|_| shipped.is_ok());
+            node.backup().report(Task::Ship, shipped.err().map(|error| error.to_string()));
+        } else if Instant::now() >= next_look {
+            let begun = Instant::now();
+            node.backup().report(Task::Follow, follow(&node).await.err().map(|error| error.to_string()));
+            next_look = Instant::now() + pause_after(begun.elapsed());
         }
         if pause(&node, SHIP_EVERY).await.is_err() {
             return;
@@ -45,99 +35,105 @@ pub async fn keep_log(node: Arc<Node>) {
     }
 }
 
-/// Ships what was committed since the last time.
-///
-/// A crash in between leaves the pieces so far. The next leader goes on behind the last one.
-async fn ship(node: &Node, backup: &Backup, position: &mut Option<Position>) -> Result<(), BackupError> {
-    let committed = node.store().progress().borrow().applied_index;
-    let Position { vault, next } = match position {
-        Some(position) => position,
-        None => position.insert(find_position(node, backup, committed).await?),
-    };
-    let mut raft_log = node.raft_log().clone();
-    while *next <= committed && node.may_write() {
-        let entries = raft_log.limited_get_log_entries(*next, committed + 1).await?;
-        if entries.first().is_none_or(|first| first.log_id.index != *next) {
-            tracing::warn!(
-                next = *next,
-                "the backup lacks entries that are purged already; it gets a new copy of the store"
-            );
-            node.backup().lacks_entries(committed);
-            *next = committed + 1;
-        } else if let Some(last) = log::put(vault, &entries).await? {
-            *next = last + 1;
-        }
-        node.backup().shipped(*next - 1, *next <= committed);
+/// Measures the lag and logs problems; runs until the node stops. It never touches the directory, so it continues while that hangs.
+pub async fn watch(node: Arc<Node>) {
+    while node.config().backup.is_some() && pause(&node, SHIP_EVERY / 4).await.is_ok() {
+        node.backup().tick(applied_index(&node), node.is_leader(), writing_term(&node).is_some());
     }
-    node.backup().shipped(next.saturating_sub(1), false);
+}
+
+/// Ships what was committed since the last call.
+///
+/// A crash in between leaves the pieces so far. The next leader continues after the last one.
+async fn ship(node: &Node, term: u64, position: &mut Option<Position>) -> Result<(), BackupError> {
+    let committed = applied_index(node);
+    let is_resuming = position.is_none_or(|position| position.term != term);
+    let position = match position {
+        Some(position) if position.term == term => position,
+        _ => position.insert(find_position(node, term, committed).await?),
+    };
+    node.backup().tick(committed, true, true);
+    node.backup().shipped(*position);
+    let mut raft_log = node.raft_log().clone();
+    while position.index < committed && writing_term(node) == Some(term) {
+        let next = position.index + 1;
+        let entries = raft_log.limited_get_log_entries(next, committed + 1).await?;
+        let is_purged = entries.first().is_none_or(|first| first.log_id.index != next);
+        // The entries may be older than this process. While shipping keeps up, the samples suffice and nothing is decoded.
+        if let Some(time) = entries.iter().filter(|_| is_resuming).find_map(|entry| log::times(entry).first().copied())
+        {
+            node.backup().backdate(Duration::from_micros(node.now().0.saturating_sub(time.0)));
+        }
+        // Opened for each write, because the path may lead to another mount by now.
+        let vault = open(node, position.lineage).await?;
+        if !is_purged {
+            position.index = log::put(&vault, &entries).await?.unwrap_or(position.index);
+        } else if let Some(copied) =
+            copies::indexes(&vault).await?.into_iter().rfind(|at| (next..=committed).contains(at))
+        {
+            position.index = copied;
+        } else {
+            tracing::warn!(next, "the backup lacks entries that are purged already; it gets a new copy of the store");
+            node.backup().lacks_entries(committed);
+            position.index = committed;
+        }
+        node.backup().shipped(*position);
+    }
     Ok(())
 }
 
-/// Behind whatever the backup has.
-async fn find_position(node: &Node, backup: &Backup, committed: u64) -> Result<Position, BackupError> {
-    let vault = open(node, backup).await?;
-    let pieces = log::pieces(&vault).await?;
-    let copied = copies::newest(&vault).await?.map(|copy| copy.index());
-    // An earlier leader may have ended before it could make the copy that bridges a gap.
-    if copied.is_none_or(|copied| !log::goes_on_from(&pieces, copied)) {
+async fn find_position(node: &Node, term: u64, committed: u64) -> Result<Position, BackupError> {
+    let reading = node.backup().pending().begin("reading the ledger's lineage from the archive".to_owned());
+    let lineage = lineage::number(node).await.map_err(std::io::Error::other)?;
+    drop(reading);
+    let end = end_of_log(node, &open(node, lineage).await?).await?;
+    if end.is_none() {
         node.backup().lacks_entries(committed);
     }
-    let shipped = pieces.iter().map(|piece| piece.last).max();
-    Ok(Position { vault, next: shipped.max(copied).unwrap_or(committed).saturating_add(1) })
+    Ok(Position { term, lineage, index: end.unwrap_or(committed) })
 }
 
-/// Makes copies of the store for as long as this node leads; runs until it stops.
-pub async fn keep_copies(node: Arc<Node>) {
-    let Some(backup) = node.config().backup.clone() else { return };
-    let mut newest = None;
-    loop {
-        if !node.may_write() {
-            newest = None;
-        } else if node.backup().is_written() {
-            match copy_if_due(&node, &backup, &mut newest).await {
-                Ok(()) | Err(BackupError::NotLeader) => {}
-                Err(error) => node.backup().cannot_copy(&error.to_string()),
-            }
-        }
-        if pause(&node, LOOK_EVERY).await.is_err() {
-            return;
-        }
+/// Notes how far the leader has shipped. Once the directory hangs, a new leader cannot find that out any more.
+async fn follow(node: &Node) -> Result<(), BackupError> {
+    // Trouble with the archive has its own warning.
+    let Ok(lineage) = lineage::number(node).await else { return Ok(()) };
+    if let Some(end) = end_of_log(node, &open(node, lineage).await?).await? {
+        node.backup().reached(end);
     }
+    Ok(())
 }
 
-/// `newest` is the time of the newest copy, as far as this leader has looked.
-async fn copy_if_due(node: &Node, backup: &Backup, newest: &mut Option<Time>) -> Result<(), BackupError> {
-    let (now, interval) = (node.now(), u64::from(backup.copy_hours) * 3_600_000_000);
-    let is_young = |time: &Time| now.0.saturating_sub(time.0) < interval;
-    if newest.as_ref().is_some_and(is_young) && !node.backup().has_gap() {
-        return Ok(());
-    }
-    let vault = open(node, backup).await?;
-    *newest = copies::newest(&vault).await?.map(|copy| copy.time);
-    if newest.as_ref().is_some_and(is_young) && !node.backup().has_gap() {
-        return Ok(());
-    }
-    let store = node.store().clone();
-    let made = tokio::task::spawn_blocking(move || {
-        // What was erased stays in a table until that is written anew, and a copy consists of tables.
-        store.view().db.compact(Column::PayloadKeys)?;
-        store.build_snapshot()
-    });
-    let snapshot = made.await.map_err(std::io::Error::other)??;
-    let copy = copies::put(&vault, &snapshot, now, || node.may_write()).await?;
-    node.backup().copied(copy.index());
-    *newest = Some(copy.time);
-    tracing::info!(index = copy.index(), size = copy.header.size, "the backup has a new copy of the store");
-    copies::expire(&vault).await
+/// The last Raft entry in the directory. Only names are read, so that no damaged file stops the shipping.
+async fn end_of_log(node: &Node, vault: &Vault) -> Result<Option<u64>, BackupError> {
+    let (pieces, copies) = (log::pieces(vault).await?, copies::indexes(vault).await?);
+    let own_end = last_index(node);
+    let shipped = pieces.iter().map(|piece| piece.last).filter(|last| *last <= own_end).max();
+    // The log comes first: an older copy needs it even where a newer copy covers it.
+    Ok(shipped.or(copies.into_iter().rfind(|index| *index <= own_end)))
 }
 
-async fn open(node: &Node, backup: &Backup) -> Result<Vault, BackupError> {
-    let lineage = lineage::number(node).await.map_err(std::io::Error::other)?;
-    Vault::open(&backup.directory, node.origin(), lineage, node.storage_key())
+/// Opens the configured directory.
+pub(super) async fn open(node: &Node, lineage: u32) -> Result<Vault, BackupError> {
+    let backup = node.config().backup.as_ref().ok_or_else(|| std::io::Error::other("no backup is configured"))?;
+    Vault::open(&backup.directory, node.origin(), lineage, node.storage_key(), node.backup().pending()).await
+}
+
+/// The current term, if this node may write the backup in it.
+pub(super) fn writing_term(node: &Node) -> Option<u64> {
+    node.may_write().then(|| node.raft_metrics().current_term)
+}
+
+fn applied_index(node: &Node) -> u64 {
+    node.store().progress().borrow().applied_index
+}
+
+/// The end of this node's Raft log. No leader of this ledger has shipped a later entry than the current leader has.
+pub(super) fn last_index(node: &Node) -> u64 {
+    node.raft_metrics().last_log_index.unwrap_or(0).max(applied_index(node))
 }
 
 /// `Err` when the node stops.
-async fn pause(node: &Node, time: Duration) -> Result<(), ()> {
+pub(super) async fn pause(node: &Node, time: Duration) -> Result<(), ()> {
     tokio::select! {
         () = tokio::time::sleep(time) => Ok(()),
         () = node.stopped() => Err(()),

@@ -7,8 +7,8 @@ use assent_ledger::ids::{Origin, TreeSize};
 use assent_proto::v1::SnapshotChunk;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
 
-use super::vault::Vault;
-use super::{BackupError, copies, log};
+use super::BackupError;
+use super::recover::from_backup;
 use crate::fence::Fence;
 use crate::files;
 use crate::raft;
@@ -24,48 +24,29 @@ fn failed(error: impl std::fmt::Display) -> BackupError {
     std::io::Error::other(error.to_string()).into()
 }
 
-/// Puts what is to be restored into an empty store; gives how far the log went on behind the copy.
-pub async fn read(from: &Path, origin: &Origin, key: &StorageKey, store: &Arc<Store>) -> Result<u64, BackupError> {
+/// The outcome of reading a source.
+#[derive(Default)]
+pub struct Recovered {
+    /// Raft entries that came from the log after the copy.
+    pub from_log: u64,
+    /// The damage that was found, and what was done about it.
+    pub warnings: Vec<String>,
+    /// The entries that the backup once had and that could not be restored.
+    pub loss: Option<String>,
+}
+
+/// Puts what is to be restored into an empty store.
+pub async fn read(
+    from: &Path,
+    origin: &Origin,
+    key: &StorageKey,
+    store: &Arc<Store>,
+) -> Result<Recovered, BackupError> {
     if from.join("db").is_dir() {
-        from_node(from, origin, key, store).await
+        Ok(Recovered { from_log: from_node(from, origin, key, store).await?, ..Recovered::default() })
     } else {
         from_backup(from, origin, key, store).await
     }
-}
-
-async fn from_backup(from: &Path, origin: &Origin, key: &StorageKey, store: &Arc<Store>) -> Result<u64, BackupError> {
-    let nothing = || BackupError::Lacks(format!("a copy of ledger {origin} in {}", from.display()));
-    let lineages = match Vault::lineages(from, origin) {
-        Err(BackupError::Io(error)) if error.kind() == std::io::ErrorKind::NotFound => return Err(nothing()),
-        lineages => lineages?,
-    };
-    let mut newest = None;
-    // The last lineage may have ended before its first copy was complete.
-    for lineage in lineages.into_iter().rev() {
-        let vault = Vault::open(from, origin, lineage, key)?;
-        if let Some(copy) = copies::newest(&vault).await? {
-            newest = Some((vault, copy));
-            break;
-        }
-    }
-    let (vault, copy) = newest.ok_or_else(nothing)?;
-    tracing::info!(index = copy.index(), size = copy.header.size, "copy of the store found");
-    let snapshot = copies::get(&vault, &copy, store.snapshots()).await?;
-    install(store, snapshot).await?;
-    let mut next = copy.index() + 1;
-    for piece in log::pieces(&vault).await?.into_iter().filter(|piece| piece.last > copy.index()) {
-        if piece.first > next {
-            let gap = format!(
-                "the Raft entries from {next} to {}; without the pieces of the log behind them, {}",
-                piece.first - 1,
-                "what is before can be restored"
-            );
-            return Err(BackupError::Lacks(gap));
-        }
-        let entries = log::get(&vault, piece).await?;
-        next = apply(store, entries, next).await?;
-    }
-    Ok(next - 1 - copy.index())
 }
 
 /// The node's own log may have entries that no quorum had. They are taken over, too: nobody can tell them from the last that were acknowledged.
@@ -123,13 +104,14 @@ fn take_over(snapshot: &SnapshotFolder, snapshots: &SnapshotStore) -> Result<Sna
     Ok(snapshots.finish(snapshot.header.clone())?)
 }
 
-async fn install(store: &Arc<Store>, snapshot: SnapshotFolder) -> Result<(), BackupError> {
+/// Replaces the store's content by a snapshot.
+pub async fn install(store: &Arc<Store>, snapshot: SnapshotFolder) -> Result<(), BackupError> {
     let store = store.clone();
     Ok(tokio::task::spawn_blocking(move || store.install_snapshot(&snapshot)).await.map_err(failed)??)
 }
 
 /// Applies the entries from `next` on; gives the index behind the last one.
-async fn apply(store: &Arc<Store>, entries: Vec<Entry>, next: u64) -> Result<u64, BackupError> {
+pub async fn apply(store: &Arc<Store>, entries: Vec<Entry>, next: u64) -> Result<u64, BackupError> {
     let store = store.clone();
     let applied = tokio::task::spawn_blocking(move || {
         let (first, mut next) = (next, next);

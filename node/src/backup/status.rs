@@ -1,122 +1,244 @@
-//! How far the backup is: for the sealer, which waits for it, and for operators.
+//! The backup's lag and problems, for the sealer and for operators. All of it is in memory, so it is available while the directory hangs.
 
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// How long a seal waits for the backup. One that fails is not waited for.
-const WAITS_FOR: Duration = Duration::from_secs(10);
+use super::limits::{HANGS_AFTER, LATE_AFTER, LOG_AGAIN_AFTER, SAMPLES_MAX, SEAL_WAIT};
+use super::pending::Pending;
 
-/// What is known of the backup while this node writes it.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-struct State {
-    /// Index of the last Raft entry that was shipped; `None` while this node does not write the backup.
-    shipped: Option<u64>,
-    /// Entries are missing, up to this one at most: only a copy of the store that has it helps.
-    gap: Option<u64>,
-    /// Since when entries wait.
-    behind_since: Option<Instant>,
-    /// What keeps this node from shipping entries.
-    trouble: Option<String>,
-    /// What keeps it from copying the store.
-    copy_trouble: Option<String>,
+/// An activity that can fail independently of the others.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Task {
+    /// Shipping the log.
+    Ship,
+    /// Writing a copy.
+    Copy,
+    /// Checking the directory and deleting from it.
+    Check,
+    /// Reading the leader's position, on a follower.
+    Follow,
 }
 
-/// How far the backup is.
+/// The position of log shipping.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Position {
+    /// The term in which this node ships.
+    pub term: u64,
+    /// The lineage that it ships to.
+    pub lineage: u32,
+    /// Index of the last shipped Raft entry.
+    pub index: u64,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    is_leader: bool,
+    /// `None` while this node does not write the backup.
+    position: Option<Position>,
+    /// The last Raft entry known to be shipped, by any leader.
+    reached: u64,
+    /// Samples of the applied index beyond `reached`, each with the time since which its entries have waited.
+    waiting: VecDeque<(u64, Instant)>,
+    /// The entry up to which the backup cannot be restored, and since when. Only a new copy helps.
+    gap: Option<(u64, Instant)>,
+    errors: BTreeMap<Task, String>,
+    /// The loss or damage that the last check found.
+    defect: Option<String>,
+    /// The operation that hangs.
+    hanging: Option<String>,
+    /// When problems were last logged, and how many.
+    logged: Option<(Instant, usize)>,
+}
+
+impl State {
+    fn behind(&self) -> Duration {
+        let oldest = self.waiting.front().into_iter().chain(&self.gap).map(|(_, since)| *since).min();
+        oldest.filter(|_| self.is_leader).map_or(Duration::ZERO, |since| since.elapsed())
+    }
+
+    fn reach(&mut self, index: u64) {
+        self.reached = index;
+        self.waiting.retain(|(sampled, _)| *sampled > index);
+    }
+
+    fn sample(&mut self, applied: u64) {
+        if applied <= self.waiting.back().map_or(self.reached, |(sampled, _)| *sampled) {
+            return;
+        }
+        if self.waiting.len() >= SAMPLES_MAX {
+            // Merged samples keep the earlier time, so that the lag is never understated.
+            let pairs = self.waiting.make_contiguous().chunks(2);
+            self.waiting = pairs.filter_map(|pair| Some((pair.last()?.0, pair.first()?.1))).collect();
+        }
+        self.waiting.push_back((applied, Instant::now()));
+    }
+
+    fn problems(&self) -> Vec<String> {
+        let hanging = self.hanging.iter().map(|what| format!("the backup hangs: {what}"));
+        let errors = self.errors.iter().map(|(task, why)| match task {
+            Task::Ship => format!("the backup cannot be written: {why}"),
+            Task::Copy => format!("the backup cannot be written: no new copy of the store: {why}"),
+            Task::Check => format!("the backup cannot be checked or pruned: {why}"),
+            Task::Follow => format!("this node cannot read the backup directory, and needs it when it leads: {why}"),
+        });
+        let defect = self.defect.iter().map(|why| format!("the backup is broken: {why}"));
+        let mut problems: Vec<String> = hanging.chain(errors).chain(defect).collect();
+        let behind = self.behind();
+        if behind >= LATE_AFTER || (behind >= HANGS_AFTER && !problems.is_empty()) {
+            problems.push(format!("the backup is {} s behind the ledger", behind.as_secs()));
+        }
+        problems
+    }
+
+    /// Returns the line to log: when a problem is added, and periodically while any lasts.
+    fn log_line(&mut self) -> Option<Result<(), String>> {
+        let problems = self.problems();
+        if problems.is_empty() {
+            return self.logged.take().map(|_| Ok(()));
+        }
+        let is_due = self.logged.is_none_or(|(at, count)| problems.len() > count || at.elapsed() >= LOG_AGAIN_AFTER);
+        is_due.then(|| {
+            self.logged = Some((Instant::now(), problems.len()));
+            Err(problems.join("; "))
+        })
+    }
+}
+
+/// The backup's lag and problems.
 pub struct BackupStatus {
     is_configured: bool,
     state: watch::Sender<State>,
+    pending: Pending,
 }
 
 impl BackupStatus {
-    /// Of a node that has just started.
+    /// The status of a node that has just started.
     pub fn new(is_configured: bool) -> Self {
-        BackupStatus { is_configured, state: watch::Sender::default() }
+        BackupStatus { is_configured, state: watch::Sender::default(), pending: Pending::default() }
     }
 
-    /// It has got every entry up to this one; `more` says whether others wait.
-    pub(super) fn shipped(&self, index: u64, more: bool) {
+    /// Changes the state, and logs outside the lock.
+    fn update(&self, change: impl FnOnce(&mut State)) {
+        let mut line = None;
         self.state.send_modify(|state| {
-            let behind = more || state.gap.is_some();
-            state.behind_since = behind.then(|| state.behind_since.unwrap_or_else(Instant::now));
-            state.shipped = Some(index);
-            state.trouble = None;
+            change(state);
+            line = state.log_line();
+        });
+        match line {
+            Some(Err(why)) => tracing::error!(why, "the backup is not working; it is retried"),
+            Some(Ok(())) => tracing::info!("this node has no backup problem to report any more"),
+            None => {}
+        }
+    }
+
+    /// The storage operations in flight.
+    pub(super) const fn pending(&self) -> &Pending {
+        &self.pending
+    }
+
+    /// Samples the applied index and the node's role, and looks for an operation that hangs.
+    pub(super) fn tick(&self, applied: u64, is_leader: bool, writes: bool) {
+        let hanging = self.pending.oldest().filter(|(age, _)| *age >= HANGS_AFTER);
+        self.update(|state| {
+            state.is_leader = is_leader;
+            state.sample(applied);
+            state.hanging = hanging.map(|(age, what)| format!("{what} has not returned for {} s", age.as_secs()));
+            state.errors.retain(|task, _| (*task != Task::Follow) == writes);
+            if !writes {
+                (state.position, state.gap, state.defect) = (None, None, None);
+            }
         });
     }
 
-    /// It lacks entries that cannot be shipped any more.
+    /// Records that this node has shipped up to a position.
+    pub(super) fn shipped(&self, position: Position) {
+        self.update(|state| {
+            state.position = Some(position);
+            state.reach(position.index);
+        });
+    }
+
+    /// Records that another node has shipped up to an entry.
+    pub(super) fn reached(&self, index: u64) {
+        self.update(|state| state.reach(index));
+    }
+
+    /// Records the age of the oldest unshipped entry.
+    pub(super) fn backdate(&self, age: Duration) {
+        self.update(|state| {
+            if let (Some((_, since)), Some(stamped)) = (state.waiting.front_mut(), Instant::now().checked_sub(age)) {
+                *since = stamped.min(*since);
+            }
+        });
+    }
+
+    /// Records that entries up to this one cannot be shipped any more. They count as lag until a copy has them.
     pub(super) fn lacks_entries(&self, upto: u64) {
-        self.state.send_modify(|state| state.gap = Some(upto));
-    }
-
-    /// A new copy of the store has everything up to this entry.
-    pub(super) fn copied(&self, index: u64) {
-        self.state.send_modify(|state| {
-            state.gap = state.gap.filter(|gap| *gap > index);
-            state.copy_trouble = None;
+        self.update(|state| {
+            let since = state.gap.iter().chain(state.waiting.front()).map(|(_, since)| *since).min();
+            state.gap = Some((upto, since.unwrap_or_else(Instant::now)));
         });
     }
 
-    /// The store cannot be copied for now. The log goes on, so that nothing is lost by that unless there is a gap.
-    pub(super) fn cannot_copy(&self, why: &str) {
-        self.state.send_modify(|state| {
-            if state.copy_trouble.is_none() {
-                tracing::error!(why, "the backup gets no new copy of the store; it is tried again");
-            }
-            state.copy_trouble = Some(why.to_owned());
+    /// Records whether a check found the entries up to `shipped` restorable, and its defect.
+    pub(super) fn checked(&self, shipped: u64, is_restorable: bool, defect: Option<String>) {
+        self.update(|state| {
+            state.gap = match is_restorable {
+                true => state.gap.filter(|(upto, _)| *upto > shipped),
+                false => state.gap.or(Some((shipped, Instant::now()))),
+            };
+            state.defect = defect;
         });
     }
 
-    /// It cannot be written for now.
-    pub(super) fn fails(&self, why: &str) {
-        self.state.send_modify(|state| {
-            if state.trouble.is_none() {
-                tracing::error!(why, "the backup cannot be written; it is tried again");
-            }
-            state.behind_since.get_or_insert_with(Instant::now);
-            state.trouble = Some(why.to_owned());
+    /// Records the error of a task's last attempt, or its success.
+    pub(super) fn report(&self, task: Task, error: Option<String>) {
+        self.update(|state| {
+            state.errors.remove(&task);
+            state.errors.extend(error.map(|why| (task, why)));
         });
     }
 
-    /// This node does not write it.
-    pub(super) fn rests(&self) {
-        self.state.send_if_modified(|state| std::mem::take(state) != State::default());
+    /// The position of log shipping, once this node has found it.
+    pub(super) fn position(&self) -> Option<Position> {
+        self.state.borrow().position
     }
 
-    /// Whether the log is being shipped: a copy of the store is of use with all that came after it.
-    pub(super) fn is_written(&self) -> bool {
-        self.state.borrow().shipped.is_some()
-    }
-
-    /// Whether only a new copy helps.
-    pub(super) fn has_gap(&self) -> bool {
-        self.state.borrow().gap.is_some()
-    }
-
-    /// What keeps this node from writing the backup.
+    /// Everything that is wrong with the backup, with the causes.
     pub fn trouble(&self) -> Option<String> {
+        let problems = self.state.borrow().problems();
+        (!problems.is_empty()).then(|| problems.join("; "))
+    }
+
+    /// Whether this node leads and has no sound copy, has a damaged one, or cannot check.
+    pub fn is_broken(&self) -> bool {
         let state = self.state.borrow();
-        let why = state.trouble.as_ref().or(state.copy_trouble.as_ref());
-        why.map(|why| format!("the backup cannot be written: {why}"))
+        let cannot_start = state.position.is_none() && state.errors.contains_key(&Task::Ship);
+        state.defect.is_some() || state.gap.is_some() || state.errors.contains_key(&Task::Check) || cannot_start
     }
 
-    /// For how long entries have waited to get into the backup.
+    /// The age of the oldest entry that the backup lacks; zero on a follower.
     pub fn behind(&self) -> Duration {
-        self.state.borrow().behind_since.map_or(Duration::ZERO, |since| since.elapsed())
+        self.state.borrow().behind()
     }
 
-    /// Waits until the backup has an entry, if there is one to be written. A checkpoint that is co-signed before could not be restored: a ledger
-    /// that goes on from the backup would contradict it.
+    /// Waits until the backup has an entry, if one is configured and working. A checkpoint that is co-signed earlier could not be restored:
+    /// a ledger that continues from the backup would contradict it.
     pub async fn has(&self, index: u64) {
         if !self.is_configured {
             return;
         }
         let mut state = self.state.subscribe();
         // A new leader begins to ship a moment later than it leads.
-        let there = state.wait_for(|state| state.trouble.is_some() || state.shipped.is_some_and(|last| last >= index));
-        // After that time the seal goes on without.
-        let _ = tokio::time::timeout(WAITS_FOR, there).await;
+        let shipped = state.wait_for(|state| {
+            let is_stuck = state.hanging.is_some() && state.behind() >= SEAL_WAIT;
+            is_stuck || state.errors.contains_key(&Task::Ship) || state.position.is_some_and(|at| at.index >= index)
+        });
+        // After that time the seal continues without the backup.
+        let _ = tokio::time::timeout(SEAL_WAIT, shipped).await;
     }
 }
 
@@ -124,31 +246,53 @@ impl BackupStatus {
 mod tests {
     use super::*;
 
+    fn at(index: u64) -> Position {
+        Position { term: 1, lineage: 0, index }
+    }
+
     #[tokio::test(start_paused = true)]
     async fn a_seal_waits_for_a_backup_that_is_written_and_not_for_ever() {
         let (status, begun) = (BackupStatus::new(true), Instant::now());
         BackupStatus::new(false).has(9).await;
-        assert_eq!(begun.elapsed(), Duration::ZERO, "nobody writes one");
-        status.shipped(8, true);
+        assert_eq!(begun.elapsed(), Duration::ZERO, "none is configured");
+        status.tick(9, true, true);
+        status.shipped(at(8));
         status.has(8).await;
         assert_eq!(begun.elapsed(), Duration::ZERO);
         status.has(9).await;
-        assert!(begun.elapsed() >= WAITS_FOR && status.behind() >= WAITS_FOR);
+        assert!(begun.elapsed() >= SEAL_WAIT && status.behind() >= SEAL_WAIT);
         let waited = begun.elapsed();
-        status.fails("no room");
+        status.report(Task::Ship, Some("no room".to_owned()));
         status.has(9).await;
         assert_eq!(begun.elapsed(), waited);
         assert!(status.trouble().unwrap().contains("no room"));
         status.lacks_entries(7);
-        status.shipped(9, false);
-        assert!(status.trouble().is_none() && status.has_gap() && status.behind() > Duration::ZERO);
-        status.cannot_copy("no room");
-        status.shipped(9, false);
+        status.shipped(at(9));
+        status.report(Task::Ship, None);
+        assert!(status.trouble().is_none() && status.is_broken() && status.behind() > Duration::ZERO);
+        status.report(Task::Copy, Some("no room".to_owned()));
+        status.shipped(at(9));
         assert!(status.trouble().is_some() && status.behind() > Duration::ZERO);
-        status.copied(6);
-        assert!(status.has_gap(), "the copy was begun before the gap");
-        status.copied(7);
-        status.shipped(9, false);
+        status.checked(6, true, None);
+        assert!(status.is_broken(), "the check was begun before the gap");
+        status.checked(7, true, None);
+        status.report(Task::Copy, None);
         assert!(status.trouble().is_none() && status.behind() == Duration::ZERO);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_new_leader_knows_the_lag_after_any_time_with_bounded_memory() {
+        let (status, seconds) = (BackupStatus::new(true), 3 * SAMPLES_MAX as u64);
+        status.tick(1, false, false);
+        tokio::time::advance(LATE_AFTER).await;
+        status.reached(1);
+        for applied in 2..2 + seconds {
+            status.tick(applied, false, false);
+            tokio::time::advance(Duration::from_secs(1)).await;
+        }
+        assert_eq!((status.behind(), status.trouble()), (Duration::ZERO, None));
+        status.tick(2 + seconds, true, true);
+        assert_eq!(status.behind().as_secs(), seconds);
+        assert!(status.trouble().is_some() && status.state.borrow().waiting.len() <= SAMPLES_MAX);
     }
 }

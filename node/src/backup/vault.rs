@@ -2,40 +2,71 @@
 
 use std::collections::BTreeSet;
 use std::fs::DirEntry;
-use std::path::Path;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 use assent_ledger::archive::ledger_prefix;
 use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::Origin;
 use chacha20poly1305::aead::{Aead, KeyInit, Payload};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
-use futures::TryStreamExt;
+use object_store::ObjectStoreExt;
 use object_store::local::LocalFileSystem;
 use object_store::path::Path as ObjectPath;
-use object_store::{ObjectStore, ObjectStoreExt};
 use zeroize::Zeroizing;
 
 use super::BackupError;
+use super::pending::{Operation, Pending};
 use crate::random;
+use crate::runtime::aside;
 use crate::store::secrets::StorageKey;
 
 const VERSION: u8 = 1;
 const NONCE_BYTES: usize = 24;
+const TAG_BYTES: usize = 16;
+/// Bytes that a file has in addition to its content.
+pub const OVERHEAD_BYTES: u64 = (1 + NONCE_BYTES + TAG_BYTES) as u64;
+
+/// The metadata of a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Stat {
+    /// Its length in bytes.
+    pub length: u64,
+    /// Its modification time, where the file system has one.
+    pub modified: Option<SystemTime>,
+}
 
 /// The backup of one lineage of a ledger.
 pub struct Vault {
     storage: LocalFileSystem,
     prefix: String,
+    /// The lineage's directory.
+    root: PathBuf,
+    pending: Pending,
     key: Zeroizing<[u8; 32]>,
 }
 
 impl Vault {
-    /// Opens the folder; it is made if it is missing.
-    pub fn open(directory: &Path, origin: &Origin, lineage: u32, key: &StorageKey) -> Result<Self, BackupError> {
-        std::fs::create_dir_all(directory)?;
-        let storage = LocalFileSystem::new_with_prefix(directory.canonicalize()?)?.with_fsync(true);
+    /// Opens the directory, and creates it if it is missing. Every operation runs off the runtime's threads and is registered in `pending`.
+    pub async fn open(
+        directory: &Path,
+        origin: &Origin,
+        lineage: u32,
+        key: &StorageKey,
+        pending: &Pending,
+    ) -> Result<Self, BackupError> {
+        let _operation = pending.begin(format!("opening {}", directory.display()));
+        let path = directory.to_owned();
+        let opened = tokio::task::spawn_blocking(move || {
+            let found = std::fs::create_dir_all(&path).and_then(|()| path.canonicalize());
+            let found = found.map_err(|error| BackupError::Directory(path, error))?;
+            Ok::<_, BackupError>((LocalFileSystem::new_with_prefix(&found)?.with_fsync(true), found))
+        });
+        let (storage, directory) = opened.await.map_err(io::Error::other)??;
         let key = Zeroizing::new(sha256(&[b"assent backup/1\n", key.as_bytes()]).0);
-        Ok(Vault { storage, prefix: format!("{}/{lineage}", ledger_prefix(origin)), key })
+        let prefix = format!("{}/{lineage}", ledger_prefix(origin));
+        Ok(Vault { storage, root: directory.join(&prefix), prefix, key, pending: pending.clone() })
     }
 
     /// The lineages of a ledger of which a folder has anything.
@@ -47,6 +78,10 @@ impl Vault {
 
     fn path(&self, name: &str) -> ObjectPath {
         ObjectPath::from(format!("{}/{name}", self.prefix))
+    }
+
+    fn begin(&self, verb: &str, name: &str) -> Operation {
+        self.pending.begin(format!("{verb} {}", self.root.join(name).display()))
     }
 
     fn cipher(&self) -> XChaCha20Poly1305 {
@@ -69,6 +104,7 @@ impl Vault {
         bytes.push(VERSION);
         bytes.extend_from_slice(&nonce);
         bytes.extend_from_slice(&sealed);
+        let _operation = self.begin("writing", name);
         self.storage.put(&path, bytes.into()).await?;
         Ok(())
     }
@@ -76,6 +112,7 @@ impl Vault {
     /// Reads an object.
     pub async fn get(&self, name: &str) -> Result<Vec<u8>, BackupError> {
         let path = self.path(name);
+        let _operation = self.begin("reading", name);
         let bytes = match self.storage.get(&path).await {
             Err(object_store::Error::NotFound { .. }) => return Err(BackupError::Lacks(name.to_owned())),
             found => found?.bytes().await?,
@@ -83,29 +120,71 @@ impl Vault {
         let opened = bytes.split_first().filter(|(version, _)| **version == VERSION).and_then(|(_, rest)| {
             let (nonce, sealed) = rest.split_first_chunk::<NONCE_BYTES>()?;
             let payload = Payload { msg: sealed, aad: path.as_ref().as_bytes() };
-            self.cipher().decrypt(&XNonce::from(*nonce), payload).ok()
+            aside(|| self.cipher().decrypt(&XNonce::from(*nonce), payload).ok())
         });
         opened.ok_or_else(|| BackupError::Sealed(name.to_owned()))
     }
 
-    /// The names in one of the folders, in their order.
-    pub async fn names(&self, folder: &str) -> Result<Vec<String>, BackupError> {
-        let prefix = self.path(folder);
-        let found = self
-            .storage
-            .list(Some(&prefix))
-            .try_filter_map(|object| std::future::ready(Ok(object.location.filename().map(str::to_owned))));
-        let mut names: Vec<String> = found.try_collect().await?;
-        names.sort();
-        Ok(names)
+    /// The names in a directory that `parse` accepts, in order. No file's metadata is read.
+    pub async fn names<T: Ord + Send + 'static>(
+        &self,
+        directory: &str,
+        parse: fn(&str) -> Option<T>,
+    ) -> Result<Vec<T>, BackupError> {
+        let found = self.scan(directory, parse, |_| Ok(())).await?;
+        Ok(found.into_iter().map(|(name, ())| name).collect())
+    }
+
+    /// The same with each file's metadata.
+    pub async fn list<T: Ord + Send + 'static>(
+        &self,
+        directory: &str,
+        parse: fn(&str) -> Option<T>,
+    ) -> Result<Vec<(T, Stat)>, BackupError> {
+        let stat =
+            |entry: &DirEntry| entry.metadata().map(|it| Stat { length: it.len(), modified: it.modified().ok() });
+        self.scan(directory, parse, stat).await
+    }
+
+    async fn scan<T: Ord + Send + 'static, M: Send + 'static>(
+        &self,
+        directory: &str,
+        parse: fn(&str) -> Option<T>,
+        inspect: fn(&DirEntry) -> io::Result<M>,
+    ) -> Result<Vec<(T, M)>, BackupError> {
+        let (operation, path) = (self.begin("listing", directory), self.root.join(directory));
+        let listed = tokio::task::spawn_blocking(move || -> io::Result<_> {
+            let mut found = Vec::new();
+            for entry in unless_missing(std::fs::read_dir(path))?.into_iter().flatten() {
+                let entry = entry?;
+                operation.advance();
+                if let Some(name) = entry.file_name().to_str().and_then(parse) {
+                    found.extend(unless_missing(inspect(&entry))?.map(|metadata| (name, metadata)));
+                }
+            }
+            found.sort_by(|a, b| a.0.cmp(&b.0));
+            Ok(found)
+        });
+        listed
+            .await
+            .map_err(io::Error::other)?
+            .map_err(|error| BackupError::Directory(self.root.join(directory), error))
     }
 
     /// Removes an object; nothing happens when it is not there.
     pub async fn remove(&self, name: &str) -> Result<(), BackupError> {
+        let _operation = self.begin("deleting", name);
         match self.storage.delete(&self.path(name)).await {
             Err(object_store::Error::NotFound { .. }) | Ok(()) => Ok(()),
             Err(error) => Err(error.into()),
         }
+    }
+}
+
+fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
     }
 }
 
@@ -121,17 +200,18 @@ mod tests {
     async fn what_was_put_opens_under_its_name_and_key_only() {
         let folder = tempfile::tempdir().unwrap();
         let origin = Origin::new("assent.test/one").unwrap();
-        let vault = Vault::open(folder.path(), &origin, 3, &key(1)).unwrap();
+        let vault = Vault::open(folder.path(), &origin, 3, &key(1), &Pending::default()).await.unwrap();
         vault.put("log/b", b"two").await.unwrap();
         vault.put("log/a", b"one").await.unwrap();
-        assert_eq!(vault.names("log").await.unwrap(), ["a", "b"]);
+        assert_eq!(vault.names("log", |name| Some(name.to_owned())).await.unwrap(), ["a", "b"]);
         assert_eq!(vault.get("log/a").await.unwrap(), b"one");
         assert_eq!(Vault::lineages(folder.path(), &origin).unwrap(), [3].into());
-        let other = Vault::open(folder.path(), &origin, 3, &key(2)).unwrap();
+        let other = Vault::open(folder.path(), &origin, 3, &key(2), &Pending::default()).await.unwrap();
         assert!(matches!(other.get("log/a").await, Err(BackupError::Sealed(_))));
         assert_ne!(other.digest(b"x"), vault.digest(b"x"));
         let ledger = folder.path().join(ledger_prefix(&origin)).join("3/log");
         let text = std::fs::read(ledger.join("a")).unwrap();
+        assert_eq!(text.len() as u64, 3 + OVERHEAD_BYTES);
         assert!(!text.windows(3).any(|bytes| bytes == b"one"));
         std::fs::copy(ledger.join("b"), ledger.join("a")).unwrap();
         assert!(matches!(vault.get("log/a").await, Err(BackupError::Sealed(_))), "another object in its place");

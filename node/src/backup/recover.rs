@@ -1,0 +1,130 @@
+//! Reads a backup into an empty store: the newest intact copy, then the log as far as it has no gap.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use assent_ledger::ids::{Origin, Time};
+
+use super::log::{self, Piece};
+use super::pending::Pending;
+use super::source::{Recovered, apply, install};
+use super::vault::Vault;
+use super::{BackupError, copies};
+use crate::store::Store;
+use crate::store::secrets::StorageKey;
+use crate::store::snapshot::SnapshotError;
+
+/// Restores the newest lineage that has a copy.
+pub async fn from_backup(
+    from: &Path,
+    origin: &Origin,
+    key: &StorageKey,
+    store: &Arc<Store>,
+) -> Result<Recovered, BackupError> {
+    let nothing = || BackupError::Lacks(format!("a copy of ledger {origin} in {}", from.display()));
+    let lineages = match Vault::lineages(from, origin) {
+        Err(BackupError::Io(error)) if error.kind() == std::io::ErrorKind::NotFound => return Err(nothing()),
+        lineages => lineages?,
+    };
+    let mut warnings = Vec::new();
+    // The last lineage may have ended before its first copy was complete.
+    for lineage in lineages.into_iter().rev() {
+        let vault = Vault::open(from, origin, lineage, key, &Pending::default()).await?;
+        let indexes = copies::indexes(&vault).await?;
+        let Some(&newest) = indexes.last() else {
+            warnings.push(format!("lineage {lineage} has no copy, so nothing that it recorded is restored"));
+            continue;
+        };
+        let copied = install_copy(&vault, &indexes, store, &mut warnings).await?;
+        let pieces = log::pieces(&vault).await?;
+        let next = replay(&vault, &pieces, copied + 1, store, &mut warnings).await?;
+        let end = pieces.iter().map(|piece| piece.last).fold(newest, u64::max);
+        let loss = if next <= end { Some(describe_loss(&vault, &pieces, next, end, store).await) } else { None };
+        return Ok(Recovered { from_log: next - 1 - copied, warnings, loss });
+    }
+    Err(nothing())
+}
+
+/// Installs the newest intact copy; returns its index.
+async fn install_copy(
+    vault: &Vault,
+    indexes: &[u64],
+    store: &Arc<Store>,
+    warnings: &mut Vec<String>,
+) -> Result<u64, BackupError> {
+    let mut damaged = Vec::new();
+    for &index in indexes.iter().rev() {
+        let attempt = async {
+            let copy = copies::read(vault, index).await?;
+            tracing::info!(index, size = copy.header.size, "copy of the store found");
+            install(store, copies::get(vault, &copy, store.snapshots()).await?).await
+        };
+        match attempt.await {
+            Ok(()) => {
+                warnings.extend(damaged.iter().map(|why| format!("{why}; fell back to the older copy {index}")));
+                return Ok(index);
+            }
+            // An older copy does not help against a failure of the local disk.
+            Err(
+                error @ (BackupError::Io(_)
+                | BackupError::Snapshot(SnapshotError::Io { .. } | SnapshotError::NoRoom { .. })),
+            ) => {
+                return Err(error);
+            }
+            Err(error) => damaged.push(format!("copy {index} is damaged: {error}")),
+        }
+    }
+    Err(BackupError::Lacks(format!("an intact copy: {}", damaged.join("; "))))
+}
+
+/// Applies the log from `next` up to the first gap; returns the index after the last applied entry.
+async fn replay(
+    vault: &Vault,
+    pieces: &[Piece],
+    mut next: u64,
+    store: &Arc<Store>,
+    warnings: &mut Vec<String>,
+) -> Result<u64, BackupError> {
+    for piece in pieces {
+        if (piece.first..=piece.last).contains(&next) {
+            match log::get(vault, *piece).await {
+                Ok(entries) => next = apply(store, entries, next).await?,
+                // An overlapping piece may have the same entries.
+                Err(error) => warnings.push(error.to_string()),
+            }
+        }
+    }
+    Ok(next)
+}
+
+/// Describes the Raft entries from `first` to `end`, which cannot be applied.
+async fn describe_loss(vault: &Vault, pieces: &[Piece], first: u64, end: u64, store: &Store) -> String {
+    let (mut next, mut gaps, mut commands) = (first, Vec::new(), 0);
+    let mut period: Option<(Time, Time)> = None;
+    for piece in pieces.iter().filter(|piece| piece.last >= first) {
+        let Ok(entries) = log::get(vault, *piece).await else { continue };
+        if piece.first > next {
+            gaps.push(format!("{next} to {}", piece.first - 1));
+        }
+        for time in entries.iter().filter(|entry| entry.log_id.index >= next).flat_map(log::times) {
+            commands += 1;
+            period = Some((period.map_or(time, |(from, _)| from), time));
+        }
+        next = next.max(piece.last.saturating_add(1));
+    }
+    if next <= end {
+        gaps.push(format!("{next} to {end}"));
+    }
+    let size = store.progress().borrow().size;
+    let readable = period.map(|(from, to)| {
+        format!(
+            "; this includes {commands} readable commands after the gap, from {from} to {to}, which cannot be applied"
+        )
+    });
+    format!(
+        "Raft entries {} are missing or damaged in the backup, so Raft entries {first} to {end} are lost, \
+         and with them every ledger entry from seq {size} on{}",
+        gaps.join(", "),
+        readable.unwrap_or_default()
+    )
+}

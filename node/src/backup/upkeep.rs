@@ -1,0 +1,148 @@
+//! The leader's upkeep of the backup: it checks the directory, and writes copies and deletes files as the retention policy decides.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::task::JoinHandle;
+use tokio::time::Instant;
+
+use super::check::{Checker, Report};
+use super::limits::{CHECK_PAUSE_MIN, COPY_BACKOFF_MAX, SHIP_EVERY, pause_after};
+use super::log::Piece;
+use super::plan::{Condition, Plan, Reason, plan};
+use super::ship::{last_index, open, pause, writing_term};
+use super::status::{Position, Task};
+use super::vault::Vault;
+use super::{BackupError, copies};
+use crate::node::Node;
+use crate::store::columns::Column;
+
+type CopyTask = JoinHandle<Result<(), BackupError>>;
+
+/// State of the upkeep during one term.
+#[derive(Default)]
+struct Upkeep {
+    term: u64,
+    checker: Checker,
+    /// A fault that no copy begun so far makes up for.
+    fault: Option<String>,
+    /// The copy being written, and the fault that it makes up for. It is a separate task, so that checks continue during a long copy.
+    copying: Option<(CopyTask, Option<String>)>,
+    /// The earliest time of the next copy. Without it, storage that damages every copy would keep the leader compacting.
+    not_before: Option<Instant>,
+    backoff: Duration,
+}
+
+/// Checks the backup and writes copies of the store while this node leads; runs until the node stops.
+pub async fn keep_copies(node: Arc<Node>) {
+    let Some(backup) = node.config().backup.clone() else { return };
+    let copy_every = Duration::from_secs(u64::from(backup.copy_hours) * 3600);
+    let (mut upkeep, mut next_check) = (Upkeep::default(), Instant::now());
+    while pause(&node, SHIP_EVERY).await.is_ok() {
+        // A copy is useful only with the log after it, so shipping starts first.
+        let position = node.backup().position().filter(|position| Some(position.term) == writing_term(&node));
+        let Some(position) = position else { continue };
+        if upkeep.term != position.term {
+            (upkeep, next_check) = (Upkeep { term: position.term, ..Upkeep::default() }, Instant::now());
+        }
+        if upkeep.finish_copy(&node).await || Instant::now() >= next_check {
+            let begun = Instant::now();
+            let checked = upkeep.round(&node, position, copy_every).await;
+            node.backup().report(Task::Check, checked.err().map(|error| error.to_string()));
+            next_check = Instant::now() + pause_after(begun.elapsed());
+        }
+    }
+}
+
+impl Upkeep {
+    /// Collects the result of a copy that has ended; returns whether there was one.
+    async fn finish_copy(&mut self, node: &Node) -> bool {
+        let Some((task, fault)) = self.copying.take_if(|(task, _)| task.is_finished()) else { return false };
+        let written = task.await.unwrap_or_else(|error| Err(io::Error::other(error).into()));
+        if written.is_err() {
+            self.fault = self.fault.take().or(fault);
+        }
+        if !matches!(written, Err(BackupError::NotLeader)) {
+            node.backup().report(Task::Copy, written.err().map(|error| error.to_string()));
+        }
+        self.not_before = Some(Instant::now() + self.backoff);
+        self.backoff = (2 * self.backoff).clamp(CHECK_PAUSE_MIN, COPY_BACKOFF_MAX);
+        true
+    }
+
+    async fn round(&mut self, node: &Arc<Node>, position: Position, copy_every: Duration) -> Result<(), BackupError> {
+        let vault = open(node, position.lineage).await?;
+        let mut report = self.checker.check(&vault, position.index, || last_index(node)).await?;
+        if writing_term(node) != Some(self.term) {
+            return Ok(());
+        }
+        self.fault = self.fault.take().or(report.new_fault.take());
+        report.inventory.degraded = self.fault.is_some();
+        let has = |condition| report.inventory.copies.iter().any(|copy| copy.condition == condition);
+        let repairing = self.copying.as_ref().and_then(|(_, fault)| fault.clone());
+        let defect = report.defect.clone().or(self.fault.clone()).or(repairing);
+        if self.copying.is_some() {
+            node.backup().checked(position.index, has(Condition::Sound), defect);
+            return Ok(());
+        }
+        let step = plan(&report.inventory, node.now(), copy_every);
+        // A damaged copy that is about to be deleted has been replaced.
+        let defect = defect.filter(|_| !matches!(step, Plan::Delete { .. }));
+        node.backup().checked(position.index, has(Condition::Sound), defect);
+        if let Plan::Copy(reason) = step {
+            if self.not_before.is_none_or(|time| Instant::now() >= time) {
+                let copy = write_copy(node.clone(), vault, self.term, reason, has(Condition::Damaged));
+                self.copying = Some((tokio::spawn(copy), self.fault.take()));
+            }
+            return Ok(());
+        }
+        (self.not_before, self.backoff) = (None, Duration::ZERO);
+        node.backup().report(Task::Copy, None);
+        if let Plan::Delete { copies, pieces } = step {
+            self.delete(node, &vault, &report, &copies, &pieces).await?;
+        }
+        Ok(())
+    }
+
+    /// A crash in between leaves more than is needed, which the next leader deletes.
+    async fn delete(
+        &mut self,
+        node: &Node,
+        vault: &Vault,
+        report: &Report,
+        indexes: &[u64],
+        pieces: &[Piece],
+    ) -> Result<(), BackupError> {
+        indexes.iter().for_each(|index| self.checker.forget(*index));
+        let kept = report.copies.iter().filter(|copy| !indexes.contains(&copy.index()));
+        let used: BTreeSet<_> = kept.flat_map(|copy| copy.parts().map(|(part, _)| *part)).collect();
+        let mut names: Vec<String> = indexes.iter().map(|index| copies::name(*index)).collect();
+        names.extend(pieces.iter().map(|piece| piece.name()));
+        names.extend(report.parts.iter().filter(|part| !used.contains(part)).map(copies::part_name));
+        let begun = Instant::now();
+        for name in names {
+            // A day's log takes long to delete, and the next check must not wait for it. The next leader may need what this one would delete.
+            if begun.elapsed() > CHECK_PAUSE_MIN || writing_term(node) != Some(self.term) {
+                break;
+            }
+            vault.remove(&name).await?;
+        }
+        Ok(())
+    }
+}
+
+/// With `verify`, parts that the directory has already are read before they are reused.
+async fn write_copy(node: Arc<Node>, vault: Vault, term: u64, reason: Reason, verify: bool) -> Result<(), BackupError> {
+    let (now, store) = (node.now(), node.store().clone());
+    let made = tokio::task::spawn_blocking(move || {
+        // An erased key stays in a table until that is rewritten, and a copy consists of tables.
+        store.view().db.compact(Column::PayloadKeys)?;
+        store.build_snapshot()
+    });
+    let snapshot = made.await.map_err(io::Error::other)??;
+    let copy = copies::put(&vault, &snapshot, now, verify, || writing_term(&node) == Some(term)).await?;
+    tracing::info!(index = copy.index(), size = copy.header.size, ?reason, "the backup has a new copy of the store");
+    Ok(())
+}
