@@ -53,7 +53,7 @@ const ATTEMPT_SECONDS: [u64; 4] = [1, 2, 4, 15];
 /// Other clients wait for the node's own response, to learn what it claims about a call that a fault interrupted.
 const PATIENT_ATTEMPT_SECONDS: [u64; 4] = [15; 4];
 const RETRY_PAUSE: Duration = Duration::from_millis(400);
-/// Races start at this interval without waiting for earlier ones, so one hanging node does not stop the load on the others.
+/// During a fault, races start at this interval without waiting for earlier ones, so one hanging node does not stop the load on the others.
 const RACE_INTERVAL: Duration = Duration::from_millis(200);
 const RACES_MAX: usize = 16;
 
@@ -283,7 +283,10 @@ impl Workload {
                 while let Some(ended) = races.try_join_next() {
                     ended.unwrap();
                 }
-                if races.len() < RACES_MAX {
+                // Without a fault, races pile up only on a slow machine, where more load would keep the cluster from recovering.
+                let faulty = clients.recorder.update(|history| history.faults.iter().any(|f| f.end == f.start));
+                let limit = if faulty { RACES_MAX } else { 1 };
+                if races.len() < limit {
                     let node = below(&mut dice, clients.channels.len());
                     let attempt_seconds = [ATTEMPT_SECONDS, PATIENT_ATTEMPT_SECONDS][below(&mut dice, 2)];
                     let clients = Clients { attempt_seconds, ..clients.clone() };

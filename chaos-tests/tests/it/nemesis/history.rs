@@ -96,6 +96,7 @@ pub struct Injection {
     /// The fault and the node that it was aimed at.
     pub detail: String,
     pub start: Duration,
+    /// Equals `start` until the fault is healed.
     pub end: Duration,
     /// Whether its effect was observed, such as a sync that was held.
     pub took_effect: bool,
