@@ -15,6 +15,7 @@ mod ledger;
 mod memory;
 mod message;
 mod orchestration;
+pub(crate) mod pending_calls;
 mod run;
 mod scoped;
 mod standing;

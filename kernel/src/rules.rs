@@ -39,6 +39,10 @@ pub struct Rules {
     pub payloads_share_rows: bool,
     /// A leader may propose batches that leave out what calls repeat. Programs without version 10 cannot read them.
     pub batches_are_compact: bool,
+    /// Erasing a payload removes the waiting call that holds its text. Before version 12 the call stayed until its approval ended.
+    pub erasure_removes_calls: bool,
+    /// A store encrypts the records that hold payload text. Programs without version 12 cannot read them.
+    pub records_are_encrypted: bool,
     /// A store may keep new requests and outstanding decisions apart from the other records. Programs without version 11 cannot open it.
     pub state_is_split: bool,
     /// A call is denied if the name of an argument differs only by letter case from a name that the policy uses for the tool.
@@ -72,6 +76,8 @@ impl Rules {
             entries_share_rows: version >= 9,
             payloads_share_rows: version >= 10,
             batches_are_compact: version >= 10,
+            erasure_removes_calls: version >= 12,
+            records_are_encrypted: version >= 12,
             state_is_split: version >= 11,
             case_variants_are_denied: version >= 12,
             release_honours_writes: version >= 12,

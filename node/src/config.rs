@@ -3,9 +3,11 @@
 mod anchor;
 mod check;
 mod environment;
+mod erasure;
 
 pub use anchor::{Anchor, LockMode, LockSettings, TimeAuthority, Witness};
 pub use check::Checked;
+pub use erasure::Erasure;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -42,6 +44,9 @@ pub struct Config {
     /// Where backups go. Default: there are none.
     #[serde(default)]
     pub backup: Option<Backup>,
+    /// How soon erased data leaves the files.
+    #[serde(default)]
+    pub erasure: Erasure,
     /// How the node finds its cluster by itself. Default: an operator forms the cluster.
     #[serde(default)]
     pub cluster: Option<Cluster>,
@@ -119,7 +124,7 @@ pub struct Keys {
 pub struct Backup {
     /// A folder that all nodes share, in another place than their data, which is never write-once: what is erased has to go from it.
     pub directory: PathBuf,
-    /// Hours between two copies of the store. Two are kept, so that what is erased is gone after twice that time at most.
+    /// Hours between two copies of the store. Two are kept.
     #[serde(default = "copy_hours")]
     pub copy_hours: u32,
 }
@@ -324,6 +329,9 @@ impl Config {
         }
         if self.backup.as_ref().is_some_and(|backup| backup.copy_hours == 0) {
             return wrong("backup.copy_hours", "must be at least 1".to_owned());
+        }
+        if self.erasure.within_minutes == 0 {
+            return wrong("erasure.within_minutes", "must be at least 1".to_owned());
         }
         if self.cluster.as_ref().is_some_and(|cluster| cluster.founders.is_empty()) {
             return wrong("cluster.founders", "must name the addresses of the nodes that begin the cluster".to_owned());

@@ -23,6 +23,7 @@ use crate::batcher::Batcher;
 use crate::clock::{Clock, LedgerClock, SystemClock};
 use crate::cluster::{self, Formation};
 use crate::config::Config;
+use crate::erasure::{self, ErasureStatus};
 use crate::fence::Fence;
 use crate::files;
 use crate::identity::{IdentityError, NodeIdentity};
@@ -78,6 +79,7 @@ pub struct Node {
     formation: Formation,
     backup: BackupStatus,
     storage_key: StorageKey,
+    erasure: ErasureStatus,
     raft_log: RaftLogStore,
     clock: LedgerClock,
     leaving: AtomicBool,
@@ -186,6 +188,7 @@ impl Node {
         .map_err(failed)?;
         let node = Arc::new(Node {
             backup: BackupStatus::new(config.backup.is_some()),
+            erasure: ErasureStatus::new(config.erasure.within()),
             config,
             id: identity.id,
             store,
@@ -222,6 +225,7 @@ impl Node {
         tokio::spawn(uploader::run(self.clone()));
         tokio::spawn(attester::run(self.clone()));
         tokio::spawn(ticker::run(self.clone()));
+        tokio::spawn(erasure::run(self.clone()));
         tokio::spawn(watchers::follow_members(self.clone()));
         tokio::spawn(watchers::bound_log(self.clone()));
         tokio::spawn(watchers::stop_when_raft_stops(self.clone()));
@@ -320,6 +324,11 @@ impl Node {
     /// This node's Raft log, to read from.
     pub fn raft_log(&self) -> &RaftLogStore {
         &self.raft_log
+    }
+
+    /// Whether erased data is still in files.
+    pub fn erasure(&self) -> &ErasureStatus {
+        &self.erasure
     }
 
     /// The key of all that is stored.

@@ -5,6 +5,7 @@ mod anchor_outage;
 mod broken_backup;
 mod dead_follower;
 mod diverged_node_is_fenced;
+mod erased_text;
 mod every_command;
 mod evidence;
 mod fenced_node_never_leads;

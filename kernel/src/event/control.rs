@@ -9,6 +9,7 @@ use super::plain::Plain;
 use crate::codec::json::{Ascending, Flat, Rare, Shown, always, body, object};
 use crate::command::{CommandBody, ControlCommand};
 use crate::limits::MEMBERS_MAX;
+use crate::evolve::pending_calls;
 use crate::state::keys::{ErasedPayloadRecord, LedgerRecord, PrincipalRecord, TenantRecord, TenantSettingsRecord};
 use crate::state::{Record, StateKey, StateWrite};
 use crate::terms::target::KillTarget;
@@ -123,6 +124,7 @@ impl Plain for PayloadErased {
     fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, at: Time) {
         let record = ErasedPayloadRecord { entry: self.entry, erased: at };
         state.put(StateKey::ErasedPayload(tenant.clone(), self.commitment), Record::ErasedPayload(record));
+        pending_calls::payload_erased(state, tenant, self.commitment);
     }
 
     fn command(&self, tenant: TenantId, _: Time, justification: Vec<u8>) -> CommandBody {

@@ -4,7 +4,7 @@ use assent_ledger::ids::{TenantId, Time};
 
 use super::entry::EntryFacts;
 use super::grants::{index_of, put_index};
-use super::standing;
+use super::{pending_calls, standing};
 use crate::command::{CallContext, Evaluate};
 use crate::event::{
     ApprovalExpired, ApprovalRequested, ApprovalVoid, CONTEXT_ROLE, Event, HitlDecision, INPUT_ROLE, MODIFIED_ROLE,
@@ -118,7 +118,7 @@ fn waits(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &Pol
         payloads: parts().map(|(_, commitment)| commitment).collect(),
     };
     standing::waits(state, tenant, id, &call, expires);
-    state.put(StateKey::PendingCall(tenant.clone(), id.to_owned()), Record::PendingCall(call));
+    pending_calls::set(state, tenant, id, Some(call));
 }
 
 fn payload<'a>(event: &'a Event, role: &str) -> Option<&'a PayloadIntent> {
@@ -172,14 +172,12 @@ pub(super) fn answered(state: &mut impl StateWrite, at: &EntryFacts, event: &Eve
 fn modify(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, id: &str, modified: Option<&PayloadIntent>) {
     let key = StateKey::PendingCall(tenant.clone(), id.to_owned());
     let Some(Record::PendingCall(known)) = state.get(&key).as_deref().cloned() else { return };
-    match modified {
-        Some(payload) => {
-            let mut call = known;
-            call.modify(payload.bytes.clone(), at.commitment(MODIFIED_ROLE));
-            state.put(key, Record::PendingCall(call));
-        }
-        None => state.delete(key),
-    }
+    let call = modified.map(|payload| {
+        let mut call = known;
+        call.modify(payload.bytes.clone(), at.commitment(MODIFIED_ROLE));
+        call
+    });
+    pending_calls::set(state, tenant, id, call);
 }
 
 pub(super) fn expired(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, body: &ApprovalExpired) {

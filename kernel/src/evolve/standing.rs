@@ -5,6 +5,7 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 use super::entry::EntryFacts;
 use super::execution::end_unredeemed;
 use super::grants::{index_of, put_index};
+use super::pending_calls;
 use crate::event::PolicyDecision;
 use crate::expiry;
 use crate::rules::{Rules, version_in_force};
@@ -97,13 +98,18 @@ pub(super) fn expired(state: &mut impl StateWrite, tenant: &TenantId, id: &str) 
 
 /// Forgets the call of an approval, and that its subject waits for it.
 pub(super) fn forget(state: &mut impl StateWrite, tenant: &TenantId, id: &str, subject: &str) {
-    if let Some((key, _)) = of_approval(state, tenant, id) {
-        state.delete(key);
-    }
-    state.delete(StateKey::PendingCall(tenant.clone(), id.to_owned()));
+    remove_call(state, tenant, id);
     let mut index = index_of(state, tenant, subject);
     index.approvals.retain(|known| known != id);
     put_index(state, tenant, subject, index);
+}
+
+/// Removes an approval's call, so that the same call no longer finds the approval.
+pub(super) fn remove_call(state: &mut impl StateWrite, tenant: &TenantId, id: &str) {
+    if let Some((key, _)) = of_approval(state, tenant, id) {
+        state.delete(key);
+    }
+    pending_calls::set(state, tenant, id, None);
 }
 
 /// What stands for an approval's call, if it is this approval.

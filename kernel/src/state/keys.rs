@@ -47,7 +47,7 @@ pub use memory::{MemoryEntry, MemoryKey, MemoryQuery, MemoryRecord};
 pub use message::{AgentKeyRecord, MessageNonceRecord, pair_text};
 pub use nesting::{NestingRecord, NotUnderWay, UnderWay};
 pub use outstanding::{EffectKeyRecord, InOrderRecord, OutstandingRecord, RedeemedRecord};
-pub use pending_call::PendingCall;
+pub use pending_call::{PendingCall, PendingPayloadRecord};
 pub use progress::{CosignedRecord, ProgressRecord};
 pub use recent_calls::{CallDigest, RecentCalls, call_digest};
 pub use recovery::{OperatorsRecord, RestoredRecord};

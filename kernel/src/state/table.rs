@@ -15,16 +15,16 @@ use super::keys::bundle::{
     ActiveBundleRecord, BundleRecord, EnvironmentsRecord, OfferedBundleRecord, RuntimeRulesRecord,
 };
 use super::keys::credential::{CredentialNameRecord, CredentialRecord};
-use super::keys::decided::DecisionStatusRecord;
+use super::keys::decided::{DecidedRecord, DecisionStatusRecord};
 use super::keys::expiry::{ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord};
 use super::keys::keyring::KeyringRecord;
-use super::keys::lease::{LeaseIndexRecord, LeaseRecord};
+use super::keys::lease::{LeaseConstraints, LeaseIndexRecord, LeaseRecord};
 use super::keys::ledger::LedgerRecord;
 use super::keys::memory::MemoryRecord;
 use super::keys::message::{AgentKeyRecord, MessageNonceRecord};
 use super::keys::nesting::NestingRecord;
 use super::keys::outstanding::{EffectKeyRecord, InOrderRecord, OutstandingRecord};
-use super::keys::pending_call::PendingCall;
+use super::keys::pending_call::{PendingCall, PendingPayloadRecord};
 use super::keys::progress::{CosignedRecord, ProgressRecord};
 use super::keys::recovery::{OperatorsRecord, RestoredRecord};
 use super::keys::request::{RequestBucketRecord, RequestRecord, RequestSharesRecord, RequestWindowRecord};
@@ -239,6 +239,8 @@ state! {
     29 Approval(tenant: TenantId, approval: String) => ApprovalRecord 2;
     /// The call that an approval is about, by the approval's id.
     30 PendingCall(tenant: TenantId, approval: String) => PendingCall 3;
+    /// The waiting call that a payload is part of, by the payload's commitment.
+    60 PendingPayload(tenant: TenantId, commitment: Hash) => PendingPayloadRecord 1;
     /// The approval that stands for a call, by what the call says.
     48 StandingApproval(tenant: TenantId, call: Hash) => StandingApprovalRecord 1;
     /// That a decision was allowed by an approval, by its position.
@@ -277,6 +279,21 @@ impl StateKey {
         let mut prefix = request.encode();
         prefix.truncate(1 + size_of::<u64>());
         prefix
+    }
+}
+
+impl Record {
+    /// Whether the record holds text of a payload, which a store must not keep in plain text.
+    pub fn holds_payload_text(&self) -> bool {
+        // Parameters that a Rego policy computes may repeat arguments.
+        let has_params = |decided: &DecidedRecord| decided.terms.obligations.iter().any(|one| !one.params.is_empty());
+        match self {
+            Record::PendingCall(_) | Record::Bundle(_) | Record::RuntimeRules(_) => true,
+            Record::Lease(lease) => matches!(lease.constraints, LeaseConstraints::Json(_)),
+            Record::Request(request) => request.decided.as_ref().is_some_and(has_params),
+            Record::DecisionStatus(status) => status.replaced.as_ref().is_some_and(|later| has_params(&later.decided)),
+            _ => false,
+        }
     }
 }
 

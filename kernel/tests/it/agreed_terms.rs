@@ -178,3 +178,27 @@ fn what_was_erased_does_not_come_back_by_an_approval() {
     assert_eq!(approve(&mut world, "alice", &approval, &[]), ApprovalRequired);
     assert_eq!(approve(&mut world, "bob", &approval, &[]), Approved);
 }
+
+#[test]
+fn an_erasure_removes_the_waiting_call_at_once() {
+    let rules = "rules: [{id: ask, match: {tool: pay}, decision: escalate, approval: {required: 2}}]";
+    // The call waits, was changed by an approver, or is approved and not used yet.
+    for (modifies, approvers) in [(false, &[][..]), (true, &[]), (false, &["alice", "bob"])] {
+        let mut world = world(rules);
+        let approval = waits(&mut world, r#"{"amount":7}"#);
+        let mut payloads = vec![payload(&world, INPUT_ROLE)];
+        if modifies {
+            answer(&mut world, "alice", &approval, ApprovalAction::Modify(br#"{"amount":6}"#.to_vec()), &[]);
+            payloads.push(payload(&world, "modified"));
+        }
+        for approver in approvers {
+            approve(&mut world, approver, &approval, &[]);
+        }
+        let indexes = payloads.iter().map(|(_, commitment)| StateKey::PendingPayload(tenant("acme"), *commitment));
+        let keys: Vec<_> = indexes.chain([StateKey::PendingCall(tenant("acme"), approval.clone())]).collect();
+        assert!(keys.iter().all(|key| world.state.get(key).is_some()));
+        erase(&mut world, *payloads.last().unwrap());
+        assert!(keys.iter().all(|key| world.state.get(key).is_none()), "{modifies} {approvers:?}");
+        assert_ne!(waits(&mut world, r#"{"amount":7}"#), approval, "the same call needs a new approval");
+    }
+}

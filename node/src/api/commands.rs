@@ -62,6 +62,7 @@ impl Api {
         let command = convert::admitted(Command { request_id, stamp: self.node.stamp(), caller, body })?;
         rules::admits(self.node.store().view().as_ref(), &command.body).map_err(|e| errors::refused(&e))?;
         self.keep_an_operator(&command)?;
+        self.check_erasure(&command)?;
         self.compile_ahead(&command).await;
         Ok(self.submit(command).await?.1)
     }

@@ -132,8 +132,9 @@ impl Api {
         let clock = clock_warning(self.node.clock().ahead_micros(self.node.is_leader()));
         let endorse = (!self.node.is_endorsed())
             .then(|| "this node's keys are not endorsed, so that it does not lead: assent cluster endorse".to_owned());
+        let clock = clock.into_iter().chain(self.node.erasure().overdue());
         let storage = super::archive::troubles(&self.node).into_iter().chain(self.node.backup().trouble());
-        clock.into_iter().chain(storage).chain(self.node.tls().trouble()).chain(endorse).collect()
+        clock.chain(storage).chain(self.node.tls().trouble()).chain(endorse).collect()
     }
 }
 

@@ -16,6 +16,7 @@ pub mod convert;
 pub mod decide;
 mod detail;
 pub mod entries;
+mod erasure;
 pub mod errors;
 mod examine;
 pub mod execution;

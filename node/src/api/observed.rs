@@ -46,6 +46,8 @@ pub struct Observed {
     storage_failed: Number,
     unattested: Number,
     held: Number,
+    erasure_pending: Number,
+    erasure_overdue: Number,
     clock_ahead: Seconds,
     certificate_ends: Number,
     unendorsed_voters: Number,
@@ -80,6 +82,8 @@ impl Observed {
             storage_failed: add(r, "storage_failed", "1 when the last trial found that it is not"),
             unattested: add(r, "attesters_failing", "Witnesses and time authorities that failed when last asked"),
             held: add(r, "held", "1 while the ledger waits to be compared with its anchors"),
+            erasure_pending: add(r, "erasure_pending", "1 while erased data may still be in files"),
+            erasure_overdue: add(r, "erasure_overdue", "1 while erased data is in files past its deadline"),
             clock_ahead: add(
                 r,
                 "clock_ahead_seconds",
@@ -127,6 +131,8 @@ impl Observed {
         self.storage_failed.set(u64::from(write_once == Some(WriteOnce::Failed)));
         self.unattested.set(node.archive().unattested().len() as u64);
         self.held.set(u64::from(!node.gate().is_open()));
+        self.erasure_pending.set(u64::from(node.erasure().is_pending()));
+        self.erasure_overdue.set(u64::from(node.erasure().overdue().is_some()));
         self.clock_ahead.set(node.clock().ahead_micros(node.is_leader()) as f64 / 1e6);
         self.certificate_ends.set(node.tls().ends().unwrap_or(0));
         self.unendorsed_voters.set(node.unendorsed_voters().len() as u64);

@@ -6,13 +6,14 @@
 //!                               /log/<first>-<last>     committed Raft entries
 //! ```
 //!
-//! Everything is encrypted under the storage key. The leader writes, and removes what two copies have made superfluous, so that what is erased
-//! on the ledger goes from the backup, too. It never lies in write-once storage.
+//! Everything is encrypted under the storage key. The leader writes, and deletes what newer copies replace. The backup never lies in
+//! write-once storage, because `erasure` has to delete from it.
 //!
 //! `ship` writes the log. `upkeep` runs `check` on the directory and carries out what `plan` decides. `restore` reads a backup through `recover`.
 
 mod check;
 mod copies;
+mod erasure;
 mod limits;
 mod log;
 mod pending;

@@ -51,6 +51,8 @@ pub enum Reason {
     Repair,
     /// The newest copy is older than `backup.copy_hours`.
     Age,
+    /// The newest copy may hold erased data, or an erasure has deleted the older copy.
+    Erasure,
 }
 
 /// The leader's next step.

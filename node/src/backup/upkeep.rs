@@ -5,19 +5,20 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use assent_ledger::ids::Time;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::check::{Checker, Report};
+use super::erasure::Remains;
 use super::limits::{CHECK_PAUSE_MIN, COPY_BACKOFF_MAX, SHIP_EVERY, pause_after};
 use super::log::Piece;
 use super::plan::{Condition, Plan, Reason, plan};
 use super::ship::{last_index, open, pause, writing_term};
 use super::status::{Position, Task};
 use super::vault::Vault;
-use super::{BackupError, copies};
+use super::{BackupError, copies, log};
 use crate::node::Node;
-use crate::store::columns::Column;
 
 type CopyTask = JoinHandle<Result<(), BackupError>>;
 
@@ -33,6 +34,8 @@ struct Upkeep {
     /// The earliest time of the next copy. Without it, storage that damages every copy would keep the leader compacting.
     not_before: Option<Instant>,
     backoff: Duration,
+    /// The time up to which the backup was last found free of erased data.
+    clean_to: Option<Time>,
 }
 
 /// Checks the backup and writes copies of the store while this node leads; runs until the node stops.
@@ -88,6 +91,7 @@ impl Upkeep {
             return Ok(());
         }
         let step = plan(&report.inventory, node.now(), copy_every);
+        let step = self.with_erasure(node, &vault, &report, step).await?;
         // A damaged copy that is about to be deleted has been replaced.
         let defect = defect.filter(|_| !matches!(step, Plan::Delete { .. }));
         node.backup().checked(position.index, has(Condition::Sound), defect);
@@ -104,6 +108,29 @@ impl Upkeep {
             self.delete(node, &vault, &report, &copies, &pieces).await?;
         }
         Ok(())
+    }
+
+    /// Amends the plan for the last erasure, and reports how far erased data has left the backup.
+    async fn with_erasure(&mut self, node: &Node, vault: &Vault, report: &Report, plan: Plan) -> Result<Plan, BackupError> {
+        let store = node.store().clone();
+        let last = tokio::task::spawn_blocking(move || store.last_erasure()).await.map_err(io::Error::other)??;
+        let Some(erasure) = last else { return Ok(plan) };
+        let used: BTreeSet<_> = report.copies.iter().flat_map(|copy| copy.parts().map(|(part, _)| *part)).collect();
+        let has_unused_parts = report.parts.iter().any(|part| !used.contains(part));
+        let batch = node.config().erasure.batch_time();
+        let remains = Remains { inventory: &report.inventory, has_unused_parts, erasure, batch };
+        if let Some(time) = remains.clean_to().filter(|time| Some(*time) > self.clean_to) {
+            // No copy is being written, and the piece that is being shipped comes after the oldest copy.
+            let copied = report.inventory.copies.first().map_or(0, |copy| copy.index);
+            let is_old = move |name: &str| Piece::parse(name).is_none_or(|piece| piece.first <= copied);
+            for directory in [copies::PARTS, log::DIRECTORY] {
+                vault.remove_unfinished(directory, is_old).await?;
+            }
+            self.clean_to = Some(time);
+            node.erasure().backup_is_clean_to(time);
+        }
+        let applied = node.store().progress().borrow().applied_index;
+        Ok(remains.amend(plan, node.now(), applied))
     }
 
     /// A crash in between leaves more than is needed, which the next leader deletes.
@@ -137,9 +164,13 @@ impl Upkeep {
 async fn write_copy(node: Arc<Node>, vault: Vault, term: u64, reason: Reason, verify: bool) -> Result<(), BackupError> {
     let (now, store) = (node.now(), node.store().clone());
     let made = tokio::task::spawn_blocking(move || {
-        // An erased key stays in a table until that is rewritten, and a copy consists of tables.
-        store.view().db.compact(Column::PayloadKeys)?;
-        store.build_snapshot()
+        // Erased data stays in a table until that is rewritten, and a copy consists of tables.
+        store.rewrite_erased()?;
+        let snapshot = store.build_snapshot()?;
+        if store.snapshots().is_stale(&snapshot) {
+            return Err(io::Error::other("an older snapshot of the same entries is still being transferred").into());
+        }
+        Ok::<_, BackupError>(snapshot)
     });
     let snapshot = made.await.map_err(io::Error::other)??;
     let copy = copies::put(&vault, &snapshot, now, verify, || writing_term(&node) == Some(term)).await?;

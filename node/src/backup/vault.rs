@@ -171,6 +171,17 @@ impl Vault {
             .map_err(|error| BackupError::Directory(self.root.join(directory), error))
     }
 
+    /// Removes the files that interrupted writes left in a directory, for the objects that `selects` accepts.
+    pub async fn remove_unfinished(&self, directory: &str, selects: impl Fn(&str) -> bool) -> Result<(), BackupError> {
+        // The storage writes to `<name>#<number>` first, and cannot delete such a file by name.
+        let unfinished = self.names(directory, |name| name.contains('#').then(|| name.to_owned())).await?;
+        for name in unfinished.iter().filter(|name| name.split('#').next().is_some_and(&selects)) {
+            let (_operation, path) = (self.begin("deleting", directory), self.root.join(directory).join(name));
+            tokio::task::spawn_blocking(move || unless_missing(std::fs::remove_file(path))).await.map_err(io::Error::other)??;
+        }
+        Ok(())
+    }
+
     /// Removes an object; nothing happens when it is not there.
     pub async fn remove(&self, name: &str) -> Result<(), BackupError> {
         let _operation = self.begin("deleting", name);

@@ -56,6 +56,24 @@ impl RaftLogStore {
         Self { traces, ..self }
     }
 
+    /// Begins a new segment. Returns its number, and an index at or after the last entry of the older segments.
+    pub async fn begin_segment(&self) -> io::Result<(u64, u64)> {
+        let (_, current) = self.engine.segments();
+        self.engine.rotate()?;
+        // A group that is being filled still goes into the old segment.
+        while self.engine.segments().1 == current {
+            let (tell, told) = oneshot::channel();
+            self.engine.mark(Box::new(move |result| tell.send(result).unwrap_or_default()))?;
+            told.await.map_err(io::Error::other)??;
+        }
+        Ok((current + 1, self.engine.last().unwrap_or_default()))
+    }
+
+    /// The number of the oldest segment on disk.
+    pub fn first_segment(&self) -> u64 {
+        self.engine.segments().0
+    }
+
     /// Entries of `range`; a read that has to go to the disk does not hold up the runtime.
     async fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<Entry>> {
         let records = match self.engine.read_from_memory(range.clone(), bytes_max) {

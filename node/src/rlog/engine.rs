@@ -123,6 +123,7 @@ impl RaftLogEngine {
             active,
             state,
             committed_waiting: None,
+            rotates: false,
             unmarked: true,
             reserves_in: 0,
             segments: ends,
@@ -210,6 +211,21 @@ impl RaftLogEngine {
     /// The failure of the disk if it failed before.
     pub fn mark(&self, done: Done) -> io::Result<()> {
         self.submit(|_| Ok(Op::Mark { done }))
+    }
+
+    /// Ends the current segment with the next group that is written, so that a purge can delete it.
+    ///
+    /// # Errors
+    /// The failure of the disk if it failed before.
+    pub fn rotate(&self) -> io::Result<()> {
+        self.submit(|_| Ok(Op::Rotate))
+    }
+
+    /// The numbers of the first and the last segment on disk.
+    pub fn segments(&self) -> (u64, u64) {
+        let index = lock(&self.index);
+        let number = |segment: Option<&u64>| segment.copied().unwrap_or_default();
+        (number(index.segments.keys().next()), number(index.segments.keys().next_back()))
     }
 
     /// The live entries with index in `range`, in order, whole: up to `bytes_max` bytes, but at least one. Entries

@@ -80,6 +80,7 @@ pub(super) enum Op {
     Vote { bytes: Vec<u8>, done: Done },
     Committed { bytes: Vec<u8> },
     Mark { done: Done },
+    Rotate,
     Close,
 }
 
@@ -98,7 +99,7 @@ impl Op {
             | Self::Purge { done, .. }
             | Self::Vote { done, .. }
             | Self::Mark { done } => Some(done),
-            Self::Committed { .. } | Self::Close => None,
+            Self::Committed { .. } | Self::Rotate | Self::Close => None,
         }
     }
 }
@@ -130,6 +131,8 @@ pub(super) struct Writer {
     pub state: LogState,
     /// A committed id that waits for the next group.
     pub committed_waiting: Option<Vec<u8>>,
+    /// The next group begins a new segment.
+    pub rotates: bool,
     /// Something was written since the last Mark.
     pub unmarked: bool,
     /// Small groups that are still to come before zeros are written ahead.
@@ -261,10 +264,14 @@ impl Writer {
                 self.committed_waiting = Some(bytes.clone());
                 return Ok(());
             }
+            Op::Rotate => {
+                self.rotates = true;
+                return Ok(());
+            }
             Op::Close => return Ok(()),
             _ => {}
         }
-        if group.bytes.is_empty() && self.active.len >= self.config.segment_bytes_max {
+        if group.bytes.is_empty() && (self.active.len >= self.config.segment_bytes_max || self.rotates) {
             self.rotate()?;
         }
         group.urgent = true;
@@ -300,7 +307,7 @@ impl Writer {
                 // A Mark vouches for earlier groups, not for what is written together with it.
                 self.unmarked = !group.dones.is_empty();
             }
-            Op::Committed { .. } | Op::Close => {}
+            Op::Committed { .. } | Op::Rotate | Op::Close => {}
         }
         Ok(())
     }
@@ -383,6 +390,7 @@ impl Writer {
         let disk = self.disk.as_ref();
         let (secrets, random, closing) = (&self.secrets, &mut self.random, &self.closing);
         self.active = create_segment(disk, secrets, random, seq, Some(previous), &self.state, closing)?;
+        self.rotates = false;
         self.segments.insert(seq, None);
         let segment = Segment { seq, file: Arc::clone(&self.active.file), cipher: Arc::clone(&self.active.cipher) };
         lock(&self.index).segments.insert(seq, segment);
@@ -396,7 +404,9 @@ impl Writer {
     /// not leave a gap, which would pass for a lost segment.
     fn delete_segments(&mut self) -> io::Result<()> {
         while let Some((seq, entry_max)) = self.segments.first_key_value().map(|(seq, max)| (*seq, *max)) {
-            let dead = entry_max.is_none_or(|max| self.purged_durable.is_some_and(|purged| max <= purged));
+            // Entries beyond the log's end were truncated.
+            let live_max = entry_max.map(|max| max.min(self.state.last.unwrap_or(max)));
+            let dead = live_max.is_none_or(|max| self.purged_durable.is_some_and(|purged| max <= purged));
             if seq == self.active.seq || !dead {
                 break;
             }

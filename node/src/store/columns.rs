@@ -76,6 +76,8 @@ pub mod meta {
     pub const ORIGIN: &[u8] = b"origin";
     /// From where on requests and outstanding decisions lie in families of their own; absent before kernel version 11.
     pub const SPLIT: &[u8] = b"split";
+    /// Raft index and time of the last erasure; absent before the first.
+    pub const ERASURE: &[u8] = b"erasure";
 }
 
 /// `Column::Entries`.

@@ -1,6 +1,5 @@
 //! The one write: everything that a Raft entry came to, in one RocksDB batch, the position included.
 
-use assent_kernel::codec::Writer;
 use assent_kernel::event::EventBody;
 use assent_kernel::machine::{AppliedBatch, encode_tenant_head};
 use assent_kernel::rules::{Rules, version_in_force};
@@ -14,7 +13,7 @@ use super::generation::Generation;
 use super::seals::{AnchoredRow, CosignedRow, SealRow};
 use super::secrets::StorageKey;
 use super::tenant_keys::TenantKeyring;
-use super::{indexes, load, payloads, tree};
+use super::{erasure, indexes, load, payloads, records, tree};
 use crate::raft::types::{LogId, StoredMembership};
 
 /// What an entry with its payload, indexes and records takes in a RocksDB batch.
@@ -57,13 +56,12 @@ pub fn commit(
         let to = StateKey::request_prefix(bucket.saturating_add(1));
         batch.delete_range(Column::State, &from, &to)?;
     }
-    let (mut keys, mut records) = (Writer::new(), Writer::new());
-    for (key, record) in &applied.state {
-        let key = keys.anew(|writer| key.write(writer));
-        match record {
-            Some(record) => batch.put(Column::State, key, records.anew(|writer| record.write(writer)))?,
-            None => batch.delete(Column::State, key)?,
-        }
+    let encrypts = rules_after(applied).unwrap_or(rules).records_are_encrypted;
+    // Old tables keep the plain rows, and whatever older programs erased.
+    let migrated = encrypts && !rules.records_are_encrypted && records::migrate(&mut batch, &generation.db)?;
+    records::put(&mut batch, applied, encrypts)?;
+    if migrated || erasure::is_in(applied, generation) {
+        erasure::note(&mut batch, applied, log_id.index)?;
     }
     for (tenant, key) in &applied.tenant_keys {
         batch.put(Column::TenantKeys, tenant.as_str().as_bytes(), &storage_key.wrap(tenant, key))?;
@@ -91,11 +89,17 @@ pub fn commit(
     Ok(())
 }
 
+/// The rules after a batch that changes the ledger's parameters.
+fn rules_after(applied: &AppliedBatch) -> Option<Rules> {
+    applied.state.iter().find_map(|(_, record)| match record.as_deref() {
+        Some(Record::Ledger(ledger)) => Some(Rules::of(ledger.kernel_version)),
+        _ => None,
+    })
+}
+
 /// The split, if this batch brings a version into force that has one. It lies behind every request and decision that is stored.
 fn split_by(applied: &AppliedBatch, before: &Generation) -> Option<Split> {
-    applied.state.iter().find(|(_, record)| {
-        matches!(record.as_deref(), Some(Record::Ledger(ledger)) if Rules::of(ledger.kernel_version).state_is_split)
-    })?;
+    rules_after(applied).filter(|rules| rules.state_is_split)?;
     let minute = match before.get(&StateKey::RequestWindow).as_deref() {
         Some(Record::RequestWindow(window)) => window.newest + 1,
         _ => 0,

@@ -2,6 +2,7 @@
 
 mod batch;
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
@@ -15,6 +16,8 @@ use rocksdb::{
 
 use super::columns::{Column, meta};
 use super::families::{Family, Split, Stretch};
+use super::record_cipher::{RecordCipher, is_encrypted};
+use super::secrets::StorageKey;
 use super::tuning::{self, OPEN_FILES_MAX};
 
 pub use batch::Batch;
@@ -51,6 +54,7 @@ pub struct Db {
     inner: RocksDb,
     cache: Cache,
     split: OnceLock<Split>,
+    cipher: Option<RecordCipher>,
     /// A flush takes the families that it found when it began. If one were added and written meanwhile, the position would reach the disk without its rows.
     adding: RwLock<()>,
 }
@@ -87,12 +91,26 @@ impl Db {
     }
 
     fn around(path: &Path, inner: RocksDb, cache: Cache) -> Result<Db, DbError> {
-        let mut db = Db { path: path.to_owned(), inner, cache, split: OnceLock::new(), adding: RwLock::default() };
+        let (split, cipher, adding) = Default::default();
+        let mut db = Db { path: path.to_owned(), inner, cache, split, cipher, adding };
         if let Some(stored) = db.get(Column::Meta, meta::SPLIT)? {
             db.split = Split::decode(&stored).map_err(|error| db.error(error.to_string()))?.into();
             Family::SPLIT_OFF.into_iter().try_for_each(|family| db.handle(family).map(drop))?;
         }
         Ok(db)
+    }
+
+    /// The same database, which decrypts the state's records. Without the key, reads return encrypted rows as they are stored.
+    pub fn with_key(mut self, key: &StorageKey) -> Db {
+        self.cipher = Some(RecordCipher::new(key));
+        self
+    }
+
+    fn plain<V: AsRef<[u8]> + From<Vec<u8>>>(&self, column: Column, key: &[u8], value: V) -> Result<V, DbError> {
+        let cipher = self.cipher.as_ref().filter(|_| column == Column::State && is_encrypted(value.as_ref()));
+        let Some(cipher) = cipher else { return Ok(value) };
+        let failed = "a record does not decrypt: check keys.storage, it must be the same file on every node";
+        cipher.decrypt(key, value.as_ref()).map(V::from).ok_or_else(|| self.error(failed.to_owned()))
     }
 
     fn error(&self, message: String) -> DbError {
@@ -131,7 +149,8 @@ impl Db {
 
     /// One value.
     pub fn get(&self, column: Column, key: &[u8]) -> Result<Option<Vec<u8>>, DbError> {
-        self.inner.get_cf(&self.handle(self.family_of(column, key))?, key).map_err(|e| wrap(&self.path, e))
+        let stored = self.inner.get_cf(&self.handle(self.family_of(column, key))?, key);
+        stored.map_err(|e| wrap(&self.path, e))?.map(|value| self.plain(column, key, value)).transpose()
     }
 
     /// The values of several keys, in the order of the keys; one look-up for all costs less than one each.
@@ -154,7 +173,7 @@ impl Db {
         prefix: &[u8],
     ) -> Result<impl Iterator<Item = Result<Row, DbError>> + use<'a>, DbError> {
         let prefix = prefix.to_vec();
-        let rows = self.rows(self.stretches(column, from, None))?;
+        let rows = self.rows(column, self.stretches(column, from, None))?;
         Ok(rows.take_while(move |row| row.as_ref().map_or(true, |(key, _)| key.starts_with(&prefix))))
     }
 
@@ -164,18 +183,21 @@ impl Db {
         column: Column,
         keys: Range<Vec<u8>>,
     ) -> Result<impl Iterator<Item = Result<Row, DbError>>, DbError> {
-        self.rows(self.stretches(column, &keys.start, Some(&keys.end)))
+        self.rows(column, self.stretches(column, &keys.start, Some(&keys.end)))
     }
 
     /// A stretch is looked at only when the one before it has ended: its first row may lie behind many deleted ones.
-    fn rows(&self, stretches: Vec<Stretch>) -> Result<impl Iterator<Item = Result<Row, DbError>>, DbError> {
+    fn rows(&self, column: Column, stretches: Vec<Stretch>) -> Result<impl Iterator<Item = Result<Row, DbError>>, DbError> {
         let handles = stretches.iter().map(|stretch| self.handle(stretch.family)).collect::<Result<Vec<_>, _>>()?;
         let rows = stretches.into_iter().zip(handles).flat_map(|(stretch, family)| {
             let mut options = ReadOptions::default();
             stretch.to.into_iter().for_each(|to| options.set_iterate_upper_bound(to));
             self.inner.iterator_cf_opt(&family, options, IteratorMode::From(&stretch.from, Direction::Forward))
         });
-        Ok(rows.map(|row| row.map_err(|e| wrap(&self.path, e))))
+        Ok(rows.map(move |row| {
+            let (key, value) = row.map_err(|e| wrap(&self.path, e))?;
+            self.plain(column, &key, value).map(|value| (key, value))
+        }))
     }
 
     /// The families that hold a column's rows.
@@ -220,16 +242,30 @@ impl Db {
         self.inner.flush_cfs_opt(&families, options).map_err(|e| wrap(&self.path, e))
     }
 
-    /// Writes a column's tables anew: what was deleted stays in them until then.
-    pub fn compact(&self, column: Column) -> Result<(), DbError> {
+    /// Rewrites a column's tables, which hold deleted rows until then. Returns the paths of the old tables.
+    pub fn compact(&self, column: Column) -> Result<Vec<PathBuf>, DbError> {
+        self.flush()?;
+        let old = self.tables(column)?;
         let mut whole = CompactOptions::default();
         whole.set_bottommost_level_compaction(BottommostLevelCompaction::Force);
-        // RocksDB flushes first.
+        // RocksDB may flush again.
         let _no_new_family = self.adding.read().unwrap_or_else(PoisonError::into_inner);
         for family in self.handles_of(column)? {
             self.inner.compact_range_cf_opt(&family, None::<&[u8]>, None::<&[u8]>, &whole);
         }
-        Ok(())
+        // RocksDB's C API drops the status of a manual compaction.
+        match self.tables(column)?.intersection(&old).next() {
+            Some(table) => Err(self.error(format!("{} was not compacted; see LOG beside it", table.display()))),
+            None => Ok(old.into_iter().collect()),
+        }
+    }
+
+    fn tables(&self, column: Column) -> Result<BTreeSet<PathBuf>, DbError> {
+        let split_off = Family::SPLIT_OFF.into_iter().filter(|_| column == Column::State);
+        let families: Vec<_> = split_off.chain([Family::Of(column)]).map(Family::name).collect();
+        let live = self.inner.live_files().map_err(|e| wrap(&self.path, e))?;
+        let of_column = live.iter().filter(|file| families.contains(&file.column_family_name.as_str()));
+        Ok(of_column.map(|file| self.path.join(file.name.trim_start_matches('/'))).collect())
     }
 
     /// Makes everything written so far survive power loss.

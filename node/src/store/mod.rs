@@ -7,6 +7,7 @@ pub mod columns;
 pub mod commit;
 pub mod compiled;
 pub mod db;
+pub mod erasure;
 mod families;
 pub mod flushing;
 pub mod generation;
@@ -17,6 +18,8 @@ mod outstanding;
 mod payloads;
 mod pipeline;
 mod read;
+mod record_cipher;
+mod records;
 pub mod seals;
 pub mod secrets;
 pub mod snapshot;
@@ -29,7 +32,7 @@ mod tuning;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, Weak};
 use std::time::{Duration, Instant};
 
 use assent_kernel::rules::version_in_force;
@@ -103,6 +106,8 @@ pub struct Store {
     snapshots: SnapshotStore,
     bundles: CompiledBundles,
     current: RwLock<View>,
+    /// Generations that a snapshot replaced while they were being read, with their directories.
+    replaced: Mutex<Vec<(Weak<Generation>, PathBuf)>>,
     serial_stage: Mutex<SerialStage>,
     backlog: Arc<Backlog>,
     bytes_since_snapshot: AtomicU64,
@@ -141,7 +146,8 @@ impl Store {
         };
         remove_others(&root, &name)?;
         let bundles = CompiledBundles::default();
-        let generation = Generation::new(name.clone(), Db::open(&root.join(&name), false)?, bundles.clone());
+        let db = Db::open(&root.join(&name), false)?.with_key(&storage_key);
+        let generation = Generation::new(name.clone(), db, bundles.clone());
         let loaded = load::load(&generation.db)?;
         if *loaded.machine.origin() != origin {
             let (found, expected) = (loaded.machine.origin().to_string(), origin.to_string());
@@ -158,6 +164,7 @@ impl Store {
             backlog,
             bytes_since_snapshot: AtomicU64::new(0),
             current: RwLock::new(generation),
+            replaced: Mutex::default(),
             applier: Mutex::new(loaded),
             progress: watch::Sender::new(Progress::default()),
             fence,
@@ -300,12 +307,11 @@ impl Store {
         self.announce(&applier);
         drop((applier, serial_stage));
         tracing::info!(index, size = folder.header.size, "snapshot installed");
-        // Readers may still hold the old generation; its folder goes at the next start if it cannot go now.
-        if let Some(old) = Arc::into_inner(old) {
-            let path = self.root.join(&old.name);
-            drop(old);
-            remove_generation(&path);
-        }
+        // Readers may still hold the old generation; its directory then goes with the next purge or start.
+        let replaced = (Arc::downgrade(&old), self.root.join(&old.name));
+        drop(old);
+        self.replaced.lock().unwrap_or_else(PoisonError::into_inner).push(replaced);
+        self.remove_replaced();
         self.snapshots.remove_superseded()
     }
 
@@ -313,7 +319,8 @@ impl Store {
     fn open_received(&self, folder: &SnapshotFolder, name: &str) -> Result<(Generation, Loaded), SnapshotError> {
         let path = self.root.join(name);
         folder.install_into(&path)?;
-        let generation = Generation::new(name.to_owned(), Db::open(&path, false)?, self.bundles.clone());
+        let db = Db::open(&path, false)?.with_key(&self.storage_key);
+        let generation = Generation::new(name.to_owned(), db, self.bundles.clone());
         let loaded = snapshot::check(&folder.header, &generation.db)?;
         generation.compile_active()?;
         Ok((generation, loaded))

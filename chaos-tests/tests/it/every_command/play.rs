@@ -272,6 +272,12 @@ impl<'a> Play<'a> {
         let payload = json!({"commitment": commitment, "subject": "agent-1"});
         assert_eq!(self.ok("Ledger.Payload", "agents", payload.clone()).await["content"], json!({"n": 7}));
         let erase = json!({"tenant": self.own(), "seq": decision["seq"], "commitment": commitment, "justification": "asked to"});
+        // Another entry of the tenant, one of the system, and one that does not exist.
+        for seq in [decision["seq"].as_u64().unwrap() + 1, 0, 1 << 40] {
+            let wrong = json!({"tenant": self.own(), "seq": seq, "commitment": commitment});
+            self.refused("Control.ErasePayload", "admin", wrong.clone(), "MALFORMED").await;
+            self.refused("Control.ErasePayload", "agents", wrong, "ROLE_NOT_PERMITTED").await;
+        }
         self.ok("Control.ErasePayload", "admin", erase).await;
         self.refused("Ledger.Payload", "agents", payload, "NOT_FOUND").await;
     }
@@ -343,7 +349,7 @@ impl<'a> Play<'a> {
         let public = |key: &SecretKey| hex::encode(key.public().as_bytes());
         let register = json!({"tenant": tenant, "subject": "agent-1", "key_id": "k1", "public_key": public(&key)});
         self.ok("Messages.RegisterKey", "admin", register).await;
-        let mut message = self.message(&key);
+        let mut message = self.message(&key, json!({"hello": "there"}));
         self.ruled("Messages.Record", "agents", message.clone(), "allow").await;
         message["nonce"] = json!("another-nonce-of-32-characters-x");
         self.ruled("Messages.Record", "agents", message, "deny").await;
@@ -361,11 +367,11 @@ impl<'a> Play<'a> {
         self.ok("Messages.RotateKey", "admin", rotate).await;
     }
 
-    fn message(&self, key: &SecretKey) -> Value {
+    pub fn message(&self, key: &SecretKey, payload: Value) -> Value {
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
         let time = Time(u64::try_from(since.as_micros()).unwrap());
         let expires_at = Time(time.0 + 60_000_000);
-        let (payload, tenant) = (json!({"hello": "there"}), TenantId::new(self.tenant.as_str()).unwrap());
+        let tenant = TenantId::new(self.tenant.as_str()).unwrap();
         let payload_hash = sha256(&[payload.to_string().as_bytes()]);
         let nonce = Client::request_id().unwrap();
         let text = MessageText {

@@ -1,10 +1,10 @@
-//! The call that an approval is about. It goes when the approval is answered, lapses or dies.
+//! The call that an approval is about. It goes when the approval ends, or when one of its payloads is erased.
 
 use assent_ledger::hash::Hash;
 
 use crate::codec::{Bytes, List, Pair, Plain, Text, record};
 use crate::command::Evaluate;
-use crate::limits::{BUDGETS_PER_CALL_MAX, INPUTS_BYTES_MAX, LATCHES_MAX, TEXT_BYTES_MAX};
+use crate::limits::{BUDGETS_PER_CALL_MAX, INPUTS_BYTES_MAX, LATCHES_MAX, NAME_BYTES_MAX, TEXT_BYTES_MAX};
 use crate::terms::request_id::RequestId;
 
 /// Most payloads that a waiting call is made up of: arguments and context as they were asked for, other arguments that were asked about, and those that
@@ -29,6 +29,13 @@ record! {
         pub rates: Vec<String> as List<Text<TEXT_BYTES_MAX>, BUDGETS_PER_CALL_MAX>,
         /// Commitments of the payloads that the call is made up of. With any of them erased there is nothing to agree to.
         pub payloads: Vec<Hash> as List<Plain, PAYLOADS_MAX>,
+    }
+
+    /// That a payload is part of a waiting call.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub struct PendingPayloadRecord {
+        /// The call's approval.
+        pub approval: String as Text<NAME_BYTES_MAX>,
     }
 }
 

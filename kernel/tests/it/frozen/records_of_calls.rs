@@ -4,7 +4,7 @@ use assent_kernel::event::Obligation;
 use assent_kernel::reason::ReasonCode;
 use assent_kernel::state::keys::{
     ApprovalRecord, ApprovalStatus, ApprovedDecisionRecord, DecidedRecord, DecisionStatusRecord, DecisionTerms,
-    EffectKeyRecord, LeaseConstraints, LeaseIndexRecord, LeaseRecord, OutstandingRecord, PendingCall, RedeemedRecord,
+    EffectKeyRecord, LeaseConstraints, LeaseIndexRecord, LeaseRecord, OutstandingRecord, PendingCall, PendingPayloadRecord, RedeemedRecord,
     ReplacedDecision, RequestRecord, RuledRecord, RunMode, StandingApprovalRecord, Vote,
 };
 use assent_kernel::state::{Record, StateKey};
@@ -216,5 +216,7 @@ fn standing() -> Vec<(StateKey, Record)> {
         (StateKey::StandingApproval(tenant(), hash(15)), Record::StandingApproval(record))
     };
     let approved = Record::ApprovedDecision(ApprovedDecisionRecord { call: hash(17) });
-    vec![stands(Some(Seq(16))), stands(None), (StateKey::ApprovedDecision(18), approved)]
+    let indexed = Record::PendingPayload(PendingPayloadRecord { approval: "approval".into() });
+    let indexed = (StateKey::PendingPayload(tenant(), hash(19)), indexed);
+    vec![stands(Some(Seq(16))), stands(None), (StateKey::ApprovedDecision(18), approved), indexed]
 }

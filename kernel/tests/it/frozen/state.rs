@@ -86,6 +86,7 @@ kinds! {
     StateKey::LeaseIndex(..) => "lease-index",
     StateKey::Approval(..) => "approval",
     StateKey::PendingCall(..) => "pending-call",
+    StateKey::PendingPayload(..) => "pending-payload",
     StateKey::DecisionStatus(..) => "decision-status",
     StateKey::StandingApproval(..) => "standing-approval",
     StateKey::ApprovedDecision(_) => "approved-decision",

@@ -249,3 +249,23 @@ fn a_full_disk_holds_new_records_up_and_nothing_is_lost() {
         assert_eq!((entries(&log), recovered.torn), (pairs(0..10, text), None));
     }
 }
+
+#[test]
+fn a_rotated_segment_is_deleted_once_purged_even_if_it_held_truncated_entries() {
+    let disk = SimDisk::new();
+    let (log, _) = open(&disk, options()).unwrap();
+    append(&log, 0..10, "x").unwrap();
+    wait(|done| log.truncate_after(Some(6), done)).unwrap();
+    let (old, _) = log.segments();
+    log.rotate().unwrap();
+    for (through, first) in [(5, old), (6, old + 1)] {
+        wait(|done| log.purge(purged(through), done)).unwrap();
+        // Segments are deleted after the next group has been answered.
+        (0..2).for_each(|_| wait(|done| log.mark(done)).unwrap());
+        assert_eq!(log.segments(), (first, old + 1));
+    }
+    append(&log, 7..8, "y").unwrap();
+    drop(log);
+    let (log, _) = open(&disk, options()).unwrap();
+    assert_eq!(entries(&log), [(7, "y".to_owned())]);
+}

@@ -39,6 +39,13 @@ impl<'a> Batch<'a> {
         self.at(column, key, |batch, family| batch.put_cf(family, key, value))
     }
 
+    /// Sets a record of the state, encrypted.
+    pub(in crate::store) fn put_encrypted(&mut self, key: &[u8], record: &[u8]) -> Result<(), DbError> {
+        let row = self.db.cipher.as_ref().and_then(|cipher| cipher.encrypt(key, record));
+        let row = row.ok_or_else(|| self.db.error("a record cannot be encrypted without the storage key".to_owned()))?;
+        self.put(Column::State, key, &row)
+    }
+
     /// Removes a value.
     pub fn delete(&mut self, column: Column, key: &[u8]) -> Result<(), DbError> {
         self.at(column, key, |batch, family| batch.delete_cf(family, key))

@@ -1,6 +1,6 @@
 //! The snapshots on this node's disk: how one is made, which one is current, and how long the older ones stay.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -23,6 +23,8 @@ pub struct SnapshotStore {
     pub(super) root: PathBuf,
     /// Who uses which snapshot. Locked while folders come and go.
     in_use: Mutex<InUse>,
+    /// Snapshots whose tables may hold erased data. A new snapshot of the same content replaces them.
+    stale: Mutex<BTreeSet<PathBuf>>,
     /// Locked while one is made: Raft and the backup both ask for snapshots.
     making: Mutex<()>,
     /// Locked while something is received: an old and a new leader may both be sending.
@@ -52,11 +54,33 @@ impl SnapshotStore {
             }
         }
         let receiving = Mutex::new(Receiving::below(&root));
-        Ok(SnapshotStore { root, in_use: Mutex::default(), making: Mutex::default(), receiving })
+        Ok(SnapshotStore { root, in_use: Mutex::default(), stale: Mutex::default(), making: Mutex::default(), receiving })
     }
 
     fn in_use(&self) -> MutexGuard<'_, InUse> {
         self.in_use.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn stale(&self) -> MutexGuard<'_, BTreeSet<PathBuf>> {
+        self.stale.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Marks all snapshots as stale, including one that is being made.
+    pub fn mark_stale(&self) -> Result<(), SnapshotError> {
+        let _alone = self.making.lock().unwrap_or_else(PoisonError::into_inner);
+        *self.stale() = disk::complete(&self.root)?.into_iter().collect();
+        Ok(())
+    }
+
+    /// Whether a snapshot may hold erased data.
+    pub fn is_stale(&self, snapshot: &SnapshotFolder) -> bool {
+        self.stale().contains(&snapshot.path)
+    }
+
+    /// Removes the stale snapshots that are superseded and not in use; returns whether none is left.
+    pub fn remove_stale(&self) -> Result<bool, SnapshotError> {
+        self.remove_superseded()?;
+        Ok(self.stale().iter().all(|path| !path.exists()))
     }
 
     /// Makes a snapshot: `copy` fills an empty place with a copy of the database and says what it holds.
@@ -97,14 +121,22 @@ impl SnapshotStore {
         write_header(made, &header)?;
         let mut in_use = self.in_use();
         let path = self.root.join(disk::name_of(header.meta.last_log_id.as_ref()));
-        if let Some(kept) = disk::header_of(&path).filter(|kept| of_same_content(kept, &header)) {
+        let stays = !self.stale().contains(&path) || in_use.get(&path).is_some_and(|users| users.strong_count() > 0);
+        if let Some(kept) = disk::header_of(&path).filter(|kept| stays && of_same_content(kept, &header)) {
             // It may be on its way to somebody.
             remove_folder(made)?;
             return Ok(hold(&mut in_use, path, kept));
         }
-        remove_folder(&path)?;
+        // Moved aside first, so that a crash never leaves a header without its tables. Raft builds a missing snapshot when it starts.
+        let replaced = self.root.join("replaced.making");
+        remove_folder(&replaced)?;
+        if path.exists() {
+            fs::rename(&path, &replaced).map_err(io_error(&path))?;
+        }
         fs::rename(made, &path).map_err(io_error(&path))?;
         files::sync_folder_of(&path).map_err(io_error(&path))?;
+        remove_folder(&replaced)?;
+        self.stale().remove(&path);
         Ok(hold(&mut in_use, path, header))
     }
 

@@ -1,0 +1,108 @@
+//! Writes a marker through every kind of command that carries a payload.
+
+use std::collections::BTreeSet;
+
+use assent_kernel::event::{ACCUMULATE_ROLE, ENVELOPE_ROLE, PAYLOAD_ROLES, SALT_ROLE};
+use assent_ledger::entry::Entry;
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::{Seq, TenantId};
+use assent_ledger::keys::SecretKey;
+use assent_node::store::Store;
+use serde_json::{Value, json};
+
+use crate::every_command::play::{BUNDLE, Play, call, with_id};
+
+/// Text that an erasure must remove.
+pub const MARKER: &str = "marker-7f3a9c51";
+/// Text of policies and terms in force: encrypted, but not erasable.
+pub const IN_FORCE: &str = "in-force-2b8e6d04";
+
+const REGO: &str = r#"rego:
+  obligations: [x-notify]
+  modules:
+    - file: marks.rego
+      source: |
+        package assent
+        default decision := true
+        decision := {"decision": "allow", "reasons": [input.args.note], "obligations": [notify]} if input.args.note
+        notify := {"type": "x-notify", "required": false, "params": {"to": input.args.to}}
+"#;
+
+/// Creates the tenant, with a bundle and runtime rules that hold [`IN_FORCE`].
+pub async fn policy(play: &mut Play<'_>) {
+    play.people().await;
+    let tool = "tools:\n  - {name: crm.note, class: crm, action: read, inputs: {note: {type: string}, to: {type: string}}}\n  \
+        - {name: crm.draft, class: crm, action: read, inputs: {text: {type: string}, preview: {type: boolean}}}\n";
+    let rule = "rules:\n  - {id: preview, priority: 9, match: {tool: crm.draft}, condition: '!has(args.preview)', decision: compute, \
+        compute: {set: {preview: true}}}\n";
+    let source = format!("# {IN_FORCE}\n{}{REGO}", BUNDLE.replace("tools:\n", tool).replace("rules:\n", rule));
+    let offered = play.ok("Admin.OfferBundle", "admin", json!({"tenant": play.own(), "source": source})).await;
+    let active = json!({"tenant": play.own(), "environment": "prod", "bundle_hash": offered["bundle_hash"]});
+    play.ok("Admin.ActivateBundle", "admin", active).await;
+    let source = format!("# {IN_FORCE}\nrules: [{{id: stop, match: {{tool: crm.read, parameters: {{n: {{in: [99]}}}}}}, decision: deny}}]\n");
+    play.ok("Control.SetRuntimeRules", "admin", json!({"tenant": play.own(), "environment": "prod", "source": source})).await;
+}
+
+/// Leaves a call waiting; returns its approval.
+pub async fn waiting_call(play: &mut Play<'_>, name: &str) -> Value {
+    let mut asked = with_id(call("mail.send", json!({"to": format!("{name} {MARKER}")})));
+    asked["context"] = json!({"claims": [{"name": MARKER, "digest": "00".repeat(32)}]});
+    play.ruled("Ledger.Evaluate", "agents", asked, "escalate").await["terms"]["approval_id"].clone()
+}
+
+/// Writes all the other kinds.
+pub async fn everything(play: &mut Play<'_>) {
+    calls(play).await;
+    let act = |namespace: &str| json!({"environment": "prod", "namespace": namespace, "subject": "agent-1"});
+    let write = json!({"act": act("notes"), "key": "k", "value": {"a": MARKER}, "ttl_seconds": 3600});
+    play.ruled("Memory.Write", "agents", write, "allow").await;
+    let query = play.ruled("Memory.Read", "agents", json!({"act": act("kb"), "query": {"text": MARKER}}), "allow").await;
+    let items = json!([{"id": MARKER, "classification": "internal"}]);
+    play.ok("Memory.Release", "agents", json!({"act": act("kb"), "query_decision": query["event_id"], "items": items})).await;
+    play.ok("Admin.OpenRun", "agents", json!({"run_id": "run-1", "subject": "agent-1"})).await;
+    let step = json!({"run_id": "run-1", "subject": "agent-1", "kind": "final-output", "content": {"text": MARKER}});
+    play.ok("Runs.RecordStep", "agents", step).await;
+    let terms = json!({"environment": "prod", "class": "pay", "actions": ["send"], "calls": 3, "seconds": 600, "justification": MARKER,
+        "constraints": {"arguments": [{"argument": "amount", "op": "!=", "value": IN_FORCE}]}});
+    play.ruled("Capabilities.Request", "agents", json!({"subject": "agent-1", "terms": terms}), "allow").await;
+    let key = SecretKey::from_seed(&[7; 32]);
+    let public_key = hex::encode(key.public().as_bytes());
+    let register = json!({"tenant": play.own(), "subject": "agent-1", "key_id": "k1", "public_key": public_key});
+    play.ok("Messages.RegisterKey", "admin", register).await;
+    play.ruled("Messages.Record", "agents", play.message(&key, json!({"text": MARKER})), "allow").await;
+    let switch = json!({"tenant": play.own(), "target": "tool", "name": "other", "engaged": true, "justification": MARKER});
+    play.ok("Control.SetKillSwitch", "admin", switch).await;
+}
+
+async fn calls(play: &mut Play<'_>) {
+    waiting_call(play, "waits").await;
+    let approval = waiting_call(play, "modified").await;
+    let modify = json!({"approval_id": approval, "action": "modify", "inputs": {"to": MARKER}, "justification": MARKER});
+    play.ok("Approvals.Resolve", "approver", modify).await;
+    play.ruled("Ledger.Evaluate", "agents", with_id(call("crm.draft", json!({"text": MARKER}))), "compute").await;
+    let mut asked = with_id(call("crm.note", json!({"note": MARKER, "to": IN_FORCE})));
+    asked["redeem"] = with_id(json!({}));
+    let decision = play.ruled("Ledger.Evaluate", "agents", asked, "allow").await;
+    assert!(decision["terms"].to_string().contains(IN_FORCE), "{decision}");
+    let complete = json!({"decision_id": decision["decision_id"], "seq": decision["seq"], "status": "success",
+        "output": {"text": MARKER}, "redacted": {"short": MARKER}});
+    play.ok("Execution.Complete", "agents", complete).await;
+}
+
+/// The payloads that hold [`MARKER`], with their entries. Fails if a kind of payload was left out.
+pub fn marked_payloads(store: &Store, tenant: &TenantId) -> Vec<(Seq, Hash)> {
+    // These hold no free text: sums and digests, names that the entry has too, and random bytes.
+    let mut roles = BTreeSet::from([ACCUMULATE_ROLE, ENVELOPE_ROLE, SALT_ROLE].map(str::to_owned));
+    let mut marked = Vec::new();
+    let leaves = (0..).map_while(|seq| store.entry(Seq(seq)).unwrap());
+    for entry in leaves.map(|leaf| Entry::parse(&leaf).unwrap()).filter(|entry| entry.tenant == *tenant) {
+        for payload in entry.payloads {
+            let (opened, _) = store.payload_and_key(tenant, &payload.commitment).unwrap().unwrap();
+            let text = String::from_utf8_lossy(&opened.bytes);
+            roles.extend([MARKER, IN_FORCE].iter().any(|marker| text.contains(marker)).then_some(payload.role));
+            marked.extend(text.contains(MARKER).then_some((entry.seq, payload.commitment)));
+        }
+    }
+    assert_eq!(roles, PAYLOAD_ROLES.iter().map(|role| (*role).to_owned()).collect());
+    marked
+}

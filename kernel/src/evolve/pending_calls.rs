@@ -1,0 +1,36 @@
+//! The calls that wait for an approval, with the index by payload that lets an erasure remove them.
+
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::TenantId;
+
+use super::standing;
+use crate::rules::{Rules, version_in_force};
+use crate::state::keys::{PendingCall, PendingPayloadRecord};
+use crate::state::{Record, StateKey, StateWrite};
+
+/// Sets or removes an approval's call.
+pub(super) fn set(state: &mut impl StateWrite, tenant: &TenantId, id: &str, call: Option<PendingCall>) {
+    let key = StateKey::PendingCall(tenant.clone(), id.to_owned());
+    if Rules::of(version_in_force(state)).erasure_removes_calls {
+        let index = |payload: &Hash| StateKey::PendingPayload(tenant.clone(), *payload);
+        if let Some(Record::PendingCall(before)) = state.get(&key).as_deref() {
+            before.payloads.iter().for_each(|payload| state.delete(index(payload)));
+        }
+        for payload in call.iter().flat_map(|call| &call.payloads) {
+            state.put(index(payload), Record::PendingPayload(PendingPayloadRecord { approval: id.to_owned() }));
+        }
+    }
+    match call {
+        Some(call) => state.put(key, Record::PendingCall(call)),
+        None => state.delete(key),
+    }
+}
+
+/// Removes the call that an erased payload is part of. Its approval becomes void when somebody answers it, or expires.
+pub(crate) fn payload_erased(state: &mut impl StateWrite, tenant: &TenantId, commitment: Hash) {
+    let indexed = state.get(&StateKey::PendingPayload(tenant.clone(), commitment));
+    if let Some(Record::PendingPayload(indexed)) = indexed.as_deref() {
+        standing::expired(state, tenant, &indexed.approval);
+        standing::remove_call(state, tenant, &indexed.approval);
+    }
+}

@@ -1,0 +1,54 @@
+//! One purge: it replaces every file of this node that may hold erased data, and checks that the old ones are gone.
+
+use std::io;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use super::pause;
+use crate::node::Node;
+
+/// Pauses between the checks. The first lets followers and the backup fetch the entries that are about to be purged.
+const PAUSES_SECONDS: [u64; 8] = [2, 1, 1, 2, 4, 8, 16, 30];
+/// From this check on the whole log is purged: an old segment may hold uncommitted entries with higher indexes, which were truncated.
+const WHOLE_LOG_FROM: usize = 4;
+
+/// Purges what was erased up to a Raft index. A crash at any point leaves a sound node, and the next start begins again.
+pub(super) async fn purge(node: &Node, generation: String, erased_at: u64) -> io::Result<()> {
+    // The log holds each command with its text and with the seed of its keys.
+    let (segment, log_end) = node.raft_log().begin_segment().await?;
+    let store = node.store().clone();
+    let old_tables = tokio::task::spawn_blocking(move || store.rewrite_erased()).await?.map_err(io::Error::other)?;
+    let mut left = "";
+    for (check, seconds) in PAUSES_SECONDS.into_iter().enumerate() {
+        // Raft purges its log only behind a snapshot that it asked for.
+        node.raft().trigger().snapshot().await.map_err(io::Error::other)?;
+        if !pause(node, Duration::from_secs(seconds)).await {
+            break;
+        }
+        let through = if check < WHOLE_LOG_FROM { log_end } else { node.store().progress().borrow().applied_index };
+        node.raft().trigger().purge_log(through).await.map_err(io::Error::other)?;
+        match remaining(node, segment, old_tables.clone()).await? {
+            Some(what) => left = what,
+            None => {
+                let store = node.store().clone();
+                return tokio::task::spawn_blocking(move || store.set_purged(&generation, erased_at)).await?;
+            }
+        }
+    }
+    Err(io::Error::other(left))
+}
+
+/// The first kind of file that still holds erased data.
+async fn remaining(node: &Node, segment: u64, old_tables: Vec<PathBuf>) -> io::Result<Option<&'static str>> {
+    let (store, has_old_log) = (node.store().clone(), node.raft_log().first_segment() < segment);
+    let check = move || {
+        let kinds = [
+            (store.snapshots().remove_stale().map_err(io::Error::other)?, "an old snapshot is still being transferred"),
+            (store.remove_replaced(), "a replaced database is still being read"),
+            (old_tables.iter().all(|table| !table.exists()), "old tables are still being read"),
+            (!has_old_log, "old Raft log entries are not committed yet, or are still being sent to another node"),
+        ];
+        Ok(kinds.into_iter().find(|(is_gone, _)| !is_gone).map(|(_, what)| what))
+    };
+    tokio::task::spawn_blocking(check).await?
+}

@@ -1,0 +1,107 @@
+//! The store's part of erasure: it notes when data was erased, and rewrites the files that still hold it.
+
+use std::fs;
+use std::io;
+use std::sync::PoisonError;
+
+use assent_kernel::codec::{CodecError, Reader, Writer};
+use assent_kernel::decide::is_erased;
+use assent_kernel::machine::AppliedBatch;
+use assent_kernel::state::{Record, StateKey};
+use assent_ledger::ids::Time;
+
+use super::Store;
+use super::columns::{Column, meta};
+use super::db::{Batch, DbError};
+use super::generation::Generation;
+use super::snapshot::SnapshotError;
+use crate::files;
+
+const VERSION: u8 = 1;
+/// Beside the generations: the generation and the index of the last erasure that this node has purged.
+const PURGED_FILE: &str = "purged";
+
+/// A Raft entry that erased data. The files written before it may still hold that data.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Erasure {
+    /// The entry's index.
+    pub index: u64,
+    /// The ledger's time at the entry.
+    pub time: Time,
+}
+
+impl Erasure {
+    fn encode(self) -> Vec<u8> {
+        let mut writer = Writer::versioned(VERSION);
+        writer.u64(self.index);
+        writer.u64(self.time.0);
+        writer.finish()
+    }
+
+    fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        let mut reader = Reader::versioned(bytes, "the last erasure", VERSION)?;
+        let erasure = Erasure { index: reader.u64("its index")?, time: reader.time("its time")? };
+        reader.finish().map(|()| erasure)
+    }
+}
+
+/// Whether a batch erases a payload, or removes a call that outlived the erasure of its payload because it is older than kernel version 12.
+pub(super) fn is_in(applied: &AppliedBatch, before: &Generation) -> bool {
+    let ends_erased_call = |key: &StateKey| {
+        let StateKey::PendingCall(tenant, _) = key else { return false };
+        matches!(before.read(key).as_deref(), Some(Record::PendingCall(call))
+            if call.payloads.iter().any(|payload| is_erased(before, tenant, payload)))
+    };
+    !applied.erased.is_empty() || applied.state.iter().any(|(key, record)| record.is_none() && ends_erased_call(key))
+}
+
+/// Notes an erasure in the batch that makes it, so that it reaches snapshots and backups with it.
+pub(super) fn note(batch: &mut Batch<'_>, applied: &AppliedBatch, index: u64) -> Result<(), DbError> {
+    let time = applied.entries.last().map(|entry| entry.time).unwrap_or_default();
+    batch.put(Column::Meta, meta::ERASURE, &Erasure { index, time }.encode())
+}
+
+impl Store {
+    /// The newest erasure that this store has applied.
+    pub fn last_erasure(&self) -> io::Result<Option<Erasure>> {
+        let stored = self.view().db.get(Column::Meta, meta::ERASURE).map_err(io::Error::other)?;
+        stored.map(|bytes| Erasure::decode(&bytes).map_err(io::Error::other)).transpose()
+    }
+
+    /// The name of the current database and the index of the last erasure that was purged from it. A database that came as a snapshot
+    /// has its sender's tables, and so counts as never purged.
+    pub fn purged(&self) -> (String, u64) {
+        let generation = self.view().name.clone();
+        let noted = fs::read_to_string(self.root.join(PURGED_FILE)).unwrap_or_default();
+        let index = noted.strip_prefix(&generation).and_then(|index| index.trim().parse().ok());
+        (generation, index.unwrap_or(0))
+    }
+
+    /// Records a finished purge. A crash before this repeats the purge.
+    pub fn set_purged(&self, generation: &str, index: u64) -> io::Result<()> {
+        files::write_durably(&self.root.join(PURGED_FILE), format!("{generation} {index}\n").as_bytes(), 0o600)
+    }
+
+    /// Rewrites the tables that may hold erased keys or records. The snapshots made so far link to the old tables, and become stale.
+    ///
+    /// Returns the paths of the old tables, which RocksDB deletes once no reader uses them.
+    pub fn rewrite_erased(&self) -> Result<Vec<std::path::PathBuf>, SnapshotError> {
+        let view = self.view();
+        let mut old = view.db.compact(Column::PayloadKeys)?;
+        old.extend(view.db.compact(Column::State)?);
+        self.snapshots.mark_stale()?;
+        Ok(old)
+    }
+
+    /// Removes the databases that snapshots have replaced and that nobody reads any more; returns whether none is left.
+    pub fn remove_replaced(&self) -> bool {
+        let mut replaced = self.replaced.lock().unwrap_or_else(PoisonError::into_inner);
+        replaced.retain(|(readers, path)| {
+            if readers.strong_count() == 0 && path.exists() {
+                super::remove_generation(path);
+            }
+            path.exists()
+        });
+        replaced.is_empty()
+    }
+}
