@@ -29,6 +29,7 @@ pub mod room;
 pub mod runtime;
 pub mod seal;
 pub mod serve;
+pub mod sickness;
 pub mod store;
 pub mod succession;
 pub mod ticker;

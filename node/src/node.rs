@@ -41,6 +41,7 @@ use crate::seal::cosigner::Cosigner;
 use crate::seal::gate::WriteGate;
 use crate::seal::uploader::{self, ArchiveAccess};
 use crate::seal::{attester, sealer, start};
+use crate::sickness::{self, Sickness};
 use crate::store::Store;
 use crate::store::secrets::StorageKey;
 use crate::store::state_machine::StateMachine;
@@ -84,6 +85,7 @@ pub struct Node {
     clock: LedgerClock,
     leaving: AtomicBool,
     room: Arc<Room>,
+    sickness: Sickness,
     traces: Traces,
     stop: CancellationToken,
     /// Held for as long as the node may write to its folder.
@@ -163,7 +165,7 @@ impl Node {
         let traces = Traces::start(&config.telemetry, &config.name).map_err(failed)?;
         let clock = LedgerClock::new(clock);
         let network = PeerNetwork::new(tls.clone(), config.origin.as_str(), &config.raft, clock.clone());
-        let network = network.tracing(traces.clone());
+        let network = network.tracing(traces.clone()).keyed(&cluster::fingerprint(&storage_key, &config.origin));
         let raft_config = raft::raft_config(&config.raft, config.origin.as_str()).map_err(failed)?;
         let machine = StateMachine::new(store.clone()).tracing(traces.clone());
         let log = raft_log.clone().compiling(store.bundles().clone()).tracing(traces.clone());
@@ -209,6 +211,7 @@ impl Node {
             clock,
             leaving: AtomicBool::new(false),
             room,
+            sickness: Sickness::default(),
             traces,
             stop: CancellationToken::new(),
             _folder: folder,
@@ -220,6 +223,7 @@ impl Node {
 
     /// Begins what a node does by itself; each task ends when the node stops.
     fn begin(self: &Arc<Self>) {
+        sickness::watch(self);
         tokio::spawn(start::run(self.clone()));
         tokio::spawn(sealer::run(self.clone()));
         tokio::spawn(uploader::run(self.clone()));
@@ -349,6 +353,11 @@ impl Node {
     /// Room on the disk.
     pub fn room(&self) -> &Arc<Room> {
         &self.room
+    }
+
+    /// The node's diagnosis of itself.
+    pub const fn sickness(&self) -> &Sickness {
+        &self.sickness
     }
 
     /// Its spans, and what belongs to a trace.

@@ -30,12 +30,14 @@ pub struct Room {
     data_dir: PathBuf,
     reserve_bytes: u64,
     free_bytes: AtomicU64,
+    total_bytes: AtomicU64,
 }
 
 impl Room {
     /// Looks at the disk of `data_dir`, and gives up the room that was held back if there is no other.
     pub fn open(data_dir: &Path, reserve_bytes: u64) -> io::Result<Arc<Room>> {
-        let room = Room { data_dir: data_dir.to_owned(), reserve_bytes, free_bytes: AtomicU64::new(u64::MAX) };
+        let (free_bytes, total_bytes) = (AtomicU64::new(u64::MAX), AtomicU64::new(0));
+        let room = Room { data_dir: data_dir.to_owned(), reserve_bytes, free_bytes, total_bytes };
         room.look()?;
         Ok(Arc::new(room))
     }
@@ -43,6 +45,11 @@ impl Room {
     /// Bytes that this node can still write, as of the last look.
     pub fn free_bytes(&self) -> u64 {
         self.free_bytes.load(Ordering::Relaxed)
+    }
+
+    /// The size of the file system in bytes, as of the last look.
+    pub fn total_bytes(&self) -> u64 {
+        self.total_bytes.load(Ordering::Relaxed)
     }
 
     /// Whether new commands are recorded.
@@ -63,7 +70,9 @@ impl Room {
 
     fn look(&self) -> io::Result<()> {
         let had_enough = self.is_enough();
-        let mut free = free_bytes(&self.data_dir)?;
+        let disk = statvfs(&self.data_dir)?;
+        self.total_bytes.store(disk.f_blocks.saturating_mul(disk.f_frsize), Ordering::Relaxed);
+        let mut free = disk.f_bavail.saturating_mul(disk.f_frsize);
         let held = self.reserve_bytes / HELD_PART;
         let file = self.data_dir.join(HELD_NAME);
         if free < held && file.exists() {
@@ -129,7 +138,9 @@ pub async fn watch(node: Arc<Node>) {
             () = sleep(LOOK_EVERY) => {}
             () = node.stopped() => return,
         }
-        if let Err(error) = node.room().look() {
+        // On a disk that hangs this call may hang too, and health must still answer.
+        let room = node.room().clone();
+        if let Ok(Err(error)) = tokio::task::spawn_blocking(move || room.look()).await {
             tracing::warn!(%error, "the room on the disk is not known");
         }
         let again = handed_over.is_none_or(|at| at.elapsed() >= HAND_OVER_EVERY);

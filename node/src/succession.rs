@@ -31,11 +31,11 @@ pub enum NoSuccessor {
     /// The node is a learner or unknown.
     #[error("node {0} is no voter; only voters lead")]
     NoVoter(NodeId),
-    /// The node is fenced off or stopping, or does not answer.
-    #[error("node {0} is fenced off, stopping or does not answer: it cannot lead")]
+    /// The node is fenced off, sick or stopping, or does not answer.
+    #[error("node {0} is fenced off, sick, stopping or does not answer: it cannot lead")]
     Unfit(NodeId),
     /// There is none.
-    #[error("there is no other voter to hand over to that answers and is not fenced off or stopping")]
+    #[error("there is no other voter to hand over to that answers and is not fenced off, sick or stopping")]
     Nobody,
 }
 
@@ -67,6 +67,14 @@ impl Node {
     /// The leader asks its choice first. The last heartbeat may be older than that node's fence or restart, and a handover that is refused
     /// stops all writes until the next election.
     pub async fn choose_successor(&self, asked: Option<NodeId>) -> Result<u64, NoSuccessor> {
+        match self.choose_among(asked, false).await {
+            // A sick leader serves more than one that must not lead. After a node has stopped, the others elect one anyway.
+            Err(NoSuccessor::Nobody) if self.declines_to_lead() && !self.leaving() => self.choose_among(None, true).await,
+            chosen => chosen,
+        }
+    }
+
+    async fn choose_among(&self, asked: Option<NodeId>, even_sick: bool) -> Result<u64, NoSuccessor> {
         let (network, timing) = (self.network(), &self.config().raft);
         let mut unfit = BTreeSet::new();
         loop {
@@ -80,7 +88,8 @@ impl Node {
             let (connection, patience) = (network.connect(to, member), Duration::from_millis(timing.election_ms_max));
             // The vote in the metrics is the one on disk, which may still be that of the leader before.
             let vote = Vote::new_committed(metrics.current_term, metrics.id);
-            if tokio::time::timeout(patience, connection.would_lead(vote)).await == Ok(true) {
+            let would_lead = tokio::time::timeout(patience, connection.would_lead(vote)).await == Ok(true);
+            if would_lead && (even_sick || !network.peers().is_sick(to)) {
                 return Ok(to);
             }
             unfit.insert(to);

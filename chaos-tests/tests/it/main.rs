@@ -34,6 +34,7 @@ mod rotated_log_key;
 mod scenarios_live;
 mod shared_payloads;
 mod shared_rows;
+mod sick_nodes;
 mod sigkill_all_under_load;
 mod sigkill_at_each_step;
 mod sigterm_hands_over;

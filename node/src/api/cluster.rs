@@ -92,7 +92,12 @@ impl Cluster for ClusterService {
 impl Api {
     /// What this node knows. Answered also by a node that is fenced off or stopping: that is when it is asked for.
     async fn info(&self) -> Result<ClusterInfoResponse, ApiError> {
-        let (progress, state_digest) = self.progress_and_digest().await?;
+        let (progress, state_digest) = tokio::select! {
+            biased;
+            // The digest needs a lock that a snapshot holds while it syncs. It is left empty rather than waited for.
+            () = self.node.sickness().disk_suspected() => (self.node.store().progress().borrow().clone(), Vec::new()),
+            read = self.progress_and_digest() => read.map(|(progress, digest)| (progress, digest.0.to_vec()))?,
+        };
         let metrics = self.node.raft_metrics();
         let fence_reason = self.node.fence().reason();
         let ledger = self.node.store().view().ledger();
@@ -106,7 +111,7 @@ impl Api {
             committed_index: metrics.local_committed.as_ref().map_or(0, |id| id.index),
             size: progress.size.0,
             root: progress.root.0.to_vec().into(),
-            state_digest: state_digest.0.to_vec().into(),
+            state_digest: state_digest.into(),
             last_sealed_size: progress.sealed.0,
             last_cosigned_size: progress.cosigned.0,
             last_anchored_size: progress.anchored.0,

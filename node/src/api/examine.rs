@@ -13,10 +13,15 @@ use tonic::metadata::MetadataMap;
 use super::errors::CallError;
 use super::{Api, must_be_operator};
 use crate::outcome::ApiError;
+use crate::sickness::reach::Dialing;
 use crate::tls::date;
 
 /// How often the disk is tried.
 const TRIES: usize = 32;
+/// A slow disk is tried less often, for about this long.
+const TRIES_FOR: Duration = Duration::from_secs(1);
+/// How long the tries may take before the disk is reported as hanging.
+const DISK_WAIT: Duration = Duration::from_secs(3);
 /// Bytes of each try: about one decision.
 const TRY_BYTES: usize = 4096;
 /// A disk that takes longer to make a decision durable makes every agent wait.
@@ -36,9 +41,7 @@ impl Api {
         if self.is_created() {
             must_be_operator(&self.caller(metadata).await?)?;
         }
-        let data_dir = self.node.config().data_dir.clone();
-        let disk = tokio::task::spawn_blocking(move || disk(&data_dir)).await;
-        let mut findings = vec![disk.map_err(|error| ApiError::internal(error.to_string()))?, self.room(), files()];
+        let mut findings = vec![self.disk_speed().await?, self.room(), files()];
         findings.push(self.certificate());
         findings.extend(self.bucket().await);
         findings.extend(self.others());
@@ -49,6 +52,18 @@ impl Api {
         findings.extend(reasons.into_iter().map(|reason| finding("service", false, format!("not ready: {reason}"))));
         findings.extend(warnings.into_iter().map(|warning| finding("service", false, warning)));
         Ok(ExamineResponse { findings })
+    }
+
+    async fn disk_speed(&self) -> Result<Finding, ApiError> {
+        let data_dir = self.node.config().data_dir.clone();
+        let hangs = format!("a write to {} does not finish: check the disk or its volume", data_dir.display());
+        // Each attempt on a disk that hangs would block one more thread.
+        if !self.node.sickness().is_disk_suspect()
+            && let Ok(found) = tokio::time::timeout(DISK_WAIT, tokio::task::spawn_blocking(move || disk(&data_dir))).await
+        {
+            return found.map_err(|error| ApiError::internal(error.to_string()));
+        }
+        Ok(finding("disk speed", false, hangs))
     }
 
     fn room(&self) -> Finding {
@@ -87,6 +102,10 @@ impl Api {
         let look = |(id, member): (u64, crate::raft::types::Member)| {
             let (name, at) = (format!("{} ({})", member.name, NodeId(id)), member.peer_address);
             match peers.answered_within(id, lately) {
+                true if self.node.network().reach().dialing(id) == Dialing::Fails => {
+                    let found = format!("{name} is unreachable at {}: check the firewall and DNS", member.client_address);
+                    finding("other nodes", false, found)
+                }
                 true => finding("other nodes", true, format!("{name} answers")),
                 false => finding(
                     "other nodes",
@@ -122,7 +141,7 @@ fn sync_time(data_dir: &Path) -> io::Result<Duration> {
     let path = data_dir.join("examined.tmp");
     let mut file = OpenOptions::new().write(true).create(true).truncate(true).open(&path)?;
     let mut times = Vec::with_capacity(TRIES);
-    for _ in 0..TRIES {
+    while times.len() < TRIES && times.iter().sum::<Duration>() < TRIES_FOR {
         let begun = Instant::now();
         file.write_all(&[0; TRY_BYTES])?;
         file.sync_data()?;
@@ -130,7 +149,7 @@ fn sync_time(data_dir: &Path) -> io::Result<Duration> {
     }
     std::fs::remove_file(&path)?;
     times.sort_unstable();
-    Ok(times.get(TRIES / 2).copied().unwrap_or_default())
+    Ok(times.get(times.len() / 2).copied().unwrap_or_default())
 }
 
 fn files() -> Finding {

@@ -36,6 +36,8 @@ pub(super) struct Condition {
     leaving: bool,
     fenced: Option<String>,
     outdated: Option<String>,
+    /// Sicknesses that make the node unready.
+    sick: Vec<String>,
     member: bool,
     leader: Leader,
     /// Raft entries that are known to be committed and not applied yet.
@@ -75,6 +77,7 @@ impl Condition {
         if let Some(reason) = &self.outdated {
             reasons.push(reason.clone());
         }
+        reasons.extend(self.sick.iter().cloned());
         if let Some(why) = &self.waits {
             reasons.push(format!("the node is no voter yet: {why}"));
         } else if !self.member {
@@ -118,6 +121,7 @@ impl Api {
             leaving: node.leaving(),
             fenced: node.fence().reason(),
             outdated: node.store().outdated().reason(),
+            sick: if node.lacks_sound_leader() { Vec::new() } else { self.sicknesses() },
             member,
             leader,
             lag: committed.saturating_sub(applied),
@@ -127,6 +131,10 @@ impl Api {
         }
     }
 
+    fn sicknesses(&self) -> Vec<String> {
+        self.node.sickness().messages().into_iter().chain(self.node.forwarding_trouble()).collect()
+    }
+
     /// What an operator should look at although the node works.
     pub(super) fn warnings(&self) -> Vec<String> {
         let clock = clock_warning(self.node.clock().ahead_micros(self.node.is_leader()));
@@ -134,7 +142,10 @@ impl Api {
             .then(|| "this node's keys are not endorsed, so that it does not lead: assent cluster endorse".to_owned());
         let clock = clock.into_iter().chain(self.node.erasure().overdue());
         let storage = super::archive::troubles(&self.node).into_iter().chain(self.node.backup().trouble());
-        clock.chain(storage).chain(self.node.tls().trouble()).chain(endorse).collect()
+        let tolerated = if self.node.lacks_sound_leader() { self.sicknesses() } else { Vec::new() };
+        let sick = tolerated.into_iter().map(|why| format!("{why}. It keeps serving because no sound node can lead"));
+        let others = clock.chain(storage).chain(self.node.tls().trouble()).chain(endorse);
+        sick.chain(self.node.formation().key_mismatch()).chain(others).collect()
     }
 }
 
@@ -176,6 +187,7 @@ mod tests {
             leaving: false,
             fenced: None,
             outdated: None,
+            sick: Vec::new(),
             member: true,
             leader,
             lag: LAG_MAX,
@@ -190,6 +202,7 @@ mod tests {
             (Condition { leaving: true, ..good.clone() }, "stopping"),
             (Condition { fenced: Some("root differs".to_owned()), ..good.clone() }, "root differs"),
             (Condition { outdated: Some("needs a newer release".to_owned()), ..good.clone() }, "newer release"),
+            (Condition { sick: vec!["a write hangs".to_owned()], ..good.clone() }, "hangs"),
             (Condition { member: false, ..good.clone() }, "member"),
             (Condition { member: false, waits: Some("waits for n2".to_owned()), ..good.clone() }, "waits for n2"),
             (Condition { created: false, ..good.clone() }, "no ledger yet"),

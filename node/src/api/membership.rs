@@ -51,7 +51,10 @@ impl Api {
                 let change = addition(&self.node.raft_metrics().membership_config, id, &member)?;
                 match change {
                     // Not waited for: a snapshot may take longer than any call. `Info` shows how far the learner is.
-                    Addition::Learner => Ok(self.written(raft.add_learner(id.0, member, false)).await?),
+                    Addition::Learner => {
+                        self.node.check_storage_keys(vec![member.clone()]).await.map_err(ApiError::conflict)?;
+                        Ok(self.written(raft.add_learner(id.0, member, false)).await?)
+                    }
                     Addition::Correction => {
                         let corrected = ChangeMembers::SetNodes([(id.0, member)].into());
                         Ok(self.written(raft.change_membership(corrected, false)).await?)
@@ -91,6 +94,9 @@ impl Api {
             Change::Here(request) => {
                 let voters = convert::cluster::voters(&request.voters)?;
                 check_voters(&self.node.raft_metrics(), &voters)?;
+                let (mut new, present) = (self.node.members(), self.node.voters());
+                new.retain(|id, _| voters.contains(id) && !present.contains_key(id));
+                self.node.check_storage_keys(new.into_values().collect()).await.map_err(ApiError::conflict)?;
                 Ok(self.written(self.node.raft().change_membership(voters, false)).await?)
             }
         }

@@ -12,6 +12,7 @@ use prometheus_client::registry::{Metric, Registry};
 use super::archive::storage_check;
 use super::under_way::UnderWay;
 use crate::node::Node;
+use crate::sickness::Cause;
 
 type Number = Gauge<u64, AtomicU64>;
 type Seconds = Gauge<f64, AtomicU64>;
@@ -19,6 +20,11 @@ type Seconds = Gauge<f64, AtomicU64>;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct PeerLabels {
     peer: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct CauseLabels {
+    cause: &'static str,
 }
 
 /// Every gauge of a node.
@@ -37,7 +43,9 @@ pub struct Observed {
     peer_lag: Family<PeerLabels, Number>,
     fenced: Number,
     outdated: Number,
+    sick: Family<CauseLabels, Number>,
     disk_free: Number,
+    disk_total: Number,
     disk_full: Number,
     under_way: Number,
     anchor_backlog: Number,
@@ -73,6 +81,8 @@ impl Observed {
             peer_lag: add(r, "raft_peer_lag", "Raft entries that another node lacks, as its leader sees it"),
             fenced: add(r, "fenced", "1 when this node is fenced off and serves nothing"),
             outdated: add(r, "outdated", "1 when a newer release is needed to apply what is committed"),
+            sick: add(r, "sick", "1 while this node is sick for this cause"),
+            disk_total: add(r, "disk_total_bytes", "Size of the data directory's file system"),
             disk_free: add(r, "disk_free_bytes", "Bytes that can still be written"),
             disk_full: add(r, "disk_full", "1 while nothing new is recorded for want of room"),
             under_way: add(r, "commands_under_way", "Requests that are queued or being committed"),
@@ -115,13 +125,20 @@ impl Observed {
         self.sealed.set(progress.sealed.0);
         self.cosigned.set(progress.cosigned.0);
         self.anchored.set(progress.anchored.0);
-        self.sealed_at.set(sealed_at(node, progress.sealed));
-        self.anchored_at.set(sealed_at(node, progress.anchored));
+        // These two read the database, so they keep their last values while the disk hangs.
+        if !node.sickness().is_disk_suspect() {
+            self.sealed_at.set(sealed_at(node, progress.sealed));
+            self.anchored_at.set(sealed_at(node, progress.anchored));
+        }
+        for cause in Cause::ALL {
+            self.sick.get_or_create(&CauseLabels { cause: cause.name() }).set(u64::from(node.sickness().has(cause)));
+        }
         self.applied_index.set(progress.applied_index);
         self.observe_raft(node, progress.applied_index);
         self.fenced.set(u64::from(node.fence().is_up()));
         self.outdated.set(u64::from(node.store().outdated().is_up()));
         self.disk_free.set(node.room().free_bytes());
+        self.disk_total.set(node.room().total_bytes());
         self.disk_full.set(u64::from(!node.room().is_enough()));
         self.under_way.set(under_way.len() as u64);
         self.anchor_backlog.set(progress.cosigned.0.saturating_sub(progress.anchored.0));

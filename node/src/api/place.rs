@@ -3,6 +3,7 @@
 use super::Api;
 use super::errors;
 use crate::outcome::ApiError;
+use crate::sickness::Cause;
 
 /// Where a command goes.
 #[derive(Debug, PartialEq, Eq)]
@@ -17,6 +18,10 @@ impl Api {
     /// Where commands go at the moment, for a node that serves.
     pub(super) async fn place(&self) -> Result<Place, ApiError> {
         self.open()?;
+        // Raft blocks on a vote that it cannot store, so this node may never learn who leads now.
+        if self.node.sickness().has(Cause::DiskStalled) && self.check_leader_contact().is_err() {
+            return Err(errors::with_message(ApiError::no_leader(), "this node's disk hangs; ask another node"));
+        }
         if self.node.is_leader() {
             return Ok(Place::Here);
         }

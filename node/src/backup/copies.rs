@@ -132,7 +132,10 @@ pub async fn put(
         let kept = known.get(&file.digest).filter(|parts| parts.iter().all(|part| there.contains(part)));
         let parts = match kept {
             Some(parts) => (*parts).clone(),
-            None => put_file(vault, snapshot.path.join(&file.name), file, &mut there, &goes_on).await?,
+            None => {
+                snapshot.verify(file).await?;
+                put_file(vault, snapshot.path.join(&file.name), file, &mut there, &goes_on).await?
+            }
         };
         copy.parts.push(parts);
     }

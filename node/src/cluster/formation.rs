@@ -16,6 +16,7 @@ use openraft::errors::{InitializeError, RaftError};
 use tokio::sync::watch;
 
 use super::introduction::{ask, join, member};
+use super::storage_key::KeyMismatch;
 use crate::files;
 use crate::node::Node;
 use crate::raft::types::Member;
@@ -29,12 +30,18 @@ pub struct Formation {
     waits: watch::Sender<Option<String>>,
     /// Whether the root key vouches for this node.
     pub(super) endorsed: AtomicBool,
+    pub(super) key_mismatch: KeyMismatch,
 }
 
 impl Formation {
     /// What the node waits for, while it is no voter.
     pub fn waits(&self) -> Option<String> {
         self.waits.borrow().clone()
+    }
+
+    /// The warning while a node with another storage key calls this one.
+    pub fn key_mismatch(&self) -> Option<String> {
+        self.key_mismatch.warning()
     }
 
     fn set(&self, waits: Option<String>) {
@@ -116,6 +123,11 @@ async fn step(node: &Node, founders: &[String]) -> Result<(), String> {
 async fn introduced(node: &Node, at: &str) -> (String, Result<assent_proto::v1::IntroduceResponse, String>) {
     // Its own name may not be resolved yet.
     let answer = if at == node.config().peer_address() { Ok(super::introduction(node)) } else { ask(node, at).await };
+    let answer = answer.and_then(|found| {
+        let name = found.node.as_ref().map_or(at, |other| &other.name);
+        node.compare_storage_key(name, &found.storage_key_fingerprint)?;
+        Ok(found)
+    });
     (at.to_owned(), answer)
 }
 

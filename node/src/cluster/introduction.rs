@@ -32,6 +32,7 @@ pub fn introduction(node: &Node) -> IntroduceResponse {
         // A node that is fenced off may be of a cluster that the ledger went on without.
         cosigner_key: node.cosigner().public_key().as_bytes().to_vec().into(),
         receipt_key: node.receipts().public_key().as_bytes().to_vec().into(),
+        storage_key_fingerprint: node.network().key_fingerprint().to_owned(),
         leader: node
             .leader()
             .filter(|_| !node.fence().is_up())
@@ -51,7 +52,8 @@ pub async fn ask(node: &Node, at: &str) -> Result<IntroduceResponse, String> {
 pub async fn join(node: &Node, at: &str) -> Result<JoinResponse, String> {
     let mut client = node.network().at(at)?;
     let own = Some(address(node.id(), own_member(node.config())));
-    let asked = client.join(JoinRequest { ledger: node.origin().to_string(), node: own });
+    let storage_key_fingerprint = node.network().key_fingerprint().to_owned();
+    let asked = client.join(JoinRequest { ledger: node.origin().to_string(), node: own, storage_key_fingerprint });
     within(asked).await
 }
 

@@ -7,12 +7,14 @@ mod formation;
 mod identities;
 mod introduction;
 pub mod lineage;
+mod storage_key;
 
 pub use admission::admit;
 pub use endorsed::hand_over_until_endorsed;
 pub use formation::{Formation, run};
 pub use identities::identities;
 pub use introduction::introduction;
+pub use storage_key::fingerprint;
 
 use assent_ledger::ids::NodeId;
 

@@ -15,6 +15,7 @@ use super::codec::{
 };
 use super::types::{Entry, LogId, TypeConfig, Vote};
 use crate::rlog::{LogRecord, Purged, RaftLogEngine};
+use crate::sickness::disk::PendingWrites;
 use crate::store::compiled::CompiledBundles;
 use crate::traces::Traces;
 
@@ -28,12 +29,19 @@ pub struct RaftLogStore {
     bundles: Option<CompiledBundles>,
     sync_seconds: Histogram,
     traces: Traces,
+    pending: PendingWrites,
 }
 
 impl RaftLogStore {
     /// Wraps an open log.
     pub fn new(engine: Arc<RaftLogEngine>) -> Self {
-        Self { engine, bundles: None, sync_seconds: Histogram::new([]), traces: Traces::default() }
+        let (traces, pending) = Default::default();
+        Self { engine, bundles: None, sync_seconds: Histogram::new([]), traces, pending }
+    }
+
+    /// The appends and votes that wait for the disk.
+    pub fn pending(&self) -> &PendingWrites {
+        &self.pending
     }
 
     /// The same log, with what its disk measures.
@@ -145,6 +153,7 @@ impl RaftLogStorage<TypeConfig> for RaftLogStore {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
+        let _pending = self.pending.begin();
         let (tell, told) = oneshot::channel();
         // Nobody listens any more only when this call was dropped.
         let done = Box::new(move |result| tell.send(result).unwrap_or_default());
@@ -175,8 +184,9 @@ impl RaftLogStorage<TypeConfig> for RaftLogStore {
         let begin_spans = |entry: &Entry| syncing.extend(self.traces.appended(entry));
         let entries = entries.into_iter().inspect(compile_ahead).inspect(begin_spans);
         let records = entries.map(|entry| entry_to_record(&entry)).collect();
+        let pending = self.pending.begin();
         let durable = move |result| {
-            drop(syncing);
+            drop((syncing, pending));
             callback.io_completed(result);
         };
         self.engine.append(records, Box::new(durable))

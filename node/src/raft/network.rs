@@ -26,6 +26,7 @@ use super::types::{Member, TypeConfig, Vote};
 use super::{notices, wire};
 use crate::clock::LedgerClock;
 use crate::config::RaftTiming;
+use crate::sickness::reach::Reach;
 use crate::store::snapshot::SnapshotFolder;
 use crate::tls::TlsMaterial;
 use crate::traces::Traces;
@@ -34,6 +35,8 @@ use crate::traces::Traces;
 pub const LEDGER_KEY: &str = "assent-ledger";
 /// Metadata key that names the node that a stream is meant for.
 pub const TARGET_KEY: &str = "assent-target";
+/// Metadata key with the fingerprint of the caller's storage key.
+pub const FINGERPRINT_KEY: &str = "assent-storage-key-fingerprint";
 /// Largest message between nodes, in bytes: one Raft entry and its frame, with room.
 pub const MESSAGE_BYTES_MAX: usize = 64 << 20;
 /// Bytes of one piece: what a broken connection loses at most.
@@ -57,6 +60,8 @@ pub struct PeerNetwork {
     ledger: Arc<str>,
     channels: Channels,
     peers: Peers,
+    reach: Reach,
+    key_fingerprint: Arc<str>,
     clock: LedgerClock,
     traces: Traces,
     stalled: Duration,
@@ -70,6 +75,8 @@ impl PeerNetwork {
             ledger: ledger.into(),
             channels: Channels::new(tls, CONNECT_MAX.max(election(timing.election_ms_min))),
             peers: Peers::default(),
+            reach: Reach::default(),
+            key_fingerprint: Arc::default(),
             clock,
             traces: Traces::default(),
             stalled: STREAM_STALLED.max(election(timing.election_ms_max) * 2),
@@ -79,6 +86,21 @@ impl PeerNetwork {
     /// The same, which tells the other nodes what belongs to a trace.
     pub fn tracing(self, traces: Traces) -> Self {
         PeerNetwork { traces, ..self }
+    }
+
+    /// The same, which sends the fingerprint of this node's storage key with every Raft message.
+    pub fn keyed(self, fingerprint: &str) -> Self {
+        PeerNetwork { key_fingerprint: fingerprint.into(), ..self }
+    }
+
+    /// The fingerprint of this node's storage key.
+    pub fn key_fingerprint(&self) -> &str {
+        &self.key_fingerprint
+    }
+
+    /// Which nodes can dial each other's client addresses.
+    pub fn reach(&self) -> &Reach {
+        &self.reach
     }
 
     /// What the other nodes' answers say about them.
@@ -158,6 +180,7 @@ impl PeerConnection {
     /// Makes a call. openraft gives up waiting in its own time, which depends on the call; the call itself goes on a while.
     async fn call(&self, call: RaftCall) -> Rpc<Vec<u8>> {
         let (mut client, network, target) = (self.open(Purpose::Calls)?, self.network.clone(), self.target);
+        let (is_heartbeat, call) = (call.kind() == Kind::Append, self.addressed(call)?);
         let calling = tokio::spawn(async move {
             let asked = Instant::now();
             let answer = match tokio::time::timeout(CALL_MAX, client.call(call)).await {
@@ -167,6 +190,10 @@ impl PeerConnection {
             };
             network.peers.answered(target, Purpose::Calls);
             network.peers.set_declines(target, answer.declines_to_lead);
+            network.peers.set_sick(target, answer.sick);
+            if is_heartbeat {
+                network.reach.heard_follower(target, answer.dialing());
+            }
             network.clock.heard(target, Time(answer.clock_micros), asked, Instant::now());
             Ok(answer.body.to_vec())
         });
@@ -179,6 +206,8 @@ impl PeerConnection {
             self.network.ledger.parse().map_err(|_| unreachable("the ledger's origin is no metadata value"))?;
         request.metadata_mut().insert(LEDGER_KEY, ledger);
         request.metadata_mut().insert(TARGET_KEY, self.target.into());
+        let fingerprint = self.network.key_fingerprint.parse().map_err(unreachable)?;
+        request.metadata_mut().insert(FINGERPRINT_KEY, fingerprint);
         Ok(request)
     }
 
@@ -202,6 +231,8 @@ impl PeerConnection {
         let call = RaftCall {
             clock_micros: self.network.clock.now().0,
             acknowledged: known.is_some(),
+            dialing: self.network.reach.dialing(self.target).into(),
+            lacks_successor: self.network.reach.lacks_successor(),
             ..self.message(Kind::Append, wire::encode_append(&beat))
         };
         let answer = wire::decode_append_response(&self.call(call).await?).map_err(malformed)?;

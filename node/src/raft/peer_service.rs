@@ -11,16 +11,18 @@ use assent_proto::v1::{
     RaftMessage, SnapshotChunk, StandingRequest, StandingResponse, raft_call::Kind,
 };
 use futures::{Stream, StreamExt};
+use openraft::async_runtime::watch::WatchReceiver;
 use openraft::raft::{AppendEntriesResponse, StreamAppendError};
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::network::{LEDGER_KEY, TARGET_KEY};
+use super::network::{FINGERPRINT_KEY, LEDGER_KEY, TARGET_KEY};
 use super::types::TypeConfig;
 use super::wire::{self, SnapshotHeader};
 use crate::cluster;
 use crate::node::Node;
 use crate::seal::start;
+use crate::sickness::reach::Dialing;
 use crate::tls;
 use crate::traces::Traces;
 
@@ -56,7 +58,8 @@ impl PeerService {
         if target != self.node.id().0 {
             return Err(Status::failed_precondition(format!("this is node {}", self.node.id())));
         }
-        Ok(())
+        let fingerprint = request.metadata().get(FINGERPRINT_KEY).and_then(|value| value.to_str().ok());
+        self.node.admit_storage_key(fingerprint.unwrap_or_default()).map_err(Status::failed_precondition)
     }
 
     fn admit_stream<T>(&self, request: &Request<T>) -> Result<(), Status> {
@@ -110,6 +113,7 @@ impl PeerService {
             }
             _ => {
                 self.node.network().peers().led();
+                self.node.network().reach().heard_leader(call.dialing(), call.lacks_successor);
                 self.node.clock().heard_leader(Time(call.clock_micros));
             }
         }
@@ -194,7 +198,10 @@ impl Peer for PeerService {
         // This node's own clock, not the ledger's time: the leader makes that of what all say.
         let clock_micros = self.node.clock().own().now().0;
         let declines_to_lead = self.node.declines_to_lead();
-        Ok(Response::new(RaftMessage { body, clock_micros, declines_to_lead, ..RaftMessage::default() }))
+        let sick = self.node.sickness().is_poor_successor();
+        let leader = self.node.raft().server_metrics().borrow_watched().current_leader;
+        let dialing = leader.map_or(Dialing::Undecided, |id| self.node.network().reach().dialing(id)).into();
+        Ok(Response::new(RaftMessage { body, clock_micros, declines_to_lead, sick, dialing, ..RaftMessage::default() }))
     }
 
     async fn snapshot(&self, request: Request<Streaming<SnapshotChunk>>) -> Result<Response<RaftMessage>, Status> {
@@ -228,11 +235,13 @@ impl Peer for PeerService {
 
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {
         let ids = self.admit_node(&request, &request.get_ref().ledger)?;
-        let asked = request.into_inner().node.ok_or_else(|| Status::invalid_argument("no node named"))?;
+        let JoinRequest { node, storage_key_fingerprint, .. } = request.into_inner();
+        let asked = node.ok_or_else(|| Status::invalid_argument("no node named"))?;
         // Who asks for a name's place can show that the name is its own.
         if !ids.contains(&tls::node_spiffe_id(&asked.name)) {
             return Err(Status::permission_denied(format!("the certificate is not that of node {:?}", asked.name)));
         }
+        self.node.compare_storage_key(&asked.name, &storage_key_fingerprint).map_err(Status::failed_precondition)?;
         Ok(Response::new(cluster::admit(&self.node, asked).await))
     }
 }

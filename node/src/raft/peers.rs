@@ -29,6 +29,7 @@ struct Peer {
     /// What fails, since when, and whether that was reported.
     failing: BTreeMap<Purpose, (Instant, bool)>,
     declines: bool,
+    sick: bool,
     /// The furthest entry that it acknowledged to this node as leader, and the vote under which it did.
     acknowledged: Option<(Vote, LogId)>,
     lost_data: bool,
@@ -83,6 +84,16 @@ impl Peers {
     /// Whether a node has said that it must not lead.
     pub fn declines(&self, node: u64) -> bool {
         self.known().peers.get(&node).is_some_and(|peer| peer.declines)
+    }
+
+    /// Notes whether a node has reported that it is sick.
+    pub fn set_sick(&self, node: u64, sick: bool) {
+        self.known().peers.entry(node).or_default().sick = sick;
+    }
+
+    /// Whether a node has reported that it is sick.
+    pub fn is_sick(&self, node: u64) -> bool {
+        self.known().peers.get(&node).is_some_and(|peer| peer.sick)
     }
 
     /// A node has acknowledged everything up to an entry, to this node as the leader that `vote` made.

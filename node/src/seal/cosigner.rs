@@ -17,6 +17,7 @@ use tokio::sync::Mutex;
 use crate::clock::Clock;
 use crate::fence::Fence;
 use crate::files;
+use crate::sickness::disk::PendingWrites;
 use crate::store::Store;
 
 /// How long a node that is behind may take to catch up before it declines.
@@ -95,6 +96,7 @@ pub struct Cosigner {
     fence: Arc<Fence>,
     clock: Arc<dyn Clock>,
     last: Mutex<LastCosigned>,
+    pending: PendingWrites,
 }
 
 impl Cosigner {
@@ -110,7 +112,12 @@ impl Cosigner {
     ) -> io::Result<Self> {
         let last = Mutex::new(LastCosigned::load(data_dir)?);
         let key_name = cosigner_key_name(&origin, node);
-        Ok(Cosigner { origin, key_name, key, store, fence, clock, last })
+        Ok(Cosigner { origin, key_name, key, store, fence, clock, last, pending: PendingWrites::default() })
+    }
+
+    /// The promise that waits for the disk.
+    pub fn pending(&self) -> &PendingWrites {
+        &self.pending
     }
 
     /// The key that verifies this node's cosignatures.
@@ -124,11 +131,12 @@ impl Cosigner {
             return Err(CosignRefusal::Fenced(reason));
         }
         self.wait_for(size).await?;
-        let mut last = self.last.lock().await;
         let own = self.store.root_at(size).map_err(|e| CosignRefusal::Storage(e.to_string()))?;
         if own != root {
             return Err(CosignRefusal::OtherRoot(own));
         }
+        let mut last = self.last.lock().await;
+        let _pending = self.pending.begin();
         last.promise(size, root)?;
         let seconds = self.clock.now().unix_seconds().max(1);
         let text = Checkpoint { origin: self.origin.clone(), size, root }.text();

@@ -18,7 +18,7 @@ use assent_ledger::limits::NOTE_BYTES_MAX;
 use assent_ledger::note::{Note, NoteSignature};
 use assent_ledger::seal::{SealReason, SpanCosigned};
 use assent_proto::v1::{CosignRequest, CosignResponse};
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::compare::Finding;
 use super::cosigner::CosignRefusal;
@@ -31,7 +31,9 @@ use crate::store::seals::SealRow;
 
 /// How often a quiet leader looks whether a seal is due.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// How long a peer may take to co-sign.
+/// How long the leader waits for its own signature before the others' may form the quorum without it.
+const OWN_HEAD_START: Duration = Duration::from_secs(1);
+/// How long a node may take to co-sign.
 const COSIGN_LIMIT: Duration = Duration::from_secs(5);
 /// How long to look for a span in the archive before it is co-signed.
 const ARCHIVE_LIMIT: Duration = Duration::from_secs(2);
@@ -113,7 +115,7 @@ pub async fn run(node: Arc<Node>) {
 }
 
 /// Does the next thing that is due; false when nothing is.
-async fn step(node: &Node, position: &mut Position) -> Result<bool, SealError> {
+async fn step(node: &Arc<Node>, position: &mut Position) -> Result<bool, SealError> {
     let view = node.store().view();
     let (Some(ledger), Some(progress)) = (view.ledger(), view.progress()) else { return Ok(false) };
     let cosigned = progress.cosigned.as_ref().map(|c| c.size).unwrap_or_default();
@@ -201,7 +203,7 @@ pub(super) async fn submit(node: &Node, body: CommandBody) -> Result<(), SealErr
 /// Gathers a quorum's cosignatures and commits the choice together with the manifest's digest, before anything is uploaded.
 ///
 /// The `first` span of a leader may be in the archive all the same: a ledger that was restored can lack the choice that was committed then.
-async fn cosign(node: &Node, size: TreeSize, first: bool) -> Result<(), SealError> {
+async fn cosign(node: &Arc<Node>, size: TreeSize, first: bool) -> Result<(), SealError> {
     Step::Sealed.done(node);
     let row = seal_row(node, size)?;
     let applied = node.store().progress().borrow().applied_index;
@@ -257,7 +259,7 @@ fn quorum_needed(node: &Node) -> u32 {
 }
 
 /// Asks every voter and returns the cosignatures of the first quorum, in order of key name.
-async fn gather(node: &Node, row: &SealRow, objects: &SpanObjects) -> Result<Vec<NoteSignature>, SealError> {
+async fn gather(node: &Arc<Node>, row: &SealRow, objects: &SpanObjects) -> Result<Vec<NoteSignature>, SealError> {
     let needed = quorum_needed(node);
     let members = node.voters();
     let mut answers = tokio::task::JoinSet::new();
@@ -265,21 +267,28 @@ async fn gather(node: &Node, row: &SealRow, objects: &SpanObjects) -> Result<Vec
         answers.spawn(ask(node.network().clone(), *id, member.clone(), node.origin().to_string(), row.size, row.root));
     }
     let mut round = Round { lines: Vec::new(), others: BTreeMap::new(), reasons: Vec::new() };
-    match node.cosigner().sign(row.size, row.root).await {
-        Ok(line) => round.lines.push(line),
-        // Its own store gives another root now than when it sealed: nothing that it holds can be trusted.
-        Err(CosignRefusal::OtherRoot(own)) => {
-            node.fence().raise(&format!("own store gives root {own} at size {}, it sealed {}", row.size, row.root));
-            return Err(SealError::Other("this node contradicts itself".to_owned()));
-        }
-        Err(refusal) => round.reasons.push(format!("this node {refusal}")),
+    // A task of its own, because writing the promise blocks. Dropping the set cancels a task that waits behind a write that hangs.
+    let mut own = tokio::task::JoinSet::new();
+    own.spawn(sign_own(node.clone(), row.size, row.root));
+    let head_start = if node.sickness().is_disk_suspect() { Duration::ZERO } else { OWN_HEAD_START };
+    let until = Instant::now() + COSIGN_LIMIT;
+    if let Ok(Some(signed)) = timeout(head_start, own.join_next()).await {
+        round.take_own(signed.map_err(other)?)?;
     }
     while let Some(answer) = answers.join_next().await {
         let (id, answer) = answer.map_err(other)?;
         round.take(id, answer, row.root);
+        if let Some(signed) = own.try_join_next() {
+            round.take_own(signed.map_err(other)?)?;
+        }
         if let Some(lines) = round.quorum(node, objects, needed)? {
             return Ok(lines);
         }
+    }
+    match timeout_at(until, own.join_next()).await {
+        Ok(Some(signed)) => round.take_own(signed.map_err(other)?)?,
+        Ok(None) => {}
+        Err(_) => round.reasons.push("this node did not sign in time: its disk is slow or hangs".to_owned()),
     }
     if let Some(lines) = round.quorum(node, objects, needed)? {
         return Ok(lines);
@@ -292,6 +301,15 @@ async fn gather(node: &Node, row: &SealRow, objects: &SpanObjects) -> Result<Vec
     Err(SealError::Quorum { size: row.size, got, needed, reasons })
 }
 
+async fn sign_own(node: Arc<Node>, size: TreeSize, root: Hash) -> Result<NoteSignature, CosignRefusal> {
+    let signed = node.cosigner().sign(size, root).await;
+    // Its own store gives another root now than when it sealed: nothing that it holds can be trusted.
+    if let Err(CosignRefusal::OtherRoot(own)) = &signed {
+        node.fence().raise(&format!("own store gives root {own} at size {size}, it sealed {root}"));
+    }
+    signed
+}
+
 /// What the voters have said so far.
 struct Round {
     lines: Vec<NoteSignature>,
@@ -301,6 +319,15 @@ struct Round {
 }
 
 impl Round {
+    fn take_own(&mut self, signed: Result<NoteSignature, CosignRefusal>) -> Result<(), SealError> {
+        match signed {
+            Ok(line) => self.lines.push(line),
+            Err(CosignRefusal::OtherRoot(_)) => return Err(other("this node contradicts itself")),
+            Err(refusal) => self.reasons.push(format!("this node {refusal}")),
+        }
+        Ok(())
+    }
+
     fn take(&mut self, id: u64, answer: Result<CosignResponse, String>, root: Hash) {
         match answer {
             Ok(answer) if answer.refusal.is_empty() => match NoteSignature::parse(&answer.signature_line) {

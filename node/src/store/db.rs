@@ -1,6 +1,7 @@
 //! One RocksDB: opening, reading and flushing. Callers name columns, and need not know in which family a row lies.
 
 mod batch;
+mod damage;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -57,6 +58,8 @@ pub struct Db {
     cipher: Option<RecordCipher>,
     /// A flush takes the families that it found when it began. If one were added and written meanwhile, the position would reach the disk without its rows.
     adding: RwLock<()>,
+    read_only: bool,
+    damage: OnceLock<String>,
 }
 
 /// Bytes of a key and of its value.
@@ -78,7 +81,7 @@ impl Db {
                 opened => break opened.map_err(|e| wrap(path, e))?,
             }
         };
-        Db::around(path, inner, cache)
+        Db::around(path, inner, cache, false)
     }
 
     /// Opens a database that nobody writes to, such as a snapshot's.
@@ -87,12 +90,13 @@ impl Db {
         options.set_max_open_files(OPEN_FILES_MAX);
         let cache = tuning::cache();
         let inner = RocksDb::open_cf_descriptors_read_only(&options, path, families(path, &cache), false);
-        Db::around(path, inner.map_err(|e| wrap(path, e))?, cache)
+        Db::around(path, inner.map_err(|e| wrap(path, e))?, cache, true)
     }
 
-    fn around(path: &Path, inner: RocksDb, cache: Cache) -> Result<Db, DbError> {
+    fn around(path: &Path, inner: RocksDb, cache: Cache, read_only: bool) -> Result<Db, DbError> {
+        let (path, damage) = (path.to_owned(), damage::recorded(path).map(OnceLock::from).unwrap_or_default());
         let (split, cipher, adding) = Default::default();
-        let mut db = Db { path: path.to_owned(), inner, cache, split, cipher, adding };
+        let mut db = Db { path, inner, cache, split, cipher, adding, read_only, damage };
         if let Some(stored) = db.get(Column::Meta, meta::SPLIT)? {
             db.split = Split::decode(&stored).map_err(|error| db.error(error.to_string()))?.into();
             Family::SPLIT_OFF.into_iter().try_for_each(|family| db.handle(family).map(drop))?;
@@ -127,7 +131,7 @@ impl Db {
         let _alone = self.adding.write().unwrap_or_else(PoisonError::into_inner);
         for family in Family::SPLIT_OFF.into_iter().filter(|family| self.handle(*family).is_err()) {
             let options = tuning::family_options(family, &self.cache);
-            self.inner.create_cf(family.name(), &options).map_err(|e| wrap(&self.path, e))?;
+            self.inner.create_cf(family.name(), &options).map_err(|e| self.failed(e))?;
         }
         Ok(())
     }
@@ -150,7 +154,7 @@ impl Db {
     /// One value.
     pub fn get(&self, column: Column, key: &[u8]) -> Result<Option<Vec<u8>>, DbError> {
         let stored = self.inner.get_cf(&self.handle(self.family_of(column, key))?, key);
-        stored.map_err(|e| wrap(&self.path, e))?.map(|value| self.plain(column, key, value)).transpose()
+        stored.map_err(|e| self.failed(e))?.map(|value| self.plain(column, key, value)).transpose()
     }
 
     /// The values of several keys, in the order of the keys; one look-up for all costs less than one each.
@@ -160,7 +164,7 @@ impl Db {
         }
         let found = self.inner.batched_multi_get_cf(&self.handle(Family::Of(column))?, keys, false);
         let value = |one: Result<Option<rocksdb::DBPinnableSlice<'_>>, rocksdb::Error>| {
-            one.map(|value| value.map(|bytes| bytes.to_vec())).map_err(|e| wrap(&self.path, e))
+            one.map(|value| value.map(|bytes| bytes.to_vec())).map_err(|e| self.failed(e))
         };
         found.into_iter().map(value).collect()
     }
@@ -195,7 +199,7 @@ impl Db {
             self.inner.iterator_cf_opt(&family, options, IteratorMode::From(&stretch.from, Direction::Forward))
         });
         Ok(rows.map(move |row| {
-            let (key, value) = row.map_err(|e| wrap(&self.path, e))?;
+            let (key, value) = row.map_err(|e| self.failed(e))?;
             self.plain(column, &key, value).map(|value| (key, value))
         }))
     }
@@ -210,7 +214,7 @@ impl Db {
     pub fn last(&self, column: Column) -> Result<Option<Row>, DbError> {
         let families = self.handles_of(column)?;
         let last = families.iter().filter_map(|family| self.inner.iterator_cf(family, IteratorMode::End).next());
-        Ok(last.collect::<Result<Vec<_>, _>>().map_err(|e| wrap(&self.path, e))?.into_iter().max())
+        Ok(last.collect::<Result<Vec<_>, _>>().map_err(|e| self.failed(e))?.into_iter().max())
     }
 
     /// A batch to be filled and written at once.
@@ -239,11 +243,14 @@ impl Db {
         let _no_new_family = self.adding.read().unwrap_or_else(PoisonError::into_inner);
         let families: Vec<_> = Family::all().filter_map(|family| self.inner.cf_handle(family.name())).collect();
         let families: Vec<_> = families.iter().collect();
-        self.inner.flush_cfs_opt(&families, options).map_err(|e| wrap(&self.path, e))
+        self.inner.flush_cfs_opt(&families, options).map_err(|e| self.failed(e))
     }
 
     /// Rewrites a column's tables, which hold deleted rows until then. Returns the paths of the old tables.
     pub fn compact(&self, column: Column) -> Result<Vec<PathBuf>, DbError> {
+        if let Some(damage) = self.damage() {
+            return Err(self.error(format!("a corrupt database is not compacted: {damage}")));
+        }
         self.flush()?;
         let old = self.tables(column)?;
         let mut whole = CompactOptions::default();
@@ -276,8 +283,8 @@ impl Db {
     /// A consistent copy by hard links, with everything flushed and synced.
     pub fn checkpoint(&self, into: &Path) -> Result<(), DbError> {
         let _no_new_family = self.adding.read().unwrap_or_else(PoisonError::into_inner);
-        let checkpoint = rocksdb::checkpoint::Checkpoint::new(&self.inner).map_err(|e| wrap(&self.path, e))?;
-        checkpoint.create_checkpoint(into).map_err(|e| wrap(into, e))
+        let checkpoint = rocksdb::checkpoint::Checkpoint::new(&self.inner).map_err(|e| self.failed(e))?;
+        checkpoint.create_checkpoint(into).map_err(|e| DbError { path: into.to_owned(), ..self.failed(e) })
     }
 }
 
@@ -285,7 +292,12 @@ impl Db {
 fn families(path: &Path, cache: &Cache) -> Vec<ColumnFamilyDescriptor> {
     let stored = RocksDb::list_cf(&Options::default(), path).unwrap_or_default();
     let is_there = |family: &Family| matches!(family, Family::Of(_)) || stored.iter().any(|name| name == family.name());
-    let described = |family: Family| ColumnFamilyDescriptor::new(family.name(), tuning::family_options(family, cache));
+    let is_damaged = damage::recorded(path).is_some();
+    let described = |family: Family| {
+        let mut options = tuning::family_options(family, cache);
+        options.set_disable_auto_compactions(is_damaged);
+        ColumnFamilyDescriptor::new(family.name(), options)
+    };
     Family::all().filter(is_there).map(described).collect()
 }
 

@@ -3,6 +3,7 @@
 //! Tables, which are nearly all of a database, never change. So a checksum is computed once for each, and a receiver that has a
 //! table already, from whatever snapshot, does not get it again.
 
+mod damage;
 mod disk;
 mod keeping;
 mod receiving;
@@ -30,6 +31,7 @@ pub struct SnapshotFolder {
     pub header: SnapshotHeader,
     /// As long as anybody has this, the snapshot is in use and a newer one does not remove it.
     _in_use: Arc<()>,
+    damage: damage::Found,
 }
 
 /// Why a snapshot could not be made, kept or taken in.

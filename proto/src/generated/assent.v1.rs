@@ -8459,6 +8459,12 @@ pub struct RaftMessage {
     /// Of answers to calls: the answering node must not lead, because it is fenced off or stopping.
     #[prost(bool, tag = "3")]
     pub declines_to_lead: bool,
+    /// Of answers to calls: the answering node is sick, and should lead only if no other node can.
+    #[prost(bool, tag = "4")]
+    pub sick: bool,
+    /// Of answers to calls: whether the answering node can dial its leader's client address.
+    #[prost(enumeration = "Dialing", tag = "5")]
+    pub dialing: i32,
     /// Of log entries: those that belong to traces, for the receiver's own spans. Nothing else depends on it.
     #[prost(message, repeated, tag = "10")]
     pub traced: ::prost::alloc::vec::Vec<TracedEntry>,
@@ -8489,6 +8495,12 @@ pub struct RaftCall {
     /// Of heartbeats: the target has acknowledged the entry that the message builds on. A target that lacks it has lost data.
     #[prost(bool, tag = "6")]
     pub acknowledged: bool,
+    /// Of heartbeats: whether the leader can dial the target's client address.
+    #[prost(enumeration = "Dialing", tag = "7")]
+    pub dialing: i32,
+    /// Of heartbeats: the leader is sick and has no sound successor.
+    #[prost(bool, tag = "8")]
+    pub lacks_successor: bool,
 }
 /// Nested message and enum types in `RaftCall`.
 pub mod raft_call {
@@ -8615,6 +8627,9 @@ pub struct IntroduceResponse {
     pub cosigner_key: ::prost::bytes::Bytes,
     #[prost(bytes = "bytes", tag = "5")]
     pub receipt_key: ::prost::bytes::Bytes,
+    /// A one-way hash of its storage key; empty from earlier releases.
+    #[prost(string, tag = "6")]
+    pub storage_key_fingerprint: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NodeAddress {
@@ -8633,6 +8648,9 @@ pub struct JoinRequest {
     pub ledger: ::prost::alloc::string::String,
     #[prost(message, optional, tag = "2")]
     pub node: ::core::option::Option<NodeAddress>,
+    /// A one-way hash of the node's storage key; empty from earlier releases.
+    #[prost(string, tag = "3")]
+    pub storage_key_fingerprint: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct JoinResponse {
@@ -8642,6 +8660,41 @@ pub struct JoinResponse {
     /// Why it is none yet, in words.
     #[prost(string, tag = "2")]
     pub reason: ::prost::alloc::string::String,
+}
+/// The result of one node's probes of another node's client address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum Dialing {
+    /// From a release that does not probe.
+    Unspecified = 0,
+    /// No probe yet, or probes have failed only briefly.
+    Undecided = 1,
+    Works = 2,
+    Fails = 3,
+}
+impl Dialing {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "DIALING_UNSPECIFIED",
+            Self::Undecided => "DIALING_UNDECIDED",
+            Self::Works => "DIALING_WORKS",
+            Self::Fails => "DIALING_FAILS",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "DIALING_UNSPECIFIED" => Some(Self::Unspecified),
+            "DIALING_UNDECIDED" => Some(Self::Undecided),
+            "DIALING_WORKS" => Some(Self::Works),
+            "DIALING_FAILS" => Some(Self::Fails),
+            _ => None,
+        }
+    }
 }
 /// Generated client implementations.
 pub mod peer_client {

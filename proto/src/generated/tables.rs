@@ -1206,6 +1206,8 @@ name: "RaftMessage", doc: "", fields: &[
 Field { name: "body", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
 Field { name: "clock_micros", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Of answers to calls: the answering node's clock, in microseconds since 1970; 0 from a node that does not say." },
 Field { name: "declines_to_lead", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Of answers to calls: the answering node must not lead, because it is fenced off or stopping." },
+Field { name: "sick", number: 4, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Of answers to calls: the answering node is sick, and should lead only if no other node can." },
+Field { name: "dialing", number: 5, kind: Kind::Enumeration(&DIALING), label: Label::Single, choice: None, doc: "Of answers to calls: whether the answering node can dial its leader's client address." },
 Field { name: "traced", number: 10, kind: Kind::Message(&TRACED_ENTRY), label: Label::Repeated, choice: None, doc: "Of log entries: those that belong to traces, for the receiver's own spans. Nothing else depends on it." },
 ] };
 /// `TracedEntry`.
@@ -1233,6 +1235,8 @@ Field { name: "target", number: 3, kind: Kind::Uint64, label: Label::Single, cho
 Field { name: "body", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
 Field { name: "clock_micros", number: 5, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Of heartbeats: the ledger's time as the leader reckons it, in microseconds since 1970; 0 from a leader that does not say." },
 Field { name: "acknowledged", number: 6, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Of heartbeats: the target has acknowledged the entry that the message builds on. A target that lacks it has lost data." },
+Field { name: "dialing", number: 7, kind: Kind::Enumeration(&DIALING), label: Label::Single, choice: None, doc: "Of heartbeats: whether the leader can dial the target's client address." },
+Field { name: "lacks_successor", number: 8, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Of heartbeats: the leader is sick and has no sound successor." },
 ] };
 /// `SnapshotChunk`.
 pub static SNAPSHOT_CHUNK: Message = Message {
@@ -1282,6 +1286,7 @@ Field { name: "member", number: 2, kind: Kind::Bool, label: Label::Single, choic
 Field { name: "leader", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The leader's address for other nodes; empty while it knows none." },
 Field { name: "cosigner_key", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Public keys of its cosignatures and of its receipts." },
 Field { name: "receipt_key", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+Field { name: "storage_key_fingerprint", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "A one-way hash of its storage key; empty from earlier releases." },
 ] };
 /// `NodeAddress`.
 pub static NODE_ADDRESS: Message = Message {
@@ -1296,12 +1301,21 @@ pub static JOIN_REQUEST: Message = Message {
 name: "JoinRequest", doc: "", fields: &[
 Field { name: "ledger", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "node", number: 2, kind: Kind::Message(&NODE_ADDRESS), label: Label::Single, choice: None, doc: "" },
+Field { name: "storage_key_fingerprint", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "A one-way hash of the node's storage key; empty from earlier releases." },
 ] };
 /// `JoinResponse`.
 pub static JOIN_RESPONSE: Message = Message {
 name: "JoinResponse", doc: "", fields: &[
 Field { name: "voter", number: 1, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether the node is a voter now." },
 Field { name: "reason", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Why it is none yet, in words." },
+] };
+/// `Dialing`.
+pub static DIALING: Enumeration = Enumeration {
+name: "Dialing", doc: "The result of one node's probes of another node's client address.", values: &[
+Value { name: "unspecified", number: 0 },
+Value { name: "undecided", number: 1 },
+Value { name: "works", number: 2 },
+Value { name: "fails", number: 3 },
 ] };
 /// `Peer.Append`.
 pub static PEER_APPEND: Method = Method {

@@ -4,7 +4,7 @@ use rocksdb::{ErrorKind, WriteBatch, WriteOptions};
 
 use super::super::columns::{Column, meta};
 use super::super::families::{Family, Split};
-use super::{Db, DbError, Handle, wrap};
+use super::{Db, DbError, Handle};
 use crate::runtime::aside;
 
 /// Copying a batch of this length takes less time than stepping aside for its write.
@@ -85,6 +85,6 @@ impl<'a> Batch<'a> {
         at_once
             .filter(|written| !matches!(written, Err(error) if error.kind() == ErrorKind::Incomplete))
             .unwrap_or_else(|| aside(|| write(self.inner, true)))
-            .map_err(|e| wrap(&self.db.path, e))
+            .map_err(|e| self.db.failed(e))
     }
 }

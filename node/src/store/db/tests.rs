@@ -19,6 +19,32 @@ fn tables(folder: &Path) -> usize {
 }
 
 #[test]
+fn a_corruption_that_a_compaction_meets_is_remembered_and_writes_resume_after_a_restart() {
+    let folder = tempfile::tempdir().unwrap();
+    let put = |db: &Db| {
+        let mut batch = db.batch();
+        batch.put(Column::PayloadKeys, b"key", &[7; 1000])?;
+        batch.write().and_then(|()| db.flush())
+    };
+    let db = Db::open(folder.path(), true).unwrap();
+    put(&db).unwrap();
+    let table = folder.path().join(db.inner.live_files().unwrap()[0].name.trim_start_matches('/'));
+    put(&db).unwrap();
+    let mut bytes = std::fs::read(&table).unwrap();
+    bytes[200] ^= 1;
+    std::fs::write(table, bytes).unwrap();
+    assert_eq!(db.damage(), None);
+    assert!(db.compact(Column::PayloadKeys).and_then(|()| put(&db)).is_err());
+    drop(db);
+
+    let db = Db::open(folder.path(), false).unwrap();
+    assert!(db.damage().unwrap().contains("checksum mismatch"));
+    assert!(db.compact(Column::PayloadKeys).is_err());
+    // More tables than trigger a compaction, or would make writers wait for one.
+    (0..50).for_each(|_| put(&db).unwrap());
+}
+
+#[test]
 fn a_copy_has_nothing_of_what_was_deleted_before() {
     const SECRET: &[u8] = b"the wrapped key of an erased payload";
     let folder = tempfile::tempdir().unwrap();

@@ -6,6 +6,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
+use super::damage::Found;
 use super::disk::{self, digest_file, read_header, remove_folder, write_header};
 use super::receiving::Receiving;
 use super::{SnapshotError, SnapshotFolder, io_error};
@@ -29,6 +30,7 @@ pub struct SnapshotStore {
     making: Mutex<()>,
     /// Locked while something is received: an old and a new leader may both be sending.
     pub(super) receiving: Mutex<Receiving>,
+    pub(super) damage: Found,
 }
 
 /// The folders of finished snapshots in a data folder that no node has open.
@@ -54,7 +56,7 @@ impl SnapshotStore {
             }
         }
         let receiving = Mutex::new(Receiving::below(&root));
-        Ok(SnapshotStore { root, in_use: Mutex::default(), stale: Mutex::default(), making: Mutex::default(), receiving })
+        Ok(SnapshotStore { root, in_use: Mutex::default(), stale: Mutex::default(), making: Mutex::default(), receiving, damage: Found::default() })
     }
 
     fn in_use(&self) -> MutexGuard<'_, InUse> {
@@ -125,7 +127,7 @@ impl SnapshotStore {
         if let Some(kept) = disk::header_of(&path).filter(|kept| stays && of_same_content(kept, &header)) {
             // It may be on its way to somebody.
             remove_folder(made)?;
-            return Ok(hold(&mut in_use, path, kept));
+            return Ok(hold(&mut in_use, path, kept, &self.damage));
         }
         // Moved aside first, so that a crash never leaves a header without its tables. Raft builds a missing snapshot when it starts.
         let replaced = self.root.join("replaced.making");
@@ -137,7 +139,7 @@ impl SnapshotStore {
         files::sync_folder_of(&path).map_err(io_error(&path))?;
         remove_folder(&replaced)?;
         self.stale().remove(&path);
-        Ok(hold(&mut in_use, path, header))
+        Ok(hold(&mut in_use, path, header, &self.damage))
     }
 
     /// The complete snapshot with just this header.
@@ -145,7 +147,7 @@ impl SnapshotStore {
         let mut in_use = self.in_use();
         let path = self.root.join(disk::name_of(header.meta.last_log_id.as_ref()));
         let found = disk::header_of(&path).filter(|kept| kept == header);
-        Ok(found.map(|kept| hold(&mut in_use, path, kept)))
+        Ok(found.map(|kept| hold(&mut in_use, path, kept, &self.damage)))
     }
 
     /// The newest complete snapshot. It stays as long as the answer is held.
@@ -153,7 +155,7 @@ impl SnapshotStore {
         let mut in_use = self.in_use();
         let Some(path) = disk::complete(&self.root)?.pop() else { return Ok(None) };
         let header = read_header(&path)?;
-        Ok(Some(hold(&mut in_use, path, header)))
+        Ok(Some(hold(&mut in_use, path, header, &self.damage)))
     }
 
     /// Removes what a newer snapshot has made superfluous, but for what is being sent.
@@ -180,10 +182,10 @@ impl SnapshotStore {
     }
 }
 
-fn hold(in_use: &mut InUse, path: PathBuf, header: SnapshotHeader) -> SnapshotFolder {
+fn hold(in_use: &mut InUse, path: PathBuf, header: SnapshotHeader, damage: &Found) -> SnapshotFolder {
     let users = in_use.get(&path).and_then(Weak::upgrade).unwrap_or_default();
     in_use.insert(path.clone(), Arc::downgrade(&users));
-    SnapshotFolder { path, header, _in_use: users }
+    SnapshotFolder { path, header, _in_use: users, damage: damage.clone() }
 }
 
 /// Whether two snapshots come to the same, whatever files they consist of.

@@ -5,6 +5,7 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
 
 use assent_proto::v1::SnapshotChunk;
+use sha2::{Digest, Sha256};
 use tokio::sync::mpsc;
 
 use super::disk::is_table;
@@ -49,7 +50,10 @@ impl SnapshotFolder {
                     continue;
                 }
                 let number = u32::try_from(index).unwrap_or(u32::MAX);
-                if let Err(error) = send_file(&snapshot.path.join(&file.name), number, offset, piece_bytes, &sender) {
+                let sent = send_file(&snapshot.path.join(&file.name), number, offset, piece_bytes, &sender);
+                // A receiver discards a damaged file, so it is sent whole the next time.
+                let checked = sent.and_then(|digest| if offset == 0 { snapshot.compare(file, digest) } else { Ok(()) });
+                if let Err(error) = checked {
                     tracing::warn!(file = file.name, %error, "snapshot transfer ended early");
                     return;
                 }
@@ -59,21 +63,24 @@ impl SnapshotFolder {
     }
 }
 
+/// Returns the SHA-256 of the bytes sent.
 fn send_file(
     path: &Path,
     number: u32,
     mut offset: u64,
     piece_bytes: usize,
     sender: &mpsc::Sender<SnapshotChunk>,
-) -> io::Result<()> {
+) -> io::Result<[u8; 32]> {
+    let mut hasher = Sha256::new();
     let mut file = File::open(path)?;
     file.seek(SeekFrom::Start(offset))?;
     loop {
         let mut data = Vec::with_capacity(piece_bytes);
         let read = Read::by_ref(&mut file).take(piece_bytes as u64).read_to_end(&mut data)?;
         if read == 0 {
-            return Ok(());
+            return Ok(hasher.finalize().into());
         }
+        hasher.update(&data);
         if sender.blocking_send(chunk(number, offset, data)).is_err() {
             return Err(io::Error::other("the receiver went away"));
         }
