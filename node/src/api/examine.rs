@@ -94,7 +94,8 @@ impl Api {
 
     /// Whether this node hears from the others. A follower hears from its leader only, which the service's readiness covers.
     fn others(&self) -> Vec<Finding> {
-        if !self.node.is_leader() {
+        // A former leader whose disk hangs still takes itself for the leader, and would blame the others.
+        if !self.node.is_leader() || self.node.sickness().is_disk_suspect() {
             return Vec::new();
         }
         let (peers, lately) = (self.node.network().peers(), self.node.config().raft.lately());
