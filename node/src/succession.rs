@@ -69,7 +69,9 @@ impl Node {
     pub async fn choose_successor(&self, asked: Option<NodeId>) -> Result<u64, NoSuccessor> {
         match self.choose_among(asked, false).await {
             // A sick leader serves more than one that must not lead. After a node has stopped, the others elect one anyway.
-            Err(NoSuccessor::Nobody) if self.declines_to_lead() && !self.leaving() => self.choose_among(None, true).await,
+            Err(NoSuccessor::Nobody) if self.declines_to_lead() && !self.leaving() => {
+                self.choose_among(None, true).await
+            }
             chosen => chosen,
         }
     }

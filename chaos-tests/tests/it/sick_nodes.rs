@@ -272,9 +272,11 @@ fn lose_with_key(real: &mut RealCluster, from: &str, to: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_with_another_storage_key_cannot_join() {
-    let mut spec = ClusterSpec::new(std::env::temp_dir().join(format!("assent-chaos-other-key-{}", std::process::id())));
+    let mut spec =
+        ClusterSpec::new(std::env::temp_dir().join(format!("assent-chaos-other-key-{}", std::process::id())));
     spec.forms_itself = true;
-    let mut real = RealCluster::settled(Cluster::create(spec.clone(), Binaries::find().unwrap()).await.unwrap(), spec.dir).await;
+    let mut real =
+        RealCluster::settled(Cluster::create(spec.clone(), Binaries::find().unwrap()).await.unwrap(), spec.dir).await;
     lose_with_key(&mut real, "storage.key", "other.key");
     real.cluster.start(2).unwrap();
     health_is(&real, 2, false, "keys.storage must be the same").await;

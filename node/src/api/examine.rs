@@ -59,7 +59,8 @@ impl Api {
         let hangs = format!("a write to {} does not finish: check the disk or its volume", data_dir.display());
         // Each attempt on a disk that hangs would block one more thread.
         if !self.node.sickness().is_disk_suspect()
-            && let Ok(found) = tokio::time::timeout(DISK_WAIT, tokio::task::spawn_blocking(move || disk(&data_dir))).await
+            && let Ok(found) =
+                tokio::time::timeout(DISK_WAIT, tokio::task::spawn_blocking(move || disk(&data_dir))).await
         {
             return found.map_err(|error| ApiError::internal(error.to_string()));
         }
@@ -104,7 +105,8 @@ impl Api {
             let (name, at) = (format!("{} ({})", member.name, NodeId(id)), member.peer_address);
             match peers.answered_within(id, lately) {
                 true if self.node.network().reach().dialing(id) == Dialing::Fails => {
-                    let found = format!("{name} is unreachable at {}: check the firewall and DNS", member.client_address);
+                    let found =
+                        format!("{name} is unreachable at {}: check the firewall and DNS", member.client_address);
                     finding("other nodes", false, found)
                 }
                 true => finding("other nodes", true, format!("{name} answers")),

@@ -133,7 +133,9 @@ pub(super) async fn probe(node: Arc<Node>) {
         tokio::time::sleep(PROBE_EVERY).await;
         let targets: Vec<_> = match node.is_leader() {
             true => node.members().into_iter().filter(|(id, _)| peers.answered_within(*id, lately)).collect(),
-            false => node.leader().filter(|_| peers.led_within(lately)).map(|(id, at)| (id.0, at)).into_iter().collect(),
+            false => {
+                node.leader().filter(|_| peers.led_within(lately)).map(|(id, at)| (id.0, at)).into_iter().collect()
+            }
         };
         let probes = targets.into_iter().filter(|(id, _)| *id != node.id().0).map(|(id, member)| async move {
             (id, tokio::time::timeout(lately.max(PROBE_EVERY), dial(dialer, &member.client_address)).await == Ok(true))
