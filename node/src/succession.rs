@@ -68,8 +68,8 @@ impl Node {
     /// stops all writes until the next election.
     pub async fn choose_successor(&self, asked: Option<NodeId>) -> Result<u64, NoSuccessor> {
         match self.choose_among(asked, false).await {
-            // A sick leader serves more than one that must not lead. After a node has stopped, the others elect one anyway.
-            Err(NoSuccessor::Nobody) if self.declines_to_lead() && !self.leaving() => {
+            // A sick leader serves more than one that cannot write. After a node has stopped, the others elect one anyway.
+            Err(NoSuccessor::Nobody) if (self.declines_to_lead() || self.is_sick_and_held()) && !self.leaving() => {
                 self.choose_among(None, true).await
             }
             chosen => chosen,

@@ -167,7 +167,10 @@ async fn restart_rotten(real: &mut RealCluster, node: usize) {
 
 async fn read_entries(real: &RealCluster, node: usize) {
     let endpoint = real.cluster.node(node).unwrap().endpoint();
+    let (client, id) = (real.cluster.client().unwrap(), real.cluster.node(node).unwrap().id.to_string());
     until("a read meets the corruption", async || {
+        // The command line reads from the leader.
+        let _ = client.transfer_leader(id.clone(), Deadline::after(CALL_MAX)).await;
         assent(real, &["--endpoint", &endpoint, "--deadline", "3", "entries"]).await;
         sick(real, node, "data_corrupt") == 1
     })
@@ -248,7 +251,7 @@ async fn a_leader_that_its_followers_cannot_dial_steps_aside_and_recovers() {
     health_is(&real, 0, false, "cannot dial it").await;
     leads_one_of(&real, &[1, 2]).await;
     assert_eq!([0, 1, 2].map(|node| sick(&real, node, "unreachable")), [1, 0, 0]);
-    doctor_names(&real, "(unreachable)").await;
+    doctor_names(&real, "is unreachable at").await;
     node_0_is_refused_as_successor(&real).await;
 
     move_to(&node.endpoint()).await;

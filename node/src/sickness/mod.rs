@@ -116,6 +116,11 @@ impl Node {
         self.network().reach().leader_lacks_successor(self.config().raft.lately())
     }
 
+    /// Whether this node is sick and takes no entries, as when corruption keeps it from comparing the ledger with the anchors.
+    pub(crate) fn is_sick_and_held(&self) -> bool {
+        self.sickness().is_sick() && self.gate().held().is_some()
+    }
+
     /// Whether another voter is sound and could win an election.
     fn has_sound_successor(&self) -> bool {
         let (peers, reach, voters) = (self.network().peers(), self.network().reach(), self.voters());
@@ -197,7 +202,8 @@ async fn step_aside(node: Arc<Node>) {
     loop {
         sleep(TICK).await;
         let since = last.map_or(Duration::MAX, |at| at.elapsed());
-        if since >= backoff && node.sickness().is_sick() && node.leads_a_quorum() && node.has_sound_successor() {
+        let should_go = node.is_sick_and_held() || (node.sickness().is_sick() && node.has_sound_successor());
+        if since >= backoff && should_go && node.leads_a_quorum() {
             backoff = if since > 2 * BACKOFF_MAX { BACKOFF_MIN } else { BACKOFF_MAX.min(2 * backoff) };
             last = Some(Instant::now());
             tracing::warn!("this node is sick and hands over the leadership");
