@@ -39,7 +39,8 @@ async fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
 /// Waits until every node has noticed the latest erasure, and then until every node reports it as purged.
 async fn purged(cluster: &Cluster) {
     for (pending, what) in [(1, "an erasure to be noticed"), (0, "an erasure to be purged")] {
-        let reports = || cluster.nodes().iter().all(|node| metric(node.ports.http, "assent_erasure_pending") == pending);
+        let reports =
+            || cluster.nodes().iter().all(|node| metric(node.ports.http, "assent_erasure_pending") == pending);
         eventually(what, reports).await;
     }
 }
@@ -51,15 +52,16 @@ async fn no_file_holds_payload_text_in_the_clear() {
     let mut play = play(&real.cluster, &door);
     writes::policy(&mut play).await;
     writes::everything(&mut play).await;
-    let size = real.cluster.info(0).await.unwrap().size;
-    real.cluster.wait_anchored(size).await.unwrap();
+    let last = play.ruled("Ledger.Evaluate", "agents", with_id(call("crm.read", json!({"n": 1}))), "allow").await;
+    real.cluster.wait_anchored(last["seq"].as_u64().unwrap() + 1).await.unwrap();
     real.cluster.stop_all().await.unwrap();
     assert_eq!(in_the_clear(&real), NOWHERE);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn erased_text_leaves_every_file_of_an_upgraded_cluster() {
-    let mut real = RealCluster::create("erased-text", |spec| (spec.kernel_version, spec.seal_seconds) = (Some(11), 1)).await;
+    let mut real =
+        RealCluster::create("erased-text", |spec| (spec.kernel_version, spec.seal_seconds) = (Some(11), 1)).await;
     let old_call = {
         let door = door(&real.cluster).await;
         let mut play = play(&real.cluster, &door);

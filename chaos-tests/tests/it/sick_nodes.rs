@@ -146,11 +146,11 @@ fn rot(database: &Path) {
 async fn with_tables(name: &str) -> RealCluster {
     let mut real = RealCluster::create(name, |spec| {
         often_sealed(spec);
-        (spec.snapshot_entries, spec.keep_entries) = (Some(50), Some(0));
+        (spec.snapshot_entries, spec.keep_entries) = (Some(100), Some(0));
     })
     .await;
     let load = real.load(1);
-    load.more(70).await;
+    load.more(130).await;
     let size = load.stop().await;
     real.cluster.wait_anchored(size).await.unwrap();
     until("there are snapshots", async || (0..3).all(|node| real.log_of(node).contains("snapshot made"))).await;

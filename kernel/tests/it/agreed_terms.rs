@@ -185,6 +185,7 @@ fn an_erasure_removes_the_waiting_call_at_once() {
     // The call waits, was changed by an approver, or is approved and not used yet.
     for (modifies, approvers) in [(false, &[][..]), (true, &[]), (false, &["alice", "bob"])] {
         let mut world = world(rules);
+        crate::version_12::activate_version(&mut world, 12);
         let approval = waits(&mut world, r#"{"amount":7}"#);
         let mut payloads = vec![payload(&world, INPUT_ROLE)];
         if modifies {

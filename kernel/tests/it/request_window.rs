@@ -82,7 +82,10 @@ fn a_full_window_refuses_only_the_tenant_with_the_most_ids() {
     assert_eq!(world.refused(of("acme"), mail()), Refusal::TooManyRequests);
     world.clock += 7 * 60 * SECOND;
     assert!(is_decided(&world.send(of("acme"), mail())));
-    assert_eq!(window(&world).count, 1);
+    // The flood's minute is forgotten only when the window overflows again.
+    let room = REQUESTS_MAX - window(&world).count;
+    (0..=room).for_each(|_| assert!(is_decided(&world.send(of("zeta"), mail()))));
+    assert_eq!(window(&world).count, room + 2);
     assert!(!world.state.records().any(|(key, _)| matches!(key, StateKey::RequestShares(_))));
 }
 

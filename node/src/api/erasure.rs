@@ -23,6 +23,10 @@ impl Api {
             return Ok(());
         }
         let what = format!("is {seq}, but tenant {tenant} has no entry there with payload {commitment}");
-        Err(convert::wrong("seq", what, "the position of the entry that holds the payload; `assent show SEQ` lists an entry's payloads"))
+        Err(convert::wrong(
+            "seq",
+            what,
+            "the position of the entry that holds the payload; `assent show SEQ` lists an entry's payloads",
+        ))
     }
 }

@@ -35,11 +35,13 @@ impl Remains<'_> {
 
     /// Adds to a plan that found the newest copy sound. `applied` is the index of the leader's last applied entry.
     pub fn amend(&self, plan: Plan, now: Time, applied: u64) -> Plan {
-        let (Plan::Delete { copies, pieces }, Some((newest, older))) = (&plan, self.inventory.copies.split_last()) else {
+        let (Plan::Delete { copies, pieces }, Some((newest, older))) = (&plan, self.inventory.copies.split_last())
+        else {
             return plan;
         };
         let has_age = |copy: &CopyState, batches| copy.time.is_none_or(|time| self.batches_after(time, batches) <= now);
-        let expired = older.iter().filter(|copy| !copies.contains(&copy.index) && !self.is_clean(copy) && has_age(copy, 2));
+        let expired =
+            older.iter().filter(|copy| !copies.contains(&copy.index) && !self.is_clean(copy) && has_age(copy, 2));
         // The next plan deletes the log that these copies needed.
         let copies: Vec<u64> = copies.iter().copied().chain(expired.map(|copy| copy.index)).collect();
         // Deleting comes first: under constant erasures another copy is always due.
@@ -55,7 +57,8 @@ impl Remains<'_> {
     pub fn clean_to(&self) -> Option<Time> {
         let Inventory { copies, pieces, damaged_pieces, .. } = self.inventory;
         let oldest = copies.first()?;
-        if self.has_unused_parts || !damaged_pieces.is_empty() || pieces.iter().any(|piece| piece.last <= oldest.index) {
+        if self.has_unused_parts || !damaged_pieces.is_empty() || pieces.iter().any(|piece| piece.last <= oldest.index)
+        {
             return None;
         }
         if copies.iter().all(|copy| self.is_clean(copy)) {
@@ -88,8 +91,10 @@ mod tests {
             }
             erasures.extend(erases(minute).then_some(Erasure { index: applied, time: now }));
             let Some(&erasure) = erasures.last() else { continue };
-            let remains = Remains { inventory: &inventory, has_unused_parts: false, erasure, batch: Duration::from_secs(900) };
-            let first = inventory.pieces.first().map_or(u64::MAX, |piece| piece.first - 1).min(inventory.copies[0].index);
+            let remains =
+                Remains { inventory: &inventory, has_unused_parts: false, erasure, batch: Duration::from_secs(900) };
+            let first =
+                inventory.pieces.first().map_or(u64::MAX, |piece| piece.first - 1).min(inventory.copies[0].index);
             for held in erasures.iter().filter(|erasure| erasure.index > first) {
                 longest = longest.max(minute - held.time.0 / MINUTE);
                 assert!(remains.clean_to() < Some(held.time));

@@ -111,7 +111,13 @@ impl Upkeep {
     }
 
     /// Amends the plan for the last erasure, and reports how far erased data has left the backup.
-    async fn with_erasure(&mut self, node: &Node, vault: &Vault, report: &Report, plan: Plan) -> Result<Plan, BackupError> {
+    async fn with_erasure(
+        &mut self,
+        node: &Node,
+        vault: &Vault,
+        report: &Report,
+        plan: Plan,
+    ) -> Result<Plan, BackupError> {
         let store = node.store().clone();
         let last = tokio::task::spawn_blocking(move || store.last_erasure()).await.map_err(io::Error::other)??;
         let Some(erasure) = last else { return Ok(plan) };

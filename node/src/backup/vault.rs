@@ -177,7 +177,9 @@ impl Vault {
         let unfinished = self.names(directory, |name| name.contains('#').then(|| name.to_owned())).await?;
         for name in unfinished.iter().filter(|name| name.split('#').next().is_some_and(&selects)) {
             let (_operation, path) = (self.begin("deleting", directory), self.root.join(directory).join(name));
-            tokio::task::spawn_blocking(move || unless_missing(std::fs::remove_file(path))).await.map_err(io::Error::other)??;
+            tokio::task::spawn_blocking(move || unless_missing(std::fs::remove_file(path)))
+                .await
+                .map_err(io::Error::other)??;
         }
         Ok(())
     }

@@ -72,11 +72,14 @@ impl ErasureStatus {
         let (inner, minutes) = (self.inner(), self.within.as_secs() / 60);
         let is_late = |since: Instant| since.elapsed() > self.within;
         if inner.files_since.is_some_and(is_late) {
-            let why = inner.failure.as_deref().unwrap_or("the purge is slow; check the disk or raise erasure.within_minutes");
+            let why =
+                inner.failure.as_deref().unwrap_or("the purge is slow; check the disk or raise erasure.within_minutes");
             return Some(format!("erased data is still in this node's files after {minutes} min: {why}"));
         }
         let late = inner.backup_since.filter(|(_, since)| is_late(*since));
-        late.map(|_| format!("erased data is still in the backup after {minutes} min: check that new copies get written"))
+        late.map(|_| {
+            format!("erased data is still in the backup after {minutes} min: check that new copies get written")
+        })
     }
 }
 

@@ -191,7 +191,11 @@ impl Db {
     }
 
     /// A stretch is looked at only when the one before it has ended: its first row may lie behind many deleted ones.
-    fn rows(&self, column: Column, stretches: Vec<Stretch>) -> Result<impl Iterator<Item = Result<Row, DbError>>, DbError> {
+    fn rows(
+        &self,
+        column: Column,
+        stretches: Vec<Stretch>,
+    ) -> Result<impl Iterator<Item = Result<Row, DbError>>, DbError> {
         let handles = stretches.iter().map(|stretch| self.handle(stretch.family)).collect::<Result<Vec<_>, _>>()?;
         let rows = stretches.into_iter().zip(handles).flat_map(|(stretch, family)| {
             let mut options = ReadOptions::default();
@@ -260,7 +264,8 @@ impl Db {
         for family in self.handles_of(column)? {
             self.inner.compact_range_cf_opt(&family, None::<&[u8]>, None::<&[u8]>, &whole);
         }
-        // RocksDB's C API drops the status of a manual compaction.
+        // RocksDB's C API drops the status of a manual compaction. The next write returns it, if it was fatal.
+        self.batch().write()?;
         match self.tables(column)?.intersection(&old).next() {
             Some(table) => Err(self.error(format!("{} was not compacted; see LOG beside it", table.display()))),
             None => Ok(old.into_iter().collect()),

@@ -49,7 +49,8 @@ impl Search<'_> {
     }
 
     fn is_in_row(&self, (key, value): &tables::Row) -> bool {
-        let is_wrapped_key = value.len() >= WRAPPED_KEY_BYTES && self.payloads.iter().any(|one| one.as_bytes() == &key[..]);
+        let is_wrapped_key =
+            value.len() >= WRAPPED_KEY_BYTES && self.payloads.iter().any(|one| one.as_bytes() == &key[..]);
         let decrypted = || self.decrypt(b"assent state record key/1\n", key, value).unwrap_or_default();
         is_wrapped_key || [key, value, &decrypted()].into_iter().any(|bytes| self.has_text(bytes))
     }
@@ -66,7 +67,8 @@ impl Search<'_> {
         let Some(key) = self.storage_key.filter(|_| segment.starts_with(b"ASRLOG/1")) else { return Vec::new() };
         let cipher = Cipher::new(&sha256(&[b"assent raft log key/1\n", &key, &segment[24..56]]).0);
         let frame = |offset: usize| {
-            let (header, rest) = segment.get(offset..).filter(|frame| frame.starts_with(b"ARLF"))?.split_at_checked(40)?;
+            let (header, rest) =
+                segment.get(offset..).filter(|frame| frame.starts_with(b"ARLF"))?.split_at_checked(40)?;
             let length = u32::from_be_bytes(header[8..12].try_into().unwrap()) as usize;
             let (body, rest) = rest.split_at_checked(length.next_multiple_of(8))?;
             let (mut body, nonce) = (body.to_vec(), [&[0; 4], &header[20..28]].concat());

@@ -39,8 +39,11 @@ pub async fn policy(play: &mut Play<'_>) {
     let offered = play.ok("Admin.OfferBundle", "admin", json!({"tenant": play.own(), "source": source})).await;
     let active = json!({"tenant": play.own(), "environment": "prod", "bundle_hash": offered["bundle_hash"]});
     play.ok("Admin.ActivateBundle", "admin", active).await;
-    let source = format!("# {IN_FORCE}\nrules: [{{id: stop, match: {{tool: crm.read, parameters: {{n: {{in: [99]}}}}}}, decision: deny}}]\n");
-    play.ok("Control.SetRuntimeRules", "admin", json!({"tenant": play.own(), "environment": "prod", "source": source})).await;
+    let source = format!(
+        "# {IN_FORCE}\nrules: [{{id: stop, match: {{tool: crm.read, parameters: {{n: {{in: [99]}}}}}}, decision: deny}}]\n"
+    );
+    play.ok("Control.SetRuntimeRules", "admin", json!({"tenant": play.own(), "environment": "prod", "source": source}))
+        .await;
 }
 
 /// Leaves a call waiting; returns its approval.
@@ -56,9 +59,11 @@ pub async fn everything(play: &mut Play<'_>) {
     let act = |namespace: &str| json!({"environment": "prod", "namespace": namespace, "subject": "agent-1"});
     let write = json!({"act": act("notes"), "key": "k", "value": {"a": MARKER}, "ttl_seconds": 3600});
     play.ruled("Memory.Write", "agents", write, "allow").await;
-    let query = play.ruled("Memory.Read", "agents", json!({"act": act("kb"), "query": {"text": MARKER}}), "allow").await;
+    let query =
+        play.ruled("Memory.Read", "agents", json!({"act": act("kb"), "query": {"text": MARKER}}), "allow").await;
     let items = json!([{"id": MARKER, "classification": "internal"}]);
-    play.ok("Memory.Release", "agents", json!({"act": act("kb"), "query_decision": query["event_id"], "items": items})).await;
+    play.ok("Memory.Release", "agents", json!({"act": act("kb"), "query_decision": query["event_id"], "items": items}))
+        .await;
     play.ok("Admin.OpenRun", "agents", json!({"run_id": "run-1", "subject": "agent-1"})).await;
     let step = json!({"run_id": "run-1", "subject": "agent-1", "kind": "final-output", "content": {"text": MARKER}});
     play.ok("Runs.RecordStep", "agents", step).await;
@@ -70,14 +75,16 @@ pub async fn everything(play: &mut Play<'_>) {
     let register = json!({"tenant": play.own(), "subject": "agent-1", "key_id": "k1", "public_key": public_key});
     play.ok("Messages.RegisterKey", "admin", register).await;
     play.ruled("Messages.Record", "agents", play.message(&key, json!({"text": MARKER})), "allow").await;
-    let switch = json!({"tenant": play.own(), "target": "tool", "name": "other", "engaged": true, "justification": MARKER});
+    let switch =
+        json!({"tenant": play.own(), "target": "tool", "name": "other", "engaged": true, "justification": MARKER});
     play.ok("Control.SetKillSwitch", "admin", switch).await;
 }
 
 async fn calls(play: &mut Play<'_>) {
     waiting_call(play, "waits").await;
     let approval = waiting_call(play, "modified").await;
-    let modify = json!({"approval_id": approval, "action": "modify", "inputs": {"to": MARKER}, "justification": MARKER});
+    let modify =
+        json!({"approval_id": approval, "action": "modify", "inputs": {"to": MARKER}, "justification": MARKER});
     play.ok("Approvals.Resolve", "approver", modify).await;
     play.ruled("Ledger.Evaluate", "agents", with_id(call("crm.draft", json!({"text": MARKER}))), "compute").await;
     let mut asked = with_id(call("crm.note", json!({"note": MARKER, "to": IN_FORCE})));

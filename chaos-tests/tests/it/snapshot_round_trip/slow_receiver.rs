@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use assent_chaos_tests::support::lone_store::STORAGE_KEY;
 use assent_kernel::state::StateKey;
 use assent_node::store::columns::Column;
 use assent_node::store::db::Db;
-use assent_chaos_tests::support::lone_store::STORAGE_KEY;
 use assent_node::store::secrets::StorageKey;
 use assent_node::store::snapshot::check;
 
@@ -190,7 +190,11 @@ async fn a_snapshot_made_under_load_is_what_its_header_says() {
     for _ in 0..15 {
         let store = sender.clone();
         let snapshot = tokio::task::spawn_blocking(move || store.build_snapshot()).await.unwrap().unwrap();
-        check(&snapshot.header, &Db::open_read_only(&snapshot.path).unwrap().with_key(&StorageKey::new(STORAGE_KEY.into()))).unwrap();
+        check(
+            &snapshot.header,
+            &Db::open_read_only(&snapshot.path).unwrap().with_key(&StorageKey::new(STORAGE_KEY.into())),
+        )
+        .unwrap();
         sizes.insert(snapshot.header.size);
     }
     stop.store(true, Ordering::Release);

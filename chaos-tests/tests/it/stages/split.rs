@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
+use assent_chaos_tests::support::lone_store::STORAGE_KEY;
 use assent_kernel::command::RequestId;
 use assent_kernel::state::{Record, StateKey};
 use assent_node::store::columns::Column;
-use assent_chaos_tests::support::lone_store::STORAGE_KEY;
 use assent_node::store::secrets::StorageKey;
 use assent_node::store::snapshot::check;
 
@@ -97,7 +97,11 @@ async fn requests_and_decisions_of_both_sides_are_found_and_forgotten() {
 
     // The rest goes on in a store that has only a snapshot of this.
     let (snapshot, elsewhere) = (store.build_snapshot().unwrap(), tempfile::tempdir().unwrap());
-    check(&snapshot.header, &Db::open_read_only(&snapshot.path).unwrap().with_key(&StorageKey::new(STORAGE_KEY.into()))).unwrap();
+    check(
+        &snapshot.header,
+        &Db::open_read_only(&snapshot.path).unwrap().with_key(&StorageKey::new(STORAGE_KEY.into())),
+    )
+    .unwrap();
     let store = open_store(elsewhere.path());
     store.install_snapshot(&snapshot).unwrap();
     let known = [early, before, beside, next];

@@ -4,8 +4,9 @@ use assent_kernel::event::Obligation;
 use assent_kernel::reason::ReasonCode;
 use assent_kernel::state::keys::{
     ApprovalRecord, ApprovalStatus, ApprovedDecisionRecord, DecidedRecord, DecisionStatusRecord, DecisionTerms,
-    EffectKeyRecord, LeaseConstraints, LeaseIndexRecord, LeaseRecord, OutstandingRecord, PendingCall, PendingPayloadRecord, RedeemedRecord,
-    ReplacedDecision, RequestRecord, RuledRecord, RunMode, StandingApprovalRecord, Vote,
+    EffectKeyRecord, LeaseConstraints, LeaseIndexRecord, LeaseRecord, OutstandingRecord, PendingCall,
+    PendingPayloadRecord, RedeemedRecord, ReplacedDecision, RequestRecord, RuledRecord, RunMode,
+    StandingApprovalRecord, Vote,
 };
 use assent_kernel::state::{Record, StateKey};
 use assent_kernel::verdict::Verdict;

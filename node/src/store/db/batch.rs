@@ -42,7 +42,8 @@ impl<'a> Batch<'a> {
     /// Sets a record of the state, encrypted.
     pub(in crate::store) fn put_encrypted(&mut self, key: &[u8], record: &[u8]) -> Result<(), DbError> {
         let row = self.db.cipher.as_ref().and_then(|cipher| cipher.encrypt(key, record));
-        let row = row.ok_or_else(|| self.db.error("a record cannot be encrypted without the storage key".to_owned()))?;
+        let row =
+            row.ok_or_else(|| self.db.error("a record cannot be encrypted without the storage key".to_owned()))?;
         self.put(Column::State, key, &row)
     }
 

@@ -34,7 +34,7 @@ fn a_corruption_that_a_compaction_meets_is_remembered_and_writes_resume_after_a_
     bytes[200] ^= 1;
     std::fs::write(table, bytes).unwrap();
     assert_eq!(db.damage(), None);
-    assert!(db.compact(Column::PayloadKeys).and_then(|()| put(&db)).is_err());
+    assert!(db.compact(Column::PayloadKeys).is_err());
     drop(db);
 
     let db = Db::open(folder.path(), false).unwrap();

@@ -56,7 +56,14 @@ impl SnapshotStore {
             }
         }
         let receiving = Mutex::new(Receiving::below(&root));
-        Ok(SnapshotStore { root, in_use: Mutex::default(), stale: Mutex::default(), making: Mutex::default(), receiving, damage: Found::default() })
+        Ok(SnapshotStore {
+            root,
+            in_use: Mutex::default(),
+            stale: Mutex::default(),
+            making: Mutex::default(),
+            receiving,
+            damage: Found::default(),
+        })
     }
 
     fn in_use(&self) -> MutexGuard<'_, InUse> {
