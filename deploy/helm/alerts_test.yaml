@@ -132,3 +132,14 @@ tests:
         eval_time: 90m
         exp_samples:
           - {labels: '{alertname="AssentDiskFilling", instance="a"}', value: 1}
+
+  - name: AssentBackupBroken fires for the affected node only
+    interval: 1m
+    input_series:
+      - {series: 'assent_backup_broken{job="fleet", instance="a"}', values: 1x30}
+      - {series: 'assent_backup_broken{job="fleet", instance="b"}', values: 0x30}
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"}) by (alertname, instance)
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="AssentBackupBroken", instance="a"}', value: 1}

@@ -154,6 +154,16 @@ groups:
             What it lacks would be lost with the nodes. Make the folder of `backup.directory` writable on all nodes; the log of the leader says
             what is wrong with it.
 
+      - alert: AssentBackupBroken
+        expr: assent_backup_broken == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The backup of {{ $labels.job }} has a missing or damaged copy.
+          description: >-
+            The leader has not managed to replace it, and a restore may fail. Check the backup's storage and the leader's log.
+
       - alert: AssentCertificateEnds
         # cert-manager renews a month before the end: what is left with two weeks is not being renewed.
         expr: assent_certificate_ends_timestamp_seconds - time() < 14 * 86400
