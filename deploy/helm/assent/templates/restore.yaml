@@ -36,7 +36,7 @@ metadata:
   labels:
     {{- include "assent.labels" . | nindent 4 }}
 spec:
-  # Each attempt makes another node identity, so there must be only one log to take the lineage from.
+  # A failure needs an operator, and there must be only one log to take the lineage from.
   backoffLimit: 0
   template:
     metadata:
