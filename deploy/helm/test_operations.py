@@ -66,6 +66,11 @@ class Restore(unittest.TestCase):
         self.assertIn("--from=/restore/ledger", job["containers"][0]["args"])
         self.assertEqual(job["containers"][0]["env"], [{"name": "POD_NAME", "value": "fleet-1"}])
 
+    def test_a_loss_is_accepted_only_on_request(self) -> None:
+        for accept in (False, True):
+            job = pod(merged(merged(ALL, RESTORE), {"restore": {"acceptLoss": accept}}), "Job", "fleet-restore")
+            self.assertEqual("--accept-loss" in job["containers"][0]["args"], accept)
+
     def test_the_job_reaches_the_bucket(self) -> None:
         policy = one(render(merged(BUCKET, RESTORE)), "NetworkPolicy", "fleet-restore")
         self.assertEqual(policy["spec"]["egress"][1:], egress(BUCKET))
@@ -95,6 +100,10 @@ class Nodes(unittest.TestCase):
         config = one(render(ALL), "ConfigMap")["data"]["assentd.toml"]
         self.assertEqual(config.count("[backup]"), 1)
         self.assertIn('[backup]\ndirectory = "/backups"\ncopy_hours = 6\n', config)
+
+    def test_the_erasure_time_can_be_set(self) -> None:
+        manifests = render(merged(NEEDED, {"settings": {"erasure": {"within_minutes": 30}}}))
+        self.assertIn("[erasure]\nwithin_minutes = 30\n", one(manifests, "ConfigMap")["data"]["assentd.toml"])
 
     def test_the_claim_template_is_as_the_api_server_stores_it(self) -> None:
         [claim] = one(render(NEEDED), "StatefulSet")["spec"]["volumeClaimTemplates"]

@@ -85,8 +85,11 @@ restore:
   fromClaim: ""
   # The number of the pod that gets the restored ledger.
   node: 0
+  # Restores what a damaged backup still has, although later entries are lost: `assentd restore --accept-loss`.
+  acceptLoss: false
 
 # More of the node's configuration, by its tables, such as {limits: {connections_max: 8192}, raft: {election_ms_min: 1000}}.
+# {erasure: {within_minutes: 60}} is the time within which erased text leaves all files and the backup.
 settings: {}
 
 # What is logged, such as debug or info,assent_node::seal=debug. Default: what an operator needs.

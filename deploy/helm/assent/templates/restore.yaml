@@ -64,6 +64,9 @@ spec:
             - --from={{ empty $restore.fromClaim | ternary "/backups" "/restore/ledger" }}
             - --out=/data/restored
             - --print-lineage
+            {{- if $restore.acceptLoss }}
+            - --accept-loss
+            {{- end }}
             {{- end }}
           env:
             - name: POD_NAME
