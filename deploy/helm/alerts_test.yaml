@@ -143,3 +143,38 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{alertname="AssentBackupBroken", instance="a"}', value: 1}
+
+  - name: AssentDiskLow fires for the affected node only
+    interval: 1m
+    input_series:
+      - {series: 'assent_disk_free_bytes{job="fleet", instance="a"}', values: 10x30}
+      - {series: 'assent_disk_total_bytes{job="fleet", instance="a"}', values: 100x30}
+      - {series: 'assent_disk_free_bytes{job="fleet", instance="b"}', values: 20x30}
+      - {series: 'assent_disk_total_bytes{job="fleet", instance="b"}', values: 100x30}
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"}) by (alertname, instance)
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="AssentDiskLow", instance="a"}', value: 1}
+
+  - name: AssentNodeSick fires for the affected node only
+    interval: 1m
+    input_series:
+      - {series: 'assent_sick{job="fleet", instance="a", cause="disk_stalled"}', values: 1x30}
+      - {series: 'assent_sick{job="fleet", instance="b", cause="unreachable"}', values: 0x30}
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"}) by (alertname, instance)
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="AssentNodeSick", instance="a"}', value: 1}
+
+  - name: AssentErasureOverdue fires for the affected node only
+    interval: 1m
+    input_series:
+      - {series: 'assent_erasure_overdue{job="fleet", instance="a"}', values: 1x30}
+      - {series: 'assent_erasure_overdue{job="fleet", instance="b"}', values: 0x30}
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"}) by (alertname, instance)
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="AssentErasureOverdue", instance="a"}', value: 1}

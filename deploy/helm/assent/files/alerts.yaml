@@ -164,6 +164,36 @@ groups:
           description: >-
             The leader has not managed to replace it, and a restore may fail. Check the backup's storage and the leader's log.
 
+      - alert: AssentDiskLow
+        expr: assent_disk_free_bytes / assent_disk_total_bytes < 0.15
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free.
+          description: >-
+            Enlarge the volumes of all nodes before they reach their reserve and record nothing new.
+
+      - alert: AssentNodeSick
+        expr: assent_sick == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The node {{ $labels.instance }} is sick ({{ $labels.cause }}).
+          description: >-
+            Check its disk for disk_stalled and the network for unreachable; replace the node for data_corrupt. `assent doctor` says more.
+
+      - alert: AssentErasureOverdue
+        expr: assent_erasure_overdue == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Erased data is still in the files of {{ $labels.instance }} or in the backup.
+          description: >-
+            The time of `erasure.within_minutes` has passed. Check the node's log, its free disk space and the backup's storage.
+
       - alert: AssentCertificateEnds
         # cert-manager renews a month before the end: what is left with two weeks is not being renewed.
         expr: assent_certificate_ends_timestamp_seconds - time() < 14 * 86400
