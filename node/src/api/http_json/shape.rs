@@ -57,6 +57,7 @@ const SHAPES: &[(&str, Shape)] = &[
     ("signature", Shape::Hex),
     ("source", Shape::Text),
     ("state_digest", Shape::Hex),
+    ("statement", Shape::Text),
     ("token_hash", Shape::Hex),
     ("tool_schema_hash", Shape::Hex),
     ("value", Shape::Raw),
