@@ -77,8 +77,6 @@ async fn erased_text_leaves_every_file_of_an_upgraded_cluster() {
     real.cluster.wait_ready().await.unwrap();
     let door = door(&real.cluster).await;
     let mut play = play(&real.cluster, &door);
-    play.ok("Control.ActivateKernelVersion", "operator", json!({"version": 12})).await;
-    writes::everything(&mut play).await;
 
     // The search does see into each kind of file.
     let storage_key = Some(*hosted.node.storage_key().as_bytes());
@@ -88,10 +86,17 @@ async fn erased_text_leaves_every_file_of_an_upgraded_cluster() {
     };
     assert!(is_found_in("/raft/"));
     eventually("the marker in the backup", || is_found_in("backup/")).await;
+    play.ok("Control.ActivateKernelVersion", "operator", json!({"version": 12})).await;
     purged(&real.cluster).await;
     assert!(is_found_in("/db/") && is_found_in("/snapshots/"));
     assert_eq!(in_the_clear(&real), NOWHERE, "old rows are migrated");
 
+    writes::everything(&mut play).await;
+    let last = play.ruled("Ledger.Evaluate", "agents", with_id(call("crm.read", json!({"n": 1}))), "allow").await;
+    let size = last["seq"].as_u64().unwrap() + 1;
+    eventually("the hosted node to catch up", || hosted.node.store().progress().borrow().size.0 >= size).await;
+    hosted.node.store().sync().unwrap();
+    assert_eq!(in_the_clear(&real), NOWHERE);
     let marked = writes::marked_payloads(hosted.node.store(), &TenantId::new(play.own()).unwrap());
     let payloads: Vec<Hash> = marked.iter().map(|(_, commitment)| *commitment).collect();
     assert_ne!(Search { payloads: &payloads, storage_key, ..Search::default() }.below(real.dir()), NOWHERE);

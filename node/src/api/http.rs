@@ -140,7 +140,7 @@ impl Api {
         let clock = clock_warning(self.node.clock().ahead_micros(self.node.is_leader()));
         let endorse = (!self.node.is_endorsed())
             .then(|| "this node's keys are not endorsed, so that it does not lead: assent cluster endorse".to_owned());
-        let clock = clock.into_iter().chain(self.node.erasure().overdue());
+        let clock = clock.into_iter().chain(self.node.erasure().overdue(self.node.is_leader()));
         let storage = super::archive::troubles(&self.node).into_iter().chain(self.node.backup().trouble());
         let tolerated = if self.node.lacks_sound_leader() { self.sicknesses() } else { Vec::new() };
         let sick = tolerated.into_iter().map(|why| format!("{why}. It keeps serving because no sound node can lead"));

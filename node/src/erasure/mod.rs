@@ -30,7 +30,7 @@ pub async fn run(node: Arc<Node>) {
                 continue;
             }
         };
-        node.erasure().observe(last, purged, node.is_leader() && node.config().backup.is_some());
+        node.erasure().observe(last, purged, node.config().backup.is_some());
         let is_new = watched.replace(generation.clone()).is_none_or(|before| before != generation);
         let Some(last) = last.filter(|last| last.index > purged) else {
             due = None;

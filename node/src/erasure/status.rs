@@ -15,11 +15,13 @@ pub struct ErasureStatus {
 
 #[derive(Default)]
 struct Inner {
+    /// The index of the last erasure that the fields below account for.
+    observed: u64,
     /// Since when this node's files may hold erased data.
     files_since: Option<Instant>,
     /// When the last purge began. It covers no erasure after that.
     purge_begun: Option<Instant>,
-    /// The oldest erasure that the backup may still hold, and when it was noticed.
+    /// The oldest erasure that the backup may still hold, and when it was noticed. Followers keep it for when they lead.
     backup_since: Option<(Time, Instant)>,
     /// The backup holds nothing that was erased up to this time.
     backup_clean_to: Time,
@@ -36,12 +38,13 @@ impl ErasureStatus {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn observe(&self, last: Option<Erasure>, purged: u64, writes_backup: bool) {
+    pub(super) fn observe(&self, last: Option<Erasure>, purged: u64, has_backup: bool) {
         let (mut inner, now) = (self.inner(), Instant::now());
+        inner.observed = last.map_or(0, |last| last.index);
         let since = inner.files_since.or(inner.purge_begun.take()).unwrap_or(now);
         inner.files_since = last.filter(|last| last.index > purged).map(|_| since);
         inner.failure = inner.failure.take().filter(|_| inner.files_since.is_some());
-        let is_open = |(time, _): &(Time, Instant)| writes_backup && *time > inner.backup_clean_to;
+        let is_open = |(time, _): &(Time, Instant)| has_backup && *time > inner.backup_clean_to;
         inner.backup_since = inner.backup_since.filter(is_open).or(last.map(|last| (last.time, now)).filter(is_open));
     }
 
@@ -61,14 +64,15 @@ impl ErasureStatus {
         self.inner().backup_clean_to = time;
     }
 
-    /// Whether erased data may still be in this node's files or, on the leader, in the backup.
-    pub fn is_pending(&self) -> bool {
+    /// Whether erased data may still be in this node's files or, on the leader, in the backup. `erased` is the index of the last
+    /// erasure that this process has applied.
+    pub fn is_pending(&self, erased: u64, leads: bool) -> bool {
         let inner = self.inner();
-        inner.files_since.is_some() || inner.backup_since.is_some()
+        erased > inner.observed || inner.files_since.is_some() || (leads && inner.backup_since.is_some())
     }
 
     /// Where erased data has stayed longer than it may, and why.
-    pub fn overdue(&self) -> Option<String> {
+    pub fn overdue(&self, leads: bool) -> Option<String> {
         let (inner, minutes) = (self.inner(), self.within.as_secs() / 60);
         let is_late = |since: Instant| since.elapsed() > self.within;
         if inner.files_since.is_some_and(is_late) {
@@ -76,7 +80,7 @@ impl ErasureStatus {
                 inner.failure.as_deref().unwrap_or("the purge is slow; check the disk or raise erasure.within_minutes");
             return Some(format!("erased data is still in this node's files after {minutes} min: {why}"));
         }
-        let late = inner.backup_since.filter(|(_, since)| is_late(*since));
+        let late = inner.backup_since.filter(|(_, since)| leads && is_late(*since));
         late.map(|_| {
             format!("erased data is still in the backup after {minutes} min: check that new copies get written")
         })
@@ -93,15 +97,17 @@ mod tests {
         let overdue = |purged| {
             status.observe(last, purged, true);
             std::thread::sleep(Duration::from_millis(1));
-            status.overdue().unwrap_or_default()
+            status.overdue(true).unwrap_or_default()
         };
         assert!(overdue(6).contains("this node's files"));
         status.failed("the disk is full");
         assert!(overdue(6).contains("the disk is full"));
         status.purged(Instant::now());
         status.backup_is_clean_to(Time(69));
-        assert!(overdue(7).contains("backup") && status.is_pending());
+        assert!(overdue(7).contains("backup") && status.is_pending(7, true));
+        assert!(status.overdue(false).is_none() && !status.is_pending(7, false), "only the leader reports the backup");
         status.backup_is_clean_to(Time(70));
-        assert!(overdue(7).is_empty() && !status.is_pending());
+        assert!(overdue(7).is_empty() && !status.is_pending(7, true));
+        assert!(status.is_pending(8, false), "a new erasure counts before it is observed");
     }
 }

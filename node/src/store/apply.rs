@@ -161,6 +161,9 @@ impl Store {
             Decided::Batch(read, decided) => {
                 let applied = loaded.machine.record(decided, cipher::encrypt);
                 when_there_is_room(|| commit::commit(&generation, &self.storage_key, &applied, &log_id))?;
+                if !applied.erased.is_empty() {
+                    self.erased_index.store(log_id.index, Ordering::Relaxed);
+                }
                 self.compare_cosigned(&generation, read.commands());
                 BatchAnswer::Applied(Arc::new(applied))
             }

@@ -3,6 +3,7 @@
 use std::fs;
 use std::io;
 use std::sync::PoisonError;
+use std::sync::atomic::Ordering;
 
 use assent_kernel::codec::{CodecError, Reader, Writer};
 use assent_kernel::decide::is_erased;
@@ -66,6 +67,11 @@ impl Store {
     pub fn last_erasure(&self) -> io::Result<Option<Erasure>> {
         let stored = self.view().db.get(Column::Meta, meta::ERASURE).map_err(io::Error::other)?;
         stored.map(|bytes| Erasure::decode(&bytes).map_err(io::Error::other)).transpose()
+    }
+
+    /// The index of the last Raft entry with which this process has erased a payload. It reads no file.
+    pub fn erased_index(&self) -> u64 {
+        self.erased_index.load(Ordering::Relaxed)
     }
 
     /// The name of the current database and the index of the last erasure that was purged from it. A database that came as a snapshot

@@ -111,6 +111,7 @@ pub struct Store {
     serial_stage: Mutex<SerialStage>,
     backlog: Arc<Backlog>,
     bytes_since_snapshot: AtomicU64,
+    erased_index: AtomicU64,
     /// What recording owns: the machine as of the last written entry.
     applier: Mutex<Loaded>,
     progress: watch::Sender<Progress>,
@@ -163,6 +164,7 @@ impl Store {
             serial_stage: Mutex::new(SerialStage::new(&loaded, generation.clone(), backlog.clone())),
             backlog,
             bytes_since_snapshot: AtomicU64::new(0),
+            erased_index: AtomicU64::new(0),
             current: RwLock::new(generation),
             replaced: Mutex::default(),
             applier: Mutex::new(loaded),
