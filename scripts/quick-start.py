@@ -1,4 +1,4 @@
-"""Runs the commands and edits of docs/guides/quick-start.md in temporary homes, and prints both transcripts.
+"""Runs the commands and edits of docs/quick-start.md in temporary homes, and prints both transcripts.
 
     python quick-start.py PROGRAMS [SERVER]
 
@@ -23,7 +23,7 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parent.parent
-PAGE = (ROOT / "docs/guides/quick-start.md").read_text()
+PAGE = (ROOT / "docs/quick-start.md").read_text()
 COMMANDS_MAX = 5
 TIMEOUT_SECONDS = 300
 APPROVAL = re.compile(r"`assent approval resolve (\S+) approve`")

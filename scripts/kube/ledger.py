@@ -13,7 +13,7 @@ from cluster import HERE, Cluster, Failure, run, until
 ROOT = HERE.parents[1]
 CHART = ROOT / "deploy/helm/assent"
 FLEET = ROOT / "examples/fleet"
-GUIDE = ROOT / "docs/guides/kubernetes.md"
+GUIDE = ROOT / "docs/operating/kubernetes.md"
 NODES, NODES_MAX = 3, 5
 
 

@@ -7,7 +7,7 @@
 # nodes`. Its network leads nowhere else, so images come from archives such as `make image` writes; for a cluster that runs, this only loads
 # them. `down.sh FOLDER` ends it all. HOSTS says how many nodes there are, 4 unless it is set. Needs root, and Go when the programs have to
 # be built first. KUBE_PROGRAMS names a folder that has them already: the tools of go.mod and coredns, as conda-forge has
-# them (docs/testing.md).
+# them (docs/internals/testing.md).
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)

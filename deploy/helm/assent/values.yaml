@@ -1,5 +1,5 @@
 # What the chart needs from you stands first: origin, rootKey, image.repository, keys.secret, certificates and anchor.
-# docs/guides/kubernetes.md goes through an installation.
+# docs/operating/kubernetes.md goes through an installation.
 
 # The ledger's name, such as ledger.example/fleet. It stands in every proof and never changes.
 origin: ""
@@ -50,7 +50,7 @@ data:
   # Fast local or block storage: each decision waits for an fsync on two nodes. Default: the cluster's default class.
   storageClass: ""
 
-# Where the sealed record goes: a bucket, or a folder that all nodes share. docs/guides/storage.md says more.
+# Where the sealed record goes: a bucket, or a folder that all nodes share. docs/operating/storage.md says more.
 anchor:
   # Such as s3://bucket/prefix?region=eu-central-1, az://container/prefix?account=name or gs://bucket/prefix.
   url: ""
@@ -76,7 +76,7 @@ serviceAccount: ""
 backup:
   claim: ""
 
-# Restores the ledger after a majority of the volumes is lost. Needs replicas: 0; docs/guides/kubernetes.md has the steps.
+# Restores the ledger after a majority of the volumes is lost. Needs replicas: 0; docs/operating/kubernetes.md has the steps.
 restore:
   enabled: false
   # The lineage that the first job printed, signed with the root key. Setting it starts the second job.

@@ -1,4 +1,4 @@
-//! The seeds of the fuzz targets that files cannot hold as they are (`docs/testing.md`): each gets where its target is to dig.
+//! The seeds of the fuzz targets that files cannot hold as they are (`docs/internals/testing.md`): each gets where its target is to dig.
 //!
 //! With `ASSENT_FUZZ_SEEDS` set to a folder they are written into it, a folder for each target.
 

@@ -1,4 +1,4 @@
-//! Intervals and budgets of the backup. docs/guides/backups.md states them.
+//! Intervals and budgets of the backup. docs/operating/backups.md states them.
 
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! The Raft log of a node: one ordered, checksummed, group-committed log, encrypted at rest.
 //!
 //! It knows nothing of openraft; entries, votes and log ids are opaque bytes. Why it is our own is told in
-//! `docs/design.md`.
+//! `docs/internals/design.md`.
 //!
 //! # Promise
 //! An operation whose `done` was called with `Ok` is found again after any crash, in order and whole. Damage to such

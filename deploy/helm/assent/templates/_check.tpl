@@ -24,7 +24,7 @@
 {{- end }}
 {{- if ($v.restore).enabled }}
 {{- if $v.replicas }}
-{{- fail "restore.enabled needs replicas: 0, because no node may run during a restore; docs/guides/kubernetes.md has the steps" }}
+{{- fail "restore.enabled needs replicas: 0, because no node may run during a restore; docs/operating/kubernetes.md has the steps" }}
 {{- end }}
 {{- if not (or $v.backup.claim $v.restore.fromClaim) }}
 {{- fail "there is nothing to restore from: set backup.claim, or name a surviving node's claim in restore.fromClaim" }}
