@@ -65,21 +65,21 @@ test: ## Run all tests
 	@$(STEP) "example: a second evaluator agrees" python3 examples/fleet/check.py
 	@$(STEP) "example: tests of its tools" python3 examples/fleet/test_fleet.py
 	@$(STEP) "Python library" sdk/python/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
-	@PYTHONPATH="$(abspath $(PYTHON_TOOLS))/site" $(STEP) "quick start" "$(PYTHON_TOOLS)/venv/bin/python" scripts/quick-start.py "$(BIN)"
+	@PYTHONPATH="$(abspath $(PYTHON_TOOLS))/site" $(STEP) "quick start" "$(PYTHON_TOOLS)/venv/bin/python" tests/manual/quick_start.py "$(BIN)"
 	@$(STEP) "TypeScript library" sdk/typescript/check.sh "$(CARGO_TARGET_DIR)/sdk/typescript" "$(BIN)"
 	@$(STEP) "example: a second verifier agrees" examples/verifier/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
 	@$(STEP) "Helm chart, alerts and dashboards" deploy/helm/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
-	@$(STEP) "storage, timestamps and witnesses" scripts/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)" --quick
+	@$(STEP) "storage, timestamps and witnesses" tests/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)" --quick
 
 test-s3: setup test-programs ## Anchor to MinIO, Ceph and others on this machine, which it installs; needs Go
-	@$(STEP) "real storage" scripts/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)"
+	@$(STEP) "real storage" tests/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)"
 
 chaos: setup test-programs ## Run 60 seeds of random faults against real clusters, and print totals
 	@ASSENT_SEEDS="$${ASSENT_SEEDS:-60}" $(STEP) "nemesis" cargo test --workspace $(FEATURES) --test it nemesis:: -- --nocapture
 
 kube-test: image ## Run the chart on a real Kubernetes on this machine; needs root
-	@$(STEP) "the first image" scripts/kube/first.sh "$(CARGO_TARGET_DIR)/first-image"
-	@$(STEP) "Kubernetes" scripts/kube/test.py "$(CARGO_TARGET_DIR)/kube" "$(CARGO_TARGET_DIR)/assent.tar" "$(RELEASE)" \
+	@$(STEP) "the first image" tests/kubernetes/first.sh "$(CARGO_TARGET_DIR)/first-image"
+	@$(STEP) "Kubernetes" tests/kubernetes/test.py "$(CARGO_TARGET_DIR)/kube" "$(CARGO_TARGET_DIR)/assent.tar" "$(RELEASE)" \
 		"$(CARGO_TARGET_DIR)/first-image/first.tar" "$(CARGO_TARGET_DIR)/first-image/target/debug"
 
 up: setup ## Start a local three-node cluster and leave it running

@@ -72,7 +72,7 @@ async fn wait_for_metric(real: &RealCluster, node: usize, line: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "mounts file systems, for which it needs root: run scripts/full-disk.sh"]
+#[ignore = "mounts file systems, for which it needs root: run chaos-tests/full-disk.sh"]
 async fn a_full_disk_stops_no_node_and_loses_nothing() {
     let mut real = RealCluster::create("full-disk", |_| ()).await;
     real.cluster.stop_all().await.unwrap();

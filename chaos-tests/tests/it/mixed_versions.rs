@@ -1,5 +1,5 @@
 //! Invariant: nodes of format version 1 and of today decide, seal and co-sign alike in one cluster, for as long as kernel version 1 is in
-//! force; the next version is refused until every member knows it. Needs the programs of that time: `scripts/mixed-versions.sh`.
+//! force; the next version is refused until every member knows it. Needs the programs of that time: `chaos-tests/mixed-versions.sh`.
 
 use std::path::PathBuf;
 
@@ -19,7 +19,7 @@ const NODES: [usize; 3] = [0, 1, 2];
 const DECISIONS: usize = 200;
 
 pub(super) fn old_programs() -> PathBuf {
-    std::env::var_os("ASSENT_OLD_PROGRAMS").expect("run it by scripts/mixed-versions.sh").into()
+    std::env::var_os("ASSENT_OLD_PROGRAMS").expect("run it by chaos-tests/mixed-versions.sh").into()
 }
 
 /// Has each node lead for a while; all of them come to the same and anchor it.
@@ -44,7 +44,7 @@ async fn activate(real: &RealCluster, version: u32) -> Output {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs the programs of format version 1: scripts/mixed-versions.sh"]
+#[ignore = "needs the programs of format version 1: chaos-tests/mixed-versions.sh"]
 async fn old_and_new_nodes_agree_before_during_and_after_an_upgrade() {
     let (old, new) = (Binaries::in_folder(&old_programs()).unwrap(), Binaries::find().unwrap());
     let mut real = RealCluster::create_with("mixed", old.clone(), often_sealed).await;
@@ -89,7 +89,7 @@ async fn old_and_new_nodes_agree_before_during_and_after_an_upgrade() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs the programs of format version 1: scripts/mixed-versions.sh"]
+#[ignore = "needs the programs of format version 1: chaos-tests/mixed-versions.sh"]
 async fn an_old_node_goes_on_from_the_snapshot_of_a_new_one() {
     let (old, new) = (Binaries::in_folder(&old_programs()).unwrap(), Binaries::find().unwrap());
     let mut real = RealCluster::create_with("snapshot", old.clone(), |spec| {
@@ -114,7 +114,7 @@ async fn an_old_node_goes_on_from_the_snapshot_of_a_new_one() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs the programs of format version 1: scripts/mixed-versions.sh"]
+#[ignore = "needs the programs of format version 1: chaos-tests/mixed-versions.sh"]
 async fn a_sample_is_stored() {
     let Some(sample) = std::env::var_os("ASSENT_STORE") else { return };
     stored_ledgers::make(&old_programs(), &PathBuf::from(sample)).await;

@@ -17,7 +17,7 @@ const MEMORY_KIB_MAX: u64 = 512 << 10;
 /// Longest time in which the new node has what there was when it came.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Decisions before the new node comes; `scripts/slow-node.sh` asks for more.
+/// Decisions before the new node comes; `chaos-tests/slow-node.sh` asks for more.
 fn decisions() -> usize {
     std::env::var("ASSENT_SLOW_NODE_DECISIONS").map_or(300, |count| count.parse().unwrap())
 }

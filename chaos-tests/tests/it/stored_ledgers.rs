@@ -1,7 +1,7 @@
 //! Invariant: whatever an earlier version stored opens in this one, is served, goes on, and verifies from its first entry to its last.
 //!
 //! `testdata/stored/<version>.tar.gz` is the folder of a cluster of one node that was stopped after every command of a tenant.
-//! `scripts/mixed-versions.sh` makes one with the programs of its time.
+//! `chaos-tests/mixed-versions.sh` makes one with the programs of its time.
 
 use std::fs;
 use std::path::{Path, PathBuf};

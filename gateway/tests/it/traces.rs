@@ -1,7 +1,7 @@
 //! Invariant: a call that belongs to a trace can be followed from its caller to the disks of the followers, and its entry names the trace.
 //!
 //! With `ASSENT_COLLECTOR` (a URL for OTLP) and `ASSENT_COLLECTED` (the file that this collector writes) the spans go through a collector that runs
-//! already, and the trace is printed: `scripts/tracing/check.sh`.
+//! already, and the trace is printed: `tests/tracing/check.sh`.
 
 use std::collections::BTreeMap;
 

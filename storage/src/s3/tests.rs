@@ -1,4 +1,4 @@
-//! Endpoints and request headers; `scripts/s3` tests against real servers.
+//! Endpoints and request headers; `tests/s3` tests against real servers.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;

@@ -1,4 +1,4 @@
-//! What a witness's cosignatures say about an archive and its times. Real witnesses and time authorities are in scripts/s3.
+//! What a witness's cosignatures say about an archive and its times. Real witnesses and time authorities are in tests/s3.
 
 use std::fs;
 

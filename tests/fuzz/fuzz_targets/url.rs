@@ -5,15 +5,15 @@
 // The gateway's modules import `assent_client::json`.
 extern crate self as assent_client;
 
-#[path = "../../gateway/src/arguments.rs"]
+#[path = "../../../gateway/src/arguments.rs"]
 mod arguments;
-#[path = "../../client/src/json.rs"]
+#[path = "../../../client/src/json.rs"]
 mod json;
-#[path = "../../gateway/src/template.rs"]
+#[path = "../../../gateway/src/template.rs"]
 mod template;
-#[path = "../../gateway/src/url_syntax.rs"]
+#[path = "../../../gateway/src/url_syntax.rs"]
 mod url_syntax;
-#[path = "../../gateway/src/url_template.rs"]
+#[path = "../../../gateway/src/url_template.rs"]
 mod url_template;
 
 use arguments::{Argument, Arguments};

@@ -2,7 +2,7 @@
 #![no_main]
 #![allow(dead_code, reason = "a module of another crate")]
 
-#[path = "../../gateway/src/mcp/events.rs"]
+#[path = "../../../gateway/src/mcp/events.rs"]
 mod events;
 
 use events::{Event, Events, written};

@@ -2,11 +2,11 @@
 #![no_main]
 #![allow(dead_code, reason = "modules of another crate")]
 
-#[path = "../../client/src/json.rs"]
+#[path = "../../../client/src/json.rs"]
 mod json;
-#[path = "../../client/src/mcp/mend.rs"]
+#[path = "../../../client/src/mcp/mend.rs"]
 mod mend;
-#[path = "../../client/src/mcp/message.rs"]
+#[path = "../../../client/src/mcp/message.rs"]
 mod message;
 
 use libfuzzer_sys::fuzz_target;

@@ -1,4 +1,4 @@
-module assent/scripts/kube
+module assent/tests/kubernetes
 
 go 1.26.0
 

@@ -3,7 +3,7 @@
 #
 # Starts three nodes and Prometheus on 127.0.0.1 with the rules of the Helm chart, of which only `for` is shortened, and breaks one thing after
 # the other. FOLDER is for everything that is made here; PROGRAMS has `assentd` and `assent`. Takes about eight minutes.
-# OLDER has the programs of an earlier release, as scripts/kube/first.sh builds them; without it AssentOutdated is not caused.
+# OLDER has the programs of an earlier release, as tests/kubernetes/first.sh builds them; without it AssentOutdated is not caused.
 set -euo pipefail
 if [ $# -lt 2 ] || [ $# -gt 3 ]; then
     echo "usage: $0 FOLDER PROGRAMS [OLDER]" >&2
