@@ -104,7 +104,7 @@ pub fn linked(package: &str, families: &[&str], tree: &str) -> Vec<String> {
 
 /// Files of the guarded crates that wait: `async` is nothing that clippy could refuse.
 pub fn waiting(files: &Files) -> Vec<String> {
-    let folders = ["ledger/src/", "kernel/src/", "timestamp/src/", "verifier/src/"];
+    let folders = ["ledger/src/", "kernel/src/", "crates/timestamp/src/", "verifier/src/"];
     let guarded = files.iter().filter(|(path, _)| folders.iter().any(|folder| path.starts_with(folder)));
     let waiting = guarded.filter(|(_, text)| text.contains("async ") || text.contains(".await"));
     waiting.map(|(path, _)| format!("{path}:1: async code in a crate that must not wait")).collect()

@@ -12,7 +12,7 @@ const SOURCES: [&str; 8] = [
     "gateway/src",
     "kernel/src",
     "node/src",
-    "requests/src",
+    "crates/requests/src",
     "verifier/src",
     "sdk/python/src",
     "sdk/typescript/src",

@@ -123,7 +123,7 @@ mod tests {
     use assent_ledger::hash::sha256;
 
     fn file(name: &str) -> Vec<u8> {
-        std::fs::read(format!("{}/../testdata/timestamps/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+        std::fs::read(format!("{}/../../testdata/timestamps/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap()
     }
 
     fn check(response: &[u8], authority: &[u8]) -> Result<(Hash, Time), TimestampError> {
