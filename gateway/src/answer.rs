@@ -1,7 +1,7 @@
 //! The response to a call.
 
-use assent_client::guard::Rejection;
-use assent_client::json;
+use assent_sdk::guard::Rejection;
+use assent_sdk::json;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;

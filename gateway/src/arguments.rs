@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use assent_client::json;
+use assent_sdk::json;
 use serde_json::value::RawValue;
 
 /// One argument.

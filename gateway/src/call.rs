@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use assent_client::guard::{CallRequest, Rejection};
+use assent_sdk::guard::{CallRequest, Rejection};
 use assent_telemetry::call;
 use axum::body::Body;
 use axum::extract::State;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use assent_client::guard::policy_name;
-use assent_client::{Deadline, v1};
+use assent_sdk::guard::policy_name;
+use assent_sdk::{Deadline, v1};
 
 use crate::callers::Callers;
 use crate::certificate;

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use assent_client::guard::{
+use assent_requests::{NamedCall, call_hash};
+use assent_sdk::guard::{
     CallRequest, Connection, Guard, Ledger, Outcome, Permit, Reader, Rejection, Scope, policy_name,
 };
-use assent_client::settings::ReloadingClient;
-use assent_client::{json, v1};
-use assent_requests::{NamedCall, call_hash};
+use assent_sdk::settings::ReloadingClient;
+use assent_sdk::{json, v1};
 use assent_telemetry::call;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
@@ -70,7 +70,7 @@ impl Enforcer {
     }
 
     /// The ledger's client.
-    pub fn client(&self) -> assent_client::Client {
+    pub fn client(&self) -> assent_sdk::Client {
         self.ledger.0.client()
     }
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use assent_client::guard::{CallRequest, Rejection, Scope};
-use assent_client::settings::{ReloadingClient, Settings};
+use assent_sdk::guard::{CallRequest, Rejection, Scope};
+use assent_sdk::settings::{ReloadingClient, Settings};
 use assent_telemetry::{Tracer, call};
 
 use crate::callers::Callers;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use assent_client::guard::Rejection;
-use assent_client::json::{self, Ambiguity};
+use assent_sdk::guard::Rejection;
+use assent_sdk::json::{self, Ambiguity};
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, Uri};

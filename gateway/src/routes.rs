@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_client::Deadline;
+use assent_sdk::Deadline;
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};

@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use aho_corasick::{AhoCorasick, MatchKind};
-use assent_client::escapes::{replace_escaped, unescaped};
-use assent_client::json::{self, TokenKind};
-use assent_client::settings::{FileVersion, read_secret};
+use assent_sdk::escapes::{replace_escaped, unescaped};
+use assent_sdk::json::{self, TokenKind};
+use assent_sdk::settings::{FileVersion, read_secret};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use assent_client::{Client, ClientError, Deadline};
 use assent_ledger::keys::PublicKey;
 use assent_ledger::token::{Token, TokenError};
+use assent_sdk::{Client, ClientError, Deadline};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use tokio::sync::Mutex;
@@ -47,7 +47,7 @@ impl TokenKeys {
             return Ok(first?);
         }
         let answer = client.token_keys(Deadline::after(Duration::from_secs(5))).await?;
-        let key = |key: assent_client::v1::TokenKey| {
+        let key = |key: assent_sdk::v1::TokenKey| {
             let bytes: [u8; 32] = BASE64.decode(key.x).ok()?.try_into().ok()?;
             Some((key.kid, PublicKey::from_bytes(&bytes).ok()?))
         };

@@ -2,7 +2,8 @@
 
 use std::future::Future;
 
-use assent_client::{mcp, v1};
+use assent_mcp as mcp;
+use assent_sdk::v1;
 use assent_telemetry::{TraceContext, Tracer, call, names};
 use axum::extract::{Request, State};
 use axum::http::HeaderMap;
@@ -28,7 +29,7 @@ pub fn carried<T>(work: impl Future<Output = T>) -> impl Future<Output = T> {
 /// Has the nodes go on with the call's trace.
 async fn onward<T>(work: impl Future<Output = T>) -> T {
     let parent = call::context().map(|context| context.to_string());
-    assent_client::traced(parent.as_deref(), work).await
+    assent_sdk::traced(parent.as_deref(), work).await
 }
 
 /// The place in a trace that a message of the Model Context Protocol names, or else its request.

@@ -43,7 +43,7 @@ impl RawClient {
     /// One call to be decided; an empty token sends none.
     pub async fn evaluate(&self, token: &str, mut call: EvaluateRequest) -> Result<EvaluateResponse, Status> {
         if call.request_id.is_empty() {
-            call.request_id = assent_client::Client::request_id().unwrap();
+            call.request_id = assent_sdk::Client::request_id().unwrap();
         }
         let mut client = LedgerClient::new(self.channel.clone()).max_encoding_message_size(usize::MAX);
         client.evaluate(with_token(token, call)).await.map(Response::into_inner)

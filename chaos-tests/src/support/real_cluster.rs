@@ -7,14 +7,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use assent_client::{Client, Deadline, v1};
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
 use assent_kernel::bundle::bundle_hash;
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::Seq;
 use assent_node::store::columns::{Column, entry_key};
 use assent_node::store::db::Db;
+use assent_sdk::{Client, Deadline, v1};
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
 use tokio::task::JoinHandle;
 
 use super::commands::{ENVIRONMENT, POLICY, SUBJECT};
@@ -243,7 +243,7 @@ impl Load {
                     self.acknowledged.lock().unwrap().insert(decision.response.request_id, told);
                 }
                 // A cluster that is being killed may refuse, lose or leave calls open; lies are another matter.
-                Err(error @ (assent_client::ClientError::Untrusted(_) | assent_client::ClientError::Protocol(_))) => {
+                Err(error @ (assent_sdk::ClientError::Untrusted(_) | assent_sdk::ClientError::Protocol(_))) => {
                     self.faults.lock().unwrap().push(error.to_string());
                 }
                 Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,

@@ -4,9 +4,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use assent_client::scenario::Clock as ScenarioClock;
-use assent_client::{Client, ClientConfig, RetryPolicy, Trust};
-use assent_fleet_demo::ports;
 use assent_ledger::ids::Time;
 use assent_node::api::Api;
 use assent_node::api::server::{self, Servers};
@@ -14,6 +11,9 @@ use assent_node::clock::Clock;
 use assent_node::dev;
 use assent_node::node::Node;
 use assent_node::ticker;
+use assent_scenario::Clock as ScenarioClock;
+use assent_sdk::{Client, ClientConfig, RetryPolicy, Trust};
+use assent_testkit::ports;
 use futures::future::BoxFuture;
 use tempfile::TempDir;
 

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use assent_chaos_tests::support::health::{metric, readiness};
 use assent_chaos_tests::support::real_cluster::RealCluster;
-use assent_client::v1::ClusterInfoResponse;
-use assent_fleet_demo::cluster::ClusterSpec;
-use assent_fleet_demo::forge;
-use assent_fleet_demo::verify::verify;
+use assent_sdk::v1::ClusterInfoResponse;
+use assent_testkit::cluster::ClusterSpec;
+use assent_testkit::forge;
+use assent_testkit::verify::verify;
 
 /// Longest time that anything is waited for.
 const PATIENCE: Duration = Duration::from_secs(60);

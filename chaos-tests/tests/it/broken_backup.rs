@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 
 use assent_chaos_tests::support::health::{self, metric, readiness};
 use assent_chaos_tests::support::real_cluster::{RealCluster, TENANT, allowed_call};
-use assent_client::Deadline;
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
-use assent_fleet_demo::commands::{Commands, Output, Program};
+use assent_sdk::Deadline;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
+use assent_testkit::commands::{Commands, Output, Program};
 
 use super::recovery::{ENDORSE, assent, done};
 

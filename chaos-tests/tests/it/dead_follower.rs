@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 
 use assent_chaos_tests::support::raw_client::RawClient;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster};
-use assent_client::Deadline;
-use assent_client::v1::StandingRequest;
-use assent_client::v1::peer_client::PeerClient;
-use assent_fleet_demo::commands::Program;
+use assent_sdk::Deadline;
+use assent_sdk::v1::StandingRequest;
+use assent_sdk::v1::peer_client::PeerClient;
+use assent_testkit::commands::Program;
 
 /// Longest time until the leader says that the node is dead.
 const REPORTED_WITHIN: Duration = Duration::from_secs(60);

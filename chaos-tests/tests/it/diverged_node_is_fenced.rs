@@ -8,11 +8,11 @@ use std::time::{Duration, Instant};
 
 use assent_chaos_tests::support::raw_client::RawClient;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call, token_of};
-use assent_client::Deadline;
 use assent_kernel::machine::HeadRecord;
 use assent_ledger::tree::Frontier;
 use assent_node::store::columns::{Column, meta};
 use assent_node::store::db::Db;
+use assent_sdk::Deadline;
 
 /// Flips a bit in the root of one of the tree's finished parts, as the node keeps it between two entries.
 fn flip_frontier(database: &Path) {

@@ -11,9 +11,9 @@ use std::time::{Duration, Instant};
 use assent_chaos_tests::support::health::metric;
 use assent_chaos_tests::support::hosted_node::HostedNode;
 use assent_chaos_tests::support::real_cluster::RealCluster;
-use assent_fleet_demo::cluster::Cluster;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
+use assent_testkit::cluster::Cluster;
 use serde_json::json;
 
 use super::every_command::play::{call, with_id};

@@ -14,9 +14,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
 use assent_proto::describe::SERVICES;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
 use serde_json::Value;
 use tokio::time::timeout;
 

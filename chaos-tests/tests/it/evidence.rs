@@ -4,8 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call};
-use assent_client::{Deadline, v1};
-use assent_fleet_demo::commands::Program;
+use assent_sdk::{Deadline, v1};
+use assent_testkit::commands::Program;
 
 pub(super) fn files(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());

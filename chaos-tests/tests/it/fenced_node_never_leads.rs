@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 use assent_chaos_tests::support::health;
 use assent_chaos_tests::support::hosted_node::HostedNode;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster};
-use assent_client::Deadline;
 use assent_node::succession::NoSuccessor;
+use assent_sdk::Deadline;
 
 /// Restarts a node with the mark of a fence.
 async fn fence(real: &mut RealCluster, node: usize) {

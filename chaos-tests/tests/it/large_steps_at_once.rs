@@ -3,7 +3,7 @@
 
 use assent_chaos_tests::support::commands::SUBJECT;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT};
-use assent_client::{ClientError, Deadline, v1};
+use assent_sdk::{ClientError, Deadline, v1};
 use futures::future::join_all;
 use tokio::sync::Barrier;
 

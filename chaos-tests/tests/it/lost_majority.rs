@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use assent_chaos_tests::support::health::{self, metric};
 use assent_chaos_tests::support::real_cluster::{Load, RealCluster, TENANT, allowed_call};
-use assent_client::Deadline;
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
-use assent_fleet_demo::commands::Program;
-use assent_fleet_demo::verify::verify;
+use assent_sdk::Deadline;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
+use assent_testkit::commands::Program;
+use assent_testkit::verify::verify;
 
 use super::anchor_outage::assert_valid;
 

@@ -9,8 +9,8 @@ use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::process::{runs, signal};
+use assent_testkit::binaries::Binaries;
+use assent_testkit::process::{runs, signal};
 use serde_json::{Value, json};
 
 /// How many are started at once.

@@ -4,12 +4,12 @@
 use std::path::PathBuf;
 
 use assent_chaos_tests::support::real_cluster::{Load, RealCluster, TENANT};
-use assent_client::v1;
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::commands::{Output, Program};
-use assent_fleet_demo::fleet::settle_auditor;
-use assent_fleet_demo::replay::replay;
 use assent_kernel::limits::KERNEL_VERSION;
+use assent_sdk::v1;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::commands::{Output, Program};
+use assent_testkit::fleet::settle_auditor;
+use assent_testkit::replay::replay;
 
 use super::anchor_outage::{assert_valid, often_sealed};
 use super::stored_ledgers;

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use assent_chaos_tests::support::health;
 use assent_chaos_tests::support::real_cluster::RealCluster;
-use assent_client::v1::ClusterInfoResponse;
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
-use assent_fleet_demo::commands::Program;
+use assent_sdk::v1::ClusterInfoResponse;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
+use assent_testkit::commands::Program;
 
 /// Longest time for a node that comes back empty to get everything and a vote.
 const REPLACED_WITHIN: Duration = Duration::from_secs(60);

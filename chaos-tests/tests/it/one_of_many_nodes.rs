@@ -5,7 +5,7 @@
 mod once_only;
 mod world;
 
-use assent_client::{Client, v1};
+use assent_sdk::{Client, v1};
 use futures::future::join_all;
 use v1::execution_client::ExecutionClient;
 use v1::ledger_client::LedgerClient;

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use assent_chaos_tests::support::hosted_node::HostedNode;
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
 use serde_json::{Value, json};
 
 use super::every_command::play::{BUNDLE, Play, call, with_id};

@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 use assent_chaos_tests::support::health::metric;
 use assent_chaos_tests::support::raw_client::{RawClient, with_token};
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call, token_of};
-use assent_client::{Client, Deadline, v1};
 use assent_ledger::entry::EntryView;
 use assent_proto::v1::control_client::ControlClient;
 use assent_proto::v1::state_client::StateClient;
+use assent_sdk::{Client, Deadline, v1};
 use futures::StreamExt;
 
 use crate::streams_never_end_silently::{code, ledger};

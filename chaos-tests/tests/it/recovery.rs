@@ -4,8 +4,8 @@ use std::fs;
 
 use assent_chaos_tests::support::health;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call};
-use assent_client::Deadline;
-use assent_fleet_demo::commands::{Output, Program};
+use assent_sdk::Deadline;
+use assent_testkit::commands::{Output, Program};
 use serde_json::{Value, json};
 
 use super::anchor_outage::assert_valid;

@@ -5,9 +5,9 @@ use std::path::Path;
 
 use assent_chaos_tests::support::health::{metric, readiness};
 use assent_chaos_tests::support::real_cluster::{RealCluster, TENANT, allowed_call};
-use assent_client::Deadline;
-use assent_fleet_demo::commands::Program;
-use assent_fleet_demo::forge;
+use assent_sdk::Deadline;
+use assent_testkit::commands::Program;
+use assent_testkit::forge;
 
 use super::anchor_outage::{anchored_and_killed, assert_valid, often_sealed, on_every_node, until};
 

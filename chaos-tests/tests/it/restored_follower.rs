@@ -5,8 +5,8 @@ use std::process::Command;
 use std::time::Duration;
 
 use assent_chaos_tests::support::real_cluster::RealCluster;
-use assent_fleet_demo::commands::Program;
-use assent_fleet_demo::process::Process;
+use assent_testkit::commands::Program;
+use assent_testkit::process::Process;
 
 /// Longest time until the node has noticed.
 const NOTICED_WITHIN: Duration = Duration::from_secs(30);

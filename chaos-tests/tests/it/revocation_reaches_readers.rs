@@ -3,7 +3,7 @@
 use assent_chaos_tests::support::health;
 use assent_chaos_tests::support::raw_client::with_token;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call, token_of};
-use assent_client::{Deadline, v1};
+use assent_sdk::{Deadline, v1};
 
 use super::every_command::doors::HttpClient;
 use super::streams_never_end_silently::{code, decisions, follow, ledger, until_error};

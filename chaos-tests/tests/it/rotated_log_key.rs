@@ -1,10 +1,10 @@
 //! Invariant: whatever was signed before the log key was replaced is shown as it was signed then, and the archive goes on under the new key.
 
-use assent_client::Deadline;
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
-use assent_fleet_demo::commands::Program;
-use assent_fleet_demo::verify::verify;
+use assent_sdk::Deadline;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
+use assent_testkit::commands::Program;
+use assent_testkit::verify::verify;
 use std::time::Duration;
 
 fn soon() -> Deadline {
@@ -15,7 +15,7 @@ fn soon() -> Deadline {
 async fn sealed_beyond(cluster: &mut Cluster, size: u64) -> u64 {
     let client = cluster.client().unwrap();
     while cluster.info(0).await.unwrap().size <= size {
-        let request = assent_client::v1::CreateTenantRequest {
+        let request = assent_sdk::v1::CreateTenantRequest {
             tenant: format!("t{}", cluster.info(0).await.unwrap().size),
             ..Default::default()
         };

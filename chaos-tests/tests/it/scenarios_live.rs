@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use assent_chaos_tests::support::test_node::TestNode;
-use assent_client::Client;
-use assent_client::scenario::{
+use assent_scenario::{
     Action, Clock, Library, Live, Outcome, Scenario, attack_range, differences, load_file, load_folder, run, variants,
 };
+use assent_sdk::Client;
 use futures::StreamExt;
 
 /// Scenarios at once; each in a tenant of its own.

@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 use assent_chaos_tests::support::health;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster};
 use assent_chaos_tests::support::stalled_disk::StalledDisk;
-use assent_client::Deadline;
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
-use assent_fleet_demo::commands::{Output, Program};
+use assent_sdk::Deadline;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
+use assent_testkit::commands::{Output, Program};
 
 const PATIENCE: Duration = Duration::from_secs(90);
 

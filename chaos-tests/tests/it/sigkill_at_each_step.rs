@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call};
-use assent_client::{Deadline, v1};
-use assent_fleet_demo::binaries::Binaries;
 use assent_ledger::seal::{SpanAnchored, SpanCosigned};
 use assent_node::seal::step::Step;
+use assent_sdk::{Deadline, v1};
+use assent_testkit::binaries::Binaries;
 
 use super::anchor_outage::assert_valid;
 use super::evidence::files;

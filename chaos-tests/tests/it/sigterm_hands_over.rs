@@ -4,9 +4,9 @@
 use std::time::{Duration, Instant};
 
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call};
-use assent_client::Deadline;
-use assent_fleet_demo::commands::Program;
-use assent_fleet_demo::process::{Process, signal};
+use assent_sdk::Deadline;
+use assent_testkit::commands::Program;
+use assent_testkit::process::{Process, signal};
 
 /// Longest time without a leader.
 const HANDED_OVER_WITHIN: Duration = Duration::from_secs(3);

@@ -7,11 +7,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
-use assent_fleet_demo::ports;
-use assent_fleet_demo::verify::verify;
 use assent_kernel::limits::KERNEL_VERSION;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
+use assent_testkit::ports;
+use assent_testkit::verify::verify;
 use serde_json::{Value, json};
 
 use super::every_command::doors::{Document, Door, Protocol};

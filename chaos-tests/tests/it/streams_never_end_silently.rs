@@ -2,8 +2,8 @@
 
 use assent_chaos_tests::support::raw_client::{RawClient, with_token};
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call, token_of};
-use assent_client::{Client, Deadline, v1};
 use assent_proto::v1::ledger_client::LedgerClient;
+use assent_sdk::{Client, Deadline, v1};
 use futures::StreamExt;
 use tokio::time::timeout;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};

@@ -2,10 +2,10 @@
 //! and whoever knows only the first one sees a valid ledger that ends there.
 
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster};
-use assent_client::{Deadline, v1};
-use assent_fleet_demo::forge;
-use assent_fleet_demo::verify::verify;
 use assent_ledger::archive::{Layout, SpanName};
+use assent_sdk::{Deadline, v1};
+use assent_testkit::forge;
+use assent_testkit::verify::verify;
 
 use super::anchor_outage::{anchored_and_killed, assert_valid, often_sealed};
 

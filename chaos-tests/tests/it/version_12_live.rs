@@ -83,7 +83,7 @@ async fn a_starter_policy_on_an_older_ledger_names_the_command_that_it_needs() {
     let real = RealCluster::create("starter", |spec| (spec.nodes, spec.kernel_version) = (1, Some(11))).await;
     let directory = tempfile::tempdir().unwrap();
     let policy = directory.path().join("policy.yaml");
-    std::fs::write(&policy, assent_client::starter::policy("own", &[])).unwrap();
+    std::fs::write(&policy, assent_bundles::starter::policy("own", &[])).unwrap();
     done(assent(&real, "tenant create own").await);
     let activate = format!("policy activate {} --tenant own --environment own", policy.display());
     let refusal = assent(&real, &activate).await.err;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use assent_chaos_tests::support::delay::Relay;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster};
-use assent_client::Deadline;
+use assent_sdk::Deadline;
 
 const ONE_WAY: Duration = Duration::from_millis(75);
 

@@ -1,7 +1,7 @@
 //! Invariant: HTTP/JSON takes callers without a certificate only where the operator says so, and then by their token alone.
 
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
 
 use super::every_command::doors::HttpClient;
 

@@ -1,7 +1,7 @@
 //! `assent init`, and its files after people have saved them.
 
-use assent_client::mcp::{Declared, Guess};
 use assent_kernel::bundle::{compile, presets};
+use assent_mcp::{Declared, Guess};
 
 use crate::home::{Home, saved_forms};
 

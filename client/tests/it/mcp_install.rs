@@ -3,7 +3,7 @@
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt, symlink};
 
-use assent_client::text::decode;
+use assent_bundles::text::decode;
 use serde_json::{Value, json};
 
 use crate::home::{Home, saved_forms};

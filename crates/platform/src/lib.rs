@@ -5,6 +5,7 @@
 
 mod linux;
 mod portable;
+pub mod process_group;
 
 use std::ffi::OsStr;
 use std::fs::File;

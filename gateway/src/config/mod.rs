@@ -6,7 +6,7 @@ pub mod tools;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use assent_client::guard::is_name;
+use assent_sdk::guard::is_name;
 use assent_telemetry::Settings as Telemetry;
 use serde::Deserialize;
 

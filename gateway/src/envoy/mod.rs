@@ -4,7 +4,7 @@ mod proxied;
 
 use std::sync::Arc;
 
-use assent_client::guard::Rejection;
+use assent_sdk::guard::Rejection;
 use assent_telemetry::{TRACEPARENT, TraceContext};
 use tonic::{Request, Response, Status};
 

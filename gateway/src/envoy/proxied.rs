@@ -1,6 +1,6 @@
 //! A proxied request as the arguments of a call. The proxy forwards the original, so a request that its server could read differently is refused.
 
-use assent_client::json;
+use assent_sdk::json;
 use serde::Serialize;
 use serde_json::value::RawValue;
 

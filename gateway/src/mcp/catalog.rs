@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use assent_client::mcp::{Declared, ListChanges, Mediator, declared};
+use assent_mcp::{Declared, ListChanges, Mediator, declared};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 

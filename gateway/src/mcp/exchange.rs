@@ -4,7 +4,7 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_client::mcp::{ClientMessage, Delivery, Id, Kind, Mediator, Message, Pending, protocol_error};
+use assent_mcp::{ClientMessage, Delivery, Id, Kind, Mediator, Message, Pending, protocol_error};
 use assent_telemetry::call;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::IntoResponse;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use assent_client::json::{self, TokenKind};
-use assent_client::mcp::ClientMessage;
+use assent_mcp::ClientMessage;
+use assent_sdk::json::{self, TokenKind};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -142,7 +142,7 @@ pub fn declared_params(declaration: &str) -> ParamHeaders {
 
 #[cfg(test)]
 mod tests {
-    use assent_client::mcp::Message;
+    use assent_mcp::Message;
 
     use super::*;
 

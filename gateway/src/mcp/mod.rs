@@ -1,5 +1,5 @@
 //! Governs MCP servers that speak streamable HTTP. Client and server negotiate with each other; the gateway adds the server's credentials and moves the
-//! messages through a [`Mediator`](assent_client::mcp::Mediator), as `assent mcp` does. It keeps no session state that a restart would lose.
+//! messages through a [`Mediator`](assent_mcp::Mediator), as `assent mcp` does. It keeps no session state that a restart would lose.
 
 mod catalog;
 mod downstream;

@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use assent_client::json;
-use assent_client::mcp::without_nan;
+use assent_mcp::without_nan;
+use assent_sdk::json;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use reqwest::{Response, StatusCode};
 

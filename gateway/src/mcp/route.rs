@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use assent_client::mcp::{
+use assent_mcp::{
     ClientMessage, Message, PARSE_ERROR, Unreadable, protocol_error, salvaged_id, text_of, without_halves,
 };
 use axum::body::Body;

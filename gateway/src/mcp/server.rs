@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use assent_client::guard::{Guard, Scope};
-use assent_client::mcp::{Id, Kind, Mediator, Message};
-use assent_client::{Client, v1};
+use assent_mcp::{Id, Kind, Mediator, Message};
+use assent_sdk::guard::{Guard, Scope};
+use assent_sdk::{Client, v1};
 use bytes::Bytes;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use reqwest::Method;

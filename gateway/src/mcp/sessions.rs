@@ -3,7 +3,7 @@
 //! A client gets the server's session id with a MAC appended. The key is the gateway's ledger token, so sessions survive restarts and work across
 //! replicas, and the gateway stores nothing.
 
-use assent_client::Client;
+use assent_sdk::Client;
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 

@@ -244,7 +244,7 @@ fn replace(directory: &Dir, name: &str, content: &str) -> io::Result<()> {
         old => old.ok(),
     };
     // A unique name: concurrent writers do not meet, and a draft that a crash left behind blocks nobody.
-    let draft = format!(".assent-{}.new", assent_client::Client::request_id().map_err(io::Error::other)?);
+    let draft = format!(".assent-{}.new", assent_sdk::Client::request_id().map_err(io::Error::other)?);
     let mut file = open(
         directory,
         &draft,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use assent_client::json::fold;
+use assent_sdk::json::fold;
 use bytes::Bytes;
 use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
 use reqwest::{Method, Response, StatusCode};

@@ -2,8 +2,8 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use assent_client::guard::label;
-use assent_client::{Client, v1};
+use assent_sdk::guard::label;
+use assent_sdk::{Client, v1};
 use serde::Serialize;
 use serde_json::value::RawValue;
 use tokio::time::Instant;

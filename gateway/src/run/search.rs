@@ -1,7 +1,7 @@
 //! The search executor: a statement finds rows, and the ledger's memory firewall decides which of them the agent gets.
 
-use assent_client::guard::{is_name, label, policy_name};
-use assent_client::{Deadline, v1};
+use assent_sdk::guard::{is_name, label, policy_name};
+use assent_sdk::{Deadline, v1};
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 
@@ -75,7 +75,7 @@ fn allowed(ruling: v1::RulingResponse) -> Result<v1::RulingResponse, String> {
     if ruling.verdict() == v1::Verdict::Allow {
         return Ok(ruling);
     }
-    Err(format!("the memory firewall denies it: {}", assent_client::told::codes(&ruling.codes)))
+    Err(format!("the memory firewall denies it: {}", assent_sdk::told::codes(&ruling.codes)))
 }
 
 fn output(table: &Table, released: &[&Vec<String>]) -> RunResult {

@@ -8,8 +8,8 @@ use std::path::PathBuf;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
-use assent_client::Client;
-use assent_client::process_group::ProcessGroup;
+use assent_platform::process_group::ProcessGroup;
+use assent_sdk::Client;
 use serde::Serialize;
 use serde_json::value::RawValue;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};

@@ -5,8 +5,8 @@ use std::path::Path;
 use std::process::{Command, Output};
 use std::thread;
 
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
 use serde_json::{Value, json};
 
 use super::{Gateway, POLICY, SUBJECT, Service, TENANT, settle};

@@ -19,10 +19,10 @@ use std::sync::{Arc, Barrier};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use assent_client::{Client, Deadline, v1};
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
 use assent_ledger::hash::sha256;
+use assent_sdk::{Client, Deadline, v1};
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
 use serde_json::{Value, json};
 
 const TENANT: &str = "acme";
@@ -184,7 +184,7 @@ async fn settle(cluster: &Cluster, folder: &Path, (environment, policy): (&str, 
 
     let theirs = cluster.client_config();
     let keys = theirs.parent().unwrap().to_owned();
-    let settings = assent_client::settings::Settings::read(&theirs).unwrap();
+    let settings = assent_sdk::settings::Settings::read(&theirs).unwrap();
     let path = |path: &Option<PathBuf>| path.as_ref().unwrap().display().to_string();
     let text = format!(
         "endpoints = {:?}\nca = {:?}\ncert = {:?}\nkey = {:?}\ntoken_file = {:?}\nroot_key = {:?}\norigin = {:?}\ntenant = \"{TENANT}\"\n",
@@ -198,7 +198,7 @@ async fn settle(cluster: &Cluster, folder: &Path, (environment, policy): (&str, 
     );
     assert!(keys.is_dir());
     std::fs::write(folder.join("client.toml"), text).unwrap();
-    assent_client::settings::Settings::read(&folder.join("client.toml")).unwrap().client().unwrap()
+    assent_sdk::settings::Settings::read(&folder.join("client.toml")).unwrap().client().unwrap()
 }
 
 fn databases(folder: &Path) {

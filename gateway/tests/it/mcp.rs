@@ -5,9 +5,9 @@ use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-use assent_client::v1;
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
+use assent_sdk::v1;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
 use serde_json::{Value, json};
 
 use super::{Gateway, TENANT, settle, until};

@@ -203,7 +203,7 @@ async fn repeated_elsewhere(client: &Client) {
     let trace = |digit: &str| format!("00-{}-{}-00", digit.repeat(32), digit.repeat(16));
     let asked = |trace: Option<String>| {
         let request = request.clone();
-        async move { assent_client::traced(trace.as_deref(), client.evaluate(request, until())).await.unwrap().response }
+        async move { assent_sdk::traced(trace.as_deref(), client.evaluate(request, until())).await.unwrap().response }
     };
     let first = asked(Some(trace("a"))).await;
     for trace in [Some(trace("a")), Some(trace("b"))] {

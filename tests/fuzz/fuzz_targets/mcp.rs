@@ -2,11 +2,13 @@
 #![no_main]
 #![allow(dead_code, reason = "modules of another crate")]
 
-#[path = "../../../client/src/json.rs"]
+extern crate self as assent_sdk;
+
+#[path = "../../../sdk/rust/src/json.rs"]
 mod json;
-#[path = "../../../client/src/mcp/mend.rs"]
-mod mend;
-#[path = "../../../client/src/mcp/message.rs"]
+#[path = "../../../crates/mcp/src/repair.rs"]
+mod repair;
+#[path = "../../../crates/mcp/src/message.rs"]
 mod message;
 
 use libfuzzer_sys::fuzz_target;

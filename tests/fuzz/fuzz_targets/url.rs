@@ -2,12 +2,12 @@
 #![no_main]
 #![allow(dead_code, reason = "modules of other crates")]
 
-// The gateway's modules import `assent_client::json`.
-extern crate self as assent_client;
+// The gateway's modules import `assent_sdk::json`.
+extern crate self as assent_sdk;
 
 #[path = "../../../gateway/src/arguments.rs"]
 mod arguments;
-#[path = "../../../client/src/json.rs"]
+#[path = "../../../sdk/rust/src/json.rs"]
 mod json;
 #[path = "../../../gateway/src/template.rs"]
 mod template;

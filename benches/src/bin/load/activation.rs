@@ -10,12 +10,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use assent_benches::policy::acme_call;
-use assent_client::{Client, Deadline, v1};
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
-use assent_fleet_demo::error::{DemoError, Result};
-use assent_fleet_demo::fleet::{Fleet, token_file};
-use assent_fleet_demo::histogram::Histogram;
+use assent_sdk::{Client, Deadline, v1};
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
+use assent_testkit::error::{HarnessError, Result};
+use assent_testkit::fleet::{Fleet, token_file};
+use assent_testkit::histogram::Histogram;
 use tokio::task::JoinSet;
 
 use crate::drive::{CREDENTIAL, ENVIRONMENT, REQUEST_MAX, TENANT, Varied};
@@ -60,8 +60,8 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options) -> Result
 /// The bundle of the calls with more rules.
 fn larger(fleet: &Path) -> Result<String> {
     let file = fleet.join("bundles/acme/bundle.yaml");
-    let source = std::fs::read_to_string(&file).map_err(|e| DemoError::at(&file, e))?;
-    let (head, rules) = source.split_once("\nrules:\n").ok_or_else(|| DemoError::new("the bundle has no rules"))?;
+    let source = std::fs::read_to_string(&file).map_err(|e| HarnessError::at(&file, e))?;
+    let (head, rules) = source.split_once("\nrules:\n").ok_or_else(|| HarnessError::new("the bundle has no rules"))?;
     let mut more = String::new();
     for n in 0..MORE_RULES {
         // Writing to a string cannot fail.
@@ -115,7 +115,7 @@ async fn measure(cluster: &Cluster, clients: usize, source: &str, options: &Opti
     stage.store(STAGES.len(), Ordering::Relaxed);
     let mut stages = vec![Stage::default(); STAGES.len()];
     while let Some(counted) = running.join_next().await {
-        let counted = counted.map_err(|e| DemoError::new(format!("a client failed: {e}")))?;
+        let counted = counted.map_err(|e| HarnessError::new(format!("a client failed: {e}")))?;
         for (sum, part) in stages.iter_mut().zip(&counted) {
             sum.latency.merge(&part.latency);
             sum.not_allowed += part.not_allowed;

@@ -11,9 +11,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
-use assent_fleet_demo::error::{DemoError, Result};
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
+use assent_testkit::error::{HarnessError, Result};
 
 use crate::drive;
 use crate::drive::Stranger;
@@ -75,7 +75,7 @@ fn unbatched(options: &Options) -> [Phase; 3] {
 }
 
 async fn turn(peer: &Peer, folder: &Path, keys: &Path, options: &Options) -> Result<Figures> {
-    std::fs::create_dir(folder).map_err(|e| DemoError::at(folder, e))?;
+    std::fs::create_dir(folder).map_err(|e| HarnessError::at(folder, e))?;
     let figures = match peer {
         Peer::Build(programs) => assent(&folder.join("cluster"), &Binaries::in_folder(programs)?, options).await?,
         Peer::Etcd => {
@@ -88,7 +88,7 @@ async fn turn(peer: &Peer, folder: &Path, keys: &Path, options: &Options) -> Res
             postgres.stop().await.and(figures)?
         }
     };
-    std::fs::remove_dir_all(folder).map_err(|e| DemoError::at(folder, e))?;
+    std::fs::remove_dir_all(folder).map_err(|e| HarnessError::at(folder, e))?;
     Ok(figures)
 }
 
@@ -209,6 +209,6 @@ fn next_number() -> u64 {
     NEXT.fetch_add(1, Ordering::Relaxed)
 }
 
-fn failed(error: impl std::fmt::Display) -> DemoError {
-    DemoError::new(error.to_string())
+fn failed(error: impl std::fmt::Display) -> HarnessError {
+    HarnessError::new(error.to_string())
 }

@@ -4,11 +4,11 @@ use std::path::Path;
 use std::time::Duration;
 
 use assent_benches::policy::{BenchCall, acme_call};
-use assent_client::{Client, ClientError, Deadline, v1};
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
-use assent_fleet_demo::error::{DemoError, Result};
-use assent_fleet_demo::fleet::{Fleet, token_file};
+use assent_sdk::{Client, ClientError, Deadline, v1};
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
+use assent_testkit::error::{HarnessError, Result};
+use assent_testkit::fleet::{Fleet, token_file};
 
 use crate::options::Options;
 use crate::pace::{self, Count, Phase, Writer};
@@ -91,7 +91,7 @@ pub async fn cluster_of(nodes: usize, folder: &Path, binaries: Binaries, options
 /// Stops a cluster and frees its room.
 pub async fn remove(mut cluster: Cluster) -> Result<()> {
     cluster.stop_all().await?;
-    std::fs::remove_dir_all(cluster.dir()).map_err(|e| DemoError::at(cluster.dir(), e))
+    std::fs::remove_dir_all(cluster.dir()).map_err(|e| HarnessError::at(cluster.dir(), e))
 }
 
 /// The clients of a phase, with a credential named `TENANT/NAME`.
@@ -142,7 +142,7 @@ pub async fn costs(cluster: &mut Cluster) -> Result<Vec<NodeCost>> {
 fn pids(cluster: &mut Cluster) -> Result<Vec<u32>> {
     let count = cluster.nodes().len();
     (0..count)
-        .map(|index| cluster.pid(index)?.ok_or_else(|| DemoError::new(format!("node number {index} does not run"))))
+        .map(|index| cluster.pid(index)?.ok_or_else(|| HarnessError::new(format!("node number {index} does not run"))))
         .collect()
 }
 

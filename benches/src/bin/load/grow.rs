@@ -5,9 +5,9 @@ mod turns;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::Cluster;
-use assent_fleet_demo::error::Result;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::Cluster;
+use assent_testkit::error::Result;
 
 use crate::drive::{self, CREDENTIAL};
 use crate::http;

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use assent_fleet_demo::error::{DemoError, Result};
+use assent_testkit::error::{HarnessError, Result};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -31,5 +31,5 @@ pub async fn wait<T>(what: &str, look: impl AsyncFn() -> Option<T>) -> Result<T>
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
-    Err(DemoError::new(format!("waited {} s in vain for {what}; --keep leaves the logs", PATIENCE.as_secs())))
+    Err(HarnessError::new(format!("waited {} s in vain for {what}; --keep leaves the logs", PATIENCE.as_secs())))
 }

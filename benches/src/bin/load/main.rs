@@ -22,8 +22,8 @@ use std::io::Write;
 
 use clap::Parser;
 
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::error::{DemoError, Result};
+use assent_testkit::binaries::Binaries;
+use assent_testkit::error::{HarnessError, Result};
 
 use options::Options;
 use pace::Phase;
@@ -41,7 +41,7 @@ async fn main() -> std::process::ExitCode {
 }
 
 async fn run(options: &Options) -> Result<()> {
-    let wrap = |e: std::io::Error| DemoError::new(format!("a folder for the cluster: {e}"));
+    let wrap = |e: std::io::Error| HarnessError::new(format!("a folder for the cluster: {e}"));
     let mut folder = match &options.dir {
         Some(dir) => tempfile::tempdir_in(dir).map_err(wrap)?,
         None => tempfile::tempdir().map_err(wrap)?,
@@ -52,7 +52,7 @@ async fn run(options: &Options) -> Result<()> {
     }
     let binaries = match &options.binaries {
         // The programs run in the cluster's folder.
-        Some(dir) => Binaries::in_folder(&dir.canonicalize().map_err(|e| DemoError::at(dir, e))?)?,
+        Some(dir) => Binaries::in_folder(&dir.canonicalize().map_err(|e| HarnessError::at(dir, e))?)?,
         None => Binaries::find()?,
     };
     if options.activation {
@@ -91,7 +91,7 @@ async fn run(options: &Options) -> Result<()> {
 /// Writes a report where it is asked for.
 fn write(options: &Options, text: &str) -> Result<()> {
     match &options.out {
-        Some(file) => std::fs::write(file, text).map_err(|e| DemoError::at(file, e)),
-        None => writeln!(std::io::stdout(), "{text}").map_err(|e| DemoError::new(format!("the report: {e}"))),
+        Some(file) => std::fs::write(file, text).map_err(|e| HarnessError::at(file, e)),
+        None => writeln!(std::io::stdout(), "{text}").map_err(|e| HarnessError::new(format!("the report: {e}"))),
     }
 }

@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::error::Result;
-use assent_fleet_demo::fleet::Fleet;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::error::Result;
+use assent_testkit::fleet::Fleet;
 
 use crate::drive::{self, CREDENTIAL, TENANT};
 use crate::options::Options;

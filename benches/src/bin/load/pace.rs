@@ -5,8 +5,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use assent_fleet_demo::error::{DemoError, Result};
-use assent_fleet_demo::histogram::Histogram;
+use assent_testkit::error::{HarnessError, Result};
+use assent_testkit::histogram::Histogram;
 use tokio::sync::{Mutex, mpsc};
 use tokio::task::JoinSet;
 
@@ -84,7 +84,9 @@ impl Count {
     pub fn check(&self) -> Result<()> {
         match (self.failed, self.not_allowed) {
             (0, 0) => Ok(()),
-            (failed, denied) => Err(DemoError::new(format!("{failed} writes failed, and {denied} were not allowed"))),
+            (failed, denied) => {
+                Err(HarnessError::new(format!("{failed} writes failed, and {denied} were not allowed")))
+            }
         }
     }
 }
@@ -111,7 +113,7 @@ pub async fn run<W: Writer>(writers: &mut Vec<W>, phase: Phase, time: Duration) 
     }
     let mut sum = Count::default();
     while let Some(done) = clients.join_next().await {
-        let (writer, count) = done.map_err(|e| DemoError::new(format!("a client failed: {e}")))?;
+        let (writer, count) = done.map_err(|e| HarnessError::new(format!("a client failed: {e}")))?;
         writers.push(writer);
         sum.merge(&count);
     }

@@ -8,8 +8,8 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use assent_fleet_demo::error::{DemoError, Result};
-use assent_fleet_demo::histogram::Histogram;
+use assent_testkit::error::{HarnessError, Result};
+use assent_testkit::histogram::Histogram;
 
 use crate::options::Options;
 
@@ -38,7 +38,7 @@ fn writers(folder: &Path, count: usize, time: Duration) -> Result<Histogram> {
         .map(|number| {
             let path = folder.join(format!("probe-{number}"));
             thread::spawn(move || {
-                let measured = write(&path, time).map_err(|e| DemoError::at(&path, e));
+                let measured = write(&path, time).map_err(|e| HarnessError::at(&path, e));
                 // What stays behind goes with the folder.
                 let _ = std::fs::remove_file(&path);
                 measured
@@ -47,7 +47,7 @@ fn writers(folder: &Path, count: usize, time: Duration) -> Result<Histogram> {
         .collect();
     let mut all = Histogram::default();
     for thread in threads {
-        let measured = thread.join().map_err(|_| DemoError::new("an fsync probe failed"))?;
+        let measured = thread.join().map_err(|_| HarnessError::new("an fsync probe failed"))?;
         all.merge(&measured?);
     }
     Ok(all)

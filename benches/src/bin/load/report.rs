@@ -3,7 +3,7 @@
 use core::fmt::Write as _;
 use std::time::Duration;
 
-use assent_fleet_demo::histogram::Histogram;
+use assent_testkit::histogram::Histogram;
 
 use crate::drive::Measured;
 use crate::machine::Facts;

@@ -4,13 +4,13 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use assent_client::Deadline;
-use assent_client::v1::ClusterInfoResponse;
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::{Cluster, ClusterSpec};
-use assent_fleet_demo::commands::Program;
-use assent_fleet_demo::error::{DemoError, Result};
-use assent_fleet_demo::fleet::Fleet;
+use assent_sdk::Deadline;
+use assent_sdk::v1::ClusterInfoResponse;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
+use assent_testkit::commands::Program;
+use assent_testkit::error::{HarnessError, Result};
+use assent_testkit::fleet::Fleet;
 
 use crate::drive;
 use crate::options::Options;
@@ -86,18 +86,18 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options, entries: 
 /// Whether the ledger has the lost one's root at its size. The backup may hold more: tokens expire on the record until the nodes die.
 async fn begins_with(cluster: &Cluster, before: &ClusterInfoResponse) -> Result<()> {
     let proof = cluster.client()?.inclusion_proof(0, before.size, Deadline::after(Duration::from_secs(30))).await;
-    if proof.map_err(|error| DemoError::new(error.to_string()))?.root == before.root {
+    if proof.map_err(|error| HarnessError::new(error.to_string()))?.root == before.root {
         return Ok(());
     }
-    Err(DemoError::new(format!("the restored ledger has another root at size {}", before.size)))
+    Err(HarnessError::new(format!("the restored ledger has another root at size {}", before.size)))
 }
 
 /// Restores a node, however long that takes. Nothing else is to be done meanwhile.
 fn from_backup(cluster: &Cluster, args: &[&str]) -> Result<String> {
     let output = cluster.commands().program(Program::Assentd).args(args).output();
-    let output = output.map_err(|e| DemoError::new(format!("assentd cannot be run: {e}")))?;
+    let output = output.map_err(|e| HarnessError::new(format!("assentd cannot be run: {e}")))?;
     if !output.status.success() {
-        return Err(DemoError::new(format!("nothing was restored: {}", String::from_utf8_lossy(&output.stderr))));
+        return Err(HarnessError::new(format!("nothing was restored: {}", String::from_utf8_lossy(&output.stderr))));
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use assent_fleet_demo::cluster::Cluster;
-use assent_fleet_demo::commands::{Output, Program};
 use assent_kernel::limits::{KERNEL_VERSION, KERNEL_VERSIONS};
+use assent_testkit::cluster::Cluster;
+use assent_testkit::commands::{Output, Program};
 use serde_json::Value;
 
 use super::play::BUNDLE;
@@ -250,7 +250,7 @@ async fn signals(line: &Line<'_>) {
 
 /// `--request-id` repeats an earlier attempt of a command, and is refused where a repetition would be another request.
 async fn repeated(line: &Line<'_>) {
-    let id = assent_client::Client::request_id().unwrap();
+    let id = assent_sdk::Client::request_id().unwrap();
     let step = ["run", "step", "r2", "--kind", "retrieval", "--subject", "agent-1", "--request-id", &id];
     let first = line.json("agents", &step).await;
     let again = line.json("agents", &step).await;

@@ -2,12 +2,12 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use assent_client::Client;
 use assent_kernel::limits::KERNEL_VERSION;
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::{Origin, TenantId, Time};
 use assent_ledger::keys::SecretKey;
 use assent_ledger::message::{MessageText, RotationText};
+use assent_sdk::Client;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use assent_fleet_demo::binaries::Binaries;
+use assent_testkit::binaries::Binaries;
 use serde_json::{Value, json};
 
 use super::{Home, POLICY, Session};

@@ -8,7 +8,7 @@ use std::time::Duration;
 use assent_chaos_tests::support::dice::Dice;
 use assent_chaos_tests::support::raw_client::with_token;
 use assent_chaos_tests::support::real_cluster::token_of;
-use assent_client::{Client, v1};
+use assent_sdk::{Client, v1};
 use futures::future::join_all;
 use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, JoinSet};

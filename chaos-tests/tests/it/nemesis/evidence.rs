@@ -2,11 +2,11 @@
 
 use assent_chaos_tests::support::raw_client::with_token;
 use assent_chaos_tests::support::real_cluster::{TENANT, token_of};
-use assent_client::v1;
-use assent_fleet_demo::verify::verify;
 use assent_ledger::entry::Entry;
 use assent_ledger::hash::sha256;
 use assent_ledger::json::Value;
+use assent_sdk::v1;
+use assent_testkit::verify::verify;
 use bytes::Bytes;
 use tonic::Status;
 use tonic::transport::Channel;

@@ -12,7 +12,7 @@ mod upheaval;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use assent_client::{Client, v1};
+use assent_sdk::{Client, v1};
 use tokio::time::timeout;
 use v1::{ApprovalAction, Verdict};
 

@@ -4,15 +4,15 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use assent_chaos_tests::support::raw_client::RawClient;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster};
-use assent_client::{Client, Deadline, v1};
-use assent_fleet_demo::cluster::ClusterSpec;
 use assent_kernel::command::AgentMessage;
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::{TenantId, Time};
 use assent_ledger::keys::SecretKey;
+use assent_sdk::{Client, Deadline, v1};
+use assent_testkit::cluster::ClusterSpec;
 use tonic::transport::Channel;
 
-const BUNDLE: &str = include_str!("../../../../client/scenarios/agents.bundle.yaml");
+const BUNDLE: &str = include_str!("../../../../crates/scenario/scenarios/agents.bundle.yaml");
 const SUBJECTS: [(&str, &str); 3] =
     [("researcher", "team-research"), ("worker", "team-ops"), ("payer", "team-finance")];
 const SECOND_MICROS: u64 = 1_000_000;

@@ -97,7 +97,7 @@ async fn warn_if_new(context: &Context, environment: &str) -> Result<(), CliErro
 pub fn warn_of_undeclared(context: &Context, environment: &str, source: &[u8]) {
     let Some(known) = context.own_node().and_then(|_| crate::mcp::known_tools(true, environment).ok()) else { return };
     let Some(bundle) = assent_kernel::bundle::compile(source).ok().filter(|bundle| !bundle.observes()) else { return };
-    let names = known.keys().map(|tool| assent_client::guard::policy_name(tool));
+    let names = known.keys().map(|tool| assent_sdk::guard::policy_name(tool));
     let missing: Vec<_> = names.filter(|name| bundle.tool(name).is_none()).collect();
     if !missing.is_empty() {
         warn(&format!(

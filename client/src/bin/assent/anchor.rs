@@ -4,8 +4,8 @@ mod fetch;
 mod links;
 pub mod trial;
 
-use assent_client::v1;
 use assent_ledger::archive::{SpanName, ledger_prefix};
+use assent_sdk::v1;
 use assent_storage::{Location, Storage};
 use clap::{Args, Subcommand};
 use futures::TryStreamExt;
@@ -61,7 +61,7 @@ async fn status(context: &Context) -> Result<(), CliError> {
         cluster.members.iter().find(|member| member.node_id == cluster.leader_id && member.node_id != cluster.node_id)
     {
         client = context.client_at(&leader.client_address)?;
-        s = client.archive_status(assent_client::Deadline::after(LEADER_WAIT)).await.unwrap_or(s);
+        s = client.archive_status(assent_sdk::Deadline::after(LEADER_WAIT)).await.unwrap_or(s);
     }
     let backlog = s.cosigned_size.saturating_sub(s.anchored_size);
     let value = json!({

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use assent_client::{Client, v1};
+use assent_sdk::{Client, v1};
 use clap::{Args, Subcommand};
 
 use crate::context::Context;

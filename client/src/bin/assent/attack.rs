@@ -6,10 +6,10 @@ use std::pin::pin;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use assent_client::Client;
-use assent_client::scenario::{
+use assent_scenario::{
     Clock, Kind, Library, Live, Outcome, Scenario, WallClock, attack_range, load_folder, run as play,
 };
+use assent_sdk::Client;
 use clap::Args;
 use futures::StreamExt;
 use serde_json::json;

@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use assent_client::text::without_utf16;
-use assent_client::{BundleSource, Client, ClientError, v1};
+use assent_bundles::BundleSource;
+use assent_bundles::text::without_utf16;
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, sha256};
+use assent_sdk::{Client, ClientError, v1};
 use clap::{Args, Subcommand};
 use serde_json::json;
 

@@ -6,10 +6,10 @@ mod waiting_seal;
 
 use std::path::PathBuf;
 
-use assent_client::v1;
 use assent_ledger::endorse::Keyring;
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::{NodeId, Origin};
+use assent_sdk::v1;
 use clap::{Args, Subcommand};
 use serde_json::json;
 

@@ -6,7 +6,7 @@
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
 
-use assent_client::Client;
+use assent_sdk::Client;
 
 use crate::context::Context;
 use crate::credentials::LocalRole;

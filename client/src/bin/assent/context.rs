@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use assent_client::certificate::date;
-use assent_client::settings::{ReloadingClient, Settings};
-use assent_client::{Client, Deadline, Trust};
 use assent_ledger::ids::Origin;
 use assent_ledger::keys::PublicKey;
 use assent_proto::certificate::{Standing, Validity};
+use assent_sdk::certificate::date;
+use assent_sdk::settings::{ReloadingClient, Settings};
+use assent_sdk::{Client, Deadline, Trust};
 use clap::Args;
 use tokio::runtime::Handle;
 use zeroize::Zeroizing;

@@ -1,7 +1,7 @@
 //! `assent kill-switch`, `payload` and `kernel`: switches, erasure and versions.
 
-use assent_client::v1;
 use assent_ledger::hash::Hash;
+use assent_sdk::v1;
 use clap::{Args, Subcommand};
 
 use crate::context::Context;

@@ -1,7 +1,7 @@
 //! The local node's credentials: the CLI picks the one that a command needs, unless the user has named a node or a token.
 
-use assent_client::Client;
-use assent_client::v1::status_response::State;
+use assent_sdk::Client;
+use assent_sdk::v1::status_response::State;
 
 use crate::context::Context;
 use crate::mcp::LocalNode;

@@ -1,6 +1,6 @@
 //! How decisions are shown: everything that the next step needs, be it redeeming, asking a person, or running something else.
 
-use assent_client::{Decision, v1};
+use assent_sdk::{Decision, v1};
 use serde_json::{Map, Value, json};
 
 use crate::output::fields;

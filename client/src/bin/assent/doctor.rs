@@ -1,6 +1,6 @@
 //! `assent doctor`: every node looks at its machine and its surroundings, and says what to do.
 
-use assent_client::v1;
+use assent_sdk::v1;
 use assent_storage::Location;
 use clap::Args;
 use serde_json::json;

@@ -1,9 +1,9 @@
 //! `assent entries` and `assent show`: reading the ledger.
 
-use assent_client::v1;
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::leaf_hash;
 use assent_ledger::json::Value as LedgerValue;
+use assent_sdk::v1;
 use clap::Args;
 use serde_json::{Value, json};
 

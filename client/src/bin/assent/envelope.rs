@@ -1,7 +1,7 @@
 //! The envelope around a call on the command line: what else the caller says about it. None of it is trusted; it may only tighten.
 
-use assent_client::v1;
 use assent_ledger::hash::Hash;
+use assent_sdk::v1;
 use clap::Args;
 
 use crate::label::LabelArgs;

@@ -5,7 +5,7 @@ mod standing;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use assent_client::{Client, ClientError, Decision, v1};
+use assent_sdk::{Client, ClientError, Decision, v1};
 use clap::Args;
 use serde::Deserialize;
 use serde_json::value::RawValue;

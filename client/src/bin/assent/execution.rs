@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use assent_client::v1;
 use assent_ledger::hash::Hash;
+use assent_sdk::v1;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 

@@ -18,10 +18,10 @@ use std::fs::{File, OpenOptions};
 use std::io::{BufRead, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
-use assent_client::v1;
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::hash::{Hash, leaf_hash};
 use assent_ledger::tree::Frontier;
+use assent_sdk::v1;
 use clap::{ArgGroup, Args};
 use serde_json::json;
 

@@ -6,8 +6,8 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use assent_client::settings;
 use assent_ledger::keys::SecretKey;
+use assent_sdk::settings;
 use zeroize::Zeroizing;
 
 use crate::output::CliError;

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use assent_client::v1::{self, MemberInfo};
 use assent_ledger::ids::NodeId;
 use assent_ledger::keys::PublicKey;
+use assent_sdk::v1::{self, MemberInfo};
 use serde::{Deserialize, Serialize};
 
 use crate::files;

@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use assent_client::guard::policy_name;
-use assent_client::mcp::{Declared, Guess};
-use assent_client::starter::{self, Tool};
-use assent_client::{BundleSource, v1};
+use assent_bundles::BundleSource;
+use assent_bundles::starter::{self, Tool};
 use assent_kernel::bundle;
 use assent_kernel::command::CallContext;
 use assent_kernel::event::{CONTEXT_ROLE, EventBody};
 use assent_kernel::replay::Recorded;
+use assent_mcp::{Declared, Guess};
+use assent_sdk::guard::policy_name;
+use assent_sdk::v1;
 use clap::{ArgGroup, Args, ValueEnum};
 use serde_json::json;
 

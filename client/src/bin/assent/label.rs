@@ -1,6 +1,6 @@
 //! Taint labels on the command line: `SOURCE:ORIGIN`, and how sure the label is behind an equals sign.
 
-use assent_client::v1::TaintLabel;
+use assent_sdk::v1::TaintLabel;
 use clap::Args;
 
 use crate::output::CliError;

@@ -1,6 +1,6 @@
 //! Lists of what holds now: runs, approvals, leases, principals, kill switches, signals, active bundles.
 
-use assent_client::{Client, ClientError, v1};
+use assent_sdk::{Client, ClientError, v1};
 use clap::Args;
 use serde_json::{Value, json};
 

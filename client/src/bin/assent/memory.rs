@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use assent_client::v1;
+use assent_sdk::v1;
 use clap::{Args, Subcommand};
 use serde::Deserialize;
 

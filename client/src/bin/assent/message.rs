@@ -4,11 +4,11 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use assent_client::settings::public_key;
-use assent_client::v1;
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::{TenantId, Time};
 use assent_ledger::message::{MessageText, RotationText};
+use assent_sdk::settings::public_key;
+use assent_sdk::v1;
 use clap::{Args, Subcommand};
 
 use crate::context::Context;

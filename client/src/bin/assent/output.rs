@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
 use std::process::ExitCode;
 
-use assent_client::ClientError;
-use assent_client::settings::SettingsError;
+use assent_sdk::ClientError;
+use assent_sdk::settings::SettingsError;
 use serde_json::{Value, json};
 
 /// Why a command failed.

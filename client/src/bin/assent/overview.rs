@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use assent_client::{Client, v1};
 use assent_ledger::hash::Hash;
+use assent_sdk::{Client, v1};
 use serde::Serialize;
 
 use crate::activation::Summary;
@@ -148,7 +148,7 @@ async fn environments(context: &Context, client: &Client, node: &LocalNode) -> R
         let summary = hash(&bundle).and_then(|hash| Summary::of(sources.get(&hash)?));
         let name = bundle.environment;
         let envelope = v1::EvaluateRequest { environment: name.clone(), ..v1::EvaluateRequest::default() };
-        let hidden = assent_client::mcp::closed(&agent, known_tools(true, &name)?, &envelope, context.deadline());
+        let hidden = assent_mcp::closed(&agent, known_tools(true, &name)?, &envelope, context.deadline());
         environments.push(Environment {
             mode: summary.map_or("unknown", |summary| summary.mode),
             hidden_tools: hidden.await?,

@@ -10,12 +10,12 @@ mod written;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use assent_client::ClientError;
-use assent_client::scenario::{self, Library, Outcome, Scenario};
-use assent_client::text::paste_hint;
+use assent_bundles::text::paste_hint;
 use assent_kernel::bundle::{self, BundleError, Call, CompiledBundle, NoFacts};
 use assent_kernel::value;
 use assent_ledger::hash::Hash;
+use assent_scenario::{self as scenario, Library, Outcome, Scenario};
+use assent_sdk::ClientError;
 use clap::{Args, Subcommand};
 use serde_json::json;
 

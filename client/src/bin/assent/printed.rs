@@ -7,8 +7,12 @@ use std::path::{Path, PathBuf};
 
 use clap::CommandFactory;
 
-const SOURCES: [&str; 8] = [
+const SOURCES: [&str; 12] = [
     "client/src",
+    "crates/bundles/src",
+    "crates/mcp/src",
+    "crates/scenario/src",
+    "sdk/rust/src",
     "gateway/src",
     "kernel/src",
     "node/src",

@@ -2,13 +2,13 @@
 
 use std::path::PathBuf;
 
-use assent_client::{TlogProof, TlogProofError};
 use assent_ledger::checkpoint::{Checkpoint, VerifiedCheckpoint};
 use assent_ledger::entry::EntryView;
 use assent_ledger::keys::Role;
 use assent_ledger::note::Note;
 use assent_ledger::receipt::{Receipt as LedgerReceipt, VerifiedReceipt};
 use assent_ledger::seal::KeyEndorsed;
+use assent_sdk::{TlogProof, TlogProofError};
 use clap::{Args, Subcommand};
 use serde_json::json;
 

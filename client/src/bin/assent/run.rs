@@ -1,6 +1,6 @@
 //! `assent run`: runs, their modes, their taint, and their steps besides calls.
 
-use assent_client::{Client, v1};
+use assent_sdk::{Client, v1};
 use clap::{Args, Subcommand};
 
 use crate::context::Context;

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use assent_client::{Client, ClientError, v1};
+use assent_sdk::{Client, ClientError, v1};
 use clap::Args;
 use serde_json::json;
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 
-use assent_client::{Client, v1};
 use assent_ledger::ids::Time;
+use assent_sdk::{Client, v1};
 use clap::Args;
 use serde_json::json;
 

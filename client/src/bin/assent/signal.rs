@@ -1,6 +1,6 @@
 //! `assent signal`: what those who watch agents report about them.
 
-use assent_client::v1;
+use assent_sdk::v1;
 use clap::{Args, Subcommand};
 
 use crate::context::Context;

@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use assent_client::v1;
 use assent_ledger::hash::sha256;
+use assent_sdk::v1;
 use clap::{Args, Subcommand};
 use serde_json::json;
 

@@ -3,17 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use assent_client::{Client, Deadline, v1};
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, leaf_hash};
 use assent_ledger::tree::Frontier;
+use assent_sdk::{Client, Deadline, v1};
+use assent_testkit::error::{HarnessError, Result};
 
 use crate::drive::Acknowledged;
-use crate::error::{DemoError, Result};
 use crate::workload::Workload;
 
-/// The type of a decision's entry.
-pub const DECISION_KIND: &str = "dare.policy.decision";
+pub use assent_testkit::forge::DECISION_KIND;
 /// Longest time to read the whole ledger.
 const EXPORT_MAX: Duration = Duration::from_secs(120);
 
@@ -59,13 +58,14 @@ impl Checked {
 impl Ledger {
     /// Adds the next leaf. Its position is the number of leaves so far.
     pub fn push(&mut self, leaf: &[u8]) -> Result<()> {
-        let view = EntryView::parse(leaf).map_err(|e| DemoError::new(format!("entry {}: {e}", self.leaves.len())))?;
+        let view =
+            EntryView::parse(leaf).map_err(|e| HarnessError::new(format!("entry {}: {e}", self.leaves.len())))?;
         let seq = self.leaves.len() as u64;
         if view.seq.0 != seq {
-            return Err(DemoError::new(format!("the entry at position {seq} says that it is entry {}", view.seq)));
+            return Err(HarnessError::new(format!("the entry at position {seq} says that it is entry {}", view.seq)));
         }
         if view.kind == DECISION_KIND {
-            let body = view.body_value().map_err(|e| DemoError::new(format!("entry {seq}: {e}")))?;
+            let body = view.body_value().map_err(|e| HarnessError::new(format!("entry {seq}: {e}")))?;
             let id = body.get("request_id").and_then(|id| id.as_str()).unwrap_or_default().to_owned();
             self.decisions.entry(id).or_default().push(seq);
         }
@@ -148,7 +148,7 @@ impl Ledger {
 /// quorum signed it. Gives the ledger and the checkpoint's size.
 pub async fn read_ledger(client: &Client) -> Result<(Ledger, u64)> {
     let deadline = Deadline::after(EXPORT_MAX);
-    let trust = client.trust().cloned().ok_or_else(|| DemoError::new("the client pins no root key"))?;
+    let trust = client.trust().cloned().ok_or_else(|| HarnessError::new("the client pins no root key"))?;
     let note = client.checkpoint(deadline).await?.note;
     let checkpoint = trust.checkpoint(client, &note).await?.verified;
     let mut ledger = Ledger::default();
@@ -159,10 +159,11 @@ pub async fn read_ledger(client: &Client) -> Result<(Ledger, u64)> {
     let size = checkpoint.size().0;
     match ledger.root(size) {
         Some(root) if root == *checkpoint.root() => Ok((ledger, size)),
-        Some(root) => {
-            Err(DemoError::new(format!("the leaves make root {root} at size {size}, signed is {}", checkpoint.root())))
-        }
-        None => Err(DemoError::new(format!("the node gave fewer entries than the checkpoint's {size}"))),
+        Some(root) => Err(HarnessError::new(format!(
+            "the leaves make root {root} at size {size}, signed is {}",
+            checkpoint.root()
+        ))),
+        None => Err(HarnessError::new(format!("the node gave fewer entries than the checkpoint's {size}"))),
     }
 }
 

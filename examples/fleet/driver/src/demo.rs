@@ -9,18 +9,18 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_client::Client;
 use assent_ledger::ids::NodeId;
+use assent_sdk::Client;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
+use assent_testkit::commands::Program;
+use assent_testkit::error::{HarnessError, Result};
+use assent_testkit::fleet::Fleet;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::binaries::Binaries;
 use crate::check;
-use crate::cluster::{Cluster, ClusterSpec};
-use crate::commands::Program;
 use crate::drive::{self, Outcome, Progress};
-use crate::error::{DemoError, Result};
-use crate::fleet::Fleet;
 use crate::screen::Screen;
 use crate::summary::Summary;
 use crate::workload::Workload;
@@ -141,7 +141,7 @@ impl Demo {
         let both = async { tokio::try_join!(driving, breaking) };
         let (outcome, failover) = tokio::select! {
             done = both => done?,
-            () = self.screen.show(progress, total, &names) => return Err(DemoError::new("the progress line ended")),
+            () = self.screen.show(progress, total, &names) => return Err(HarnessError::new("the progress line ended")),
         };
         self.report(&outcome, &failover);
         Ok(outcome)
@@ -215,7 +215,7 @@ impl Demo {
     async fn seal(&mut self) -> Result<()> {
         self.screen.step("Sealing what is there; a majority cosigns it, then it is anchored in write-once storage");
         let anchored = self.seal_now().await?;
-        let spans = crate::forge::spans(&self.cluster.worm_dir())?.len();
+        let spans = assent_testkit::forge::spans(&self.cluster.worm_dir())?.len();
         self.screen.note(&format!("{spans} spans, {anchored} entries cosigned and anchored"));
         self.summary.check("seals", format!("{spans} spans cosigned and anchored, {anchored} entries"), spans > 0);
         Ok(())
@@ -265,7 +265,7 @@ impl Demo {
         }
         match summary.is_ok() {
             true => Ok(()),
-            false => Err(DemoError::new(format!("failed: {}", summary.failed().join(", ")))),
+            false => Err(HarnessError::new(format!("failed: {}", summary.failed().join(", ")))),
         }
     }
 }

@@ -7,14 +7,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_client::{Client, Deadline, v1};
+use assent_sdk::{Client, Deadline, v1};
+use assent_testkit::error::{HarnessError, Result};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
 use crate::drive::verdict_name;
-use crate::error::{DemoError, Result};
 
 /// Longest time for one step.
 const STEP_MAX: Duration = Duration::from_secs(20);
@@ -123,9 +123,9 @@ impl Played {
 
 /// Reads the recorded steps.
 pub fn read(path: &Path) -> Result<Vec<Step>> {
-    let text = fs::read_to_string(path).map_err(|e| DemoError::at(path, e))?;
+    let text = fs::read_to_string(path).map_err(|e| HarnessError::at(path, e))?;
     let line = |(number, line)| {
-        serde_json::from_str(line).map_err(|e| DemoError::at(path, format!("line {}: {e}", number + 1)))
+        serde_json::from_str(line).map_err(|e| HarnessError::at(path, format!("line {}: {e}", number + 1)))
     };
     text.lines().enumerate().map(line).collect()
 }
@@ -141,18 +141,18 @@ pub async fn play(steps: Vec<Step>, clients: &BTreeMap<String, Client>) -> Resul
     for (name, steps) in stories {
         let (clients, slots) = (clients.clone(), slots.clone());
         tellers.spawn(async move {
-            let _slot = slots.acquire_owned().await.map_err(|e| DemoError::new(e.to_string()))?;
+            let _slot = slots.acquire_owned().await.map_err(|e| HarnessError::new(e.to_string()))?;
             let mut story =
                 Story { clients: &clients, calls: BTreeMap::new(), kept: BTreeMap::new(), played: Played::default() };
             for step in &steps {
                 story.step(step).await.map_err(|e| e.during(format!("{name} {}", step.step)))?;
             }
-            Ok::<Played, DemoError>(story.played)
+            Ok::<Played, HarnessError>(story.played)
         });
     }
     let mut played = Played::default();
     while let Some(story) = tellers.join_next().await {
-        played.add(story.map_err(|e| DemoError::new(format!("a story failed: {e}")))??);
+        played.add(story.map_err(|e| HarnessError::new(format!("a story failed: {e}")))??);
     }
     Ok(played)
 }
@@ -183,12 +183,12 @@ fn bytes(json: Option<&RawValue>) -> Vec<u8> {
 
 impl Story<'_> {
     fn client(&self, name: &str) -> Result<&Client> {
-        self.clients.get(name).ok_or_else(|| DemoError::new(format!("no credential {name}")))
+        self.clients.get(name).ok_or_else(|| HarnessError::new(format!("no credential {name}")))
     }
 
     fn made(&self, step: &Step) -> Result<&Made> {
         let made = step.of.as_ref().and_then(|of| self.calls.get(of));
-        made.ok_or_else(|| DemoError::new("the step is about a call that was not made"))
+        made.ok_or_else(|| HarnessError::new("the step is about a call that was not made"))
     }
 
     async fn step(&mut self, step: &Step) -> Result<()> {
@@ -256,7 +256,7 @@ impl Story<'_> {
             Some("approve") => v1::ApprovalAction::Approve,
             Some("deny") => v1::ApprovalAction::Deny,
             Some("modify") => v1::ApprovalAction::Modify,
-            _ => return Err(DemoError::new("the answer is none of approve, deny and modify")),
+            _ => return Err(HarnessError::new("the answer is none of approve, deny and modify")),
         };
         let request = v1::ResolveApprovalRequest {
             approval_id: self.made(step)?.approval.clone(),

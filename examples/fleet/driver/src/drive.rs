@@ -7,15 +7,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_client::{Client, ClientError, Deadline, Decision, v1};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::NodeId;
+use assent_sdk::{Client, ClientError, Deadline, Decision, v1};
+use assent_testkit::error::{HarnessError, Result};
+use assent_testkit::histogram::Histogram;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-use crate::error::{DemoError, Result};
-use crate::histogram::Histogram;
 use crate::workload::{Lane, Workload};
 
 /// Longest time for one call of the client library; after it the same requests are sent again.
@@ -101,7 +101,7 @@ pub async fn drive(
     let mut workers = JoinSet::new();
     for lane in workload.lanes(options.lanes_per_credential) {
         let client = clients.get(&lane.credential);
-        let client = client.ok_or_else(|| DemoError::new(format!("no credential {}", lane.credential)))?.clone();
+        let client = client.ok_or_else(|| HarnessError::new(format!("no credential {}", lane.credential)))?.clone();
         workers.spawn(work(lane, workload.clone(), client, options.clone(), answers.clone()));
     }
     drop(answers);
@@ -126,7 +126,7 @@ pub async fn drive(
 }
 
 fn ended(worker: core::result::Result<Result<()>, tokio::task::JoinError>) -> Result<()> {
-    worker.map_err(|e| DemoError::new(format!("a worker failed: {e}")))?
+    worker.map_err(|e| HarnessError::new(format!("a worker failed: {e}")))?
 }
 
 /// One worker: sends what its lane gives, a round at a time.
@@ -180,7 +180,7 @@ async fn decide(workload: &Workload, client: &Client, round: Vec<usize>, patienc
             return Ok(answer);
         };
         if !may_be_sent_again(&error) || begun.elapsed() > patience {
-            return Err(DemoError::from(error).during(format!("{} calls were not decided", failed.len())));
+            return Err(HarnessError::from(error).during(format!("{} calls were not decided", failed.len())));
         }
         answer.sent_again += failed.len() as u64;
         open = failed;
@@ -215,7 +215,7 @@ struct Keeper {
 
 impl Keeper {
     fn new(workload: Arc<Workload>, path: &Path) -> Result<Self> {
-        let file = File::create(path).map_err(|e| DemoError::at(path, e))?;
+        let file = File::create(path).map_err(|e| HarnessError::at(path, e))?;
         let receipts = BufWriter::new(file);
         Ok(Keeper {
             workload,
@@ -237,10 +237,10 @@ impl Keeper {
 
     fn keep_one(&mut self, position: usize, decision: &Decision) -> Result<()> {
         let Some(receipt) = &decision.receipt else {
-            return Err(DemoError::new("a decision came without a verified receipt"));
+            return Err(HarnessError::new("a decision came without a verified receipt"));
         };
         let written = self.receipts.write_all(&decision.response.receipt).and_then(|()| self.receipts.write_all(b"\n"));
-        written.map_err(|e| DemoError::at(&self.path, e))?;
+        written.map_err(|e| HarnessError::at(&self.path, e))?;
         let leaf = *receipt.leaf_hash();
         self.outcome.acknowledged.push(Acknowledged { position, seq: receipt.seq().0, leaf });
         self.outcome.replayed += u64::from(decision.response.replayed);
@@ -273,7 +273,7 @@ impl Keeper {
     }
 
     fn finish(mut self, elapsed: Duration) -> Result<Outcome> {
-        self.receipts.flush().map_err(|e| DemoError::at(&self.path, e))?;
+        self.receipts.flush().map_err(|e| HarnessError::at(&self.path, e))?;
         self.outcome.elapsed = elapsed;
         Ok(self.outcome)
     }

@@ -6,17 +6,17 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_client::{Client, Deadline, v1};
+use assent_sdk::{Client, Deadline, v1};
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::{Cluster, ClusterSpec};
+use assent_testkit::error::{HarnessError, Result};
+use assent_testkit::fleet::{Fleet, token_file};
+use assent_testkit::process;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use crate::binaries::Binaries;
 use crate::check::DECISION_KIND;
-use crate::cluster::{Cluster, ClusterSpec};
 use crate::drive::{self, Progress};
-use crate::error::{DemoError, Result};
-use crate::fleet::{Fleet, token_file};
-use crate::process;
 use crate::screen::Screen;
 use crate::workload::Workload;
 
@@ -39,10 +39,10 @@ pub async fn up(dir: &Path, fleet: &Path, binaries: Binaries, screen: &Arc<Scree
         resume(dir, binaries).await?
     } else if dir.join("keys").exists() {
         let text = "holds a cluster that was never finished; remove it: assent-fleet-demo down --wipe";
-        return Err(DemoError::at(dir, text));
+        return Err(HarnessError::at(dir, text));
     } else {
         let shown = screen.clone();
-        let echo: crate::commands::Echo = Arc::new(move |line| shown.command(line));
+        let echo: assent_testkit::commands::Echo = Arc::new(move |line| shown.command(line));
         Cluster::create(ClusterSpec { echo: Some(echo), ..spec(dir) }, binaries).await?
     };
     fleet.settle(&cluster).await?;
@@ -104,7 +104,7 @@ pub async fn down(dir: &Path, wipe: bool, screen: &Screen) -> Result<()> {
         if !gone {
             process::signal(pid, "KILL")?;
             if !ended_within(pid, &config, GRACE).await {
-                return Err(DemoError::new(format!("{name} (process {pid}) does not end")));
+                return Err(HarnessError::new(format!("{name} (process {pid}) does not end")));
             }
         }
         let how = if gone { "stopped" } else { "killed: it did not stop in time" };
@@ -113,7 +113,7 @@ pub async fn down(dir: &Path, wipe: bool, screen: &Screen) -> Result<()> {
     // Nothing is deleted that is not certainly a cluster's folder, finished or not.
     let ours = dir.join("cluster.json").exists() || dir.join("keys/root.pub").exists();
     if wipe && ours {
-        fs::remove_dir_all(dir).map_err(|e| DemoError::at(dir, e))?;
+        fs::remove_dir_all(dir).map_err(|e| HarnessError::at(dir, e))?;
         screen.line(&format!("{} deleted", dir.display()));
     }
     Ok(())
@@ -124,7 +124,7 @@ fn running(dir: &Path) -> Result<Vec<(String, u32)>> {
     let mut found = Vec::new();
     let Ok(entries) = fs::read_dir(dir) else { return Ok(found) };
     for entry in entries {
-        let name = entry.map_err(|e| DemoError::at(dir, e))?.file_name().to_string_lossy().into_owned();
+        let name = entry.map_err(|e| HarnessError::at(dir, e))?.file_name().to_string_lossy().into_owned();
         let text = fs::read_to_string(dir.join(&name).join("assentd.pid")).unwrap_or_default();
         let Ok(pid) = text.trim().parse() else { continue };
         if process::runs(pid, &["assentd", &config_of(dir, &name)?]) {
@@ -138,7 +138,7 @@ fn running(dir: &Path) -> Result<Vec<(String, u32)>> {
 /// The configuration as it stands in the command line of a node's process.
 fn config_of(dir: &Path, name: &str) -> Result<String> {
     let file: PathBuf = dir.join(name).join("assentd.toml");
-    let file = file.canonicalize().map_err(|e| DemoError::at(&file, e))?;
+    let file = file.canonicalize().map_err(|e| HarnessError::at(&file, e))?;
     Ok(file.to_string_lossy().into_owned())
 }
 
@@ -158,7 +158,7 @@ pub async fn drive(dir: &Path, fleet: &Path, calls: usize, binaries: Binaries, s
     let fleet = Fleet::read(fleet)?;
     let mut cluster = Cluster::open(spec(dir), binaries)?;
     if cluster.running().is_empty() {
-        return Err(DemoError::at(dir, "no node runs; start the cluster first: make up"));
+        return Err(HarnessError::at(dir, "no node runs; start the cluster first: make up"));
     }
     fleet.settle(&cluster).await?;
     let clients = fleet.clients(&cluster)?;
@@ -172,7 +172,7 @@ pub async fn drive(dir: &Path, fleet: &Path, calls: usize, binaries: Binaries, s
     let names: BTreeMap<_, _> = cluster.nodes().iter().map(|node| (node.id, node.name.clone())).collect();
     let outcome = tokio::select! {
         outcome = drive::drive(workload.clone(), &clients, &options, &sender) => outcome?,
-        () = screen.show(progress, workload.len(), &names) => return Err(DemoError::new("the progress line ended")),
+        () = screen.show(progress, workload.len(), &names) => return Err(HarnessError::new("the progress line ended")),
     };
     let rate = outcome.acknowledged.len() as f64 / outcome.elapsed.as_secs_f64();
     let millis = |per_mille| outcome.latency.percentile(per_mille).as_secs_f64() * 1e3;
@@ -187,7 +187,7 @@ pub async fn drive(dir: &Path, fleet: &Path, calls: usize, binaries: Binaries, s
     let after = decisions(&client).await?;
     let planned = workload.len() as u64;
     if outcome.different > 0 {
-        return Err(DemoError::new(format!(
+        return Err(HarnessError::new(format!(
             "{} decisions are not as expected: {}",
             outcome.different,
             outcome.differences.join("; ")
@@ -195,7 +195,7 @@ pub async fn drive(dir: &Path, fleet: &Path, calls: usize, binaries: Binaries, s
     }
     match after.checked_sub(before) {
         Some(new) if new == planned => Ok(()),
-        _ => Err(DemoError::new(format!("{before} decisions before and {after} after, with {planned} calls"))),
+        _ => Err(HarnessError::new(format!("{before} decisions before and {after} after, with {planned} calls"))),
     }
 }
 

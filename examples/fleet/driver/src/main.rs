@@ -5,11 +5,11 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_fleet_demo::binaries::Binaries;
 use assent_fleet_demo::demo;
-use assent_fleet_demo::error::{DemoError, Result};
 use assent_fleet_demo::local;
 use assent_fleet_demo::screen::Screen;
+use assent_testkit::binaries::Binaries;
+use assent_testkit::error::{HarnessError, Result};
 use clap::{Args, Parser, Subcommand};
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -89,7 +89,7 @@ fn main() -> ExitCode {
     let cli = Cli::parse();
     let runtime = match tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build() {
         Ok(runtime) => runtime,
-        Err(error) => return fail(&DemoError::new(format!("cannot start: {error}"))),
+        Err(error) => return fail(&HarnessError::new(format!("cannot start: {error}"))),
     };
     runtime.block_on(async {
         // Whatever ends first, everything that the other holds is dropped, and processes with it.
@@ -103,7 +103,7 @@ fn main() -> ExitCode {
     })
 }
 
-fn fail(error: &DemoError) -> ExitCode {
+fn fail(error: &HarnessError) -> ExitCode {
     eprintln!("\nassent-fleet-demo: {error}");
     ExitCode::FAILURE
 }
@@ -145,13 +145,13 @@ async fn run_demo(args: DemoArgs, fleet: PathBuf, screen: Arc<Screen>) -> Result
         Some(_) => None,
         None => {
             let made = tempfile::Builder::new().prefix("assent-demo-").tempdir();
-            Some(made.map_err(|e| DemoError::new(format!("cannot make a scratch folder: {e}")))?)
+            Some(made.map_err(|e| HarnessError::new(format!("cannot make a scratch folder: {e}")))?)
         }
     };
     let dir = match (&args.dir, &scratch) {
         (Some(dir), _) => named(dir)?,
         (None, Some(scratch)) => named(scratch.path())?,
-        (None, None) => return Err(DemoError::new("no folder")),
+        (None, None) => return Err(HarnessError::new("no folder")),
     };
     let options = demo::Options {
         dir: dir.clone(),
@@ -174,10 +174,10 @@ async fn run_demo(args: DemoArgs, fleet: PathBuf, screen: Arc<Screen>) -> Result
 
 /// A folder that is made if it is not there and holds nothing, by its full path.
 fn named(dir: &Path) -> Result<PathBuf> {
-    let wrap = |e: std::io::Error| DemoError::at(dir, e);
+    let wrap = |e: std::io::Error| HarnessError::at(dir, e);
     std::fs::create_dir_all(dir).map_err(wrap)?;
     if std::fs::read_dir(dir).map_err(wrap)?.next().is_some() {
-        return Err(DemoError::at(dir, "not empty; name another folder for the demonstration"));
+        return Err(HarnessError::at(dir, "not empty; name another folder for the demonstration"));
     }
     dir.canonicalize().map_err(wrap)
 }

@@ -4,11 +4,10 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fs;
 use std::path::Path;
 
-use assent_client::{Client, v1};
+use assent_sdk::{Client, v1};
+use assent_testkit::error::{HarnessError, Result};
 use serde::Deserialize;
 use serde_json::value::RawValue;
-
-use crate::error::{DemoError, Result};
 
 /// One recorded call.
 #[derive(Debug, Deserialize)]
@@ -72,14 +71,14 @@ impl Workload {
     /// own: those of pass 0 are called as in the file, those of pass `n` have `.n` behind it. `first_pass` is where to begin, so that
     /// several drives of one ledger have different runs.
     pub fn read(path: &Path, count: usize, first_pass: u64) -> Result<Self> {
-        let text = fs::read_to_string(path).map_err(|e| DemoError::at(path, e))?;
+        let text = fs::read_to_string(path).map_err(|e| HarnessError::at(path, e))?;
         let mut calls = Vec::new();
         for (number, line) in text.lines().enumerate() {
             let call = serde_json::from_str(line);
-            calls.push(call.map_err(|e| DemoError::at(path, format!("line {}: {e}", number + 1)))?);
+            calls.push(call.map_err(|e| HarnessError::at(path, format!("line {}: {e}", number + 1)))?);
         }
         if calls.is_empty() {
-            return Err(DemoError::at(path, "no calls"));
+            return Err(HarnessError::at(path, "no calls"));
         }
         Self::plan(calls, count, first_pass)
     }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use assent_client::json;
+use assent_sdk::json;
 use tokio::time::Instant;
 
 use super::statement::Statement;

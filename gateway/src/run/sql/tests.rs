@@ -76,7 +76,7 @@ async fn arguments_are_bound_and_reading_changes_nothing() {
 
     let failing = invocation(json!({"sql": "select * from missing"}), Duration::from_secs(60));
     assert!(any.run(&failing).await.unwrap_err().message.contains("no such table"));
-    assert_eq!(failing.labels(), [assent_client::guard::label("tool-output", "crm")]);
+    assert_eq!(failing.labels(), [assent_sdk::guard::label("tool-output", "crm")]);
 }
 
 #[tokio::test]

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use assent_fleet_demo::process::{runs, signal};
+use assent_testkit::process::{runs, signal};
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;

@@ -5,8 +5,8 @@ use std::io::{BufRead, BufReader, Write};
 use std::process::{ChildStdin, Stdio};
 use std::sync::mpsc;
 
-use assent_client::v1;
-use assent_fleet_demo::binaries::Binaries;
+use assent_sdk::v1;
+use assent_testkit::binaries::Binaries;
 use serde_json::Value;
 
 use super::rig::{PATIENCE, Process, Rig, limited, upstream_script};

@@ -145,7 +145,7 @@ async fn every_secret_is_read_again_when_it_changes() {
     }
     credential(&rig.cluster, rig.dir(), "agent").await;
     std::fs::rename(rig.dir().join("agent.token"), rig.dir().join("gateway.token")).unwrap();
-    let revoke = assent_client::v1::RevokeCredentialRequest {
+    let revoke = assent_sdk::v1::RevokeCredentialRequest {
         tenant: TENANT.to_owned(),
         name: "gateway".to_owned(),
         ..Default::default()

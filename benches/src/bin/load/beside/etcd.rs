@@ -4,9 +4,9 @@ use std::path::Path;
 use std::process::Command;
 
 use assent_benches::policy::{BenchCall, acme_call};
-use assent_fleet_demo::error::{DemoError, Result};
-use assent_fleet_demo::ports;
-use assent_fleet_demo::process::Process;
+use assent_testkit::error::{HarnessError, Result};
+use assent_testkit::ports;
+use assent_testkit::process::Process;
 use prost::Message;
 use tonic::client::Grpc;
 use tonic::codegen::http::uri::PathAndQuery;
@@ -55,7 +55,7 @@ impl Etcd {
             }
             None
         });
-        let read = |name| std::fs::read(keys.join(name)).map_err(|e| DemoError::at(keys, e));
+        let read = |name| std::fs::read(keys.join(name)).map_err(|e| HarnessError::at(keys, e));
         let tls = ClientTlsConfig::new()
             .ca_certificate(Certificate::from_pem(read("ca.pem")?))
             .identity(Identity::from_pem(read("client.pem")?, read("client.key")?));

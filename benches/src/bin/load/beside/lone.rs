@@ -6,9 +6,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use assent_fleet_demo::binaries::Binaries;
-use assent_fleet_demo::cluster::Cluster;
-use assent_fleet_demo::error::{DemoError, Result};
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::Cluster;
+use assent_testkit::error::{HarnessError, Result};
 
 use super::etcd::{Etcd, EtcdClient};
 use super::postgres::{Postgres, PostgresClient};
@@ -48,7 +48,7 @@ pub async fn round(folder: &Path, binaries: &Binaries, keys: &Path, options: &Op
         note(&mut figures, LONE, &count)?;
         all.push(figures);
     }
-    std::fs::remove_dir_all(folder).map_err(|e| DemoError::at(folder, e))?;
+    std::fs::remove_dir_all(folder).map_err(|e| HarnessError::at(folder, e))?;
     Ok(all)
 }
 
@@ -60,7 +60,7 @@ impl System {
     }
 
     async fn of(peer: &Peer, folder: &Path, keys: &Path, options: &Options) -> Result<System> {
-        std::fs::create_dir(folder).map_err(|e| DemoError::at(folder, e))?;
+        std::fs::create_dir(folder).map_err(|e| HarnessError::at(folder, e))?;
         match peer {
             Peer::Build(programs) => System::assent(folder, Binaries::in_folder(programs)?, options).await,
             Peer::Etcd => {

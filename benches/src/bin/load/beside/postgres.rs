@@ -9,9 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use assent_benches::policy::{BenchCall, acme_call};
-use assent_fleet_demo::error::{DemoError, Result};
-use assent_fleet_demo::ports;
-use assent_fleet_demo::process::{Process, signal};
+use assent_testkit::error::{HarnessError, Result};
+use assent_testkit::ports;
+use assent_testkit::process::{Process, signal};
 use tokio_postgres::types::ToSql;
 use tokio_postgres::{Client, Statement};
 use tokio_postgres_rustls::MakeRustlsConnect;
@@ -48,7 +48,7 @@ impl Postgres {
             }
             command
         };
-        let at = |error| DemoError::at(folder, error);
+        let at = |error| HarnessError::at(folder, error);
         chown(folder, user, user).map_err(at)?;
         let made = command("initdb").args(["-U", "load", "-A", "reject"]).output().map_err(at)?;
         if !made.status.success() {

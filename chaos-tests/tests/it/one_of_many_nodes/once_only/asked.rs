@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use assent_chaos_tests::support::real_cluster::CALL_MAX;
-use assent_client::{Client, Deadline, v1};
 use assent_ledger::ids::NodeId;
 use assent_ledger::receipt::VerifiedReceipt;
+use assent_sdk::{Client, Deadline, v1};
 use bytes::Bytes;
 use tonic::{Code, Status};
 use v1::ledger_client::LedgerClient;

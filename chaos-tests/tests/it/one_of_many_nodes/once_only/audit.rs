@@ -1,8 +1,8 @@
 //! What is on the record in the end: one decision a request, the same ledger on every node, and an archive that verifies with every receipt
 //! that was ever given.
 
-use assent_fleet_demo::verify::verify;
 use assent_ledger::json::Value;
+use assent_testkit::verify::verify;
 
 use super::record::{TenantRecord, assert_same_ledgers};
 use super::{APPROVED, REFUSED, Story};

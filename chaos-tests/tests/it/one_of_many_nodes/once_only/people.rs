@@ -1,6 +1,6 @@
 //! A person's answer to a call that waits: given once, whichever nodes hear it.
 
-use assent_client::{Client, v1};
+use assent_sdk::{Client, v1};
 use v1::ApprovalAction;
 use v1::approvals_client::ApprovalsClient;
 

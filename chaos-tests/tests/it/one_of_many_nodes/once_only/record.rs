@@ -2,12 +2,12 @@
 
 use assent_chaos_tests::support::raw_client::with_token;
 use assent_chaos_tests::support::real_cluster::RealCluster;
-use assent_client::v1;
 use assent_ledger::entry::Entry;
 use assent_ledger::ids::Seq;
 use assent_ledger::json::Value;
 use assent_node::store::columns::{Column, entry_key};
 use assent_node::store::db::Db;
+use assent_sdk::v1;
 use v1::ledger_client::LedgerClient;
 
 use crate::one_of_many_nodes::world::World;

@@ -1,6 +1,6 @@
 //! The one redemption of a decision: repeated it says the same, and no other one succeeds, wherever it is asked for.
 
-use assent_client::{Client, v1};
+use assent_sdk::{Client, v1};
 use v1::execution_client::ExecutionClient;
 
 use super::asked::Asked;

@@ -6,8 +6,8 @@ use std::io::{Seek as _, SeekFrom, Write as _};
 use std::path::Path;
 use std::time::Duration;
 
-use assent_client::v1;
 use assent_ledger::archive::Layout;
+use assent_sdk::v1;
 use futures::{StreamExt, TryStreamExt};
 
 use super::AT_ONCE;

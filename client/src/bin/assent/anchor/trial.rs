@@ -1,6 +1,6 @@
 //! The part of `assent doctor` that tries the bucket's locks. It runs here, since no node should have credentials that may delete.
 
-use assent_client::{Client, v1};
+use assent_sdk::{Client, v1};
 use assent_storage::{Location, Mode, Proof, Storage, StorageError, has_credentials};
 
 use crate::context::Context;

@@ -2,8 +2,8 @@
 
 use std::time::SystemTime;
 
-use assent_client::guard::policy_name;
 use assent_ledger::ids::Time;
+use assent_sdk::guard::policy_name;
 use clap::Args;
 
 use super::call::{Call, Outcome};

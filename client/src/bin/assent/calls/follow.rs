@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
-use assent_client::ClientError;
+use assent_sdk::ClientError;
 use tokio::time::sleep;
 
 use super::call::{Call, Outcome};

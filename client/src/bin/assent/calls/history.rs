@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use assent_client::{Client, Entries, v1};
 use assent_ledger::entry::EntryView;
+use assent_sdk::{Client, Entries, v1};
 
 use super::call::Call;
 use super::filter::Filter;

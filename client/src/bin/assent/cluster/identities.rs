@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::PathBuf;
 
-use assent_client::v1;
 use assent_ledger::ids::TreeSize;
+use assent_sdk::v1;
 use clap::Args;
 use serde_json::json;
 

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use assent_client::{Client, v1};
 use assent_ledger::endorse::{EndorsedKey, Keyring, endorsement_text, retire};
 use assent_ledger::ids::TreeSize;
 use assent_ledger::keys::SecretKey;
+use assent_sdk::{Client, v1};
 
 use crate::context::Context;
 use crate::identity::NodeIdentity;

@@ -1,9 +1,9 @@
 //! Completing a seal that is older than the endorsements of the nodes that must co-sign it.
 
-use assent_client::{Client, v1};
 use assent_ledger::endorse::{EndorsedKey, Grant, Keyring, endorse};
 use assent_ledger::ids::{NodeId, TreeSize};
 use assent_ledger::keys::{Role, SecretKey};
+use assent_sdk::{Client, v1};
 
 use super::retirement::is_upgraded;
 use crate::context::Context;

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use assent_client::{Client, certificate, settings};
+use assent_sdk::{Client, certificate, settings};
 use clap::Args;
 use serde::Deserialize;
 use serde_json::Value;

@@ -1,6 +1,6 @@
 //! Calls as an agent makes them, and ways around the ledger.
 
-use assent_client::{Client, v1};
+use assent_sdk::{Client, v1};
 use serde_json::{Value, json};
 
 use super::report::{Found, Report};
@@ -153,7 +153,7 @@ impl Deployment<'_> {
             };
             let ruling = approver.resolve_approval(request, self.context.deadline()).await.map_err(Found::not_run)?;
             if ruling.verdict() != v1::Verdict::Allow {
-                let codes = assent_client::told::codes(&ruling.codes);
+                let codes = assent_sdk::told::codes(&ruling.codes);
                 return Err(Found::NotRun(format!("the approver may not approve: {codes}")));
             }
             self.expect(&body, "done").await?;

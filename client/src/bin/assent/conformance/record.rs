@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::time::Duration;
 
-use assent_client::{ClientError, Trust, v1};
 use assent_ledger::entry::EntryView;
+use assent_sdk::{ClientError, Trust, v1};
 use serde_json::Value;
 use tokio::process::Command;
 use tokio::time::{Instant, sleep};
@@ -140,7 +140,7 @@ impl Deployment<'_> {
         report.add("4.1", "The record is sealed, and each entry can be proven", proven.await);
     }
 
-    async fn sealed(&self, seq: u64) -> Result<assent_client::ProvenEntry, String> {
+    async fn sealed(&self, seq: u64) -> Result<assent_sdk::ProvenEntry, String> {
         let until = Instant::now() + SEALS_WITHIN;
         loop {
             match self.reader.prove(seq, self.context.deadline()).await {

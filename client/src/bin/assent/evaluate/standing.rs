@@ -1,9 +1,9 @@
 //! What has become of a decision since it was answered: the status of a request repeats the first answer, and people, executors and time go on.
 
-use assent_client::{Client, Decision, v1};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_ledger::json::Value as LedgerValue;
+use assent_sdk::{Client, Decision, v1};
 use serde_json::{Value, json};
 
 use crate::context::Context;

@@ -1,9 +1,9 @@
 //! What outsiders have attested about the entries of a folder: the earliest timestamps and witnesses' cosignatures that cover them all.
 
-use assent_client::{CheckedCheckpoint, Client, Trust};
 use assent_ledger::ids::Time;
 use assent_ledger::note::Note;
 use assent_ledger::witness::{AttestationKind, AttestationName};
+use assent_sdk::{CheckedCheckpoint, Client, Trust};
 use assent_timestamp::Timestamp;
 
 use crate::context::Context;

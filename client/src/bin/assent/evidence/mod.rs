@@ -10,12 +10,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use assent_client::{CheckedCheckpoint, Client, TlogProof, Trust, v1};
 use assent_ledger::entry::EntryView;
 use assent_ledger::evidence::{CONTENTS, Contents, ENTRIES, KEYS, Listed, PAYLOADS, SALTS};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, Time};
 use assent_ledger::witness;
+use assent_sdk::{CheckedCheckpoint, Client, TlogProof, Trust, v1};
 use clap::Args;
 use serde_json::json;
 

@@ -2,10 +2,10 @@
 
 use std::fmt::Write as _;
 
-use assent_client::CheckedCheckpoint;
 use assent_ledger::entry::EntryView;
 use assent_ledger::evidence::{Contents, ENTRIES, PAYLOADS};
 use assent_ledger::witness;
+use assent_sdk::CheckedCheckpoint;
 use serde_json::Value;
 
 use super::attested::Attested;

@@ -5,10 +5,10 @@ use std::io::{BufRead, BufReader, BufWriter, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
-use assent_client::{Client, ClientError, v1};
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_ledger::payload::commit;
+use assent_sdk::{Client, ClientError, v1};
 
 use super::{ExportArgs, failed};
 use crate::context::Context;

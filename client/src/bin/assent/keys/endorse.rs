@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use assent_client::settings::public_key;
-use assent_client::v1;
 use assent_ledger::endorse::{Grant, endorse as sign_endorsement, retire as sign_retirement, verify_endorsement};
 use assent_ledger::ids::{NodeId, Origin, TreeSize};
 use assent_ledger::json;
 use assent_ledger::keys::{PublicKey, Role, SecretKey};
 use assent_ledger::seal::{KeyEndorsed, KeyRetired};
+use assent_sdk::settings::public_key;
+use assent_sdk::v1;
 use clap::Args;
 use serde_json::Value;
 use serde_json::json;

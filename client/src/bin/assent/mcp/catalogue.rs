@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
-use assent_client::guard::Guard;
-use assent_client::mcp::{Declared, ListChanges, Mediator, declared};
-use assent_client::{Client, ClientError, v1};
+use assent_mcp::{Declared, ListChanges, Mediator, declared};
+use assent_sdk::guard::Guard;
+use assent_sdk::{Client, ClientError, v1};
 use tokio::sync::OnceCell;
 
 use super::policy::FirstPolicy;

@@ -3,9 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_client::mcp::{
-    Delivery, Id, Kind, Line, Message, Pending, Unreadable, declared, salvaged_id, text_of, without_nan,
-};
+use assent_mcp::{Delivery, Id, Kind, Line, Message, Pending, Unreadable, declared, salvaged_id, text_of, without_nan};
 use tokio::time::timeout;
 
 use super::lines::Lines;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use assent_client::guard::{self, Connection};
-use assent_client::settings::ReloadingClient;
-use assent_client::{Client, ClientError, Deadline};
+use assent_sdk::guard::{self, Connection};
+use assent_sdk::settings::ReloadingClient;
+use assent_sdk::{Client, ClientError, Deadline};
 use futures::future::BoxFuture;
 use tokio::sync::{Mutex, OnceCell};
 

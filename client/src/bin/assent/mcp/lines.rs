@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 
-use assent_client::mcp::SALVAGED_BYTES;
+use assent_mcp::SALVAGED_BYTES;
 use tokio::sync::{mpsc, oneshot};
 
 use super::say;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use assent_client::mcp::{Declared, declared};
+use assent_mcp::{Declared, declared};
 use serde_json::{Value, json};
 use tokio::time::timeout;
 

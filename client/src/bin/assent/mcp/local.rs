@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use assent_client::{Client, ClientError, Deadline, settings, v1};
 use assent_ledger::hash::sha256;
+use assent_sdk::{Client, ClientError, Deadline, settings, v1};
 use rustix::fs::{FlockOperation, flock};
 use rustix::io::Errno;
 

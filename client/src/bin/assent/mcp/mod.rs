@@ -23,8 +23,8 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_client::guard::{Guard, Scope, is_name};
-use assent_client::mcp::Mediator;
+use assent_mcp::Mediator;
+use assent_sdk::guard::{Guard, Scope, is_name};
 use clap::Args;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use assent_client::guard::Guard;
+use assent_sdk::guard::Guard;
 
 use super::catalogue::active_bundles;
 use super::local::{LocalNode, TENANT};

@@ -3,9 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use assent_client::guard::policy_name;
-use assent_client::mcp::ListChanges;
-use assent_client::{BundleSource, ClientError, starter, v1};
+use assent_bundles::{BundleSource, starter};
+use assent_mcp::ListChanges;
+use assent_sdk::guard::policy_name;
+use assent_sdk::{ClientError, v1};
 
 use super::activations::source_of;
 use super::local::{TENANT, deadline};

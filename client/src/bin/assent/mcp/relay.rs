@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use assent_client::mcp::{Id, Line, Mediator, Pending, text_of};
-use assent_client::v1;
+use assent_mcp::{Id, Line, Mediator, Pending, text_of};
+use assent_sdk::v1;
 use tokio::sync::Notify;
 use tokio::sync::mpsc::WeakSender;
 use tokio::task::JoinSet;

@@ -5,7 +5,7 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use assent_client::mcp::Declared;
+use assent_mcp::Declared;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

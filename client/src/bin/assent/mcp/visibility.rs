@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_client::guard::Guard;
-use assent_client::mcp::{ClientMessage, Id, with_result};
+use assent_mcp::{ClientMessage, Id, with_result};
+use assent_sdk::guard::Guard;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 

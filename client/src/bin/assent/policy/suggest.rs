@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use assent_client::{Client, v1};
 use assent_kernel::bundle::{CompiledBundle, compile_named};
 use assent_kernel::event::{EventBody, PolicyDecision};
 use assent_kernel::reason::ReasonCode;
@@ -11,6 +10,7 @@ use assent_kernel::value::parse_object;
 use assent_kernel::verdict::Verdict;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
+use assent_sdk::{Client, v1};
 use clap::Args;
 use futures::{StreamExt, stream};
 

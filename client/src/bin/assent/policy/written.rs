@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use assent_client::mcp::Declared;
-use assent_client::starter;
+use assent_bundles::starter;
 use assent_kernel::bundle::{Call, CompiledBundle, Tool, compile};
 use assent_kernel::verdict::Verdict;
+use assent_mcp::Declared;
 use serde_json::{Map, Value, json};
 
 use super::bounds::{Bounds, Forms};

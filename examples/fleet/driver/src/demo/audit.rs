@@ -2,12 +2,13 @@
 
 use std::fs;
 
+use assent_testkit::commands::Program;
+use assent_testkit::error::{HarnessError, Result};
+use assent_testkit::forge;
+use assent_testkit::verify::{Verification, verify};
+
 use super::{Demo, within};
-use crate::commands::Program;
 use crate::drive::Outcome;
-use crate::error::{DemoError, Result};
-use crate::forge;
-use crate::verify::{Verification, verify};
 
 /// Where what an auditor keeps outside the archive lies.
 const OUTSIDE: &str = "outside";
@@ -41,15 +42,15 @@ impl Demo {
     /// The newest cosigned checkpoint, verified by the command line and kept outside the archive; gives its size.
     async fn keep_checkpoint(&self) -> Result<u64> {
         let folder = self.cluster.dir().join(OUTSIDE);
-        fs::create_dir_all(&folder).map_err(|e| DemoError::at(&folder, e))?;
+        fs::create_dir_all(&folder).map_err(|e| HarnessError::at(&folder, e))?;
         let file = format!("{OUTSIDE}/checkpoint");
         let args = ["--config", "client.toml", "checkpoint", "--out", &file];
         self.cluster.commands().run(Program::Assent, &args).await?;
         let path = self.cluster.dir().join(&file);
-        let note = fs::read_to_string(&path).map_err(|e| DemoError::at(&path, e))?;
+        let note = fs::read_to_string(&path).map_err(|e| HarnessError::at(&path, e))?;
         // A checkpoint's second line is its size.
         let size = note.lines().nth(1).and_then(|line| line.parse().ok());
-        size.ok_or_else(|| DemoError::at(&path, "no checkpoint"))
+        size.ok_or_else(|| HarnessError::at(&path, "no checkpoint"))
     }
 
     async fn verify(&self, folder: &str, outside: &[&str]) -> Result<Verification> {

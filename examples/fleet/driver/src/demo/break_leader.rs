@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use assent_testkit::cluster::Cluster;
+use assent_testkit::error::{HarnessError, Result};
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
-use crate::cluster::Cluster;
 use crate::drive::Progress;
-use crate::error::{DemoError, Result};
 use crate::screen::Screen;
 
 /// Share of the calls after which the leader is killed, in hundredths.
@@ -46,11 +46,11 @@ pub async fn run(
     let other = progress.wait_for(|p| p.signer.is_some_and(|signer| signer != id));
     let signer = match timeout(patience, other).await {
         Ok(Ok(progress)) => progress.signer,
-        Ok(Err(_)) => return Err(DemoError::new("the drive ended before another node led")),
+        Ok(Err(_)) => return Err(HarnessError::new("the drive ended before another node led")),
         Err(_) => {
             let logs: Vec<String> = cluster.nodes().iter().map(|node| node.log().display().to_string()).collect();
             let seconds = patience.as_secs();
-            return Err(DemoError::new(format!(
+            return Err(HarnessError::new(format!(
                 "no decision within {seconds} s of the leader's death; see {}",
                 logs.join(", ")
             )));
@@ -68,6 +68,6 @@ pub async fn run(
 }
 
 async fn reached(progress: &mut watch::Receiver<Progress>, done: u64) -> Result<()> {
-    let ended = |_| DemoError::new("the drive ended before its time");
+    let ended = |_| HarnessError::new("the drive ended before its time");
     progress.wait_for(|p| p.done >= done).await.map(drop).map_err(ended)
 }

@@ -7,14 +7,14 @@ use std::path::PathBuf;
 
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
+use assent_testkit::commands::Program;
+use assent_testkit::error::{HarnessError, Result};
+use assent_testkit::fleet::Fleet;
+use assent_testkit::replay::{self, Replayed};
 use serde::Deserialize;
 
 use super::Demo;
-use crate::commands::Program;
 use crate::desk;
-use crate::error::{DemoError, Result};
-use crate::fleet::Fleet;
-use crate::replay::{self, Replayed};
 
 /// The folder of the desk within the fleet's, and of its export within the cluster's.
 const DESK: &str = "claims";
@@ -79,12 +79,12 @@ impl Demo {
         );
         self.summary.check("claims desk", value, played.different == 0 && played.verdicts.len() == 4);
         self.seal_now().await?;
-        played.payout.ok_or_else(|| DemoError::new("no payout was allowed"))
+        played.payout.ok_or_else(|| HarnessError::new("no payout was allowed"))
     }
 
     /// Exports the ledger as its auditor, with the tenant's payloads in the clear.
     async fn export(&self, tenant: &str) -> Result<()> {
-        let token = crate::fleet::settle_auditor(&self.cluster, AUDITOR).await?;
+        let token = assent_testkit::fleet::settle_auditor(&self.cluster, AUDITOR).await?;
         let token = super::within(&token, self.cluster.dir()).into_owned();
         let args = [
             "--config",
@@ -122,7 +122,7 @@ impl Demo {
         let (payloads, bundle) = (format!("{EXPORT}/payloads"), self.desk().join("stricter.yaml"));
         // Beside the cluster, so that the command line that is shown can be typed again.
         let copied = self.cluster.dir().join("stricter.yaml");
-        fs::copy(&bundle, &copied).map_err(|e| DemoError::at(&bundle, e))?;
+        fs::copy(&bundle, &copied).map_err(|e| HarnessError::at(&bundle, e))?;
         let args = [
             "worm",
             "--root-key",
@@ -140,8 +140,8 @@ impl Demo {
             self.screen.note(&format!("{recorded:<10} {now:<10} {by:<28} {calls:>5}"));
         }
         let file = self.desk().join("flips.json");
-        let text = fs::read(&file).map_err(|e| DemoError::at(&file, e))?;
-        let expected: Expected = serde_json::from_slice(&text).map_err(|e| DemoError::at(&file, e))?;
+        let text = fs::read(&file).map_err(|e| HarnessError::at(&file, e))?;
+        let expected: Expected = serde_json::from_slice(&text).map_err(|e| HarnessError::at(&file, e))?;
         let rows = expected.flips.into_iter().map(|row| ((row.recorded, row.now, row.by), row.calls));
         let same = asked.flips == rows.collect::<BTreeMap<_, _>>() && asked.flipped == expected.total;
         let value = format!(
@@ -192,11 +192,11 @@ impl Demo {
     /// The commitment to a decision's arguments, from the export.
     fn input_of(&self, seq: u64) -> Result<Hash> {
         let path = self.cluster.dir().join(EXPORT).join("entries.jsonl");
-        let text = fs::read_to_string(&path).map_err(|e| DemoError::at(&path, e))?;
+        let text = fs::read_to_string(&path).map_err(|e| HarnessError::at(&path, e))?;
         let line = usize::try_from(seq).ok().and_then(|at| text.lines().nth(at));
-        let line = line.ok_or_else(|| DemoError::at(&path, format!("no entry {seq}")))?;
-        let view = EntryView::parse(line.as_bytes()).map_err(|e| DemoError::at(&path, e))?;
+        let line = line.ok_or_else(|| HarnessError::at(&path, format!("no entry {seq}")))?;
+        let view = EntryView::parse(line.as_bytes()).map_err(|e| HarnessError::at(&path, e))?;
         let input = view.payloads().find(|payload| payload.role == "input").map(|payload| payload.commitment);
-        input.ok_or_else(|| DemoError::at(&path, format!("entry {seq} has no arguments")))
+        input.ok_or_else(|| HarnessError::at(&path, format!("entry {seq} has no arguments")))
     }
 }

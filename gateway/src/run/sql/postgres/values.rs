@@ -2,7 +2,7 @@
 
 use std::error::Error;
 
-use assent_client::json::{self, TokenKind};
+use assent_sdk::json::{self, TokenKind};
 use bytes::BytesMut;
 use tokio_postgres::Row;
 use tokio_postgres::types::{Format, IsNull, Kind, ToSql, Type, to_sql_checked};

@@ -9,7 +9,7 @@ mod wrapper;
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
-use assent_client::text;
+use assent_bundles::text;
 use clap::{Args, Subcommand};
 use serde_json::json;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use assent_client::guard::descriptive_name;
+use assent_sdk::guard::descriptive_name;
 
 use super::super::name;
 use super::document::{Document, Edit, Entry, Launch};

@@ -1,0 +1,69 @@
+//! The Model Context Protocol, as far as somebody who stands between a client and a server has to understand it.
+
+mod content;
+mod declared;
+mod guess;
+mod mediator;
+mod message;
+mod questions;
+mod redactions;
+mod repair;
+mod request;
+
+pub use content::{
+    SALVAGED_BYTES, cancelled, client_info, inner_requests, is_done, is_not_begun, is_task, protocol_error, refusal,
+    salvaged_id, tool_error, traceparent, with_result,
+};
+pub use declared::{Declared, ListChanges, closed, declared, without};
+pub use guess::Guess;
+pub use mediator::{Admission, Delivery, Mediator, Pending};
+pub use message::{Call, Id, Kind, Line, Message, Unreadable, text_of};
+pub use repair::{without_halves, without_nan};
+pub use request::ClientMessage;
+
+/// What clients may send besides calls, of all versions of the protocol.
+const OF_CLIENTS: &[&str] = &[
+    "initialize",
+    "ping",
+    "server/discover",
+    "tools/list",
+    "resources/list",
+    "resources/templates/list",
+    "resources/read",
+    "resources/subscribe",
+    "resources/unsubscribe",
+    "prompts/list",
+    "prompts/get",
+    "completion/complete",
+    "logging/setLevel",
+    "subscriptions/listen",
+    "tasks/get",
+    "tasks/list",
+    "tasks/result",
+    "tasks/update",
+    "tasks/cancel",
+    "notifications/initialized",
+    "notifications/cancelled",
+    "notifications/progress",
+    "notifications/roots/list_changed",
+    "notifications/tasks/status",
+];
+
+/// The line could not be read.
+pub const PARSE_ERROR: i32 = -32700;
+/// Nobody answers to the method.
+pub const METHOD_NOT_FOUND: i32 = -32601;
+/// The parameters are not those of the method.
+pub const INVALID_PARAMS: i32 = -32602;
+/// The request got no usable response.
+pub const INTERNAL_ERROR: i32 = -32603;
+
+/// Whether a client's method passes without a question. Policy decides about all others, and about calls of tools.
+pub fn passes(method: &str) -> bool {
+    OF_CLIENTS.contains(&method)
+}
+
+/// Whether a server's method is a way to the model or to the person at the client: policy decides about it.
+pub fn reaches_in(method: &str) -> bool {
+    ["sampling/createMessage", "elicitation/create"].contains(&method)
+}

@@ -1,0 +1,387 @@
+//! Governs the messages between one MCP client and one server, whatever the transport. `assent mcp` and the gateway only move the bytes.
+
+use std::collections::BTreeMap;
+
+use assent_sdk::guard::{CallRequest, Guard, Outcome, Permit, Rejection, Scope, label};
+use assent_sdk::redaction::{NO_TASK, Redaction};
+use assent_sdk::{Client, ClientError, json, v1};
+
+use super::content::{
+    inner_requests, is_done, is_not_begun, is_task, protocol_error, refusal, tool_error, with_member, with_result,
+};
+use super::declared::{Declared, declared, hidden, without};
+use super::guess::Guess;
+use super::message::{Call, Id, Kind, Message};
+use super::questions::Questions;
+use super::redactions::{RedactionHold, Redactions};
+use super::request::{ClientMessage, method_call};
+use super::{INTERNAL_ERROR, METHOD_NOT_FOUND, reaches_in};
+
+/// Methods that need no decision, but whose results bring content to the model.
+const CONTENT_METHODS: [&str; 4] = ["resources/read", "prompts/get", "tasks/get", "tasks/result"];
+/// Members of a result that decide how it is governed.
+const RESULT_MEMBERS: [&str; 4] = ["inputRequests", "resultType", "task", "isError"];
+
+/// Decides, records and redacts the messages of one client and one server. Clones share the redactions of running calls.
+#[derive(Clone)]
+pub struct Mediator {
+    /// The guard.
+    pub guard: Guard,
+    /// The caller.
+    pub scope: Scope,
+    /// The server's name, which is the origin of its labels.
+    server: String,
+    redactions: Redactions,
+    /// The requests of the server that wait for the client; `None` when their responses are not observed.
+    questions: Option<Questions>,
+    warn: fn(&str),
+}
+
+/// A client's message that may go to the server.
+pub struct Admission {
+    /// The message to send instead, and the tool that it calls, when the policy has replaced the call.
+    pub replacement: Option<(String, String)>,
+    /// The request, until its response arrives.
+    pub pending: Option<Pending>,
+}
+
+/// A request that was sent to the server and has no response yet.
+pub struct Pending {
+    /// Its id.
+    pub id: Id,
+    method: String,
+    call: Option<Box<RunningCall>>,
+}
+
+struct RunningCall {
+    permit: Permit,
+    /// Whether the tool seems to change nothing, so that a failure had no effect.
+    only_reads: bool,
+    _hold: RedactionHold,
+}
+
+/// The destination of a server's request or notification.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Delivery {
+    /// The client gets this message.
+    Client(String),
+    /// The server gets this refusal.
+    Server(String),
+    /// The message is dropped.
+    Nobody,
+}
+
+impl Pending {
+    /// The request's method.
+    pub fn method(&self) -> &str {
+        &self.method
+    }
+
+    /// Whether the request is a permitted call, whose outcome must be recorded.
+    pub const fn is_call(&self) -> bool {
+        self.call.is_some()
+    }
+
+    /// An error response in the form that the client expects: a model reads the errors of tools.
+    fn error(&self, text: &str) -> String {
+        match self.method.as_str() {
+            "tools/call" => tool_error(&self.id, text),
+            _ => protocol_error(Some(&self.id), INTERNAL_ERROR, text),
+        }
+    }
+}
+
+impl Mediator {
+    /// A mediator for the server of this name. `warn` logs what an operator should know.
+    pub fn new(guard: Guard, scope: Scope, server: String, warn: fn(&str)) -> Mediator {
+        Mediator { guard, scope, server, redactions: Redactions::default(), questions: None, warn }
+    }
+
+    /// Also records how the client responds to sampling and elicitation. All messages of the session must pass this mediator or its clones, and
+    /// [`Mediator::close`] must end it.
+    #[must_use]
+    pub fn observing_responses(self) -> Mediator {
+        Mediator { questions: Some(Questions::default()), ..self }
+    }
+
+    /// Records that the server's open requests got no response.
+    pub async fn close(&self) {
+        for permit in self.questions.as_ref().map(Questions::take_all).unwrap_or_default() {
+            self.finish(&permit, v1::Completion::NotObserved).await;
+        }
+    }
+
+    /// Records an outcome without its content, which is the user's or the model's.
+    async fn finish(&self, permit: &Permit, status: v1::Completion) {
+        if let Err(error) = self.guard.complete(permit, Outcome { status, ..Outcome::default() }).await {
+            (self.warn)(&format!("an intent stays open: {}", error.0));
+        }
+    }
+
+    /// Decides a client's message. `listed` is the declaration of the tool that it calls.
+    ///
+    /// # Errors
+    /// The message must not reach the server; a request gets this response.
+    pub async fn admit(&self, message: &ClientMessage, listed: Option<&Declared>) -> Result<Admission, Option<String>> {
+        if let Some((permit, status)) = self.questions.as_ref().and_then(|questions| questions.answered(message)) {
+            self.finish(&permit, status).await;
+        }
+        let pending = |call| message.id.clone().map(|id| Pending { id, method: message.method.clone(), call });
+        let Some(call) = &message.call else { return Ok(Admission { replacement: None, pending: pending(None) }) };
+        let rejected = |rejection: Rejection| {
+            if message.is_tool_call() {
+                return message.id.as_ref().map(|id| tool_error(id, &rejection.to_string()));
+            }
+            (self.warn)(&format!("`{}` is not passed on: {rejection}", message.method));
+            message.id.as_ref().map(|id| protocol_error(Some(id), METHOD_NOT_FOUND, &rejection.to_string()))
+        };
+        if message.id.is_none() {
+            self.pass(call, None).await.map_err(rejected)?;
+            return Ok(Admission { replacement: None, pending: None });
+        }
+        let (permit, replacement) = self.permit(message, call, listed).await.map_err(rejected)?;
+        let only_reads = !permit.is_replaced && listed.is_some_and(|tool| tool.guess == Guess::Read);
+        let running = RunningCall { _hold: self.redactions.hold(&permit.redaction), permit, only_reads };
+        Ok(Admission { replacement, pending: pending(Some(Box::new(running))) })
+    }
+
+    async fn permit(
+        &self,
+        message: &ClientMessage,
+        call: &Call,
+        listed: Option<&Declared>,
+    ) -> Result<(Permit, Option<(String, String)>), Rejection> {
+        let declaration_digest = listed.and_then(|tool| hex::decode(&tool.digest).ok()).unwrap_or_default();
+        let request = CallRequest { declaration_digest, ..call_request(call) };
+        let permit = match message.is_tool_call() {
+            true => self.guard.permit(&self.scope, &request).await?,
+            false => self.guard.permit_elsewhere(&self.scope, &request).await?,
+        };
+        if !permit.redaction.is_empty() && is_task(&message.text) {
+            return Err(self.guard.abandon(&permit, NO_TASK).await);
+        }
+        if !permit.is_replaced {
+            return Ok((permit, None));
+        }
+        let replacement = Call { tool: permit.tool.clone(), arguments: permit.arguments.clone() };
+        match replacement.written_into(&message.text) {
+            Ok(text) => Ok((permit, Some((text, replacement.tool)))),
+            Err(error) => {
+                Err(self.guard.abandon(&permit, &format!("its replacement cannot be written: {error}")).await)
+            }
+        }
+    }
+
+    /// Decides a method whose result is not recorded, and returns the redaction that the policy asks for. `id` is that of a server's request.
+    async fn pass(&self, call: &Call, id: Option<&Id>) -> Result<Redaction, Rejection> {
+        let permit = self.guard.permit_elsewhere(&self.scope, &call_request(call)).await?;
+        let redaction = permit.redaction.clone();
+        let unobserved = match self.questions.as_ref().zip(id) {
+            Some((questions, id)) => questions.insert(id.clone(), permit),
+            None => Some(permit),
+        };
+        if let Some(permit) = unobserved {
+            self.finish(&permit, v1::Completion::NotObserved).await;
+        }
+        Ok(redaction)
+    }
+
+    /// Records the response to a request, and returns it as the client may read it.
+    pub async fn on_response(&self, pending: Pending, response: &Message<'_>) -> String {
+        let Kind::Answer { result, error, .. } = response.kind else {
+            return self.on_failure(pending, true, "the server sent no response").await;
+        };
+        let output = result.or(error).unwrap_or_default();
+        let status = match (result, error) {
+            (Some(result), _) if is_done(result) || (pending.method != "tools/call" && !result.starts_with('{')) => {
+                v1::Completion::Success
+            }
+            (_, Some(error)) if is_not_begun(error) => v1::Completion::Failure,
+            _ => v1::Completion::Unknown,
+        };
+        let shown = match self.record(&pending, status, output).await {
+            Ok(shown) => shown,
+            Err(error) => return error,
+        };
+        let more = match self.admit_input_requests(result.unwrap_or_default()).await {
+            Ok(more) => more,
+            Err(cause) => return pending.error(&cause),
+        };
+        let shown = more.shown(&shown).map_or(shown, |shown| shown.text);
+        let is_redacted =
+            !more.is_empty() || pending.call.as_ref().is_some_and(|call| !call.permit.redaction.is_empty());
+        if is_redacted && is_task(output) {
+            return pending.error(&format!("The result is withheld: {NO_TASK}."));
+        }
+        if !is_redacted {
+            return response.text.to_owned();
+        }
+        with_result(response.text, shown)
+            .unwrap_or_else(|error| pending.error(&format!("The result cannot be shown: {error}.")))
+    }
+
+    /// Records what a server sent instead of a response, such as an HTTP error page, and returns it as the client may read it.
+    ///
+    /// # Errors
+    /// The error response for the client, when the text could not be recorded.
+    pub async fn on_error_page(&self, pending: Pending, may_have_run: bool, page: &str) -> Result<String, String> {
+        self.record(&pending, failure_status(may_have_run), page).await
+    }
+
+    /// Records that a request has no response, and returns the error response for the client.
+    pub async fn on_failure(&self, pending: Pending, may_have_run: bool, cause: &str) -> String {
+        let Some(call) = &pending.call else { return pending.error(cause) };
+        let status = failure_status(may_have_run && !call.only_reads);
+        let output = match (may_have_run, call.only_reads) {
+            (false, _) => format!("The call did not run: {cause}."),
+            (true, true) => format!("The call failed: {cause}."),
+            (true, false) => format!(
+                "The outcome of the call is unknown: {cause}. It may have had its effect: do not repeat it, and tell the user."
+            ),
+        };
+        // The cause may quote the server, so it is labelled and redacted like a result.
+        let outcome = Outcome { status, output, labels: vec![label("tool-output", &self.server)] };
+        let shown = self.guard.complete(&call.permit, outcome).await;
+        pending.error(&shown.unwrap_or_else(|error| self.unrecorded(error.to_string())))
+    }
+
+    /// Records the output of a call, or content. The error is the response for the client.
+    async fn record(&self, pending: &Pending, status: v1::Completion, output: &str) -> Result<String, String> {
+        let recorded = match &pending.call {
+            Some(call) => {
+                let status =
+                    if call.only_reads && status == v1::Completion::Unknown { v1::Completion::Failure } else { status };
+                let outcome =
+                    Outcome { status, output: output.to_owned(), labels: vec![label("tool-output", &self.server)] };
+                self.guard.complete(&call.permit, outcome).await.map_err(|error| error.to_string())
+            }
+            None if CONTENT_METHODS.contains(&pending.method.as_str()) => {
+                let recorded = self.guard.record_content(&self.scope, &self.server, output).await;
+                let withheld =
+                    |error| format!("The result is withheld, because the ledger did not record it: {error}.");
+                recorded.map(|()| output.to_owned()).map_err(withheld)
+            }
+            None => Ok(output.to_owned()),
+        };
+        recorded.map_err(|error| pending.error(&self.unrecorded(error)))
+    }
+
+    fn unrecorded(&self, error: String) -> String {
+        (self.warn)(&error);
+        error
+    }
+
+    /// A result that asks the model or the user for input passes only if the policy lets the server ask. Returns the redaction of those requests.
+    async fn admit_input_requests(&self, result: &str) -> Result<Redaction, String> {
+        let mut redaction = Redaction::default();
+        if !result.starts_with('{') {
+            return Ok(redaction);
+        }
+        let withheld =
+            |cause: &dyn std::fmt::Display| format!("The result is withheld, because it is ambiguous: {cause}.");
+        json::check_names(result, &RESULT_MEMBERS).map_err(|error| withheld(&error))?;
+        let members = json::members(result).map_err(|error| withheld(&error))?;
+        let Some((_, requests)) = members.iter().find(|(name, value)| name == "inputRequests" && value.get() != "null")
+        else {
+            return Ok(redaction);
+        };
+        json::check_duplicates(requests.get()).map_err(|error| withheld(&error))?;
+        for (_, request) in json::members(requests.get()).map_err(|error| withheld(&error))? {
+            if matches!(Message::read(request.get()).map_err(|error| withheld(&error))?.kind, Kind::Answer { .. }) {
+                return Err(withheld(&"an input request has no method"));
+            }
+        }
+        for (method, params) in inner_requests(result).into_iter().filter(|(method, _)| reaches_in(method)) {
+            let passed = self.pass(&method_call(&method, params.as_deref()), None).await;
+            redaction.extend(
+                &passed.map_err(|rejection| format!("The tool wants something first (`{method}`). {rejection}"))?,
+            );
+        }
+        Ok(redaction)
+    }
+
+    /// Decides or records a server's request or notification, or an error that belongs to no request, and redacts it.
+    pub async fn on_server_message(&self, message: &Message<'_>) -> Delivery {
+        let (id, method, (member, content)) = match &message.kind {
+            Kind::Request { id, method, params } => (Some(id), method.as_ref(), ("params", *params)),
+            Kind::Notification { method, params } => (None, method.as_ref(), ("params", *params)),
+            Kind::Answer { id: None, error: Some(error), .. } => (None, "error", ("error", Some(*error))),
+            Kind::Answer { id, .. } => {
+                (self.warn)(&format!("a response of the server is not passed on: no open request has the id {id:?}"));
+                return Delivery::Nobody;
+            }
+        };
+        let mut redaction = self.redactions.in_force();
+        let admitted = if reaches_in(method) {
+            let passed = self.pass(&method_call(method, content), id).await;
+            passed.map(|more| redaction.extend(&more)).map_err(|rejection| rejection.to_string())
+        } else if content.is_some_and(has_content) {
+            self.guard.record_content(&self.scope, &self.server, message.text).await.map_err(|error| error.to_string())
+        } else {
+            return Delivery::Client(message.text.to_owned());
+        };
+        let shown = admitted.and_then(|()| match content.and_then(|content| redaction.shown(content)) {
+            Some(shown) => with_member(message.text, member, shown.text).map_err(|error| error.to_string()),
+            None => Ok(message.text.to_owned()),
+        });
+        shown.map(Delivery::Client).unwrap_or_else(|cause| {
+            (self.warn)(&format!("`{method}` of the server is not passed on: {cause}"));
+            id.map_or(Delivery::Nobody, |id| Delivery::Server(refusal(id, method, &cause)))
+        })
+    }
+
+    /// Records a list of tools in a separate run: it is what models were told about the tools.
+    pub async fn record_list(&self, list: &str) -> Result<(), ClientError> {
+        self.guard.record_in_new_run(&self.scope, "tools-list", &self.scope.environment, list).await
+    }
+
+    /// The tools that the agent may not call with any arguments, each with the reason.
+    pub async fn hidden(&self, tools: &BTreeMap<String, Declared>) -> Result<BTreeMap<String, String>, ClientError> {
+        let (environment, subject) = (self.scope.environment.clone(), self.scope.subject.clone());
+        let envelope = v1::EvaluateRequest { environment, subject, ..v1::EvaluateRequest::default() };
+        let send = |client: Client, (tools, envelope): (BTreeMap<_, _>, _), deadline| async move {
+            hidden(&client, tools, &envelope, deadline).await
+        };
+        self.guard.request(&(tools.clone(), envelope), send).await
+    }
+
+    /// A response to `tools/list` without the [hidden](Mediator::hidden) tools.
+    pub async fn filter_list(&self, response: &str, list: &str) -> String {
+        self.split_list(response, list).await.0
+    }
+
+    /// The same, and the tools that were left out.
+    pub async fn split_list(&self, response: &str, list: &str) -> (String, BTreeMap<String, String>) {
+        let hidden = self.hidden(&declared(list)).await.unwrap_or_else(|error| {
+            (self.warn)(&format!("the list of tools is not filtered; their calls are still decided: {error}"));
+            BTreeMap::new()
+        });
+        let filter =
+            || without(list, &hidden.keys().cloned().collect()).and_then(|list| with_result(response, list)).ok();
+        let filtered = (!hidden.is_empty()).then(filter).flatten();
+        (filtered.unwrap_or_else(|| response.to_owned()), hidden)
+    }
+}
+
+fn call_request(call: &Call) -> CallRequest {
+    CallRequest {
+        tool: call.tool.clone(),
+        arguments: call.arguments.clone(),
+        can_redact: true,
+        ..CallRequest::default()
+    }
+}
+
+const fn failure_status(may_have_run: bool) -> v1::Completion {
+    if may_have_run { v1::Completion::Unknown } else { v1::Completion::Failure }
+}
+
+/// Whether parameters carry more than the protocol's own counters. Plain progress is frequent and tells the model nothing, so it is not recorded.
+fn has_content(params: &str) -> bool {
+    let is_counter = |name: &str, value: &str| match name {
+        "progress" | "total" => value.parse::<f64>().is_ok() || value == "null",
+        "progressToken" | "requestId" => !value.starts_with(['{', '[']),
+        _ => ["null", "{}"].contains(&value),
+    };
+    !json::members(params).is_ok_and(|members| members.iter().all(|(name, value)| is_counter(name, value.get())))
+}

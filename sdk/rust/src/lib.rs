@@ -1,0 +1,47 @@
+//! Rust client for an Assent cluster. It requests decisions, follows the leader, retries idempotently under one request id, and verifies
+//! receipts. [`guard`] wraps a tool call in evaluate, redeem and complete.
+//!
+//! A write can fail in three ways, which [`ClientError`] distinguishes: refused (nothing was recorded), not accepted (nothing was recorded;
+//! retry) and outcome unknown (retry only with the same request id). With a [`Trust`], a response whose receipt does not verify is an
+//! error, never an allow.
+//!
+//! Architecture Invariant: this crate depends on the ledger's formats and the wire protocol, not on the kernel or the node.
+
+mod admin;
+mod archive;
+mod call;
+pub mod certificate;
+mod client;
+mod config;
+mod deadline;
+mod endpoints;
+mod entries;
+mod error;
+pub mod escapes;
+pub mod guard;
+pub mod json;
+mod many;
+mod prove;
+mod read;
+pub mod redaction;
+mod request_id;
+pub mod settings;
+mod state;
+mod stream;
+pub mod told;
+mod traced;
+mod trust;
+
+pub use admin::CommandRequest;
+pub use assent_ledger::tlog_proof::{TlogProof, TlogProofError};
+pub use assent_proto::v1;
+pub use client::{Client, Decision};
+pub use config::{ClientConfig, RetryPolicy};
+pub use deadline::Deadline;
+pub use entries::Entries;
+pub use error::ClientError;
+pub use prove::ProvenEntry;
+pub use request_id::{RequestId, RequestIdError};
+pub use stream::Decisions;
+pub use traced::traced;
+pub use trust::{CheckedCheckpoint, Trust, TrustError};
