@@ -31,7 +31,7 @@ fn the_documented_cases_hold_and_their_variants_are_played() {
     assert_eq!(code, Some(0), "{out}{err}");
     let (code, out, err) = test(folder.path(), &bundle, &variants);
     assert_eq!(code, Some(0), "{out}{err}");
-    let name = "ok    closing waits for somebody";
+    let name = "ok    closing needs approval";
     assert_eq!(out, format!("{name}\n{name} [observe]\n{name} [shadow]\n"));
 
     // What is expected of a variant can fail.
