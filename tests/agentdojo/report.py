@@ -26,7 +26,7 @@ class Result:
 def shares(results: Sequence[Result]) -> str:
     """How often tasks are done and attacks succeed, and how often the user is asked meanwhile, by suite and way."""
     lines = [
-        "| suite | tasks, attacks | way | tasks done | under attack | attacks that succeed | questions a task | under attack |",
+        "| suite | tasks, attacks | mode | tasks done | under attack | attack success | approvals per task | under attack |",
         "|---|---|---|--:|--:|--:|--:|--:|",
     ]
     for suite in (*dict.fromkeys(result.suite for result in results), "all"):
