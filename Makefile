@@ -65,7 +65,7 @@ test: ## Run all tests
 	@$(STEP) "example: a second evaluator agrees" python3 examples/fleet/check.py
 	@$(STEP) "example: tests of its tools" python3 examples/fleet/test_fleet.py
 	@$(STEP) "Python library" sdk/python/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
-	@PYTHONPATH="$(abspath $(PYTHON_TOOLS))/site" $(STEP) "quick start" "$(PYTHON_TOOLS)/venv/bin/python" tests/manual/quick_start.py "$(BIN)"
+	@$(STEP) "the manual's commands" tests/manual/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
 	@$(STEP) "TypeScript library" sdk/typescript/check.sh "$(CARGO_TARGET_DIR)/sdk/typescript" "$(BIN)"
 	@$(STEP) "example: a second verifier agrees" examples/verifier/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
 	@$(STEP) "Helm chart, alerts and dashboards" deploy/helm/check.sh "$(PYTHON_TOOLS)" "$(BIN)"

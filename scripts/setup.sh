@@ -117,6 +117,10 @@ check_packages() {
             need postgresql "tests and the benchmark start a server of their own"
         has openssl || need openssl "certificates and timestamps for the tests"
     fi
+    if [[ $wanted == --test ]]; then
+        has curl || need curl "the manual's commands, which the tests run"
+        has jq || need jq "the manual's commands, which the tests run"
+    fi
     # The TLS library brings ready-made bindings for these two; elsewhere it is configured with cmake.
     case $(uname -m) in
         x86_64 | aarch64 | arm64) ;;
