@@ -21,7 +21,7 @@ use crate::store::load::last_applied;
 
 const NOT_VOIDED: &str = "WARNING: the ledger's kernel version is below 12, so this restore does NOT void what was outstanding.\n\
     WARNING: a decision, approval or lease that was used just before the loss CAN BE USED A SECOND TIME.\n\
-    WARNING: keep agents away until you have engaged and released the kill switch of each agent (docs/operating/cluster.md).";
+    WARNING: keep agents away until you have engaged and released the kill switch of each agent (docs/operating/recovery.md).";
 
 /// Whether the store holds this lineage's ledger and the entry that voids, as an interrupted attempt leaves it.
 pub(super) fn is_done(store: &Store, lineage: &Lineage) -> bool {
