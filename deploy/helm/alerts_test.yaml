@@ -101,10 +101,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: fleet, instance: a}
             exp_annotations:
-              summary: The certificate of a ends in 9d 23h 30m 0s.
+              summary: The certificate of a expires in 9d 23h 30m 0s.
               description: >-
-                After that no other node and no client talks to it. Write a new certificate over the old one, or find out why it is not renewed
-                (`kubectl describe certificate`); no restart is needed.
+                After it expires, other nodes and clients refuse to connect. Replace the certificate files, or find out why renewal fails
+                (`kubectl describe certificate`). No restart is needed.
 
   - name: a node is cut off, beside one that is scraped a moment later and an idle ledger
     interval: 1m

@@ -4,6 +4,6 @@ description: A replicated, tamper-evident decision ledger for fleets of AI agent
 type: application
 version: 0.1.0
 appVersion: 0.1.0
-# PodDisruptionBudgets that let broken pods go, and a pause before a pod is stopped.
+# Required for evicting unhealthy pods under a PodDisruptionBudget, and for the preStop sleep action.
 kubeVersion: ">=1.30.0-0"
 keywords: [ledger, agents, policy, audit]

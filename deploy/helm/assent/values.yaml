@@ -1,115 +1,115 @@
-# What the chart needs from you stands first: origin, rootKey, image.repository, keys.secret, certificates and anchor.
-# docs/operating/kubernetes.md goes through an installation.
+# Required values: origin, rootKey, image.repository, keys.secret, certificates and anchor.
+# docs/operating/kubernetes.md describes the installation.
 
-# The ledger's name, such as ledger.example/fleet. It stands in every proof and never changes.
+# The ledger's name, such as ledger.example/fleet. It appears in every proof and cannot be changed.
 origin: ""
 
-# The ledger's public root key: the content of root.pub, 64 hexadecimal digits. The nodes refuse a ledger of any other one.
+# The ledger's public root key: the content of root.pub, 64 hexadecimal digits. The nodes refuse a ledger with any other root key.
 rootKey: ""
 
 image:
-  # The image in your registry; `make image` makes it.
+  # The image in your registry; `make image` builds it.
   repository: ""
-  # Default: the chart's appVersion. A digest, sha256:…, is taken as well.
+  # A tag or a digest (sha256:…). Default: the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
-  # Names of secrets, such as [registry].
+  # Names of image pull secrets, such as [registry].
   pullSecrets: []
 
-# Nodes: 3 or 5, each with a vote. Take nodes out of the cluster before you lower it. 0 stops all of them and keeps their volumes.
+# Number of voting nodes: 3 or 5. Remove nodes from the cluster before you lower it. 0 stops all nodes and keeps their volumes.
 replicas: 3
 
-# The first pods, which begin the cluster; stays what it was at the installation, whatever replicas is.
+# Number of pods that form the initial cluster. Do not change it after installation, even when you change replicas.
 founders: 3
 
 keys:
-  # An existing secret with log.key and storage.key, the same for all nodes. The chart makes no keys, so that no upgrade can lose them.
+  # An existing secret with log.key and storage.key, shared by all nodes. The chart generates no keys, so that no upgrade can lose them.
   secret: ""
-  # Earlier log keys in that secret, such as [log-1.key], after the log key was replaced.
+  # Earlier log keys in that secret, such as [log-1.key], after a rotation of the log key.
   earlier: []
 
-# The nodes' certificate: either from cert-manager or from a secret of yours.
+# The nodes' certificate, from cert-manager or from an existing secret.
 #
-# Whoever gets a certificate with the URI spiffe://assent/node/… from the same authority can act as a node. Use an authority that signs for
-# this ledger only.
+# Any certificate from the same certificate authority (CA) with a URI spiffe://assent/node/… can act as a node. Use a CA that is dedicated to
+# this ledger.
 certificates:
-  # cert-manager signs and renews. Without an issuer the chart makes an authority of its own, and the operator's certificate in NAME-operator.
+  # Let cert-manager issue and renew it. Without an issuer, the chart creates a CA, and the operator's certificate in the secret NAME-operator.
   certManager: false
   issuer:
     name: ""
     kind: Issuer
     group: cert-manager.io
-  # More hosts under which clients find the nodes, such as a load balancer's.
+  # Additional host names that clients use to reach the nodes, such as a load balancer's.
   dnsNames: []
-  # An existing secret with ca.crt, tls.crt and tls.key instead. The guide lists the names that the certificate needs.
+  # Alternatively, an existing secret with ca.crt, tls.crt and tls.key. docs/operating/kubernetes.md lists the names that the certificate needs.
   secret: ""
 
-# The disk of each node. It stays when a pod, a node or the release goes.
+# Each node's volume. It is kept when the pod, the node or the release is removed.
 data:
   size: 20Gi
-  # Fast local or block storage: each decision waits for an fsync on two nodes. Default: the cluster's default class.
+  # Use fast local or block storage: each decision waits for an fsync on a majority of the nodes. Default: the cluster's default class.
   storageClass: ""
 
-# Where the sealed record goes: a bucket, or a folder that all nodes share. docs/operating/storage.md says more.
+# The archive for sealed spans: a bucket, or a volume shared by all nodes. See docs/operating/storage.md.
 anchor:
   # Such as s3://bucket/prefix?region=eu-central-1, az://container/prefix?account=name or gs://bucket/prefix.
   url: ""
-  # How S3 locks, such as {mode: compliance, days: 365}. Nobody can take a compliance lock back.
+  # S3 Object Lock settings, such as {mode: compliance, days: 365}. A compliance lock cannot be removed.
   lock: {}
   # An existing secret with variables such as AWS_ACCESS_KEY_ID. Default: the identity of serviceAccount.
   credentialsSecret: ""
-  # Certificates in PEM to trust besides the public ones, for storage and witnesses under an authority of your own.
+  # PEM certificates to trust in addition to the public CAs, for storage and witnesses that use a private CA.
   ca: ""
-  # Instead of a bucket: an existing claim, or a storage class that can do ReadWriteMany.
+  # Instead of a bucket: an existing claim, or a storage class that supports ReadWriteMany.
   claim: ""
   storageClass: ""
   size: 20Gi
-  # Outsiders who attest checkpoints, at most every so many seconds: [{url: …, key: …}] and [{url: …, certificate: PEM}].
+  # Witnesses ([{url: …, key: …}]) and timestamp authorities ([{url: …, certificate: PEM}]) attest a checkpoint at most every attestSeconds.
   witnesses: []
   timeAuthorities: []
   attestSeconds: 60
 
-# An existing service account for the pods, which your cloud ties to a role for the bucket.
+# An existing service account for the pods, bound to a cloud role that can access the bucket.
 serviceAccount: ""
 
-# An existing claim with ReadWriteMany for backups. Default: no backups. Its settings go into settings.backup, such as {copy_hours: 6}.
+# An existing ReadWriteMany claim for backups. Default: no backups. Configure them in settings.backup, such as {copy_hours: 6}.
 backup:
   claim: ""
 
-# Restores the ledger after a majority of the volumes is lost. Needs replicas: 0; docs/operating/kubernetes.md has the steps.
+# Restores the ledger after a majority of the volumes is lost. Requires replicas: 0; see docs/operating/kubernetes.md.
 restore:
   enabled: false
   # The lineage that the first job printed, signed with the root key. Setting it starts the second job.
   lineage: ""
-  # The claim of a surviving node, such as data-fleet-2, to restore from. Default: the backup.
+  # The claim of a surviving node to restore from, such as data-fleet-2. Default: the backup.
   fromClaim: ""
-  # The number of the pod that gets the restored ledger.
+  # The ordinal of the pod that receives the restored ledger.
   node: 0
-  # Restores what a damaged backup still has, although later entries are lost: `assentd restore --accept-loss`.
+  # Restores a damaged backup up to its first gap, losing the later entries: `assentd restore --accept-loss`.
   acceptLoss: false
 
-# More of the node's configuration, by its tables, such as {limits: {connections_max: 8192}, raft: {election_ms_min: 1000}}.
-# {erasure: {within_minutes: 60}} is the time within which erased text leaves all files and the backup.
+# Additional node configuration, by TOML table, such as {limits: {connections_max: 8192}, raft: {election_ms_min: 1000}}.
+# {erasure: {within_minutes: 60}} is the deadline for purging erased data from all files and the backup.
 settings: {}
 
-# What is logged, such as debug or info,assent_node::seal=debug. Default: what an operator needs.
+# The log filter, such as debug or info,assent_node::seal=debug. Default: info.
 log: ""
 
-# Where the nodes listen. Clusters with IPv6 only need [::].
+# The nodes' listen address. IPv6-only clusters need [::].
 listen: 0.0.0.0
 
-# The domain of the cluster's DNS.
+# The cluster's DNS domain.
 clusterDomain: cluster.local
 
-# Whether callers of HTTP/JSON need a certificate. Without one their token alone says who they are.
+# Whether HTTP/JSON callers need a client certificate. If false, the token alone authenticates them.
 httpCertificates: true
 
-# The service for clients; it leads to nodes that are ready.
+# The service for clients; it routes to ready nodes.
 service:
   type: ClusterIP
   annotations: {}
 
-# Memory holds the indexes and the queue. A limit for the processor would delay heartbeats, and with them everything.
+# Memory holds the indexes and the queue. There is no CPU limit, because throttling would delay heartbeats and therefore every request.
 resources:
   requests:
     cpu: 500m
@@ -117,7 +117,7 @@ resources:
   limits:
     memory: 2Gi
 
-# Whether nodes must be apart (DoNotSchedule) or should be (ScheduleAnyway). Zones need labels on your machines before they can be a must.
+# Whether spreading the nodes is required (DoNotSchedule) or preferred (ScheduleAnyway). Requiring it for zones needs zone labels on your hosts.
 spread:
   hosts: DoNotSchedule
   zones: ScheduleAnyway
@@ -128,41 +128,41 @@ priorityClassName: ""
 podAnnotations: {}
 podLabels: {}
 
-# Added to the pods of the nodes and of a restore, in the form that Kubernetes has for each.
+# Added to the node and restore pods, in the standard Kubernetes formats.
 extraEnv: []
 extraEnvFrom: []
 extraVolumes: []
 extraVolumeMounts: []
 initContainers: []
 
-# Fields that replace the chart's, which meet the restricted Pod Security Standard with user and group 65532. null removes a field, such as
+# Overrides for the chart's defaults, which meet the restricted Pod Security Standard with user and group 65532. null removes a field, such as
 # {runAsUser: null, runAsGroup: null, fsGroup: null} on OpenShift. Files on existing volumes keep their owner when runAsUser changes.
 podSecurityContext: {}
 securityContext: {}
 
-# Who reaches the nodes; the other nodes always do. Lists of peers as in a NetworkPolicy; an empty one admits everybody.
+# Which peers may connect to the nodes, in NetworkPolicy format. An empty list allows all. Nodes can always connect to each other.
 networkPolicy:
   enabled: true
-  # Callers of gRPC and HTTP/JSON. They show a certificate and a token besides.
+  # gRPC and HTTP/JSON callers. They still need a certificate and a token.
   clients: []
-  # Readers of health and metrics, which have no TLS. Default: all pods of the cluster.
+  # Readers of health and metrics, which are served without TLS. Default: all pods in the cluster.
   monitoring:
     - namespaceSelector: {}
-  # What nodes may reach besides each other and DNS: rules as in a NetworkPolicy.
+  # NetworkPolicy egress rules for destinations other than the nodes and DNS.
   egress: []
-  # Also opens the port of the collector, of each witness and time authority, and of the bucket's endpoint, unless a rule in egress names it.
+  # Also opens the ports of the collector, witnesses, timestamp authorities and bucket endpoint, unless an egress rule already names the port.
   configured: true
 
-# For the Prometheus operator, and for Grafana's sidecar.
+# Resources for the Prometheus operator and for Grafana's sidecar.
 monitoring:
   serviceMonitor: false
   rules: false
   dashboards: false
-  # Labels by which your Prometheus finds the first two, such as {release: kube-prometheus-stack}.
+  # Labels by which your Prometheus selects the ServiceMonitor and the rules, such as {release: kube-prometheus-stack}.
   labels: {}
-  # Label by which the sidecar finds the dashboards.
+  # Labels by which the sidecar selects the dashboards.
   dashboardLabels:
     grafana_dashboard: "1"
 
-# The name of everything that is made. Default: the release's name.
+# The base name of all resources. Default: the release's name.
 name: ""

@@ -1,10 +1,10 @@
-# Alert rules for Prometheus. The chart brings them; without the operator, name this file under `rule_files`.
+# Alert rules for Prometheus. The chart installs them; without the Prometheus operator, list this file under `rule_files`.
 #
-# The nodes of one ledger have one `job`; `cluster` and `namespace` tell apart what a Prometheus of many clusters sees.
+# The nodes of one ledger share one `job`; `cluster` and `namespace` distinguish ledgers in a Prometheus that monitors several clusters.
 groups:
   - name: assent
     rules:
-      # A leader that is cut off from the others still takes itself for one. The alert outlasts the loss of all nodes.
+      # Uses the quorum metric, because a partitioned leader still reports itself as leader. Keeps firing after all nodes are lost.
       - alert: AssentNoLeader
         expr: |
           max by (cluster, namespace, job) (
@@ -16,8 +16,8 @@ groups:
         annotations:
           summary: The ledger of {{ $labels.job }} has no leader and records nothing.
           description: >-
-            No majority of the voters finds together. Start the nodes that are down; then look at the network between the nodes
-            and at their certificates. The reasons under /health/ready of each node say what it misses.
+            The voters have no quorum. Start the nodes that are down, then check the network between the nodes and their certificates. Each
+            node's /health/ready reports the reason.
 
       - alert: AssentNodeDown
         expr: up == 0 and on (cluster, namespace, job) group by (cluster, namespace, job) (assent_raft_leader)
@@ -25,13 +25,13 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The node {{ $labels.instance }} of {{ $labels.job }} does not answer.
+          summary: The node {{ $labels.instance }} of {{ $labels.job }} is not responding.
           description: >-
-            Of three nodes the ledger survives the loss of one: this is it. Its log says why it ended. A node whose disk is lost is
-            replaced by a new one, never restored from a backup.
+            A cluster of three nodes cannot tolerate another failure. Check the node's log. If its disk is lost, replace it with a new node;
+            never restore a single node from a backup.
 
       - alert: AssentNodeCutOff
-        # Compared with where the others were two minutes ago, so that the moments of the scrapes do not matter.
+        # Compares with the other nodes' index two minutes ago, so that scrape timing does not matter.
         expr: |
           assent_raft_applied_index < on (cluster, namespace, job) group_left ()
             max by (cluster, namespace, job) (assent_raft_applied_index offset 2m)
@@ -39,10 +39,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The node {{ $labels.instance }} of {{ $labels.job }} runs, but does not follow the others.
+          summary: The node {{ $labels.instance }} of {{ $labels.job }} is running but not replicating.
           description: >-
-            It is cut off or minutes behind, and does not count towards a majority. Check /health/ready on it, the network between the
-            nodes and their certificates. A new node is behind until it has its copy of the ledger.
+            It is partitioned or lagging by minutes, and does not count towards a quorum. Check its /health/ready, the network between the
+            nodes and their certificates. A new node lags until it has copied the ledger.
 
       - alert: AssentHeld
         # A node without entries waits for its ledger to be created, or for a copy of it.
@@ -51,20 +51,19 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The ledger on {{ $labels.instance }} takes no new entries.
+          summary: The ledger on {{ $labels.instance }} refuses writes.
           description: >-
-            After a start of all nodes the archive knows later entries than they do, or cannot be read. /health/ready says which.
-            Start the nodes that have the later entries, or mend the archive; only when these are lost for good, go on with
-            `assent cluster resume`.
+            After a restart of all nodes, the archive has later entries than the nodes or cannot be read; /health/ready reports which. Start
+            the nodes that have the later entries, or fix the archive. Run `assent cluster resume` only if those entries are permanently lost.
 
       - alert: AssentFenced
         expr: assent_fenced == 1
         labels:
           severity: critical
         annotations:
-          summary: The node {{ $labels.instance }} is fenced off.
+          summary: The node {{ $labels.instance }} is fenced.
           description: >-
-            A quorum of the other nodes contradicts its record, so that it serves and signs nothing any more, for good. Keep its data for an
+            A quorum of the other nodes contradicts its ledger, so it has permanently stopped serving and signing. Keep its data for
             investigation, and replace it with a new node.
 
       - alert: AssentOutdated
@@ -75,7 +74,7 @@ groups:
         annotations:
           summary: The node {{ $labels.instance }} needs a newer release.
           description: >-
-            A newer release wrote what is committed, and this node cannot apply it. Give it the release that the other nodes run.
+            This node cannot apply entries that a newer release committed. Upgrade it to the release that the other nodes run.
 
       - alert: AssentDiskFilling
         expr: predict_linear(assent_disk_free_bytes[6h], 4 * 86400) < 0
@@ -85,7 +84,7 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} will be full within four days.
           description: >-
-            That is at the rate of the last six hours. Enlarge the volumes of all nodes: they fill at the same rate.
+            The estimate is based on the last six hours. Enlarge the volumes of all nodes, because they fill at the same rate.
 
       - alert: AssentDiskFull
         expr: assent_disk_full == 1
@@ -93,10 +92,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The disk of {{ $labels.instance }} is down to its reserve.
+          summary: The free disk space of {{ $labels.instance }} is below its reserve.
           description: >-
-            Nothing new is recorded there until there is room. Enlarge the volume, or remove what
-            others keep on it. Never delete files of the node.
+            The node records nothing new until space is freed. Enlarge the volume, or remove unrelated files from it. Never delete the node's
+            files.
 
       - alert: AssentSealLate
         expr: |
@@ -108,8 +107,8 @@ groups:
         annotations:
           summary: The newest seal of {{ $labels.job }} is not co-signed.
           description: >-
-            Too few nodes sign it, or the leader lacks the log key; auditors see no new entries until then. Start the nodes that are
-            down. The leader's log says what holds sealing up.
+            Too few nodes co-sign, or the leader lacks the log key, so no new entries reach the archive. Start the nodes that are down. The
+            leader's log reports what blocks sealing.
 
       - alert: AssentAnchorLate
         expr: assent_archive_trouble == 1
@@ -119,8 +118,8 @@ groups:
         annotations:
           summary: The node {{ $labels.instance }} cannot use the archive.
           description: >-
-            Sealed spans wait on the nodes' disks until the bucket or the shared folder can be written. `assent anchor status` says what is
-            wrong with it, and how much waits.
+            Sealed spans wait on the nodes' disks until the bucket or shared directory is writable. `assent anchor status` reports the cause
+            and the backlog.
 
       - alert: AssentStorageNotWriteOnce
         expr: max by (cluster, namespace, job) (assent_storage_failed) == 1
@@ -128,10 +127,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The storage of {{ $labels.job }} does not keep its locks.
+          summary: The storage of {{ $labels.job }} does not enforce its locks.
           description: >-
-            `assent doctor` has tried it: whoever may delete there can remove sealed spans. Mend the bucket or move to another one, and
-            run `assent doctor` again.
+            The lock test of `assent doctor` failed: anyone with delete permission can remove sealed spans. Fix or replace the bucket, and run
+            `assent doctor` again.
 
       - alert: AssentNotAttested
         expr: max by (cluster, namespace, job) (assent_attesters_failing) > 0
@@ -139,9 +138,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: A witness or time authority does not attest {{ $labels.job }}.
+          summary: A witness or timestamp authority is not attesting {{ $labels.job }}.
           description: >-
-            Until it does, it vouches for none of the newer entries. `assent anchor status` says who it is and what it answers.
+            Newer entries lack its attestation until it recovers. `assent anchor status` reports which one is failing, and its response.
 
       - alert: AssentBackupLate
         expr: assent_backup_behind_seconds > 60
@@ -149,10 +148,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The backup of {{ $labels.job }} lacks the last {{ $value | humanizeDuration }}.
+          summary: The backup of {{ $labels.job }} lags by {{ $value | humanizeDuration }}.
           description: >-
-            What it lacks would be lost with the nodes. Make the folder of `backup.directory` writable on all nodes; the log of the leader says
-            what is wrong with it.
+            Entries that are not backed up would be lost with the nodes. Make `backup.directory` writable on all nodes; the leader's log
+            reports the cause.
 
       - alert: AssentBackupBroken
         expr: assent_backup_broken == 1
@@ -162,7 +161,7 @@ groups:
         annotations:
           summary: The backup of {{ $labels.job }} has a missing or damaged copy.
           description: >-
-            The leader has not managed to replace it, and a restore may fail. Check the backup's storage and the leader's log.
+            The leader has not been able to replace it, and a restore may fail. Check the backup's storage and the leader's log.
 
       - alert: AssentDiskLow
         expr: assent_disk_free_bytes / assent_disk_total_bytes < 0.15
@@ -172,7 +171,7 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free.
           description: >-
-            Enlarge the volumes of all nodes before they reach their reserve and record nothing new.
+            Enlarge the volumes of all nodes before they reach their reserve and stop recording.
 
       - alert: AssentNodeSick
         expr: assent_sick == 1
@@ -182,7 +181,8 @@ groups:
         annotations:
           summary: The node {{ $labels.instance }} is sick ({{ $labels.cause }}).
           description: >-
-            Check its disk for disk_stalled and the network for unreachable; replace the node for data_corrupt. `assent doctor` says more.
+            For disk_stalled, check its disk. For unreachable, check the network. For data_corrupt, replace the node. `assent doctor` has
+            details.
 
       - alert: AssentErasureOverdue
         expr: assent_erasure_overdue == 1
@@ -192,19 +192,19 @@ groups:
         annotations:
           summary: Erased data is still in the files of {{ $labels.instance }} or in the backup.
           description: >-
-            The time of `erasure.within_minutes` has passed. Check the node's log, its free disk space and the backup's storage.
+            The deadline `erasure.within_minutes` has passed. Check the node's log, its free disk space and the backup's storage.
 
       - alert: AssentCertificateEnds
-        # cert-manager renews a month before the end: what is left with two weeks is not being renewed.
+        # cert-manager renews a month before expiry: a certificate with two weeks left is not being renewed.
         expr: assent_certificate_ends_timestamp_seconds - time() < 14 * 86400
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.
+          summary: The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
           description: >-
-            After that no other node and no client talks to it. Write a new certificate over the old one, or find out why it is not renewed
-            (`kubectl describe certificate`); no restart is needed.
+            After it expires, other nodes and clients refuse to connect. Replace the certificate files, or find out why renewal fails
+            (`kubectl describe certificate`). No restart is needed.
 
       - alert: AssentClockOff
         expr: abs(assent_clock_ahead_seconds) > 2
@@ -214,7 +214,7 @@ groups:
         annotations:
           summary: The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}.
           description: >-
-            The ledger's time is the median of the voters' clocks and stays right while most of them are. Look at the machine's time server.
+            Ledger time is the median of the voters' clocks, and stays correct while most of them are. Check the host's time synchronization.
 
       - alert: AssentVoterUnendorsed
         expr: max by (cluster, namespace, job) (assent_unendorsed_voters) > 0
@@ -222,10 +222,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} of the voters of {{ $labels.job }} may not lead yet."
+          summary: "{{ $value }} of the voters of {{ $labels.job }} are not endorsed."
           description: >-
-            A node that took the place of another one votes at once, and leads when the root key has endorsed its keys. Until then the
-            next replacement only follows. Run `assent cluster endorse --root root.key` where the root key is.
+            A replacement node votes immediately, but cannot lead or co-sign until the root key endorses its keys. Until then, the next
+            replacement stays a learner. Run `assent cluster endorse --root root.key` on the machine with the root key.
 
       - alert: AssentOverloaded
         expr: sum by (cluster, namespace, job) (rate(assent_refused_total{code="OVERLOADED"}[5m])) > 0
@@ -233,7 +233,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The ledger of {{ $labels.job }} turns calls away for want of time.
+          summary: The ledger of {{ $labels.job }} is overloaded and rejects calls.
           description: >-
-            More is asked than is committed, and callers are told to try again. Look at how long a commit takes
-            (`assent_commit_seconds`): as a rule a disk of one of the nodes is slow.
+            Requests arrive faster than they commit, so callers are told to retry later. Check commit latency (`assent_commit_seconds`); the
+            usual cause is a slow disk on one node.

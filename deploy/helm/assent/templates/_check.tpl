@@ -1,33 +1,33 @@
-{{/* What a schema cannot say, or not in words that help. */}}
+{{/* Checks that the schema cannot express, or cannot explain clearly. */}}
 {{- define "assent.check" -}}
 {{- $v := .Values -}}
 {{- if not $v.origin }}
-{{- fail "origin is missing: give the ledger its name for good, such as ledger.example/fleet" }}
+{{- fail "origin is missing: set the ledger's permanent name, such as ledger.example/fleet" }}
 {{- end }}
 {{- if not $v.rootKey }}
-{{- fail "rootKey is missing: make a root key offline with `assent keys root --out root.key`, and set rootKey to the content of root.pub" }}
+{{- fail "rootKey is missing: generate a root key offline with `assent keys root --out root.key`, and set rootKey to the content of root.pub" }}
 {{- end }}
 {{- if not $v.image.repository }}
-{{- fail "image.repository is missing: make the image with `make image`, push it to your registry, and name it here" }}
+{{- fail "image.repository is missing: build the image with `make image`, push it to your registry, and set image.repository" }}
 {{- end }}
 {{- if not $v.keys.secret }}
-{{- fail "keys.secret is missing: make the keys once with `assent keys log --out log.key` and `openssl rand -hex 32 > storage.key`, then a secret with `kubectl create secret generic assent-keys --from-file log.key --from-file storage.key`, and name it here" }}
+{{- fail "keys.secret is missing: generate the keys once with `assent keys log --out log.key` and `openssl rand -hex 32 > storage.key`, create a secret with `kubectl create secret generic assent-keys --from-file log.key --from-file storage.key`, and set keys.secret to its name" }}
 {{- end }}
 {{- if and $v.replicas (lt (int $v.replicas) (int $v.founders)) }}
-{{- fail (printf "replicas is %d, but founders is %d: the cluster begins when all of its founders are there" (int $v.replicas) (int $v.founders)) }}
+{{- fail (printf "replicas is %d, but founders is %d: the cluster forms only when all of its founders are running" (int $v.replicas) (int $v.founders)) }}
 {{- end }}
 {{- if and $v.replicas (eq (mod (int $v.replicas) 2) 0) }}
-{{- fail (printf "replicas is %d: an even number of nodes survives no more losses than one node less; set 3 or 5" (int $v.replicas)) }}
+{{- fail (printf "replicas is %d: an even number of nodes tolerates no more failures than the odd number below it; set 3 or 5" (int $v.replicas)) }}
 {{- end }}
 {{- if and $v.settings.backup (not $v.backup.claim) }}
-{{- fail "settings.backup is set, but there are no backups: name a claim with ReadWriteMany in backup.claim" }}
+{{- fail "settings.backup is set, but backups are disabled: set backup.claim to a ReadWriteMany claim" }}
 {{- end }}
 {{- if ($v.restore).enabled }}
 {{- if $v.replicas }}
-{{- fail "restore.enabled needs replicas: 0, because no node may run during a restore; docs/operating/kubernetes.md has the steps" }}
+{{- fail "restore.enabled needs replicas: 0, because no node may run during a restore; see docs/operating/kubernetes.md" }}
 {{- end }}
 {{- if not (or $v.backup.claim $v.restore.fromClaim) }}
-{{- fail "there is nothing to restore from: set backup.claim, or name a surviving node's claim in restore.fromClaim" }}
+{{- fail "there is nothing to restore from: set backup.claim, or set restore.fromClaim to a surviving node's claim" }}
 {{- end }}
 {{- if ge (int $v.restore.node) (int $v.founders) }}
 {{- fail "restore.node must be below founders: the other nodes look for the ledger among the founders" }}
@@ -42,21 +42,21 @@
 {{- fail "certificates.certManager and certificates.secret are both set: the nodes have one certificate, so unset one of them" }}
 {{- end }}
 {{- if not (or $v.certificates.certManager $v.certificates.secret) }}
-{{- fail "the nodes have no certificate: set certificates.certManager to true, or name a secret with ca.crt, tls.crt and tls.key in certificates.secret" }}
+{{- fail "the nodes have no certificate: set certificates.certManager to true, or set certificates.secret to a secret with ca.crt, tls.crt and tls.key" }}
 {{- end }}
 {{- if and $v.anchor.claim $v.anchor.storageClass }}
-{{- fail "anchor.claim and anchor.storageClass are both set: keep the claim to use what is there, or the class to have a new one made" }}
+{{- fail "anchor.claim and anchor.storageClass are both set: keep the claim to use an existing volume, or the class to create a new one" }}
 {{- end }}
 {{- if not (or $v.anchor.url $v.anchor.claim $v.anchor.storageClass) }}
-{{- fail "the nodes share no storage for the sealed record: name a bucket in anchor.url, a claim with ReadWriteMany in anchor.claim, or a storage class that can do it in anchor.storageClass" }}
+{{- fail "the nodes share no storage for the archive: set anchor.url to a bucket, anchor.claim to a ReadWriteMany claim, or anchor.storageClass to a class that supports ReadWriteMany" }}
 {{- end }}
 {{- if and $v.anchor.url (or $v.anchor.claim $v.anchor.storageClass) }}
-{{- fail "anchor.url and a volume are both set: the sealed record has one place, so unset anchor.claim and anchor.storageClass" }}
+{{- fail "anchor.url and a volume are both set: the archive is stored in one place, so unset anchor.claim and anchor.storageClass" }}
 {{- end }}
 {{- if and (hasPrefix "s3:" $v.anchor.url) (ne ($v.anchor.lock.mode | default "") "none") (not (and $v.anchor.lock.mode $v.anchor.lock.days)) }}
-{{- fail "anchor.lock needs a mode and days: say how S3 locks the sealed record, such as {mode: compliance, days: 365}" }}
+{{- fail "anchor.lock needs a mode and days: set the archive's S3 Object Lock retention, such as {mode: compliance, days: 365}" }}
 {{- end }}
 {{- if and (or $v.anchor.url $v.anchor.witnesses $v.anchor.timeAuthorities) $v.networkPolicy.enabled (not $v.networkPolicy.egress) }}
-{{- fail "the network policy keeps the nodes from their bucket or witnesses: allow it in networkPolicy.egress, such as [{ports: [{port: 443}]}]" }}
+{{- fail "the network policy blocks the nodes' access to their bucket, witnesses or timestamp authorities: allow it in networkPolicy.egress, such as [{ports: [{port: 443}]}]" }}
 {{- end }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{/* The configuration that all nodes share; each fills in its own name. Nothing here depends on replicas, so that scaling restarts nobody. */}}
+{{/* The configuration that all nodes share; each fills in its own name. Nothing here depends on replicas, so that scaling restarts no pod. */}}
 {{- define "assent.config" -}}
 {{- $peers := include "assent.peers" . -}}
 name = "${POD_NAME}"

@@ -1,4 +1,4 @@
-{{/* What pods may reach besides the nodes. */}}
+{{/* Egress rules for destinations other than the nodes. */}}
 {{- define "assent.egress" -}}
 # DNS. Some clusters' servers listen on 5353, and a policy sees the port behind the service.
 - ports:

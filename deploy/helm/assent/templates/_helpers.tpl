@@ -1,9 +1,9 @@
-{{/* The name of everything that is made. */}}
+{{/* The base name of all resources. */}}
 {{- define "assent.name" -}}
 {{ .Values.name | default .Release.Name }}
 {{- end }}
 
-{{/* What a node's pod is found by. It can never change. */}}
+{{/* The selector labels of the node pods. They are immutable. */}}
 {{- define "assent.selector" -}}
 app.kubernetes.io/name: assent
 app.kubernetes.io/instance: {{ include "assent.name" . }}
@@ -18,7 +18,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version | replace "+" "_" }}
 {{- end }}
 
-{{/* The domain of the nodes' own names. */}}
+{{/* The DNS domain of the node pods. */}}
 {{- define "assent.peers" -}}
 {{ include "assent.name" . }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
@@ -32,13 +32,13 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version | replace "+" "_" }}
 {{ .Values.certificates.secret | default (printf "%s-tls" (include "assent.name" .)) }}
 {{- end }}
 
-{{/* What the restricted level of the Pod Security Standards asks for, as the image is made. */}}
+{{/* The settings that the restricted Pod Security Standard requires, matching the image. */}}
 {{- define "assent.podSecurityDefaults" -}}
 runAsNonRoot: true
 runAsUser: 65532
 runAsGroup: 65532
 fsGroup: 65532
-# Keys on the node's disk are for their owner only. Changed at each start, they would become the group's to write, and the node refuses them.
+# Changing ownership at every start would make the node's key files group-writable, and the node would refuse them.
 fsGroupChangePolicy: OnRootMismatch
 seccompProfile:
   type: RuntimeDefault
@@ -68,7 +68,7 @@ capabilities:
 {{ toYaml $fields }}
 {{- end }}
 
-{{/* A value as TOML has it. Helm's own toToml writes whole numbers as 5000.0, which the node refuses. */}}
+{{/* A value in TOML syntax. Helm's own toToml writes whole numbers as 5000.0, which the node refuses. */}}
 {{- define "assent.toml" -}}
 {{- if kindIs "slice" . -}}
 [{{ range $index, $item := . }}{{ if $index }}, {{ end }}{{ include "assent.toml" $item }}{{ end }}]

@@ -1,4 +1,4 @@
-{{/* What the pods of the nodes and of a restore have in common. */}}
+{{/* Settings shared by the node and restore pods. */}}
 
 {{- define "assent.pod" -}}
 {{- with .Values.serviceAccount }}
@@ -99,7 +99,7 @@ initContainers:
 - name: keys
   secret:
     secretName: {{ .Values.keys.secret }}
-    # Read by the process's group and by nobody else. Whatever else the secret has stays outside.
+    # Readable only by the process's group. The secret's other keys are not mounted.
     defaultMode: 0440
     items:
       {{- range concat (list "log.key" "storage.key") .Values.keys.earlier }}

@@ -6,7 +6,7 @@ metadata:
   labels:
     {{- include "assent.labels" . | nindent 4 }}
   annotations:
-    # The sealed record outlives the release.
+    # The archive outlives the release.
     helm.sh/resource-policy: keep
 spec:
   accessModes: [ReadWriteMany]

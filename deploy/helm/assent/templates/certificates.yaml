@@ -21,7 +21,7 @@ spec:
     - spiffe://assent/node/{{ $name }}-{{ $index }}
     {{- end }}
   dnsNames:
-    # The first for the nodes among each other, the last for `kubectl port-forward`.
+    # The first is for traffic between nodes, the last for `kubectl port-forward`.
     - "*.{{ include "assent.peers" . }}"
     - {{ include "assent.peers" . }}
     - {{ $service }}.svc.{{ .Values.clusterDomain }}
@@ -42,7 +42,7 @@ spec:
     {{- end }}
 {{- if not $issuer.name }}
 ---
-# The ledger's own authority, for as long as the secret lives.
+# The ledger's dedicated certificate authority, which lasts as long as its secret.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
@@ -63,7 +63,7 @@ spec:
   isCA: true
   commonName: Assent {{ .Values.origin | trunc 57 }}
   duration: 87600h
-  # With another key every certificate would have to be made anew at once.
+  # A new key would require reissuing every certificate at the same time.
   privateKey:
     algorithm: ECDSA
     size: 256
@@ -83,7 +83,7 @@ spec:
   ca:
     secretName: {{ $name }}-authority
 ---
-# The certificate of whoever operates the ledger. It opens the connection; what one may do says the token.
+# The operator's client certificate. It only admits the connection; the token determines the permissions.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:

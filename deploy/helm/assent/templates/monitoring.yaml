@@ -14,7 +14,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: assent
       app.kubernetes.io/instance: {{ $name }}
-      # Nodes that are not ready are those to look at.
+      # Unready nodes must be scraped too.
       app.kubernetes.io/component: peers
   endpoints:
     - port: http-metrics

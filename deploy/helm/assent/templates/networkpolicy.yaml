@@ -11,7 +11,7 @@ spec:
       {{- include "assent.selector" . | nindent 6 }}
   policyTypes: [Ingress, Egress]
   ingress:
-    # Nodes among each other, and `helm test`.
+    # Traffic between nodes, and `helm test`.
     - from:
         - podSelector:
             matchLabels:

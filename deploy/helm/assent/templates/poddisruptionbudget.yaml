@@ -6,7 +6,7 @@ metadata:
     {{- include "assent.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
-  # A pod that does not work must not keep a machine from being drained.
+  # An unhealthy pod must not block draining its host.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

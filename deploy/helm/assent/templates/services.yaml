@@ -1,5 +1,5 @@
 {{- $name := include "assent.name" . -}}
-# The nodes' own names. They find each other before they are ready: only together they become so.
+# The nodes' DNS names. They are published for unready pods, because nodes must discover each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -26,7 +26,7 @@ spec:
       port: 7412
       targetPort: http-metrics
 ---
-# For clients: any node that is ready passes their calls on to the leader.
+# For clients: any ready node forwards calls to the leader.
 apiVersion: v1
 kind: Service
 metadata:

@@ -8,11 +8,11 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-peers
-  # One after the other they would wait for a node that is ready only with the others.
+  # Ordered startup would deadlock: the first node becomes ready only when the others run.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
-  # A node that has just caught up leads or follows for a moment before the next one goes.
+  # Lets a node that has just caught up run for a moment before the next one restarts.
   minReadySeconds: 10
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
@@ -28,14 +28,14 @@ spec:
         {{- end }}
         {{- include "assent.selector" . | nindent 8 }}
       annotations:
-        # The configuration is read at the start only.
+        # The configuration is read only at startup.
         checksum/config: {{ printf "%s%s%s" (include "assent.config" .) .Values.rootKey .Values.anchor.ca | sha256sum }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
       {{- include "assent.pod" . | trim | nindent 6 }}
-      # A node that stops hands over, then answers what is under way.
+      # A stopping node transfers leadership, then completes in-flight requests.
       terminationGracePeriodSeconds: 60
       topologySpreadConstraints:
         {{- range $key, $when := dict "kubernetes.io/hostname" .Values.spread.hosts "topology.kubernetes.io/zone" .Values.spread.zones }}
@@ -74,7 +74,7 @@ spec:
               containerPort: 7412
             - name: https
               containerPort: 7413
-          # Ten minutes to read its log and database; neither probe asks for the other nodes.
+          # Ten minutes to read its log and database; neither probe depends on the other nodes.
           startupProbe:
             httpGet:
               path: /health/live
@@ -96,7 +96,7 @@ spec:
             timeoutSeconds: 2
             failureThreshold: 2
           lifecycle:
-            # Callers stop being sent here before the node stops taking them.
+            # Lets the service stop routing to this pod before the node stops accepting requests.
             preStop:
               sleep:
                 seconds: 5

@@ -1,5 +1,5 @@
 {{- $name := include "assent.name" . -}}
-# Asks for the cluster through the clients' service, which leads to nodes that are ready: those with a leader and a ledger.
+# Queries the cluster through the client service, which routes to ready nodes: those with a leader and a ledger.
 apiVersion: v1
 kind: Pod
 metadata:
