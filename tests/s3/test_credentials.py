@@ -31,7 +31,8 @@ class Credentials(BucketCase):
 
     def issue(self):
         """Credentials with the rights that the guide gives to nodes."""
-        [policy] = re.findall(r"(?s)```json\n(.*?)```", (ROOT / "docs/operating/storage.md").read_text())
+        blocks = re.findall(r"(?s)```json\n(.*?)```", (ROOT / "docs/operating/storage.md").read_text())
+        [policy] = [block for block in blocks if '"Statement"' in block]
         policy = json.dumps(json.loads(policy.replace("BUCKET", self.bucket)))
         role = {"RoleArn": "arn:aws:iam::000000000000:role/node", "RoleSessionName": "node"}
         return self.server.client("sts").assume_role(**role, Policy=policy, DurationSeconds=LIFE_SECONDS)["Credentials"]
