@@ -4,7 +4,7 @@ use assent_ledger::hash::Hash;
 
 use crate::context::Context;
 use crate::lists;
-use crate::mcp::LocalNode;
+use crate::local_node::LocalNode;
 use crate::output::{CliError, fields, warn};
 
 /// The policy to activate.
@@ -95,7 +95,9 @@ async fn warn_if_new(context: &Context, environment: &str) -> Result<(), CliErro
 /// Names the tools that a wrapped server has listed and that an enforced policy for it does not declare.
 #[cfg(feature = "policy")]
 pub fn warn_of_undeclared(context: &Context, environment: &str, source: &[u8]) {
-    let Some(known) = context.own_node().and_then(|_| crate::mcp::known_tools(true, environment).ok()) else { return };
+    let Some(known) = context.own_node().and_then(|_| crate::mcp_state::known_tools(true, environment).ok()) else {
+        return;
+    };
     let Some(bundle) = assent_kernel::bundle::compile(source).ok().filter(|bundle| !bundle.observes()) else { return };
     let names = known.keys().map(|tool| assent_sdk::guard::policy_name(tool));
     let missing: Vec<_> = names.filter(|name| bundle.tool(name).is_none()).collect();

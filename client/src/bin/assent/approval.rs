@@ -7,10 +7,11 @@ use clap::{Args, Subcommand};
 
 use crate::context::Context;
 use crate::credentials::LocalRole;
-use crate::execution::{bytes_of, ruling};
+use crate::files::bytes_of;
 use crate::lists::{self, ListArgs};
 use crate::output::{CliError, fields, warn};
-use crate::overview::operand;
+use crate::response::ruling;
+use crate::shell::operand;
 
 /// Approval commands.
 #[derive(Debug, Subcommand)]

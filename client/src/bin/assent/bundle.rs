@@ -16,7 +16,7 @@ use crate::context::Context;
 use crate::files;
 use crate::lists::{self, ListArgs};
 use crate::output::{CliError, warn};
-use crate::tenant::recorded;
+use crate::response::recorded;
 
 /// Most files beside a bundle that are named.
 const NAMED_MAX: usize = 5;
@@ -171,7 +171,7 @@ pub async fn sources(
         let body = entry.body_value().map_err(|e| CliError::Failed(e.to_string()))?;
         let hash = body.get("bundle").and_then(|value| value.as_hash()).filter(|hash| wanted.remove(hash));
         if let Some((hash, source)) = hash.zip(entry.payloads().next()) {
-            let source = crate::export::payload(context, client, tenant, &source.commitment).await?;
+            let source = crate::payload::payload(context, client, tenant, &source.commitment).await?;
             sources.extend(source.map(|source| (hash, source)));
         }
     }
@@ -247,7 +247,7 @@ async fn activate(
         }
         answer => answer.map(|answer| (hash, answer.first_seq, answer.replayed))?,
     };
-    crate::mcp::note_activation(&hash, seq);
+    crate::mcp_state::activations::note_activation(&hash, seq);
     let value = json!({"bundle": hash.to_string(), "first_seq": seq.to_string(), "replayed": replayed});
     context.out().emit(&value, || format!("bundle {hash} active in {environment} of {tenant} (entry {seq})"))
 }

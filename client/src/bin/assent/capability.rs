@@ -6,9 +6,10 @@ use assent_sdk::v1;
 use clap::{Args, Subcommand};
 
 use crate::context::Context;
-use crate::execution::{bytes_of, ruling};
+use crate::files::bytes_of;
 use crate::lists::{self, ListArgs};
 use crate::output::CliError;
+use crate::response::ruling;
 
 /// Capability commands.
 #[derive(Debug, Subcommand)]

@@ -17,7 +17,7 @@ use crate::context::Context;
 use crate::identity::NodeIdentity;
 use crate::keys;
 use crate::output::{CliError, table};
-use crate::tenant::recorded;
+use crate::response::recorded;
 
 /// Cluster commands.
 #[derive(Debug, Subcommand)]

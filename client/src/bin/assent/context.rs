@@ -2,21 +2,19 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use assent_ledger::ids::Origin;
 use assent_ledger::keys::PublicKey;
-use assent_proto::certificate::{Standing, Validity};
-use assent_sdk::certificate::date;
 use assent_sdk::settings::{ReloadingClient, Settings};
 use assent_sdk::{Client, Deadline, Trust};
 use clap::Args;
 use tokio::runtime::Handle;
 use zeroize::Zeroizing;
 
-use crate::files;
-use crate::mcp::LocalNode;
-use crate::output::{CliError, Out, warn};
+use crate::connection;
+use crate::local_node::LocalNode;
+use crate::output::{CliError, Out};
 
 /// After how long a command gives up when it is not told.
 const DEADLINE_SECONDS: u64 = 15;
@@ -176,9 +174,7 @@ impl Context {
         if let Some(endpoint) = endpoint {
             settings.endpoints = vec![endpoint.to_owned()];
         }
-        if let Some(cert) = &settings.cert {
-            warn_of_end(cert, &files::read(cert)?);
-        }
+        connection::warn_of_expiry(&settings)?;
         Ok(settings)
     }
 
@@ -223,15 +219,6 @@ impl Context {
         settings.root_key = global.root_key.clone().or(settings.root_key);
         settings.origin = global.ledger.clone().or(settings.origin);
         Ok(settings)
-    }
-}
-
-/// A certificate that ends soon is worth a word while it still holds.
-fn warn_of_end(path: &Path, pem: &[u8]) {
-    let (now, validity) = (SystemTime::now(), Validity::of_pem(pem));
-    let ending = validity.filter(|validity| validity.standing(now) == Standing::EndsSoon);
-    if let Some(trouble) = ending.and_then(|validity| validity.trouble(now, date)) {
-        warn(&format!("warning: {} {trouble}", path.display()));
     }
 }
 

@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use crate::context::Context;
 use crate::lists::{self, ListArgs};
 use crate::output::{CliError, fields};
-use crate::tenant::recorded;
+use crate::response::recorded;
 
 /// Kill switch commands.
 #[derive(Debug, Subcommand)]

@@ -4,7 +4,7 @@ use assent_sdk::Client;
 use assent_sdk::v1::status_response::State;
 
 use crate::context::Context;
-use crate::mcp::LocalNode;
+use crate::local_node::LocalNode;
 use crate::output::CliError;
 
 /// The credentials of the local node's tenant.

@@ -16,13 +16,10 @@ use crate::credentials::LocalRole;
 use crate::decision::{human, one_line, pairs, to_json, verdict_name};
 use crate::envelope::EnvelopeArgs;
 use crate::files;
-use crate::output::{CliError, fields, warn};
+use crate::output::{CliError, NOT_ALLOWED, fields, warn};
 
 /// Requests in one call.
 const CHUNK: usize = 256;
-
-/// The exit code for "not allowed".
-pub const NOT_ALLOWED: u8 = 3;
 
 /// One action, or a file of them.
 #[derive(Debug, Args)]
@@ -179,10 +176,7 @@ pub async fn check(context: &Context, args: Evaluate) -> Result<ExitCode, CliErr
 }
 
 fn request(context: &Context, args: Evaluate) -> Result<v1::EvaluateRequest, CliError> {
-    let inputs = match args.inputs.strip_prefix('@') {
-        Some(path) => files::read(Path::new(path))?,
-        None => args.inputs.into_bytes(),
-    };
+    let inputs = files::bytes_of(args.inputs)?;
     let redeem = match args.redeem {
         true => Some(v1::Redemption { request_id: Client::request_id()?, audience: args.audience }),
         false => None,

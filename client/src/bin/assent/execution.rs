@@ -1,20 +1,17 @@
-//! `assent redeem` and `assent complete`: from a decision to what came of it.
+//! `assent redeem` and `assent complete`: claim a decision and record its outcome.
 
-use std::path::Path;
 use std::process::ExitCode;
 
 use assent_ledger::hash::Hash;
 use assent_sdk::v1;
 use clap::{Args, Subcommand};
-use serde_json::{Value, json};
 
 use crate::context::Context;
-use crate::decision::verdict_name;
-use crate::evaluate::NOT_ALLOWED;
-use crate::files;
+use crate::files::bytes_of;
 use crate::label::LabelArgs;
 use crate::lists::{self, ListArgs};
-use crate::output::{CliError, fields};
+use crate::output::CliError;
+use crate::response::{outcome, ruling};
 use crate::settlement::{SettleArgs, settle};
 
 /// A decision, as `assent evaluate` prints it.
@@ -119,14 +116,6 @@ pub async fn intents(context: &Context, command: Intents) -> Result<ExitCode, Cl
     }
 }
 
-/// Text as it stands, or the bytes of @FILE.
-pub fn bytes_of(text: String) -> Result<Vec<u8>, CliError> {
-    match text.strip_prefix('@') {
-        Some(path) => files::read(Path::new(path)),
-        None => Ok(text.into_bytes()),
-    }
-}
-
 pub async fn redeem(context: &Context, args: RedeemArgs) -> Result<ExitCode, CliError> {
     let salt = hex::decode(&args.salt).map_err(|_| CliError::Usage("--salt must be hexadecimal".to_owned()))?;
     let call = v1::EvaluateRequest {
@@ -176,91 +165,10 @@ pub async fn complete(context: &Context, args: CompleteArgs) -> Result<ExitCode,
     outcome(context, &context.client()?.complete(request, context.deadline()).await?)
 }
 
-/// Shows the response to a reported outcome.
-pub fn outcome(context: &Context, answer: &v1::RulingResponse) -> Result<ExitCode, CliError> {
-    shown(context, answer, outcome_fields(answer))
-}
-
 fn fulfilled(text: &str) -> Result<v1::FulfilledObligation, CliError> {
     let wrong =
         || CliError::Usage(format!("--fulfilled {text}: give KIND=HASH, the hash as 64 hexadecimal characters"));
     let (kind, proof) = text.split_once('=').ok_or_else(wrong)?;
     let proof: Hash = proof.parse().map_err(|_| wrong())?;
     Ok(v1::FulfilledObligation { kind: kind.to_owned(), proof: proof.as_bytes().to_vec().into() })
-}
-
-/// Shows a ruling; what is not allowed exits as of `evaluate`.
-pub fn ruling(context: &Context, ruling: &v1::RulingResponse) -> Result<ExitCode, CliError> {
-    shown(context, ruling, ruling_fields(ruling))
-}
-
-fn verdict_of(ruling: &v1::RulingResponse) -> String {
-    match ruling.verdict() {
-        v1::Verdict::Unspecified => "recorded".to_owned(),
-        verdict => verdict_name(verdict),
-    }
-}
-
-fn codes_of<'a>(codes: impl Iterator<Item = &'a v1::ReasonCode>) -> String {
-    codes.map(|code| format!("{} {}", code.number, code.name)).collect::<Vec<_>>().join(", ")
-}
-
-/// A ruling for people.
-fn ruling_fields(ruling: &v1::RulingResponse) -> Vec<(&str, String)> {
-    let mut pairs =
-        vec![("verdict", verdict_of(ruling).to_ascii_uppercase()), ("codes", codes_of(ruling.codes.iter()))];
-    pairs.push(("entry", ruling.seq.to_string()));
-    let value = String::from_utf8_lossy(&ruling.value).into_owned();
-    pairs.extend((!value.is_empty()).then_some(("value", value)));
-    pairs.extend(ruling.details.iter().map(|d| (d.name.as_str(), d.value.clone())));
-    pairs
-}
-
-/// The answer to a reported outcome, for people. The code for one that is taken in says that the decision was redeemed, which reads like an
-/// objection here.
-fn outcome_fields(ruling: &v1::RulingResponse) -> Vec<(&str, String)> {
-    if ruling.verdict() != v1::Verdict::Allow {
-        return ruling_fields(ruling);
-    }
-    let codes = codes_of(ruling.codes.iter().filter(|code| code.name != "REDEEMED"));
-    let mut pairs = vec![("outcome", "recorded".to_owned())];
-    pairs.extend((!codes.is_empty()).then_some(("codes", codes)));
-    pairs.push(("entry", ruling.seq.to_string()));
-    pairs.extend(ruling.details.iter().map(|d| (d.name.as_str(), d.value.clone())));
-    pairs
-}
-
-fn shown(context: &Context, ruling: &v1::RulingResponse, pairs: Vec<(&str, String)>) -> Result<ExitCode, CliError> {
-    let codes: Vec<Value> = ruling.codes.iter().map(|c| json!({"number": c.number, "name": c.name})).collect();
-    let details: serde_json::Map<String, Value> =
-        ruling.details.iter().map(|d| (d.name.clone(), json!(d.value))).collect();
-    let value = json!({
-        "verdict": verdict_of(ruling), "codes": codes, "seq": ruling.seq.to_string(), "event_id": ruling.event_id,
-        "details": details, "value": String::from_utf8_lossy(&ruling.value), "replayed": ruling.replayed, "request_id": ruling.request_id,
-    });
-    context.out().emit(&value, || fields(&pairs))?;
-    let stopped = matches!(ruling.verdict(), v1::Verdict::Deny | v1::Verdict::Escalate | v1::Verdict::Compute);
-    Ok(if stopped { ExitCode::from(NOT_ALLOWED) } else { ExitCode::SUCCESS })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn answered(verdict: v1::Verdict, codes: &[(u32, &str)]) -> String {
-        let codes = codes.iter().map(|(number, name)| v1::ReasonCode { number: *number, name: (*name).to_owned() });
-        let ruling =
-            v1::RulingResponse { verdict: verdict.into(), codes: codes.collect(), seq: 7, ..Default::default() };
-        fields(&outcome_fields(&ruling))
-    }
-
-    #[test]
-    fn an_outcome_that_is_taken_in_is_said_to_be_recorded() {
-        let redeemed = (907, "REDEEMED");
-        assert_eq!(answered(v1::Verdict::Allow, &[redeemed]), "outcome  recorded\nentry    7\n");
-        let unmet = answered(v1::Verdict::Allow, &[(500, "OBLIGATION_UNSUPPORTED"), redeemed]);
-        assert!(unmet.contains("recorded") && unmet.contains("500 OBLIGATION_UNSUPPORTED\n"), "{unmet}");
-        let refused = answered(v1::Verdict::Deny, &[(170, "DECISION_UNKNOWN")]);
-        assert!(refused.contains("DENY") && refused.contains("DECISION_UNKNOWN"), "{refused}");
-    }
 }

@@ -12,8 +12,6 @@
 
 mod payloads;
 
-pub use payloads::{fetch, fetch_of_entry, payload};
-
 use std::fs::{File, OpenOptions};
 use std::io::{BufRead, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};

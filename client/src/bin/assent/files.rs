@@ -48,6 +48,14 @@ pub fn read(path: &Path) -> Result<Vec<u8>, CliError> {
     Ok(settings::read(path)?)
 }
 
+/// The bytes of an argument: the text itself, or the content of `@FILE`.
+pub fn bytes_of(text: String) -> Result<Vec<u8>, CliError> {
+    match text.strip_prefix('@') {
+        Some(path) => read(Path::new(path)),
+        None => Ok(text.into_bytes()),
+    }
+}
+
 /// Reads a signing key: one line of 64 lower-case hexadecimal characters.
 pub fn read_signing_key(path: &Path) -> Result<SecretKey, CliError> {
     let bytes = settings::read_secret(path)?;

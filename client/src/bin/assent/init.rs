@@ -19,9 +19,10 @@ use serde_json::json;
 use crate::bundle::names_of;
 use crate::context::Context;
 use crate::output::{CliError, plain, warn};
+use crate::payload::payload;
 use crate::policy::cases_of;
 use crate::shell::word;
-use crate::{activation, export, files, lists, mcp};
+use crate::{activation, files, lists, mcp, mcp_state};
 
 /// The environment of `Assent.local()`.
 const DEFAULT_ENVIRONMENT: &str = mcp::SDK_ENVIRONMENT;
@@ -122,7 +123,7 @@ async fn tools(context: &Context, args: &InitArgs, environment: &str) -> Result<
     let listed = if is_listed {
         mcp::list_tools(&args.command).await?
     } else {
-        mcp::known_tools(context.is_local(), environment)?
+        mcp_state::known_tools(context.is_local(), environment)?
     };
     let mut tools: BTreeMap<String, Declared> =
         listed.into_iter().map(|(tool, declared)| (policy_name(&tool).into_owned(), declared)).collect();
@@ -177,7 +178,7 @@ async fn called(context: &Context, environment: &str, prefix: &str) -> Result<BT
     for (tool, said) in latest {
         let mut declared = Declared::by_name(&tool);
         if let Some((tenant, commitment)) = said
-            && let Some(bytes) = export::payload(context, &client, &tenant, &commitment).await?
+            && let Some(bytes) = payload(context, &client, &tenant, &commitment).await?
             && CallContext::decode(&bytes).is_ok_and(|said| said.source_labels.iter().any(|label| label == ONLY_READS))
         {
             declared.guess = Guess::Read;

@@ -11,9 +11,11 @@ mod attack;
 mod bundle;
 mod calls;
 mod capability;
+mod clock;
 mod cluster;
 mod confirm;
 mod conformance;
+mod connection;
 mod context;
 mod control;
 mod credentials;
@@ -32,16 +34,20 @@ mod init;
 mod keys;
 mod label;
 mod lists;
+mod local;
+mod local_node;
 mod mcp;
+mod mcp_state;
 mod memory;
 mod message;
 mod output;
-mod overview;
+mod payload;
 #[cfg(feature = "policy")]
 mod policy;
 #[cfg(all(test, feature = "policy"))]
 mod printed;
 mod proofs;
+mod response;
 mod run;
 mod seals;
 mod settlement;
@@ -137,7 +143,7 @@ enum Command {
     /// Stands in front of an MCP server and has each call of a tool decided and recorded
     Mcp(mcp::McpArgs),
     /// Starts the local node if necessary, and reports modes, hidden tools, restrictions and waiting calls
-    Local(mcp::LocalArgs),
+    Local(local::LocalArgs),
     /// Signed messages between agents
     #[command(subcommand)]
     Message(message::Message),
@@ -226,7 +232,7 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Memory(command) => return memory::run(&context, command).await,
         Command::Mcp(args) => return mcp::run(context, args).await,
         Command::Message(command) => return message::run(&context, command).await,
-        Command::Local(args) => mcp::local(context, args).await,
+        Command::Local(args) => local::run(context, args).await,
         Command::Status(args) => evaluate::status(&context, args).await,
         Command::Calls(args) => calls::run(&context, args).await,
         Command::Entries(args) => entries::list(&context, args).await,

@@ -7,9 +7,10 @@ use clap::{Args, Subcommand};
 use serde::Deserialize;
 
 use crate::context::Context;
-use crate::execution::{bytes_of, ruling};
+use crate::files::bytes_of;
 use crate::label::{LabelArgs, label};
 use crate::output::CliError;
+use crate::response::ruling;
 
 /// Memory commands.
 #[derive(Debug, Subcommand)]

@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::{TenantId, Time};
@@ -11,10 +10,11 @@ use assent_sdk::settings::public_key;
 use assent_sdk::v1;
 use clap::{Args, Subcommand};
 
+use crate::clock::now;
 use crate::context::Context;
-use crate::execution::{bytes_of, ruling};
-use crate::files;
+use crate::files::{self, bytes_of};
 use crate::output::CliError;
+use crate::response::ruling;
 
 const SCHEMA_VERSION: &str = "v1";
 const PROTOCOL: &str = "1.0";
@@ -123,11 +123,6 @@ pub async fn run(context: &Context, command: Message) -> Result<ExitCode, CliErr
 
 fn tenant(text: &str) -> Result<TenantId, CliError> {
     TenantId::new(text).map_err(|e| CliError::Usage(format!("--tenant: {e}")))
-}
-
-pub fn now() -> Time {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    Time(u64::try_from(since.as_micros()).unwrap_or(u64::MAX))
 }
 
 fn signed(context: &Context, args: SendArgs) -> Result<v1::RecordMessageRequest, CliError> {

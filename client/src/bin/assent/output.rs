@@ -40,6 +40,8 @@ impl From<assent_storage::StorageError> for CliError {
     }
 }
 
+/// The exit code of a call that is not allowed.
+pub const NOT_ALLOWED: u8 = 3;
 /// What a shell reports of a program that SIGPIPE ended.
 const EXIT_OUTPUT_CLOSED: u8 = 141;
 

@@ -21,7 +21,7 @@ use serde_json::json;
 
 use crate::bundle::{ActivateArgs, activate_source, offer_and_activate, previously_active, read};
 use crate::context::Context;
-use crate::execution::bytes_of;
+use crate::files::bytes_of;
 use crate::output::{CliError, warn};
 
 /// Exit code of a bundle with errors, of cases that fail, and of lints under `lint`.
@@ -127,7 +127,7 @@ pub async fn run(context: &Context, command: Policy) -> Result<ExitCode, CliErro
                 explain_upgrade(context, error);
             }
             activated?;
-            crate::mcp::note_source(&bundle.hash(), Path::new(&args.source));
+            crate::mcp_state::activations::note_source(&bundle.hash(), Path::new(&args.source));
             Ok(ExitCode::SUCCESS)
         }
         Policy::Rollback { tenant, environment } => {

@@ -5,11 +5,11 @@ use clap::{Args, Subcommand};
 
 use crate::context::Context;
 use crate::credentials::LocalRole;
-use crate::execution::bytes_of;
+use crate::files::bytes_of;
 use crate::label::LabelArgs;
 use crate::lists::{self, ListArgs};
 use crate::output::{CliError, fields};
-use crate::tenant::recorded;
+use crate::response::recorded;
 
 /// Run commands.
 #[derive(Debug, Subcommand)]

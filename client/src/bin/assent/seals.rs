@@ -10,7 +10,7 @@ use serde_json::json;
 use crate::context::Context;
 use crate::files;
 use crate::output::{CliError, fields, table, warn};
-use crate::tenant::recorded;
+use crate::response::recorded;
 
 /// Longest wait for the cosignatures of a seal.
 const COSIGNED_WAIT: Duration = Duration::from_secs(5);

@@ -11,10 +11,9 @@ use serde_json::json;
 use crate::calls::{Call, History, Outcome, Selection, moment, with_results};
 use crate::context::Context;
 use crate::credentials::LocalRole;
-use crate::evaluate::NOT_ALLOWED;
-use crate::execution::outcome;
 use crate::lists;
-use crate::output::{CliError, warn};
+use crate::output::{CliError, NOT_ALLOWED, warn};
+use crate::response::outcome;
 
 /// The calls to settle, and their outcome.
 #[derive(Debug, Args)]

@@ -11,6 +11,11 @@ pub fn word(text: &str) -> Cow<'_, str> {
     format!("'{}'", text.replace('\'', r"'\''")).into()
 }
 
+/// A name as an argument that is not read as a flag.
+pub fn operand(name: &str) -> String {
+    format!("{}{}", if name.starts_with('-') { "-- " } else { "" }, word(name))
+}
+
 #[cfg(test)]
 mod tests {
     #[test]

@@ -6,7 +6,7 @@ use clap::{Args, Subcommand};
 use crate::context::Context;
 use crate::lists::{self, ListArgs};
 use crate::output::CliError;
-use crate::tenant::recorded;
+use crate::response::recorded;
 
 /// Signal commands.
 #[derive(Debug, Subcommand)]

@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use assent_ledger::hash::sha256;
 use assent_sdk::v1;
 use clap::{Args, Subcommand};
-use serde_json::json;
 
 use crate::context::Context;
 use crate::files;
 use crate::lists::{self, ListArgs};
 use crate::output::{CliError, warn};
+use crate::response::recorded;
 
 /// Tenant commands.
 #[derive(Debug, Subcommand)]
@@ -274,15 +274,4 @@ async fn issue(context: &Context, args: IssueArgs) -> Result<(), CliError> {
             Err(error.into())
         }
     }
-}
-
-/// Reports a command that is on the ledger.
-pub fn recorded(context: &Context, answer: &v1::CommandResponse, text: &str) -> Result<(), CliError> {
-    let value = json!({
-        "first_seq": answer.first_seq.to_string(), "entries": answer.entries, "replayed": answer.replayed,
-    });
-    context.out().emit(&value, || {
-        let again = if answer.replayed { ", known already" } else { "" };
-        format!("{text} (entry {}, {} in all{again})", answer.first_seq, answer.entries)
-    })
 }

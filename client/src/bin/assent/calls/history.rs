@@ -10,7 +10,7 @@ use super::call::Call;
 use super::filter::Filter;
 use super::tracker::Tracker;
 use crate::context::Context;
-use crate::mcp::LocalNode;
+use crate::local_node::LocalNode;
 use crate::output::CliError;
 
 /// Entries that a search reads first.

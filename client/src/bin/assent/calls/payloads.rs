@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use super::call::Call;
 use super::history::History;
-use crate::export::fetch_of_entry;
 use crate::output::CliError;
+use crate::payload::fetch_of_entry;
 
 /// The role of the arguments that the agent sent.
 pub const INPUT: &str = "input";

@@ -6,10 +6,10 @@ use assent_ledger::json::Value as LedgerValue;
 use assent_sdk::{Client, Decision, v1};
 use serde_json::{Value, json};
 
+use crate::clock::now;
 use crate::context::Context;
 use crate::decision::verdict_name;
 use crate::lists::approval_of;
-use crate::message::now;
 use crate::output::CliError;
 
 /// What holds now.

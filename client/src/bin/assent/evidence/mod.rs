@@ -20,9 +20,9 @@ use clap::Args;
 use serde_json::json;
 
 use crate::context::Context;
-use crate::export;
 use crate::files;
 use crate::output::CliError;
+use crate::payload;
 
 /// So many files fit into one signed list.
 const FILES_MAX: usize = 7_000;
@@ -273,7 +273,7 @@ async fn open(context: &Context, client: &Client, tenant: &str, entries: &[Prove
         }
     }
     for commitment in entries.iter().flat_map(|entry| commitments(&entry.leaf)) {
-        if let Some(answer) = export::fetch(context, client, tenant, &commitment, false).await? {
+        if let Some(answer) = payload::fetch(context, client, tenant, &commitment, false).await? {
             opened.shown.insert(commitment, (answer.salt.to_vec(), answer.content.to_vec()));
         }
     }

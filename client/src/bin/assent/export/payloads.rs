@@ -6,14 +6,13 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use assent_ledger::entry::EntryView;
-use assent_ledger::hash::Hash;
-use assent_ledger::payload::commit;
-use assent_sdk::{Client, ClientError, v1};
+use assent_sdk::Client;
 
 use super::{ExportArgs, failed};
 use crate::context::Context;
-use crate::mcp::LocalNode;
+use crate::local_node::LocalNode;
 use crate::output::CliError;
+use crate::payload::fetch;
 
 /// The tenant under which the ledger keeps its own entries.
 const LEDGER: &str = "-";
@@ -94,63 +93,4 @@ impl Lines {
         let flushed = self.out.flush().and_then(|()| self.out.get_ref().sync_all());
         flushed.and_then(|()| std::fs::rename(&self.tmp, &self.path)).map_err(|e| failed(&self.path, &e))
     }
-}
-
-/// The bytes of one payload; `None` when it is erased or not for this credential.
-pub async fn payload(
-    context: &Context,
-    client: &Client,
-    tenant: &str,
-    commitment: &Hash,
-) -> Result<Option<Vec<u8>>, CliError> {
-    let answer = fetch(context, client, tenant, commitment, false).await?;
-    Ok(answer.map(|answer| answer.content.to_vec()))
-}
-
-/// One payload, which is what the entry commits to; `None` when it is erased or not for this credential.
-pub async fn fetch(
-    context: &Context,
-    client: &Client,
-    tenant: &str,
-    commitment: &Hash,
-    with_key: bool,
-) -> Result<Option<v1::PayloadResponse>, CliError> {
-    let request = v1::PayloadRequest { tenant: tenant.to_owned(), with_key, ..Default::default() };
-    checked(context, client, request, commitment).await
-}
-
-/// Like [`fetch`], with the position of the entry that commits to the payload: its writer can then read it at any age.
-pub async fn fetch_of_entry(
-    context: &Context,
-    client: &Client,
-    (tenant, seq): (&str, u64),
-    commitment: &Hash,
-) -> Result<Option<v1::PayloadResponse>, CliError> {
-    checked(context, client, v1::PayloadRequest { tenant: tenant.to_owned(), seq, ..Default::default() }, commitment)
-        .await
-}
-
-async fn checked(
-    context: &Context,
-    client: &Client,
-    request: v1::PayloadRequest,
-    commitment: &Hash,
-) -> Result<Option<v1::PayloadResponse>, CliError> {
-    let with_key = request.with_key;
-    let request = v1::PayloadRequest { commitment: commitment.as_bytes().to_vec().into(), ..request };
-    let answer = match client.payload(request, context.deadline()).await {
-        Ok(answer) => answer,
-        // Erased, or another tenant's: the export goes on without it, and says how many there were.
-        Err(ClientError::Refused { .. }) => return Ok(None),
-        Err(error) => return Err(error.into()),
-    };
-    let salt = <[u8; 32]>::try_from(answer.salt.as_ref()).ok();
-    if salt.is_none_or(|salt| commit(&salt, &answer.content) != *commitment) {
-        let text = format!("the node gave bytes for payload {commitment} that it does not commit to");
-        return Err(CliError::Failed(text));
-    }
-    if with_key && answer.data_key.len() != 32 {
-        return Err(CliError::Failed("the node gives no keys of payloads: it runs an older release".to_owned()));
-    }
-    Ok(Some(answer))
 }

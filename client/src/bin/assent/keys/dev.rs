@@ -9,7 +9,8 @@ use clap::Args;
 use serde_json::json;
 
 use super::certificates::{Authority, Pair};
-use super::{warn_root, write_pair};
+use super::pair::write_pair;
+use super::root::warn_root;
 use crate::context::Context;
 use crate::files;
 use crate::output::{CliError, table};

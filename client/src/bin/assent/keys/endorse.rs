@@ -13,7 +13,8 @@ use clap::Args;
 use serde_json::Value;
 use serde_json::json;
 
-use super::{genesis, warn_root};
+use super::genesis;
+use super::root::warn_root;
 use crate::context::Context;
 use crate::files;
 use crate::identity::NodeIdentity;

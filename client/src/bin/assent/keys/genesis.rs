@@ -7,7 +7,8 @@ use assent_ledger::json;
 use assent_ledger::seal::LedgerCreated;
 use clap::Args;
 
-use super::{endorse, warn_root};
+use super::endorse;
+use super::root::warn_root;
 use crate::context::Context;
 use crate::files;
 use crate::output::{CliError, fields};

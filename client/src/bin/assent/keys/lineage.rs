@@ -6,7 +6,7 @@ use assent_ledger::lineage::LineageNote;
 use clap::Args;
 use serde_json::json;
 
-use super::warn_root;
+use super::root::warn_root;
 use crate::context::Context;
 use crate::files;
 use crate::output::{CliError, fields};

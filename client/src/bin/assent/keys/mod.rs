@@ -6,21 +6,22 @@ mod endorse;
 mod genesis;
 mod lineage;
 mod operator;
+mod pair;
+mod root;
 
 pub use endorse::{Statement, endorse_node, read_endorsements, submit_all};
 pub use genesis::{canonical as canonical_genesis, read_genesis};
+pub use root::warn_root;
 
 use std::path::{Path, PathBuf};
 
 use assent_ledger::ids::Origin;
-use assent_ledger::keys::{PublicKey, Role, SecretKey};
+use assent_ledger::keys::{PublicKey, Role};
 use clap::{Args, Subcommand};
-use serde_json::json;
 
 use crate::context::Context;
-use crate::files;
 use crate::identity::NodeIdentity;
-use crate::output::{CliError, warn};
+use crate::output::CliError;
 
 /// Key commands.
 #[derive(Debug, Subcommand)]
@@ -59,11 +60,11 @@ pub async fn run(context: &Context, command: Keys) -> Result<(), CliError> {
     match command {
         Keys::Dev(args) => dev::run(context, &args),
         Keys::Root(args) => {
-            single(context, &args.out)?;
+            pair::generate(context, &args.out)?;
             warn_root(&args.out);
             Ok(())
         }
-        Keys::Log(args) => single(context, &args.out),
+        Keys::Log(args) => pair::generate(context, &args.out),
         Keys::Genesis(args) => genesis::genesis(context, &args),
         Keys::Endorse(args) => endorse::endorse(context, &args),
         Keys::Retire(args) => endorse::retire(context, &args),
@@ -72,36 +73,6 @@ pub async fn run(context: &Context, command: Keys) -> Result<(), CliError> {
         Keys::Show(args) => endorse::show(context, &args),
         Keys::Submit(args) => endorse::submit(context, &args).await,
     }
-}
-
-/// Makes one key pair; nothing is written when either file exists.
-fn single(context: &Context, out: &Path) -> Result<(), CliError> {
-    let public_path = out.with_extension("pub");
-    if public_path == out {
-        return Err(CliError::Usage("give the secret key's file another ending than .pub".to_owned()));
-    }
-    files::refuse_existing([out, &public_path])?;
-    let public = write_pair(out, &public_path)?;
-    let value = json!({"key": out, "public": public.to_string(), "public_file": public_path});
-    context.out().emit(&value, || format!("{public}  {}", public_path.display()))
-}
-
-/// Makes a key pair in two new files and gives the public half.
-fn write_pair(secret: &Path, public: &Path) -> Result<PublicKey, CliError> {
-    let seed = files::random()?;
-    let key = SecretKey::from_seed(&seed).public();
-    files::write_secret(secret, &files::hex_line(&seed))?;
-    files::write_public(public, format!("{key}\n").as_bytes())?;
-    Ok(key)
-}
-
-/// The root key decides which keys are believed: say so wherever one is made or used.
-pub fn warn_root(path: &Path) {
-    let path = path.display();
-    warn(&format!(
-        "WARNING: {path} is the ROOT KEY of a ledger. Whoever has it can endorse keys that every verifier believes.\n\
-         WARNING: keep it OFFLINE, in two places, and never on a node; only its .pub file is handed out."
-    ));
 }
 
 /// The endorsements for founding a ledger: each signed by the root key, the log key and every node's two keys among

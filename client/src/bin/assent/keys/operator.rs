@@ -10,7 +10,8 @@ use assent_ledger::recovery::operator_text;
 use clap::Args;
 use serde_json::json;
 
-use super::{endorse, warn_root};
+use super::endorse;
+use super::root::warn_root;
 use crate::context::Context;
 use crate::files;
 use crate::output::{CliError, fields};

@@ -8,9 +8,9 @@ use assent_sdk::guard::Guard;
 use assent_sdk::{Client, ClientError, v1};
 use tokio::sync::OnceCell;
 
+use super::log::say;
 use super::policy::FirstPolicy;
-use super::remembered::{Files, Known};
-use super::say;
+use crate::mcp_state::{Files, KnownServer};
 use crate::output::CliError;
 
 /// The tools of one server.
@@ -62,7 +62,7 @@ impl Catalogue {
         let (name, is_local) = (mediator.scope.environment.as_str(), self.is_local);
         let files = &Files::of(is_local, name)?;
         let _locked = files.lock("lock").await?;
-        let mut known = Known::read(files)?;
+        let mut known = KnownServer::read(files)?;
         let changes = ListChanges::merge(&mut known.tools, declared(result));
         if !changes.changed.is_empty() {
             let changed = changes.changed.join(", ");

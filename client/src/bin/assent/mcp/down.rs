@@ -7,8 +7,8 @@ use assent_mcp::{Delivery, Id, Kind, Line, Message, Pending, Unreadable, declare
 use tokio::time::timeout;
 
 use super::lines::Lines;
+use super::log::say;
 use super::relay::{Open, Part, Relay, assembled, shown};
-use super::say;
 
 /// How long a list of tools waits until it is recorded.
 const LIST_TIMEOUT: Duration = Duration::from_secs(10);

@@ -8,8 +8,8 @@ use assent_sdk::{Client, ClientError, Deadline};
 use futures::future::BoxFuture;
 use tokio::sync::{Mutex, OnceCell};
 
-use super::local::LocalNode;
 use crate::context::Context;
+use crate::local_node::LocalNode;
 use crate::output::CliError;
 
 /// How long the local node may take before it is restarted.

@@ -5,7 +5,7 @@ use std::io::{self, BufRead, BufReader, Read, Write};
 use assent_mcp::SALVAGED_BYTES;
 use tokio::sync::{mpsc, oneshot};
 
-use super::say;
+use super::log::say;
 
 /// Longest line, in bytes.
 pub const LINE_BYTES_MAX: usize = 64 << 20;

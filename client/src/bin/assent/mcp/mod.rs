@@ -1,6 +1,5 @@
 //! `assent mcp`: stands between an MCP client and a server that it starts, and has every call decided and recorded.
 
-mod activations;
 mod catalogue;
 mod down;
 mod install;
@@ -8,12 +7,11 @@ mod ledger;
 mod lines;
 #[cfg(feature = "policy")]
 mod listing;
-mod local;
+mod log;
 mod name;
 mod policy;
 mod program;
 mod relay;
-mod remembered;
 mod server;
 mod up;
 mod visibility;
@@ -30,18 +28,15 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use crate::context::Context;
-use crate::output::{CliError, fields, plain, warn};
-use crate::overview::Overview;
-pub use activations::note_activation;
+use crate::local_node::LocalNode;
+use crate::output::CliError;
 use catalogue::Catalogue;
 use ledger::Ledger;
-pub use local::LocalNode;
-use local::TENANT;
+use log::say;
 use relay::{RECORDS_WITHIN, Relay};
-pub use remembered::known_tools;
 use server::Server;
 #[cfg(feature = "policy")]
-pub use {activations::note_source, listing::list_tools, name::SDK_ENVIRONMENT, name::derived_name};
+pub use {listing::list_tools, name::SDK_ENVIRONMENT, name::derived_name};
 
 /// How long to read on when the server has ended: a process that it has left behind may hold its output open.
 const REST_WITHIN: Duration = Duration::from_secs(1);
@@ -74,43 +69,10 @@ pub struct McpArgs {
     command: Vec<String>,
 }
 
-/// Says something to people; some of it may be others' words.
-fn say(text: &str) {
-    warn(&format!("assent mcp: {}", plain(text)));
-}
-
-/// What the user's own node is to have.
-#[derive(Debug, Args)]
-pub struct LocalArgs {
-    /// An environment; without a policy it gets a first one, which only observes
-    #[arg(long, value_name = "ENVIRONMENT")]
-    environment: Option<String>,
-    /// With --json: add the report of modes, hidden tools, restrictions and waiting calls
-    #[arg(long)]
-    report: bool,
-}
-
-/// Starts the user's own node if it does not run, and says how a program reaches it.
-pub async fn local(context: Context, args: LocalArgs) -> Result<(), CliError> {
-    let (out, node) = (context.out(), LocalNode::of_user()?);
-    node.client().await?;
-    if let Some(environment) = args.environment {
-        let scope = Scope { environment: checked(environment, "--environment")?, ..Scope::default() };
-        Catalogue::new(true).prepare(&mediator(Arc::new(Ledger::new(context, Some(node.clone()))), scope)).await;
-    }
-    let [config, token] = [node.client_config(), node.path("agent.token")].map(|path| path.display().to_string());
-    let overview = match (args.report, out.is_json()) {
-        (true, _) => Some(Overview::of(&node).await?),
-        // The SDKs start the node this way, and do not wait for a report.
-        (false, true) => None,
-        (false, false) => Overview::of(&node).await.inspect_err(|e| warn(&format!("no report: {e}"))).ok(),
-    };
-    let mut value = serde_json::json!({"config": config, "token_file": token, "tenant": TENANT});
-    if let Some((members, overview)) = value.as_object_mut().zip(overview.as_ref()) {
-        members.insert("report".to_owned(), serde_json::json!(overview));
-    }
-    let reach = fields(&[("config", config), ("agent's token", token), ("tenant", TENANT.to_owned())]);
-    out.emit(&value, || format!("{reach}\n{}", overview.as_ref().map(Overview::text).unwrap_or_default()))
+/// Gives an environment of the local node a first policy, which only observes, unless it has one.
+pub async fn prepare_environment(context: Context, node: LocalNode, environment: String) {
+    let scope = Scope { environment, ..Scope::default() };
+    Catalogue::new(true).prepare(&mediator(Arc::new(Ledger::new(context, Some(node))), scope)).await;
 }
 
 fn mediator(ledger: Arc<Ledger>, scope: Scope) -> Mediator {

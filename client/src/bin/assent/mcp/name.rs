@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use assent_sdk::guard::Guard;
 
 use super::catalogue::active_bundles;
-use super::local::{LocalNode, TENANT};
+use super::log::say;
 use super::program::{Program, digest};
-use super::remembered::{self, Files, Known};
-use super::say;
+use crate::local_node::{LocalNode, TENANT};
+use crate::mcp_state::{self, Files, KnownServer};
 use crate::output::CliError;
 
 /// The environment that the SDKs use on the local node by default.
@@ -53,13 +53,13 @@ fn owners_file(files: &Files) -> PathBuf {
 
 /// Whether any program uses the name.
 pub fn is_used(is_local: bool, name: &str) -> Result<bool, CliError> {
-    let owners: Owners = remembered::read(&owners_file(&Files::of(is_local, name)?))?;
+    let owners: Owners = mcp_state::read(&owners_file(&Files::of(is_local, name)?))?;
     Ok(name == SDK_ENVIRONMENT || !owners.is_empty())
 }
 
 /// Whether another program than that of `command` uses the name.
 fn is_taken(is_local: bool, name: &str, command: &[String]) -> Result<bool, CliError> {
-    let owners: Owners = remembered::read(&owners_file(&Files::of(is_local, name)?))?;
+    let owners: Owners = mcp_state::read(&owners_file(&Files::of(is_local, name)?))?;
     Ok(name == SDK_ENVIRONMENT || !(owners.is_empty() || owners.contains_key(&program(command).identity)))
 }
 
@@ -73,7 +73,7 @@ pub async fn claim(is_local: bool, name: &str, command: &[String], is_derived: b
             "another server already has the name {name}; before `--`, add --name NEW for a separate policy, or --name {name} to share one"
         )));
     }
-    let (mut owners, line): (Owners, _) = (remembered::read(&owners_file(&files))?, digest(command));
+    let (mut owners, line): (Owners, _) = (mcp_state::read(&owners_file(&files))?, digest(command));
     match owners.insert(program(command).identity, line.clone()) {
         Some(before) if before == line => return Ok(()),
         Some(_) if is_derived => say(&format!(
@@ -81,7 +81,7 @@ pub async fn claim(is_local: bool, name: &str, command: &[String], is_derived: b
         )),
         _ => {}
     }
-    remembered::save(&owners_file(&files), &owners)
+    mcp_state::save(&owners_file(&files), &owners)
 }
 
 /// Refuses to start a server whose policy is active under the name that earlier releases derived, until the policy has moved.
@@ -97,7 +97,7 @@ async fn refuse_left_policy(guard: &Guard, is_local: bool, command: &[String]) -
         Err(error) => return Err(error.into()),
     };
     let own_policy = |name: &str| -> Result<Option<&String>, CliError> {
-        let generated = Known::read(&Files::of(is_local, name)?)?.policy;
+        let generated = KnownServer::read(&Files::of(is_local, name)?)?.policy;
         Ok(active.get(name).filter(|hash| **hash != generated))
     };
     let (Some(hash), None) = (own_policy(&former)?, name.as_deref().map(own_policy).transpose()?.flatten()) else {

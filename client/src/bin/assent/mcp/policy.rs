@@ -8,11 +8,11 @@ use assent_mcp::ListChanges;
 use assent_sdk::guard::policy_name;
 use assent_sdk::{ClientError, v1};
 
-use super::activations::source_of;
-use super::local::{TENANT, deadline};
-use super::remembered::{Files, Known, replace};
-use super::say;
+use super::log::say;
 use crate::bundle::names_of;
+use crate::local_node::{TENANT, deadline};
+use crate::mcp_state::activations::source_of;
+use crate::mcp_state::{Files, KnownServer, replace};
 use crate::output::CliError;
 use crate::shell::word;
 
@@ -37,12 +37,17 @@ impl FirstPolicy<'_> {
         self.files.path("policy.yaml")
     }
 
-    fn is_edited(&self, known: &Known) -> bool {
+    fn is_edited(&self, known: &KnownServer) -> bool {
         self.path().exists() && has_hash(&self.path(), &[&known.file, &known.policy]) != Some(true)
     }
 
     /// Keeps an unedited file up to date. On the local node it also activates the policy, until the user has activated another.
-    pub async fn update(&self, known: &mut Known, active: Option<&str>, changes: &ListChanges) -> Result<(), CliError> {
+    pub async fn update(
+        &self,
+        known: &mut KnownServer,
+        active: Option<&str>,
+        changes: &ListChanges,
+    ) -> Result<(), CliError> {
         let is_edited = self.is_edited(known);
         let is_outdated = active.is_none_or(|hash| hash == known.policy && changes.has_new && !is_edited);
         let activates = self.is_local && is_outdated;
@@ -67,14 +72,14 @@ impl FirstPolicy<'_> {
         Ok(())
     }
 
-    fn source(&self, known: &Known, has_limits: bool) -> String {
+    fn source(&self, known: &KnownServer, has_limits: bool) -> String {
         // A source can be offered only once, so each has its own version.
         let version = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis().to_string();
         let tools = known.tools.iter().map(|(tool, declared)| (policy_name(tool).into_owned(), declared.clone()));
         starter::observing_policy(self.name, &version, &starter::tools(&tools.collect()), has_limits)
     }
 
-    fn write(&self, known: &mut Known, source: &str) -> Result<(), CliError> {
+    fn write(&self, known: &mut KnownServer, source: &str) -> Result<(), CliError> {
         replace(&self.path(), source)?;
         let [hash, ..] = names_of(source.as_bytes());
         known.file = hash.to_string();
@@ -84,7 +89,7 @@ impl FirstPolicy<'_> {
     }
 
     /// Offers the policy to the local node, and returns its source.
-    async fn offer(&self, known: &mut Known) -> Result<String, CliError> {
+    async fn offer(&self, known: &mut KnownServer) -> Result<String, CliError> {
         let (client, mut has_limits) = (self.files.node.operator()?, true);
         loop {
             let source = self.source(known, has_limits);
@@ -101,7 +106,7 @@ impl FirstPolicy<'_> {
         }
     }
 
-    async fn activate(&self, known: &Known) -> Result<(), CliError> {
+    async fn activate(&self, known: &KnownServer) -> Result<(), CliError> {
         let (name, bundle_hash) = (self.name, hex::decode(&known.policy).unwrap_or_default().into());
         let (tenant, environment) = (TENANT.to_owned(), name.to_owned());
         let activate = v1::ActivateBundleRequest { tenant, environment, bundle_hash, ..Default::default() };
@@ -114,7 +119,7 @@ impl FirstPolicy<'_> {
     }
 
     /// Reports edits that have no effect yet: of the first policy, and of the file that the active policy came from.
-    pub fn point_out_edits(&self, known: &Known, active: &str) {
+    pub fn point_out_edits(&self, known: &KnownServer, active: &str) {
         let first = self.is_edited(known).then(|| self.path());
         for path in source_of(active).filter(|source| *source != self.path()).into_iter().chain(first) {
             if has_hash(&path, &[active]) == Some(false) {

@@ -13,7 +13,7 @@ use tokio::time::{sleep, timeout};
 
 use super::catalogue::Catalogue;
 use super::lines::Sink;
-use super::say;
+use super::log::say;
 use super::visibility::Visibility;
 
 /// How long what is still to be decided or recorded may take when the server has ended.

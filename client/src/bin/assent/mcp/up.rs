@@ -11,8 +11,8 @@ use futures::future::join_all;
 use futures::stream::FuturesOrdered;
 
 use super::lines::{Lines, Sink, TooLong};
+use super::log::say;
 use super::relay::{Open, Part, Relay, assembled, shown};
-use super::say;
 
 /// Lines of the client that are decided concurrently.
 const CONCURRENT_LINES_MAX: usize = 64;

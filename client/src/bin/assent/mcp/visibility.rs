@@ -9,12 +9,11 @@ use assent_sdk::guard::Guard;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
-use super::activations::last_activation;
 use super::catalogue::active_bundles;
-use super::local::LocalNode;
+use super::log::say;
 use super::relay::{Open, Relay};
-use super::say;
-use crate::context::Context;
+use crate::local_node::LocalNode;
+use crate::mcp_state::activations::last_activation;
 
 /// How often the watcher looks for a reason to ask the ledger.
 const TICK: Duration = Duration::from_secs(1);
@@ -105,8 +104,7 @@ impl Relay {
         }
         if self.catalogue.is_local {
             // Unlike the mediator's own guard, this one never starts a node that was stopped.
-            let node = LocalNode::existing()?;
-            let client = Context::at(node.client_config(), Some(node.path("agent.token"))).client().ok()?;
+            let client = LocalNode::existing()?.agent().ok()?;
             mediator.guard = Guard::new(Arc::new(client), String::new());
         }
         let policy = active_bundles(&mediator.guard).await.ok()?.remove(&mediator.scope.environment);

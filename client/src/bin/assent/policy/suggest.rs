@@ -18,10 +18,10 @@ use super::bounds::UNBOUNDED;
 use super::tightened::document;
 use super::written::Seen;
 use crate::bundle::active_source;
+use crate::clock::now;
 use crate::context::Context;
-use crate::export::payload;
-use crate::message::now;
 use crate::output::{CliError, warn};
+use crate::payload::payload;
 
 /// Payloads that are asked for at once.
 const AT_ONCE: usize = 16;

@@ -6,8 +6,8 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use super::super::local::{LocalNode, SERVERS};
 use crate::files;
+use crate::local_node::{LocalNode, SERVERS};
 use crate::output::CliError;
 
 /// Largest configuration file.

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::super::local::{LocalNode, SERVERS};
 use super::super::program::{Program, digest};
-use super::super::remembered;
 use super::document::{Document, Entry};
 use super::location;
 use crate::files;
+use crate::local_node::{LocalNode, SERVERS};
+use crate::mcp_state;
 use crate::output::CliError;
 
 /// The remembered entries. Commands and variables hold secrets, so only salted digests of them are stored.
@@ -50,7 +50,7 @@ fn file() -> Result<PathBuf, CliError> {
 impl Registry {
     /// Reads it.
     pub fn read() -> Result<Registry, CliError> {
-        let mut registry: Registry = remembered::read(&file()?)?;
+        let mut registry: Registry = mcp_state::read(&file()?)?;
         if registry.salt.is_empty() {
             registry.salt = hex::encode(files::random()?.as_slice());
         }
@@ -59,7 +59,7 @@ impl Registry {
 
     /// Writes it.
     pub fn save(&self) -> Result<(), CliError> {
-        remembered::save(&file()?, self)
+        mcp_state::save(&file()?, self)
     }
 
     /// The identity of an entry whose server has this command.

@@ -1,4 +1,4 @@
-//! The user's own node: one for everything that the user wraps, started when it is needed, in the user's data folder.
+//! The local node: one per user, started on demand, stored in the user's data directory.
 
 use std::fs::{self, File, Permissions};
 use std::io::ErrorKind;
@@ -8,60 +8,60 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use assent_ledger::hash::sha256;
-use assent_sdk::{Client, ClientError, Deadline, settings, v1};
+use assent_sdk::settings::{self, Settings};
+use assent_sdk::{Client, ClientError, Deadline, v1};
 use rustix::fs::{FlockOperation, flock};
 use rustix::io::Errno;
 
-use crate::context::Context;
-use crate::files;
 use crate::output::CliError;
+use crate::{connection, files};
 
-/// The tenant of everything on the user's own node.
+/// The tenant of everything on the local node.
 pub const TENANT: &str = "local";
-/// Folder of what is remembered of the wrapped servers.
+/// Directory for the state of wrapped MCP servers.
 pub const SERVERS: &str = "mcp";
-/// The same of those whose calls another ledger decides.
+/// The same for servers whose calls another ledger decides.
 pub const SERVERS_ELSEWHERE: &str = "mcp/elsewhere";
-/// Who acts: whatever runs in the user's MCP clients.
+/// The principal of the user's agents and MCP clients.
 const AGENT: &str = "agent";
-/// Who answers for it when a policy asks for a person.
+/// The principal of the user, who approves calls.
 const PERSON: &str = "me";
-/// After how long without a call the node ends by itself.
+/// Idle time after which the node exits.
 const IDLE_EXIT_SECONDS: u64 = 900;
 /// How long a node may take to start; it may have a ledger to check.
-const STARTS_WITHIN: Duration = Duration::from_secs(30);
-/// How long to wait for the answer of a node that may not run.
-const LOOK: Duration = Duration::from_secs(2);
-/// Between two looks at a lock, or at a node that starts.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const START_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long to wait for a node that may not be running.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+/// How often a lock or a starting node is polled.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The user's node, by its folder.
+/// The local node, identified by its directory.
 #[derive(Debug, Clone)]
 pub struct LocalNode {
-    folder: PathBuf,
+    directory: PathBuf,
 }
 
-/// Holds off every other process that would start the node or write to its folder.
-pub struct Locked(#[expect(dead_code, reason = "the lock lasts as long as the file is open")] File);
+/// A file lock, held until it is dropped.
+pub struct FileLock(#[expect(dead_code, reason = "the lock lasts as long as the file is open")] File);
 
 impl LocalNode {
     /// The tenant of everything on the node.
     pub const TENANT: &str = TENANT;
 
-    /// The node in the user's data folder, which is made if need be.
+    /// The node in the user's data directory, which is created if necessary.
     pub fn of_user() -> Result<LocalNode, CliError> {
-        let folder = files::data_folder().ok_or_else(|| {
-            CliError::Usage("there is no home folder; set XDG_DATA_HOME, or name a node with --config".to_owned())
+        let directory = files::data_folder().ok_or_else(|| {
+            CliError::Usage("there is no home directory; set XDG_DATA_HOME, or name a node with --config".to_owned())
         })?;
-        let made = fs::create_dir_all(folder.join(SERVERS_ELSEWHERE))
-            .and_then(|()| fs::set_permissions(&folder, Permissions::from_mode(0o700)));
-        made.map_err(|e| CliError::Failed(format!("cannot use the folder {}: {e}", folder.display())))?;
-        Ok(LocalNode { folder })
+        let made = fs::create_dir_all(directory.join(SERVERS_ELSEWHERE))
+            .and_then(|()| fs::set_permissions(&directory, Permissions::from_mode(0o700)));
+        made.map_err(|e| CliError::Failed(format!("cannot use the directory {}: {e}", directory.display())))?;
+        Ok(LocalNode { directory })
     }
 
     /// The same if it was ever started.
     pub fn existing() -> Option<LocalNode> {
-        let node = LocalNode { folder: files::data_folder()? };
+        let node = LocalNode { directory: files::data_folder()? };
         node.client_config().exists().then_some(node)
     }
 
@@ -70,29 +70,29 @@ impl LocalNode {
         self.path("client.toml")
     }
 
-    /// A file in the node's folder.
+    /// A file in the node's directory.
     pub fn path(&self, name: &str) -> PathBuf {
-        self.folder.join(name)
+        self.directory.join(name)
     }
 
-    /// Waits for a lock, by the name of its file; the system lets go of it when its holder dies.
-    pub async fn lock(&self, name: &str) -> Result<Locked, CliError> {
+    /// Waits for a lock, by the name of its file; the system releases it when its holder exits.
+    pub async fn lock(&self, name: &str) -> Result<FileLock, CliError> {
         let path = self.path(name);
         let wrap = |e: std::io::Error| CliError::Failed(format!("cannot lock {}: {e}", path.display()));
         let file = File::options().create(true).truncate(false).write(true).open(&path).map_err(wrap)?;
         loop {
             match flock(&file, FlockOperation::NonBlockingLockExclusive) {
-                Ok(()) => return Ok(Locked(file)),
-                Err(Errno::WOULDBLOCK) => tokio::time::sleep(LOOK_EVERY).await,
+                Ok(()) => return Ok(FileLock(file)),
+                Err(Errno::WOULDBLOCK) => tokio::time::sleep(POLL_INTERVAL).await,
                 Err(error) => return Err(wrap(error.into())),
             }
         }
     }
 
     /// Starts the node if it does not run.
-    pub async fn wake(&self) -> Result<Locked, CliError> {
+    pub async fn wake(&self) -> Result<FileLock, CliError> {
         let locked = self.lock("node.lock").await?;
-        if !self.answers().await {
+        if !self.responds().await {
             self.start().await?;
         }
         Ok(locked)
@@ -102,41 +102,45 @@ impl LocalNode {
     pub async fn client(&self) -> Result<Client, CliError> {
         let _locked = self.wake().await?;
         if !self.path("agent.token").exists() {
-            self.settle().await?;
+            self.provision().await?;
         }
-        self.context(Some("agent.token")).client()
+        self.agent()
     }
 
-    /// The operator's client, for what the user does on the own node.
+    /// The agent's client, without starting the node.
+    pub fn agent(&self) -> Result<Client, CliError> {
+        connection::client(&Settings { token_file: Some(self.path("agent.token")), ..self.settings()? })
+    }
+
+    /// The operator's client.
     pub fn operator(&self) -> Result<Client, CliError> {
-        self.context(None).client()
+        connection::client(&self.settings()?)
     }
 
-    fn context(&self, token: Option<&str>) -> Context {
-        Context::at(self.client_config(), token.map(|name| self.path(name)))
+    fn settings(&self) -> Result<Settings, CliError> {
+        Ok(Settings::read(&self.client_config())?)
     }
 
-    async fn answers(&self) -> bool {
-        let context = self.context(None);
-        let (Ok(client), Ok(endpoints)) = (context.client(), context.endpoints()) else { return false };
-        let Some(endpoint) = endpoints.first() else { return false };
-        client.cluster_info_of(endpoint, Deadline::after(LOOK)).await.is_ok()
+    async fn responds(&self) -> bool {
+        let Ok(settings) = self.settings() else { return false };
+        let (Ok(client), Some(endpoint)) = (settings.client(), settings.endpoints.first()) else { return false };
+        client.cluster_info_of(endpoint, Deadline::after(PROBE_TIMEOUT)).await.is_ok()
     }
 
     async fn start(&self) -> Result<(), CliError> {
-        let until = Instant::now() + STARTS_WITHIN;
-        // Whoever started it last may have ended before it answered.
+        let until = Instant::now() + START_TIMEOUT;
+        // The process that started it may have exited before the node was ready.
         while self.pid().is_some() && Instant::now() < until {
-            if self.answers().await {
+            if self.responds().await {
                 return Ok(());
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         let mut node = self.spawn()?;
         let (pid, said) = (self.path("node.pid"), format!("{}\n", node.id()));
         fs::write(&pid, said).map_err(|e| CliError::Failed(format!("cannot write {}: {e}", pid.display())))?;
-        let until = Instant::now() + STARTS_WITHIN;
-        while !self.answers().await {
+        let until = Instant::now() + START_TIMEOUT;
+        while !self.responds().await {
             let ended = node.try_wait().ok().flatten();
             if ended.is_some() || Instant::now() > until {
                 let log = self.path("node.log");
@@ -147,9 +151,9 @@ impl LocalNode {
                     log.display()
                 )));
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
-        // It may end before this process does, and must not stay as a zombie.
+        // It may exit before this process does, and must not remain a zombie.
         std::thread::spawn(move || node.wait());
         Ok(())
     }
@@ -157,7 +161,7 @@ impl LocalNode {
     /// The process id of the node that was started last, if it is still a process.
     pub fn pid(&self) -> Option<u32> {
         let pid = fs::read_to_string(self.path("node.pid")).ok()?.trim().parse().ok()?;
-        assent_platform::runs_with(pid, &[&self.folder]).then_some(pid)
+        assent_platform::runs_with(pid, &[&self.directory]).then_some(pid)
     }
 
     fn spawn(&self) -> Result<Child, CliError> {
@@ -172,7 +176,7 @@ impl LocalNode {
         let program = beside.filter(|path| path.is_file()).unwrap_or_else(|| PathBuf::from("assentd"));
         let mut command = Command::new(program);
         command.args(["--dev", "--detach", "--port", "0", "--idle-exit", &IDLE_EXIT_SECONDS.to_string(), "--data"]);
-        command.arg(&self.folder).current_dir(&self.folder).stdin(Stdio::null()).stdout(out).stderr(err);
+        command.arg(&self.directory).current_dir(&self.directory).stdin(Stdio::null()).stdout(out).stderr(err);
         command.spawn().map_err(|error| match error.kind() {
             ErrorKind::NotFound => CliError::Failed(
                 "assentd is neither beside assent nor on the PATH; install it there, or name a node with --config"
@@ -182,17 +186,17 @@ impl LocalNode {
         })
     }
 
-    /// Makes the tenant, the agent and the person. Each step may have been done before a crash.
-    async fn settle(&self) -> Result<(), CliError> {
+    /// Creates the tenant, the agent and the user. Each step may have been done before a crash.
+    async fn provision(&self) -> Result<(), CliError> {
         let client = self.operator()?;
         let tenant = || TENANT.to_owned();
-        unless_there(
+        unless_exists(
             client.create_tenant(v1::CreateTenantRequest { tenant: tenant(), ..Default::default() }, deadline()).await,
         )?;
         for (subject, role) in [(PERSON, "tenant-admin"), (PERSON, "approver"), (AGENT, "agent")] {
             let request =
                 v1::RegisterPrincipalRequest { tenant: tenant(), subject: subject.to_owned(), ..Default::default() };
-            unless_there(client.register_principal(request, deadline()).await)?;
+            unless_exists(client.register_principal(request, deadline()).await)?;
             // A token has its name only once its hash is registered.
             let (draft, token) = (self.path(&format!("{role}.token.new")), self.path(&format!("{role}.token")));
             // An existing token may be registered already, and is never replaced.
@@ -209,7 +213,7 @@ impl LocalNode {
                 subject: subject.to_owned(),
                 ..Default::default()
             };
-            unless_there(client.register_credential(request, deadline()).await)?;
+            unless_exists(client.register_credential(request, deadline()).await)?;
             fs::rename(&draft, &token)
                 .map_err(|e| CliError::Failed(format!("cannot write {}: {e}", token.display())))?;
         }
@@ -217,12 +221,12 @@ impl LocalNode {
     }
 }
 
-/// For what is done on the user's own node.
+/// The deadline of calls to the local node.
 pub fn deadline() -> Deadline {
-    Deadline::after(STARTS_WITHIN)
+    Deadline::after(START_TIMEOUT)
 }
 
-fn unless_there(answer: Result<v1::CommandResponse, ClientError>) -> Result<(), ClientError> {
+fn unless_exists(answer: Result<v1::CommandResponse, ClientError>) -> Result<(), ClientError> {
     match answer {
         Err(ClientError::Refused { code, .. }) if code.ends_with("_EXISTS") => Ok(()),
         answer => answer.map(drop),

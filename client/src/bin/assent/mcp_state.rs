@@ -1,5 +1,7 @@
 //! The files in which `assent mcp` remembers each server from one start to the next.
 
+pub mod activations;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::ErrorKind;
@@ -9,7 +11,7 @@ use assent_mcp::Declared;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::local::{LocalNode, Locked, SERVERS, SERVERS_ELSEWHERE};
+use crate::local_node::{FileLock, LocalNode, SERVERS, SERVERS_ELSEWHERE};
 use crate::output::CliError;
 
 /// The files of one server, in the local node's directory.
@@ -32,14 +34,14 @@ impl Files {
     }
 
     /// Waits for the lock file with this suffix.
-    pub async fn lock(&self, suffix: &str) -> Result<Locked, CliError> {
+    pub async fn lock(&self, suffix: &str) -> Result<FileLock, CliError> {
         self.node.lock(&format!("{}.{suffix}", self.stem)).await
     }
 }
 
 /// A server's tools and generated policies.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub struct Known {
+pub struct KnownServer {
     /// Hash of the generated policy that was activated last, hexadecimal.
     pub policy: String,
     /// Hash of the generated policy that was written last, hexadecimal.
@@ -49,9 +51,9 @@ pub struct Known {
     pub tools: BTreeMap<String, Declared>,
 }
 
-impl Known {
+impl KnownServer {
     /// Reads it; nothing is known of a new server.
-    pub fn read(files: &Files) -> Result<Known, CliError> {
+    pub fn read(files: &Files) -> Result<KnownServer, CliError> {
         read(&files.path("tools.json"))
     }
 
@@ -63,7 +65,7 @@ impl Known {
 
 /// The tools that a wrapped server has listed so far.
 pub fn known_tools(is_local: bool, name: &str) -> Result<BTreeMap<String, Declared>, CliError> {
-    Ok(Known::read(&Files::of(is_local, name)?)?.tools)
+    Ok(KnownServer::read(&Files::of(is_local, name)?)?.tools)
 }
 
 /// Reads a JSON file that need not exist.

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use assent_ledger::hash::Hash;
 
-use super::local::{LocalNode, SERVERS};
+use crate::local_node::{LocalNode, SERVERS};
 
 fn path(name: &str) -> Option<PathBuf> {
     Some(LocalNode::existing()?.path(SERVERS).join(name))

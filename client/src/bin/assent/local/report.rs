@@ -10,14 +10,15 @@ use crate::activation::Summary;
 use crate::calls::History;
 use crate::context::Context;
 use crate::credentials::LocalRole;
-use crate::mcp::{LocalNode, known_tools};
+use crate::local_node::LocalNode;
+use crate::mcp_state::known_tools;
 use crate::output::{CliError, table};
-use crate::shell::word;
+use crate::shell::{operand, word};
 use crate::{bundle, lists};
 
 /// The state of the local node's tenant.
 #[derive(Serialize)]
-pub struct Overview {
+pub struct Report {
     environments: Vec<Environment>,
     restrictions: Vec<Restriction>,
     waiting: Vec<WaitingCall>,
@@ -56,9 +57,9 @@ struct WaitingCall {
     command: String,
 }
 
-impl Overview {
+impl Report {
     /// Reads the state from the local node, whatever other node is configured.
-    pub async fn of(node: &LocalNode) -> Result<Overview, CliError> {
+    pub async fn of(node: &LocalNode) -> Result<Report, CliError> {
         let context = Context::at(node.client_config(), None);
         let client = context.client_with(node.path(LocalRole::Admin.file()))?;
         let page = async |request| client.approvals(request, context.deadline()).await;
@@ -82,7 +83,7 @@ impl Overview {
                 expires: approval.expires,
             });
         }
-        Ok(Overview {
+        Ok(Report {
             waiting,
             environments: environments(&context, &client, node).await?,
             restrictions: restrictions(&context, &client).await?,
@@ -182,9 +183,4 @@ async fn restrictions(context: &Context, client: &Client) -> Result<Vec<Restrict
         });
     }
     Ok(restrictions)
-}
-
-/// A name as an argument that is not read as a flag.
-pub fn operand(name: &str) -> String {
-    format!("{}{}", if name.starts_with('-') { "-- " } else { "" }, word(name))
 }

@@ -1,0 +1,14 @@
+//! The secret root key.
+
+use std::path::Path;
+
+use crate::output::warn;
+
+/// Warns wherever a root key is generated or used, because it determines which keys verifiers trust.
+pub fn warn_root(path: &Path) {
+    let path = path.display();
+    warn(&format!(
+        "WARNING: {path} is the ROOT KEY of a ledger. Whoever has it can endorse keys that every verifier believes.\n\
+         WARNING: keep it OFFLINE, in two places, and never on a node; only its .pub file is handed out."
+    ));
+}
