@@ -96,7 +96,7 @@ impl Walker<'_> {
                     self.attestations.unknown += 1;
                     None
                 }
-                Err(why) => Some(Finding::new(Kind::AttestationVoid, start, why)),
+                Err(defect) => Some(Finding::new(Kind::AttestationVoid, start, defect.to_string())),
             };
             let Some(found) = found else { continue };
             let is_notice = found.kind.verdict() == crate::Verdict::Valid;

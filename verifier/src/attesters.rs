@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use assent_evidence::cosignature_claim;
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Time, TreeSize};
@@ -36,13 +37,40 @@ pub(crate) struct Attestation {
     pub checkpoint: Option<Checkpoint>,
 }
 
+/// Why an attestation cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Defect {
+    /// It is malformed or its signature is wrong.
+    #[error("{0}")]
+    Damaged(String),
+    /// It may be valid, but this build cannot check it.
+    #[error("{0}")]
+    Unsupported(String),
+}
+
+fn damaged(reason: impl ToString) -> Defect {
+    Defect::Damaged(reason.to_string())
+}
+
+/// The checkpoint digest and the time that an attestation claims, without checking who signed it.
+pub(crate) fn claim(kind: AttestationKind, bytes: &[u8]) -> Result<(Hash, Time), Defect> {
+    match kind {
+        AttestationKind::Cosigned => cosignature_claim(bytes).ok_or_else(|| damaged("it is not a cosigned note")),
+        #[cfg(feature = "timestamps")]
+        AttestationKind::Timestamp => Ok(Timestamp::parse(bytes).map(|stamp| (stamp.digest, stamp.time))?),
+        #[cfg(not(feature = "timestamps"))]
+        AttestationKind::Timestamp => Err(Defect::Unsupported(NO_TIMESTAMPS.to_owned())),
+    }
+}
+
 impl Attesters {
     /// Those of `--witness` and `--time-authority`.
     pub(crate) fn of(words: &Words) -> Result<Attesters, UsageError> {
         let mut attesters = Attesters::default();
         for given in words.files("--witness") {
             let in_file = || witness_key(&saved::text(&read_capped(&given, NOTE_BYTES_MAX).ok()??)?);
-            let reason = format!("{} is neither a verifier key, NAME+ID+KEY, nor a file with one", given.display());
+            let reason =
+                format!("{} is neither a verifier key (NAME+ID+KEY) nor a file that contains one", given.display());
             let key = witness_key(&given.to_string_lossy()).or_else(in_file);
             let key = key.ok_or(UsageError::Invalid { option: "--witness", reason })?;
             if !attesters.witnesses.contains(&key) {
@@ -66,9 +94,9 @@ impl Attesters {
     }
 
     /// What an object attests; `None` when it is by nobody whom the reader trusts. An error says how it is damaged.
-    pub(crate) fn read(&self, name: &AttestationName, bytes: &[u8]) -> Result<Option<Attestation>, String> {
+    pub(crate) fn read(&self, name: &AttestationName, bytes: &[u8]) -> Result<Option<Attestation>, Defect> {
         if AttestationName::of(name.size, name.kind, bytes) != *name {
-            return Err("its bytes are not those that its name says".to_owned());
+            return Err(damaged("its content does not match its file name"));
         }
         match name.kind {
             AttestationKind::Cosigned => self.cosigned(name.size, bytes),
@@ -76,17 +104,17 @@ impl Attesters {
         }
     }
 
-    fn cosigned(&self, size: TreeSize, bytes: &[u8]) -> Result<Option<Attestation>, String> {
-        let note = Note::parse(bytes).map_err(|error| error.to_string())?;
+    fn cosigned(&self, size: TreeSize, bytes: &[u8]) -> Result<Option<Attestation>, Defect> {
+        let note = Note::parse(bytes).map_err(damaged)?;
         let signed = match note.verify(&self.witnesses) {
             Ok(signed) => signed,
             Err(error @ (NoteError::BadSignature { .. } | NoteError::DuplicateSignature { .. })) => {
-                return Err(error.to_string());
+                return Err(damaged(error));
             }
             Err(_) => return Ok(None),
         };
         let checkpoint = Checkpoint::parse(note.text()).ok().filter(|checkpoint| checkpoint.size == size);
-        let checkpoint = checkpoint.ok_or("it is not about the size that its name says")?;
+        let checkpoint = checkpoint.ok_or_else(|| damaged("its checkpoint size does not match its file name"))?;
         let time = |seconds: Option<u64>| Time(seconds.unwrap_or_default().saturating_mul(1_000_000)).min(Time::MAX);
         let by = signed.iter().map(|signed| (signed.key.name().to_owned(), time(signed.time))).collect();
         Ok(Some(Attestation { by, about: checkpoint.digest(), checkpoint: Some(checkpoint) }))
@@ -94,34 +122,52 @@ impl Attesters {
 }
 
 #[cfg(feature = "timestamps")]
+impl From<TimestampError> for Defect {
+    fn from(error: TimestampError) -> Self {
+        match error {
+            TimestampError::Unsupported(_) => Defect::Unsupported(error.to_string()),
+            _ => damaged(error),
+        }
+    }
+}
+
+#[cfg(feature = "timestamps")]
 impl Attesters {
     fn trust(&mut self, file: &Path) -> Result<(), String> {
         let bytes = read_capped(file, NOTE_BYTES_MAX).map_err(|error| error.to_string())?;
-        let authority = Authority::parse(&bytes.ok_or("it is longer than 1 MiB")?).ok_or("it holds no certificate")?;
+        let authority =
+            Authority::parse(&bytes.ok_or("it is longer than 1 MiB")?).ok_or("it contains no certificate")?;
         self.authorities.push((file.display().to_string(), authority));
         Ok(())
     }
 
-    fn stamped(&self, bytes: &[u8]) -> Result<Option<Attestation>, String> {
-        let (stamp, mut by) = (Timestamp::parse(bytes).map_err(|error| error.to_string())?, Vec::new());
+    fn stamped(&self, bytes: &[u8]) -> Result<Option<Attestation>, Defect> {
+        let (stamp, mut by, mut unsupported) = (Timestamp::parse(bytes)?, Vec::new(), None);
         for (name, authority) in &self.authorities {
             match stamp.verify(authority) {
                 Ok(()) => by.push((name.clone(), stamp.time)),
                 Err(TimestampError::Untrusted(_)) => {}
-                Err(error) => return Err(error.to_string()),
+                Err(error @ TimestampError::Unsupported(_)) => unsupported = Some(error),
+                Err(error) => return Err(error.into()),
             }
+        }
+        if let Some(error) = unsupported.filter(|_| by.is_empty()) {
+            return Err(error.into());
         }
         Ok((!by.is_empty()).then_some(Attestation { by, about: stamp.digest, checkpoint: None }))
     }
 }
 
 #[cfg(not(feature = "timestamps"))]
+const NO_TIMESTAMPS: &str = "this build lacks the feature `timestamps`";
+
+#[cfg(not(feature = "timestamps"))]
 impl Attesters {
     fn trust(&mut self, _: &Path) -> Result<(), String> {
-        Err("this build lacks the feature `timestamps`".to_owned())
+        Err(NO_TIMESTAMPS.to_owned())
     }
 
-    fn stamped(&self, _: &[u8]) -> Result<Option<Attestation>, String> {
+    fn stamped(&self, _: &[u8]) -> Result<Option<Attestation>, Defect> {
         Ok(None)
     }
 }

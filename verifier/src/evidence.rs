@@ -1,229 +1,237 @@
-//! `assent-verify evidence`: checks a folder that `assent evidence` has written. It proves some entries, not that there are no others.
+//! `assent-verify evidence`: verifies a directory that `assent evidence` wrote, including its page.
+//!
+//! Anyone can sign a directory, so its signature is never a reason to believe it. Everything is checked against the root key.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
-use std::path::{Path, PathBuf};
-use std::{fs, io};
+mod directory;
 
-use assent_ledger::checkpoint::VerifiedCheckpoint;
-use assent_ledger::cosignature::quorum;
-use assent_ledger::endorse::Keyring;
-use assent_ledger::entry::EntryView;
-use assent_ledger::evidence::{CONTENTS, Contents, ENTRIES, KEYS, PAYLOADS, SALTS};
-use assent_ledger::hash::{Hash, hex32, sha256};
+use std::io;
+use std::path::PathBuf;
+
+use assent_evidence::{Completeness, EvidenceError, FORMAT_ELEMENT, Files, PAGE, Proven, Statement, Subject};
+use assent_ledger::evidence::Contents;
 use assent_ledger::keys::PublicKey;
-use assent_ledger::payload::commit;
-use assent_ledger::tlog_proof::TlogProof;
-use assent_ledger::witness::{self, AttestationName};
+use assent_ledger::witness;
 
+use self::directory::Directory;
 use crate::args::{self, UsageError};
-use crate::layout::is_debris;
+use crate::attesters::{self, Defect};
+use crate::terminal::printable;
 use crate::words::{Known, Words};
-use crate::{Attesters, Verdict};
+use crate::{Attesters, Verdict, side_files};
 
 /// Shown by `evidence --help`.
 pub const HELP: &str = "\
 assent-verify evidence DIR --root-key FILE|HEX [options]
 
-Verifies a folder that `assent evidence` has written. Opens no socket.
+Verifies a directory written by `assent evidence`, offline. Checks every entry and payload against the root key,
+renders the page again from them, and compares it with index.html.
 
   --root-key FILE|HEX       the ledger's root public key
-  --signer FILE|HEX         the public key of whoever made the folder, if you know it from elsewhere
-  --witness KEY|FILE        the verifier key of a witness that must have cosigned; may be repeated
-  --time-authority FILE     the certificate of an RFC 3161 authority that must have stamped; may be repeated
-  --help                    this text
+  --signer FILE|HEX         require that this public key signed the directory
+  --require-page            reject a directory in the older format, whose page cannot be checked
+  --witness KEY|FILE        require a cosignature by this witness; repeatable
+  --time-authority FILE     require a timestamp by the RFC 3161 authority with this certificate; repeatable
+  --help                    print this help
 
-exit code   0 VALID     2 usage or I/O error     10 INVALID     12 INCOMPLETE     14 UNTRUSTED
+exit codes  0 VALID     2 usage or I/O error     10 INVALID     12 INCOMPLETE     14 UNTRUSTED
+            The older format gives `ENTRIES VALID, PAGE NOT CHECKED` and 0, or 14 with --require-page.
 ";
 
-const KNOWN: Known =
-    Known { single: &["--root-key", "--signer"], repeated: &["--witness", "--time-authority"], flags: &[] };
+const KNOWN: Known = Known {
+    single: &["--root-key", "--signer"],
+    repeated: &["--witness", "--time-authority"],
+    flags: &["--require-page"],
+};
 
-/// A folder to verify.
+/// A directory to verify, and the keys to trust.
 #[derive(Debug)]
 pub struct Task {
     dir: PathBuf,
     root_key: PublicKey,
     signer: Option<PublicKey>,
+    require_page: bool,
     attesters: Attesters,
 }
 
-/// Parses what follows `evidence`; `None` when help was asked for.
+/// Parses the arguments after `evidence`; `None` means `--help`.
 pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Option<Task>, UsageError> {
     let Some(words) = Words::read(&KNOWN, arguments)? else { return Ok(None) };
     let key = |option| args::key_of(&words, option);
     let root_key = key("--root-key")?.ok_or(UsageError::RootKey)?;
-    Ok(Some(Task { dir: words.dir()?.into(), root_key, signer: key("--signer")?, attesters: Attesters::of(&words)? }))
+    Ok(Some(Task {
+        dir: words.dir()?.into(),
+        root_key,
+        signer: key("--signer")?,
+        require_page: words.has("--require-page"),
+        attesters: Attesters::of(&words)?,
+    }))
 }
 
-/// Why a folder is not what it says.
-type Wrong = (Verdict, String);
-
-fn invalid(what: impl core::fmt::Display) -> Wrong {
-    (Verdict::Invalid, what.to_string())
+/// Why a directory is not accepted.
+#[derive(Debug, thiserror::Error)]
+enum Failure {
+    #[error(transparent)]
+    Io(#[from] io::Error),
+    #[error(transparent)]
+    Evidence(#[from] EvidenceError),
+    #[error("the directory is signed by {0}, not by --signer")]
+    Signer(String),
+    #[error("the directory contains no valid attestation by {0}")]
+    NotAttested(String),
+    #[error("{PAGE} has the older format, which cannot be checked (--require-page); request a new directory")]
+    PageUnchecked,
 }
 
-/// The verdict and the text for people.
+impl Failure {
+    /// `None` if this program cannot judge the directory.
+    const fn verdict(&self) -> Option<Verdict> {
+        use EvidenceError::{Empty, Gap, Missing, UnknownFormat, Untrusted};
+        Some(match self {
+            Failure::Io(_) | Failure::Evidence(UnknownFormat(_)) => return None,
+            Failure::Evidence(Missing(_) | Empty(_) | Gap { .. }) => Verdict::Incomplete,
+            Failure::Evidence(Untrusted { .. }) => Verdict::Untrusted,
+            Failure::Signer(_) | Failure::NotAttested(_) | Failure::PageUnchecked => Verdict::Untrusted,
+            Failure::Evidence(_) => Verdict::Invalid,
+        })
+    }
+}
+
+/// The labelled lines below the verdict.
+type Lines = Vec<(&'static str, String)>;
+
+/// Verifies the directory; returns the verdict and the report.
 pub fn run(task: &Task) -> io::Result<(Verdict, String)> {
-    let mut files = BTreeMap::new();
-    read(&task.dir, "", &mut files)?;
-    Ok(match check(task, &files) {
-        Ok(text) => (Verdict::Valid, text),
-        Err((verdict, what)) => (verdict, format!("{verdict}: {what}\n")),
-    })
-}
-
-/// The files below a folder by their paths in it, without what file managers leave.
-fn read(dir: &Path, below: &str, files: &mut BTreeMap<String, Vec<u8>>) -> io::Result<()> {
-    for entry in fs::read_dir(dir)? {
-        let entry = entry?;
-        let path = format!("{below}{}", entry.file_name().to_string_lossy());
-        if entry.file_type()?.is_dir() {
-            read(&entry.path(), &format!("{path}/"), files)?;
-        } else if !entry.file_type()?.is_file() {
-            // A pipe would hold the reader for ever, and a link leads out of the folder.
-            return Err(io::Error::other(format!("{path} is no file")));
-        } else if !is_debris(&path) {
-            files.insert(path, fs::read(entry.path())?);
+    match check(task) {
+        Ok((headline, lines)) => {
+            let lines = lines.iter().map(|(label, text)| format!("  {label:<12} {}\n", printable(text)));
+            Ok((Verdict::Valid, format!("{headline}\n{}", lines.collect::<String>())))
+        }
+        Err(failure) => {
+            let text = printable(&failure.to_string());
+            let verdict = failure.verdict().ok_or_else(|| io::Error::other(text.clone()))?;
+            Ok((verdict, format!("{verdict}: {text}\n")))
         }
     }
-    Ok(())
 }
 
-fn check(task: &Task, files: &BTreeMap<String, Vec<u8>>) -> Result<String, Wrong> {
-    let file = |name: &str| files.get(name).ok_or_else(|| (Verdict::Incomplete, format!("{name} is missing")));
-    let contents = Contents::verify(file(CONTENTS)?).map_err(invalid)?;
+fn check(task: &Task) -> Result<(String, Lines), Failure> {
+    let directory = Directory::open(&task.dir)?;
+    let contents = directory.contents()?;
     if task.signer.is_some_and(|signer| signer != contents.signer) {
-        return Err((Verdict::Untrusted, format!("the folder is signed by {}, not by --signer", contents.signer)));
+        return Err(Failure::Signer(contents.signer.to_string()));
     }
-    for listed in &contents.files {
-        let bytes = file(&listed.path)?;
-        if (sha256(&[bytes]), bytes.len() as u64) != (listed.digest, listed.length) {
-            return Err(invalid(format!("{} was altered", listed.path)));
-        }
-    }
-    let listed: BTreeSet<&str> = contents.files.iter().map(|listed| listed.path.as_str()).collect();
-    if let Some(other) = files.keys().find(|path| *path != CONTENTS && !listed.contains(path.as_str())) {
-        return Err(invalid(format!("{other} was put into the folder afterwards")));
-    }
-    let keyring = keyring(task, &contents, file(KEYS)?)?;
-    let proven = entries(files, &keyring)?;
-    let opened = payloads(files, file(SALTS)?, &proven.commitments)?;
-    let mut text = format!("VALID: {} entries of {}\n", proven.count, contents.origin);
-    let mut line = |name: &str, value: &str| {
-        // Writing to a string cannot fail.
-        let _ = writeln!(text, "  {name:<12} {value}");
+    let files = directory.files(&contents)?;
+    let statement = Statement::parse(&contents.about)?;
+    let proven = Proven::verify(&contents.origin, &task.root_key, &files)?;
+    let page = files.get(PAGE).ok_or_else(|| EvidenceError::Missing(PAGE.to_owned()))?;
+    let (headline, mut lines) = match &statement {
+        Some(statement) => check_page(&proven, statement, page)?,
+        None => check_unversioned(task, &contents, &proven, page)?,
     };
-    line("proven by", &proven.checkpoint);
-    attested(task, files, &proven)?.iter().for_each(|(word, text)| line(word, text));
-    line("payloads", &format!("{opened} are those that the entries commit to"));
-    line("signed by", &contents.signer.to_string());
-    contents.about.iter().for_each(|(word, value)| line(word, value));
-    line("not checked", "whether there are other entries about the same: that takes the archive");
-    Ok(text)
+    let checkpoint = &proven.checkpoint;
+    lines.push(("proven by", format!("the signed checkpoint of size {}, root {}", checkpoint.size, checkpoint.root)));
+    lines.extend(attestations(task, &files, &proven, statement.as_ref())?);
+    lines.push(match task.signer {
+        Some(signer) => ("signed by", signer.to_string()),
+        None => ("not checked", format!("who made the directory (--signer); it is signed by {}", contents.signer)),
+    });
+    lines
+        .push(("not checked", "whether a ledger key was retired after the fact; that requires the archive".to_owned()));
+    lines.extend(side_files::notice(&directory.side_files).map(|notice| ("notice", notice)));
+    Ok((headline, lines))
 }
 
-/// The ledger's keys, each with the root key's signature.
-fn keyring(task: &Task, contents: &Contents, lines: &[u8]) -> Result<Keyring, Wrong> {
-    let untrusted = |what: &dyn core::fmt::Display| (Verdict::Untrusted, format!("{KEYS}: {what}"));
-    let mut keyring = Keyring::new(contents.origin.clone(), task.root_key);
-    for line in lines.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
-        let view = EntryView::parse(line).map_err(|e| untrusted(&e))?;
-        let body = view.body_value().map_err(|e| untrusted(&e))?;
-        keyring.apply(view.seq, view.kind, &body).map_err(|e| untrusted(&e))?;
+fn check_page(proven: &Proven, statement: &Statement, given: &[u8]) -> Result<(String, Lines), Failure> {
+    let page = assent_evidence::render(proven, statement)?;
+    if page.html.as_bytes() != given {
+        let same = page.html.bytes().zip(given).take_while(|(expected, found)| expected == *found);
+        let line = 1 + same.filter(|(byte, _)| *byte == b'\n').count();
+        let reason = format!("the page differs from what the proven entries say, starting at line {line}");
+        return Err(EvidenceError::file(PAGE, reason).into());
     }
-    Ok(keyring)
+    let completeness = match page.completeness {
+        Completeness::Complete => "complete for the period".to_owned(),
+        Completeness::Through { seq, time } => format!("complete only up to entry {seq}, time {time}"),
+        Completeness::Unproven => "completeness is not proven, so other entries may exist".to_owned(),
+    };
+    let selector = &statement.selector;
+    let mut lines = vec![("tenant", selector.tenant.clone())];
+    match &selector.subject {
+        Subject::Period => {}
+        Subject::Run(id) => lines.push(("run", id.clone())),
+        Subject::Decision(id) => lines.push(("decision", id.clone())),
+    }
+    lines.extend(selector.since.map(|time| ("since", time.to_string())));
+    lines.extend(selector.until.map(|time| ("until", time.to_string())));
+    let included = proven.payloads.len();
+    lines.push(("payloads", format!("{included} verified, {} withheld, {} erased", page.withheld, page.erased)));
+    let Statement { made, program, reason, .. } = statement;
+    lines.push(("not checked", format!("the maker's statement: made {made} with {program} because {reason}")));
+    let origin = &proven.checkpoint.origin;
+    Ok((format!("VALID: {} entries of {origin} and their page; {completeness}", page.entries), lines))
 }
 
-/// What the proofs come to.
-#[derive(Default)]
-struct Proven {
-    count: usize,
-    checkpoint: String,
-    /// Digests of the checkpoints that the proofs lead to.
-    digests: BTreeSet<Hash>,
-    commitments: BTreeSet<Hash>,
+/// A directory from before page formats were versioned. A forger can relabel any directory as one, so the verdict never starts with `VALID`.
+fn check_unversioned(
+    task: &Task,
+    contents: &Contents,
+    proven: &Proven,
+    page: &[u8],
+) -> Result<(String, Lines), Failure> {
+    if String::from_utf8_lossy(page).contains(FORMAT_ELEMENT) {
+        return Err(EvidenceError::Statement("the page has a versioned format, but the `page` line was removed").into());
+    }
+    let tenants = contents.about.iter().filter(|(key, _)| key == "tenant");
+    if let Some(record) = tenants.filter_map(|(_, tenant)| proven.records.iter().find(|r| r.tenant != *tenant)).next() {
+        return Err(EvidenceError::OutOfScope { seq: record.seq, scope: "tenant" }.into());
+    }
+    if task.require_page {
+        return Err(Failure::PageUnchecked);
+    }
+    let mut lines = vec![("payloads", format!("{} verified", proven.payloads.len()))];
+    lines.push(("not checked", "whether other entries about the same subject exist".to_owned()));
+    lines.extend(
+        contents.about.iter().map(|(key, text)| ("not checked", format!("the maker's statement: {key} {text}"))),
+    );
+    let (count, origin) = (proven.records.len(), &contents.origin);
+    let headline = format!(
+        "ENTRIES VALID, PAGE NOT CHECKED: {count} entries of {origin}; {PAGE} has the older format and could state anything"
+    );
+    Ok((headline, lines))
 }
 
-/// Each entry is in the ledger's tree, under a checkpoint that a quorum has signed.
-fn entries(files: &BTreeMap<String, Vec<u8>>, keyring: &Keyring) -> Result<Proven, Wrong> {
-    let (mut proven, mut approved) = (Proven::default(), None::<(Vec<u8>, VerifiedCheckpoint)>);
-    for (path, bytes) in files.iter().filter(|(path, _)| path.starts_with(&format!("{ENTRIES}/"))) {
-        let wrong = |what: &dyn core::fmt::Display| invalid(format!("{path}: {what}"));
-        let proof = TlogProof::parse(bytes).map_err(|e| wrong(&e))?;
-        let checkpoint = match approved.take().filter(|(note, _)| *note == proof.checkpoint) {
-            Some((_, checkpoint)) => checkpoint,
-            None => {
-                signed(&proof.checkpoint, keyring).map_err(|what| (Verdict::Untrusted, format!("{path}: {what}")))?
+/// Every attestation must be about the entries' checkpoint at the time that the page states, and every named party must have made one.
+fn attestations(task: &Task, files: &Files, proven: &Proven, statement: Option<&Statement>) -> Result<Lines, Failure> {
+    let (mut lines, mut silent, mut unknown) = (Lines::new(), task.attesters.names(), 0);
+    for name in &proven.attestations {
+        let path = format!("{}/{name}", witness::FOLDER);
+        let bytes = files.get(&path).ok_or_else(|| EvidenceError::Missing(path.clone()))?;
+        let stated = statement.and_then(|statement| statement.attestations.get(name));
+        let read = attesters::claim(name.kind, bytes).and_then(|claim| Ok((claim, task.attesters.read(name, bytes)?)));
+        let ((about, time), signed) = match read {
+            Ok(read) => read,
+            Err(Defect::Damaged(reason)) => return Err(EvidenceError::file(&path, reason).into()),
+            Err(Defect::Unsupported(reason)) => {
+                lines.push(("not checked", format!("{path}: {reason}")));
+                continue;
             }
         };
-        let leaf = proof.verify(&checkpoint, None).map_err(|e| wrong(&e))?;
-        let view = EntryView::parse(&leaf).map_err(|e| wrong(&e))?;
-        if view.seq != proof.index || view.origin != keyring.origin().as_str() {
-            return Err(wrong(&"the entry is another one than the proof says"));
+        if about != proven.checkpoint.digest() {
+            return Err(EvidenceError::file(&path, "it attests a different checkpoint than the entries'").into());
         }
-        proven.count += 1;
-        proven.digests.insert(checkpoint.checkpoint().digest());
-        proven.commitments.extend(view.payloads().map(|payload| payload.commitment));
-        proven.checkpoint = format!("the signed checkpoint of size {}, root {}", checkpoint.size(), checkpoint.root());
-        approved = Some((proof.checkpoint, checkpoint));
-    }
-    if proven.count == 0 { Err((Verdict::Incomplete, "there is no entry".to_owned())) } else { Ok(proven) }
-}
-
-fn signed(note: &[u8], keyring: &Keyring) -> Result<VerifiedCheckpoint, String> {
-    let checkpoint = VerifiedCheckpoint::verify_with(note, keyring).map_err(|e| e.to_string())?;
-    let signed = quorum(keyring, &checkpoint, checkpoint.note().signatures()).map_err(|e| e.to_string())?;
-    let needed = keyring.created().map_or(u32::MAX, |created| created.quorum);
-    if signed.reaches(needed) { Ok(checkpoint) } else { Err(format!("fewer than {needed} nodes have signed")) }
-}
-
-/// Each outsider whom the reader named has attested the one checkpoint of all entries. Gives lines for the report.
-fn attested(
-    task: &Task,
-    files: &BTreeMap<String, Vec<u8>>,
-    proven: &Proven,
-) -> Result<Vec<(&'static str, String)>, Wrong> {
-    let (mut lines, mut silent, mut unknown) = (Vec::new(), task.attesters.names(), 0);
-    for (path, bytes) in files {
-        let Some(name) = path.strip_prefix(&format!("{}/", witness::FOLDER)).and_then(AttestationName::parse) else {
-            continue;
-        };
-        let Some(attestation) = task.attesters.read(&name, bytes).map_err(|why| invalid(format!("{path}: {why}")))?
-        else {
-            unknown += 1;
-            continue;
-        };
-        if proven.digests.iter().any(|digest| *digest != attestation.about) {
-            return Err(invalid(format!("{path} is about another checkpoint than the entries")));
+        // The claimed time is that of a note's last signature, which a forger can append.
+        let is_signed_time = |time| signed.as_ref().is_none_or(|signed| signed.by.iter().any(|(_, at)| *at == time));
+        if stated.is_some_and(|stated| *stated != time || !is_signed_time(time)) {
+            return Err(EvidenceError::file(&path, "its time differs from the time on the page").into());
         }
-        for (name, time) in attestation.by {
-            silent.retain(|other| *other != name);
-            lines.push(("attested", format!("{name}: at {time}")));
+        unknown += usize::from(signed.is_none());
+        for (party, time) in signed.into_iter().flat_map(|signed| signed.by) {
+            silent.retain(|other| *other != party);
+            lines.push(("attested", format!("{party}: at {time}")));
         }
     }
     if unknown > 0 {
-        lines.push(("not checked", format!("{unknown} attestations by outsiders (--witness, --time-authority)")));
+        lines.push(("not checked", format!("who signed {unknown} attestations (--witness, --time-authority)")));
     }
-    silent.first().map_or(Ok(lines), |name| Err((Verdict::Untrusted, format!("{name} has attested nothing here"))))
-}
-
-/// Each payload is one that a proven entry commits to.
-fn payloads(files: &BTreeMap<String, Vec<u8>>, salts: &[u8], commitments: &BTreeSet<Hash>) -> Result<usize, Wrong> {
-    let salts = String::from_utf8_lossy(salts);
-    let salts: BTreeMap<&str, [u8; 32]> = salts
-        .lines()
-        .filter_map(|line| line.split_once(' '))
-        .filter_map(|(id, salt)| Some((id, hex32(salt)?)))
-        .collect();
-    let mut count = 0;
-    for (path, bytes) in files {
-        let Some(name) = path.strip_prefix(PAYLOADS).and_then(|path| path.strip_prefix('/')) else { continue };
-        let commitment = salts.get(name).map(|salt| commit(salt, bytes));
-        if commitment.is_none_or(|found| found.to_string() != name || !commitments.contains(&found)) {
-            return Err(invalid(format!("{path}: no entry commits to these bytes")));
-        }
-        count += 1;
-    }
-    Ok(count)
+    silent.into_iter().next().map_or(Ok(lines), |party| Err(Failure::NotAttested(party)))
 }

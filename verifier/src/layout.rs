@@ -8,11 +8,12 @@ use std::path::{Path, PathBuf};
 use assent_ledger::archive::{Layout, SpanFolder, SpanName, SpanObject, ledger_prefix};
 use assent_ledger::ids::Origin;
 use assent_ledger::keys::PublicKey;
-use assent_ledger::limits::LINEAGE_BYTES_MAX;
+use assent_ledger::limits::{LINEAGE_BYTES_MAX, NOTE_BYTES_MAX};
 use assent_ledger::lineage::{self, Lineage, LineageNote};
 
 use crate::VerifyError;
 use crate::packs::Packs;
+use crate::side_files::is_side_file;
 use crate::stream::Place;
 
 /// One ledger's directory.
@@ -43,7 +44,7 @@ pub struct SpanDir {
     pub packs: Packs,
     /// What is there and has no name of an object.
     pub unknown: Vec<String>,
-    /// Files that computers leave beside others.
+    /// Side files and unfinished uploads.
     pub debris: Vec<String>,
 }
 
@@ -85,20 +86,27 @@ impl SpanDir {
     }
 }
 
-/// Chooses the ledger: the one of `origin`, or the only one that there is. `None` when there is none.
+/// Levels below the given directory that are searched for ledgers. Unpacking a zip file adds one or two.
+const SEARCH_DEPTH_MAX: usize = 3;
+
+/// Chooses the ledger: the one of `origin`, or the only one. `dir` is a ledger's own directory or one above it. `None` if there is no ledger.
 pub fn find_ledger(
     dir: &Path,
     origin: Option<&Origin>,
     root_key: &PublicKey,
 ) -> Result<Option<LedgerDir>, VerifyError> {
-    let failed = |source| VerifyError::Io { path: dir.to_path_buf(), source };
-    let mut found = Vec::new();
-    for entry in fs::read_dir(dir).map_err(failed)? {
-        let entry = entry.map_err(failed)?;
-        let dir = entry.path();
-        let Ok(prefix) = entry.file_name().into_string() else { continue };
-        if Layout::ALL.iter().any(|layout| is_dir(&dir.join(layout.folder()))) {
-            found.push(LedgerDir { prefix, dir, lineage: None });
+    let mut level = subdirectories(dir).map_err(|source| VerifyError::Io { path: dir.to_path_buf(), source })?;
+    let mut found = Vec::from_iter(is_ledger(dir).then(|| renamed_ledger(dir)));
+    for _ in 0..SEARCH_DEPTH_MAX {
+        if !found.is_empty() {
+            break;
+        }
+        let named = |dir: &PathBuf| {
+            Some(LedgerDir { prefix: dir.file_name()?.to_str()?.to_owned(), dir: dir.clone(), lineage: None })
+        };
+        found = level.iter().filter(|dir| is_ledger(dir)).filter_map(named).collect();
+        if found.is_empty() {
+            level = level.iter().flat_map(|dir| subdirectories(dir).unwrap_or_default()).collect();
         }
     }
     found.sort_by(|a, b| a.prefix.cmp(&b.prefix));
@@ -111,6 +119,42 @@ pub fn find_ledger(
         return Err(VerifyError::SeveralLedgers { names });
     }
     Ok(found.pop().map(|ledger| newest_archive(ledger, root_key)))
+}
+
+fn is_ledger(dir: &Path) -> bool {
+    Layout::ALL.iter().any(|layout| is_dir(&dir.join(layout.folder())))
+}
+
+fn subdirectories(dir: &Path) -> io::Result<Vec<PathBuf>> {
+    let entries = fs::read_dir(dir)?.collect::<io::Result<Vec<_>>>()?;
+    let entries = entries.iter().filter(|entry| !is_side_file(&entry.file_name().to_string_lossy()));
+    Ok(entries.map(fs::DirEntry::path).filter(|path| path.is_dir()).collect())
+}
+
+/// A ledger's own directory, which may have any name. Its prefix, which selects the lineage notes, comes from its first checkpoint.
+fn renamed_ledger(dir: &Path) -> LedgerDir {
+    let ledger = LedgerDir { prefix: ".".to_owned(), dir: dir.to_path_buf(), lineage: None };
+    let origin = || {
+        let span = open_span(&ledger, *list_spans(&ledger).ok()?.0.first()?).ok()?;
+        let path = span.has(&SpanObject::Checkpoint).then(|| span.path(&SpanObject::Checkpoint))?;
+        String::from_utf8(read_capped(&path, NOTE_BYTES_MAX).ok()??).ok()?.lines().next()?.parse::<Origin>().ok()
+    };
+    match origin() {
+        Some(origin) => LedgerDir { prefix: ledger_prefix(&origin), ..ledger },
+        None => ledger,
+    }
+}
+
+/// Whether the text object at a finding's path, or the manifest of the span at that path, has Windows line endings.
+pub fn has_converted_line_endings(ledger: &LedgerDir, shown: &str) -> bool {
+    let Some(path) = shown.strip_prefix(&ledger.prefix).and_then(|path| path.strip_prefix('/')) else { return false };
+    let path = ledger.dir.join(path);
+    let path = if is_dir(&path) { path.join(SpanObject::Manifest.to_string()) } else { path };
+    if !fs::symlink_metadata(&path).is_ok_and(|found| found.is_file()) {
+        return false;
+    }
+    let text = read_capped(&path, NOTE_BYTES_MAX).ok().flatten().and_then(|bytes| String::from_utf8(bytes).ok());
+    text.is_some_and(|text| text.ends_with("\r\n"))
 }
 
 /// The archive in which the ledger goes on: a lineage that lost anchored entries has begun one beside the older. The root key says so, or anybody
@@ -184,27 +228,28 @@ fn collect(dir: &Path, prefix: &str, depth: u8, span: &mut SpanDir) -> Result<()
         let entry = entry.map_err(failed)?;
         let path = format!("{prefix}{}", entry.file_name().to_string_lossy());
         let kind = entry.file_type().map_err(failed)?;
+        if is_side_file(&entry.file_name().to_string_lossy()) {
+            span.debris.push(path);
+            continue;
+        }
         if kind.is_dir() && depth < 2 {
             collect(&entry.path(), &format!("{path}/"), depth + 1, span)?;
             continue;
         }
         match path.parse::<SpanObject>() {
             Ok(object) if kind.is_file() && span.layout.has(&object) => span.present.push(object),
-            _ if kind.is_file() && is_debris(&path) => span.debris.push(path),
+            _ if kind.is_file() && is_staged(&path) => span.debris.push(path),
             _ => span.unknown.push(path),
         }
     }
     Ok(())
 }
 
-/// Whether a file is none of the archive's by its name: file managers leave such ones, and an upload that was killed leaves `<object>#<number>`.
-pub fn is_debris(path: &str) -> bool {
-    let staged = path.rsplit_once('#').is_some_and(|(object, number)| {
+/// Whether a file is named `<object>#<number>`, as an interrupted upload leaves it.
+fn is_staged(path: &str) -> bool {
+    path.rsplit_once('#').is_some_and(|(object, number)| {
         object.parse::<SpanObject>().is_ok() && !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit())
-    });
-    let file = path.rsplit('/').next().unwrap_or(path);
-    let by_manager = [".DS_Store", "Thumbs.db", "desktop.ini"].iter().any(|name| name.eq_ignore_ascii_case(file));
-    staged || by_manager || file.starts_with("._")
+    })
 }
 
 /// Reads a file of at most `max` bytes; `Ok(None)` when it is longer.

@@ -10,6 +10,7 @@ use crate::attested::Attested;
 use crate::finding::{Finding, Verdict};
 use crate::payloads::Stats;
 use crate::receipts::Checked;
+use crate::terminal::printable;
 
 /// What was verified, by whose signatures, and what was not looked at.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -115,7 +116,7 @@ impl Report {
         out.push('\n');
         // Writing to a string cannot fail.
         let mut line = |name: &str, text: &str| {
-            let _ = writeln!(out, "  {name:<12} {text}");
+            let _ = writeln!(out, "  {name:<12} {}", printable(text));
         };
         line("ledger", &c.origin.as_ref().map_or_else(|| "unknown".to_owned(), ToString::to_string));
         let from = if c.spans > 0 { format!(", {} to {}", c.first_time, c.seal_time) } else { String::new() };
@@ -185,7 +186,7 @@ impl Report {
         let label = if f.kind.verdict() == Verdict::Valid { "notice" } else { "finding" };
         let _ = writeln!(out, "{label} {}: entry {}: {}", f.kind, f.seq, f.detail);
         if let Some(path) = &f.path {
-            let _ = writeln!(out, "  where        {path}");
+            let _ = writeln!(out, "  where        {}", printable(path));
         }
         if let Some(tenant) = &f.tenant {
             let _ = writeln!(out, "  tenant       {}", self.tenant(tenant));

@@ -18,6 +18,7 @@ use crate::finding::{Finding, Kind};
 use crate::layout::{self, LedgerDir, SpanDir};
 use crate::receipts::{End, Receipts};
 use crate::report::{Coverage, Report};
+use crate::side_files::{self, LINE_ENDINGS, is_side_file};
 use crate::{Options, VerifyError};
 
 /// The last verified checkpoint.
@@ -92,12 +93,14 @@ pub fn verify(options: &Options) -> Result<Report, VerifyError> {
         origin.or_else(|| crate::keys::origin(&first, &manifest.unwrap_or_default(), &checkpoint.unwrap_or_default()));
     let Some(origin) = origin else {
         let finding = Finding::new(Kind::ManifestAltered, 0, "neither manifest, checkpoint nor entry 0 names a ledger");
-        return Ok(Report::new(Coverage::default(), vec![finding.at(first.shown)]));
+        return Ok(Report::new(Coverage::default(), with_causes(&ledger, vec![finding.at(first.shown)])));
     };
     let mut walker = Walker::new(options, &ledger, origin, anchors, receipts);
     walker.attestations = Attestations::list(&ledger)?;
     walker.notices.extend(ledger.lineage.as_ref().and_then(without_entries));
-    walker.coverage.not_checked.extend(unknown.iter().map(|u| format!("{u} lies beside the spans and is none")));
+    let (side_files, unknown): (Vec<_>, Vec<_>) = unknown.into_iter().partition(|name| is_side_file(name));
+    walker.debris = side_files;
+    walker.coverage.not_checked.extend(unknown.iter().map(|name| format!("{name}, which is not a span directory")));
     for (number, folder) in folders.iter().enumerate() {
         let (next, rest) = (folders.get(number + 1), folders.get(number..).unwrap_or_default());
         if let Some(finding) = misplaced(*folder, next, walker.state.head.size.0) {
@@ -109,11 +112,26 @@ pub fn verify(options: &Options) -> Result<Report, VerifyError> {
         walker.next = next.copied();
         let findings = walker.span(&span, next.is_none())?;
         if !findings.is_empty() {
-            return walker.broken(&ledger, findings, Some(&span), rest.get(1..).unwrap_or_default());
+            return walker.broken(
+                &ledger,
+                with_causes(&ledger, findings),
+                Some(&span),
+                rest.get(1..).unwrap_or_default(),
+            );
         }
         walker.attest_span(span.start())?;
     }
     walker.finish()
+}
+
+/// Names converted line endings in the findings that they explain.
+fn with_causes(ledger: &LedgerDir, mut findings: Vec<Finding>) -> Vec<Finding> {
+    for finding in &mut findings {
+        if finding.path.as_ref().is_some_and(|path| layout::has_converted_line_endings(ledger, path)) {
+            finding.detail = format!("{}; {LINE_ENDINGS}", finding.detail);
+        }
+    }
+    findings
 }
 
 /// Says which entries a lineage went on without.
@@ -193,10 +211,7 @@ impl<'a> Walker<'a> {
     }
 
     fn note_debris(&mut self) {
-        let Some(first) = self.debris.first() else { return };
-        let (count, files) = (self.debris.len(), if self.debris.len() == 1 { "file" } else { "files" });
-        let note = format!("{count} {files} of file managers or unfinished uploads, which prove nothing: {first}");
-        self.coverage.not_checked.push(if count == 1 { note } else { format!("{note}, …") });
+        self.coverage.not_checked.extend(side_files::notice(&self.debris));
     }
 
     /// The archive holds in itself: compare it with checkpoints, receipts and the time.

@@ -9,6 +9,7 @@ use crate::files::Files;
 const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ("assent-kernel", &["assent-ledger"], &[]),
     ("assent-requests", &["assent-kernel", "assent-ledger", "assent-proto"], &[]),
+    ("assent-evidence", &["assent-ledger"], &[]),
     ("assent-storage", &["assent-ledger"], &[]),
     ("assent-timestamp", &["assent-ledger"], &[]),
     (
@@ -38,6 +39,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
         "assent-client",
         &[
             "assent-bundles",
+            "assent-evidence",
             "assent-ledger",
             "assent-mcp",
             "assent-platform",
@@ -49,7 +51,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
         ],
         &["assent-kernel"],
     ),
-    ("assent-verifier", &["assent-ledger"], &["assent-kernel", "assent-timestamp"]),
+    ("assent-verifier", &["assent-evidence", "assent-ledger"], &["assent-kernel", "assent-timestamp"]),
     (
         "assent-gateway",
         &["assent-ledger", "assent-mcp", "assent-platform", "assent-requests", "assent-sdk", "assent-telemetry"],
@@ -97,6 +99,7 @@ const CERTIFICATES: [&str; 4] = ["aws-lc-rs", "aws-lc-sys", "rustls-pki-types", 
 pub const GUARDED: &[(&str, &[&str])] = &[
     ("assent-ledger", &[SHELL, CLOCKS_AND_CHANCE]),
     ("assent-kernel", &[SHELL, CLOCKS_AND_CHANCE]),
+    ("assent-evidence", &[SHELL, CLOCKS_AND_CHANCE]),
     ("assent-verifier", &[SHELL]),
 ];
 
@@ -131,7 +134,7 @@ pub fn linked(package: &str, families: &[&str], tree: &str) -> Vec<String> {
 
 /// Files of the guarded crates that wait: `async` is nothing that clippy could refuse.
 pub fn waiting(files: &Files) -> Vec<String> {
-    let folders = ["ledger/src/", "kernel/src/", "crates/timestamp/src/", "verifier/src/"];
+    let folders = ["ledger/src/", "kernel/src/", "crates/evidence/src/", "crates/timestamp/src/", "verifier/src/"];
     let guarded = files.iter().filter(|(path, _)| folders.iter().any(|folder| path.starts_with(folder)));
     let waiting = guarded.filter(|(_, text)| text.contains("async ") || text.contains(".await"));
     waiting.map(|(path, _)| format!("{path}:1: async code in a crate that must not wait")).collect()

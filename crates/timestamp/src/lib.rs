@@ -2,6 +2,8 @@
 //!
 //! Certificates are judged as of the stamp's own time, so that evidence outlives them. Revocation is not checked: that takes a network.
 
+mod certificate;
+mod der;
 mod response;
 
 use std::time::Duration;
@@ -10,29 +12,34 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
 use assent_ledger::saved;
 use rustls_pki_types::pem::PemObject;
-use rustls_pki_types::{CertificateDer, UnixTime};
-use webpki::{ALL_VERIFICATION_ALGS, EndEntityCert, KeyUsage};
+use rustls_pki_types::{CertificateDer, SignatureVerificationAlgorithm, UnixTime};
+use webpki::{ALL_VERIFICATION_ALGS, EndEntityCert, Error, KeyUsage};
 use yasna::models::ObjectIdentifier;
+
+use crate::certificate::{Certificate, OriginalBytes};
 
 const SHA_256: &[u64] = &[2, 16, 840, 1, 101, 3, 4, 2, 1];
 /// id-kp-timeStamping, as DER has it.
 const TIME_STAMPING: &[u8] = &[0x2b, 6, 1, 5, 5, 7, 3, 8];
 
-/// Why a timestamp proves nothing.
+/// Why a timestamp is not accepted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TimestampError {
-    /// It cannot be read.
-    #[error("it is no RFC 3161 response over SHA-256 that is signed with SHA-2")]
+    /// The response cannot be parsed.
+    #[error("it is not a well-formed RFC 3161 response over a SHA-256 digest")]
     Malformed,
-    /// The authority gave none.
+    /// The authority returned no timestamp.
     #[error("the authority refused, with status {0}")]
     Refused(u8),
-    /// Its signature does not hold.
-    #[error("its signature does not hold")]
+    /// The signature is wrong.
+    #[error("its signature is invalid")]
     Signature,
-    /// The reader does not trust its signer for this.
-    #[error("its signer has no certificate for timestamps under the given ones ({0})")]
+    /// The trusted certificates do not authorize the signer.
+    #[error("the trusted certificates do not authorize its signer to issue timestamps ({0})")]
     Untrusted(String),
+    /// The timestamp may be valid, but this crate cannot check it.
+    #[error("it uses an unsupported {0}")]
+    Unsupported(String),
 }
 
 /// The request for a stamp over a digest, with the signer's certificate. It needs no nonce: no earlier answer can be about a new checkpoint.
@@ -79,42 +86,79 @@ pub struct Timestamp {
     /// The signed attributes, which hold the digest of both fields above.
     signed: Vec<u8>,
     signature: Vec<u8>,
+    /// The encoded `SignerIdentifier`. It is not signed, and only helps to explain a failure.
+    signer_id: Vec<u8>,
 }
 
 impl Timestamp {
-    /// Checks the signature, and the signer's way to the authority.
+    /// Checks the signature, and the certificate path from the signer to the authority.
     pub fn verify(&self, authority: &Authority) -> Result<(), TimestampError> {
+        let certificates: Vec<_> = self.certificates.iter().chain(&authority.0).map(Certificate::new).collect();
+        let (certificate, signer) = self.signer(&certificates)?;
+        let time = UnixTime::since_unix_epoch(Duration::from_micros(self.time.0));
+        // The signer must be meant for timestamps, while its issuers need name no purpose. Without issuers only its own faults show.
+        let usage = KeyUsage::required(TIME_STAMPING);
+        match signer.verify_for_usage(ALL_VERIFICATION_ALGS, &[], &[], time, usage, None, None) {
+            Ok(_) | Err(Error::UnknownIssuer) => {}
+            Err(error @ Error::RequiredEkuNotFoundContext(_)) => {
+                return Err(TimestampError::Untrusted(error.to_string()));
+            }
+            Err(error) => return Err(path_error(&error)),
+        }
+        if authority.0.iter().any(|trusted| trusted.as_ref() == certificate.original.as_ref()) {
+            return Ok(());
+        }
+        let roots: Vec<_> = authority.0.iter().filter_map(|der| webpki::anchor_from_trusted_cert(der).ok()).collect();
+        let issuers: Vec<_> = certificates.iter().take(self.certificates.len()).map(|c| c.parsable.clone()).collect();
+        let algorithms = ALL_VERIFICATION_ALGS
+            .iter()
+            .map(|algorithm| OriginalBytes { algorithm: *algorithm, certificates: &certificates });
+        let algorithms: Vec<_> = algorithms.collect();
+        let algorithms: Vec<_> = algorithms.iter().map(|a| a as &dyn SignatureVerificationAlgorithm).collect();
+        let usage = KeyUsage::required_if_present(TIME_STAMPING);
+        let path = signer.verify_for_usage(&algorithms, &roots, &issuers, time, usage, None, None);
+        path.map(drop).map_err(|error| match certificates.iter().find_map(Certificate::unsupported_key) {
+            Some(key) if error != Error::UnknownIssuer => TimestampError::Unsupported(key),
+            _ => path_error(&error),
+        })
+    }
+
+    /// The certificate whose key made the signature.
+    fn signer<'a>(
+        &self,
+        certificates: &'a [Certificate<'a>],
+    ) -> Result<(&'a Certificate<'a>, EndEntityCert<'a>), TimestampError> {
         let signs = |signer: &EndEntityCert<'_>| {
             ALL_VERIFICATION_ALGS
                 .iter()
                 .any(|with| signer.verify_signature(*with, &self.signed, &self.signature).is_ok())
         };
-        let candidates = self.certificates.iter().chain(&authority.0);
-        let signer = candidates.filter_map(|der| EndEntityCert::try_from(der).ok()).find(signs);
-        let signer = signer.ok_or(TimestampError::Signature)?;
-        let untrusted = |error: webpki::Error| TimestampError::Untrusted(error.to_string());
-        let time = UnixTime::since_unix_epoch(Duration::from_micros(self.time.0));
-        // The signer must be meant for timestamps, while its issuers need name no purpose. Without issuers only its own faults show.
-        match signer.verify_for_usage(
-            ALL_VERIFICATION_ALGS,
-            &[],
-            &[],
-            time,
-            KeyUsage::required(TIME_STAMPING),
-            None,
-            None,
-        ) {
-            Ok(_) | Err(webpki::Error::UnknownIssuer) => {}
-            Err(error) => return Err(untrusted(error)),
+        let mut parsed = certificates.iter().filter_map(|c| Some((c, EndEntityCert::try_from(&c.parsable).ok()?)));
+        if let Some(found) = parsed.find(|(_, signer)| signs(signer)) {
+            return Ok(found);
         }
-        if authority.0.contains(&signer.der()) {
-            return Ok(());
-        }
-        let roots: Vec<_> = authority.0.iter().filter_map(|der| webpki::anchor_from_trusted_cert(der).ok()).collect();
-        let usage = KeyUsage::required_if_present(TIME_STAMPING);
-        let way = signer.verify_for_usage(ALL_VERIFICATION_ALGS, &roots, &self.certificates, time, usage, None, None);
-        way.map(drop).map_err(untrusted)
+        let named = certificates.iter().find(|certificate| certificate.is_named_by(&self.signer_id));
+        let named = named.ok_or_else(|| TimestampError::Untrusted("the signer's certificate is missing".to_owned()))?;
+        EndEntityCert::try_from(&named.parsable).map_err(|error| path_error(&error))?;
+        Err(named.unsupported_key().map_or(TimestampError::Signature, TimestampError::Unsupported))
     }
+}
+
+/// Separates certificates that are wrong from those that only webpki's TLS profile rejects.
+fn path_error(error: &Error) -> TimestampError {
+    let unsupported = match error {
+        Error::CaUsedAsEndEntity => "signer certificate that is also a CA certificate",
+        Error::RequiredEkuNotFoundContext(_) => "issuer certificate that is limited to other purposes",
+        Error::UnsupportedCriticalExtension => "critical certificate extension",
+        Error::UnsupportedSignatureAlgorithmContext(_) | Error::UnsupportedSignatureAlgorithmForPublicKeyContext(_) => {
+            "certificate signature algorithm"
+        }
+        Error::UnsupportedCertVersion | Error::UnsupportedNameType | Error::BadDer | Error::TrailingData(_) => {
+            "certificate format"
+        }
+        _ => return TimestampError::Untrusted(error.to_string()),
+    };
+    TimestampError::Unsupported(unsupported.to_owned())
 }
 
 #[cfg(test)]

@@ -20,7 +20,7 @@ fn what_computers_leave_beside_the_objects_does_not_make_a_copy_invalid() {
         }
         let report = w.verify();
         assert_eq!(report.verdict, Verdict::Valid, "{}", report.to_text());
-        assert!(report.to_text().contains("6 files of file managers or unfinished uploads"), "{}", report.to_text());
+        assert!(report.to_text().contains("6 side files or unfinished uploads"), "{}", report.to_text());
         for file in ["notes#1", "leaves#x", "leaves.bak", "DS_Store"] {
             fs::write(w.spans[1].join(file), "x").unwrap();
             expect(&w.verify(), Verdict::Invalid, Kind::ObjectUnlisted, w.start(1));

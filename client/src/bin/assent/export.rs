@@ -1,62 +1,47 @@
-//! `assent export`: a copy of the ledger in a folder, checked against a co-signed checkpoint.
+//! `assent export`: copies the ledger into a directory and verifies the copy against a cosigned checkpoint.
 //!
-//! `entries.jsonl` has one line per entry, the leaf's bytes verbatim (they contain no newline), or an empty line where
-//! the caller may only see the hash. `leaves` has the leaf hashes, 32 bytes each. `checkpoint` is the signed note. An
-//! interrupted export goes on where it stopped: an entry counts once its hash is in `leaves`, which is written after
-//! its line.
+//! `entries.jsonl` has one line per entry: the leaf's bytes, or nothing if the credential cannot read that tenant. `leaves` has all leaf
+//! hashes, 32 bytes each, and `checkpoint` is the signed note. An interrupted export resumes: an entry counts once its hash is in `leaves`.
 //!
-//! With `--payloads`, `payloads` gets the opened payloads that the caller may read: lines of `<commitment> <salt> <bytes>` in
-//! hexadecimal, each checked against its commitment. It is made anew by every export, since a payload may have been erased
-//! since the last one. `assent-verify replay` reads such a folder. With `--payload-keys`, `payload-keys` gets their data keys in
-//! the same way, lines of `<commitment> <data key>`: `assent-verify --payload-keys` opens the payloads of an archive with it.
+//! `--payloads` writes `payloads`, with hexadecimal lines of `<commitment> <salt> <bytes>` for `assent-verify replay`. `--payload-keys`
+//! writes `payload-keys`, with lines of `<commitment> <data key>` for `assent-verify --payload-keys`. Both are rewritten each time, because
+//! a payload may have been erased.
 
+mod copy;
 mod payloads;
 
-use std::fs::{File, OpenOptions};
-use std::io::{BufRead, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::hash::{Hash, leaf_hash};
-use assent_ledger::tree::Frontier;
-use assent_sdk::v1;
+use assent_sdk::{Client, v1};
 use clap::{ArgGroup, Args};
+use futures::{StreamExt, TryStreamExt};
 use serde_json::json;
 
+use self::copy::{LedgerCopy, Tally};
 use crate::context::Context;
 use crate::output::CliError;
 
-/// Entries between two flushes.
-const FLUSH_ENTRIES: u64 = 4096;
+/// Concurrent requests for the hashes of other tenants' entries.
+const HASH_REQUESTS_MAX: usize = 32;
 
-/// Where to.
+/// Arguments of `assent export`.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("opened").args(["payloads", "payload_keys"]).multiple(true)))]
 pub struct ExportArgs {
-    /// The folder; made when it is not there
+    /// The directory to create or resume
     #[arg(value_name = "DIR")]
     out: PathBuf,
-    /// Export the opened payloads too, as far as the credential may read them
+    /// Also export the decrypted payloads that the credential can read
     #[arg(long)]
     payloads: bool,
-    /// Export the keys of the same payloads, with which `assent-verify --payload-keys` opens them in an archive
+    /// Also export the keys of those payloads, for `assent-verify --payload-keys`
     #[arg(long)]
     payload_keys: bool,
-    /// Of the payloads, only this tenant's and the ledger's own
+    /// Export payloads and keys only for this tenant and the system
     #[arg(long, value_name = "TENANT", requires = "opened")]
     tenant: Option<String>,
-}
-
-/// The two files that grow, and what is in them.
-struct Copy {
-    lines: BufWriter<File>,
-    leaves: File,
-    /// Hashes that are not in the file yet: they must not get there before their lines.
-    pending: Vec<u8>,
-    count: u64,
-    frontier: Frontier,
-    /// Root at the checkpoint's size, once it has been passed.
-    root: Option<Hash>,
 }
 
 pub async fn run(context: &Context, args: ExportArgs) -> Result<(), CliError> {
@@ -65,31 +50,10 @@ pub async fn run(context: &Context, args: ExportArgs) -> Result<(), CliError> {
     let checked = trust.checkpoint(&client, &note).await?;
     let checkpoint = checked.verified.checkpoint();
     std::fs::create_dir_all(&args.out).map_err(|e| failed(&args.out, &e))?;
-    let mut copy = Copy::open(&args.out, checkpoint)?;
-    let resumed = copy.count;
-    let request = v1::EntriesRequest { from_seq: copy.count, ..Default::default() };
-    let mut entries = client.entries(request, context.deadline()).await?;
-    while let Some(record) = entries.next().await? {
-        copy.add(&record, checkpoint, &args.out)?;
-    }
-    copy.flush(&args.out)?;
-    match copy.root {
-        Some(root) if root == checkpoint.root => {}
-        Some(root) => {
-            let text = format!(
-                "NOT VALID: the entries give root {root} at size {}, signed is {}",
-                checkpoint.size, checkpoint.root
-            );
-            return Err(CliError::Failed(text));
-        }
-        None => {
-            let text = format!(
-                "the node gave {} entries, fewer than the checkpoint's {}; run it again",
-                copy.count, checkpoint.size
-            );
-            return Err(CliError::Failed(text));
-        }
-    }
+    let mut copy = LedgerCopy::open(&args.out, checkpoint.size.0)?;
+    let resumed = copy.tally().count;
+    download(context, &client, &mut copy).await?;
+    check_root(copy.tally(), checkpoint)?;
     let path = args.out.join("checkpoint");
     let tmp = args.out.join("checkpoint.tmp");
     std::fs::write(&tmp, &note).and_then(|()| std::fs::rename(&tmp, &path)).map_err(|e| failed(&path, &e))?;
@@ -97,114 +61,62 @@ pub async fn run(context: &Context, args: ExportArgs) -> Result<(), CliError> {
         true => Some(payloads::export(context, &client, &args).await?),
         false => None,
     };
+    let &Tally { count, hashes_only, .. } = copy.tally();
     let value = json!({
-        "entries": copy.count.to_string(), "new": (copy.count - resumed).to_string(),
+        "entries": count.to_string(), "new": (count - resumed).to_string(), "hashes_only": hashes_only.to_string(),
         "size": checkpoint.size.to_string(), "root": checkpoint.root.to_string(), "folder": args.out,
         "payloads": opened.as_ref().map(|opened| opened.written.to_string()),
         "payloads_gone": opened.as_ref().map(|opened| opened.gone.to_string()),
     });
     context.out().emit(&value, || {
-        let new = copy.count - resumed;
-        let opened = opened.as_ref().map_or(String::new(), |opened| {
-            format!("; {} payloads opened, {} not to be had", opened.written, opened.gone)
-        });
-        format!(
-            "{} entries ({new} new) in {}; root {} verified at size {}{opened}",
-            copy.count,
-            args.out.display(),
-            checkpoint.root,
-            checkpoint.size
-        )
+        let (new, directory, Checkpoint { root, size, .. }) = (count - resumed, args.out.display(), checkpoint);
+        let mut text = format!("{count} entries ({new} new) in {directory}; root {root} verified at size {size}");
+        if hashes_only > 0 {
+            text.push_str(&format!("; {hashes_only} entries of other tenants are hashes only"));
+        }
+        if let Some(opened) = &opened {
+            text.push_str(&format!("; {} payloads opened, {} erased or not readable", opened.written, opened.gone));
+        }
+        text
     })
 }
 
-impl Copy {
-    /// Opens or resumes a copy: the hashes that are complete count, lines beyond them are cut off.
-    fn open(folder: &Path, checkpoint: &Checkpoint) -> Result<Self, CliError> {
-        let open = |name: &str| {
-            let path = folder.join(name);
-            let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(&path);
-            file.map_err(|e| failed(&path, &e))
-        };
-        let (lines, leaves) = (open("entries.jsonl")?, open("leaves")?);
-        let mut frontier = Frontier::new();
-        let (mut count, mut root) = (0u64, None);
-        let mut hashes = BufReader::new(&leaves);
-        let mut hash = [0u8; 32];
-        while hashes.read_exact(&mut hash).is_ok() {
-            frontier.append(Hash(hash));
-            count += 1;
-            if count == checkpoint.size.0 {
-                root = Some(frontier.root());
-            }
+async fn download(context: &Context, client: &Client, copy: &mut LedgerCopy) -> Result<(), CliError> {
+    let request = v1::EntriesRequest { from_seq: copy.resume_from(), ..Default::default() };
+    let mut entries = client.entries(request, context.deadline()).await?;
+    while let Some(record) = entries.next().await? {
+        let hash = leaf_hash(&record.leaf);
+        if record.seq < copy.tally().count {
+            copy.confirm(record.seq, hash)?;
+            continue;
         }
-        let end = end_of_line(&lines, count).map_err(|e| failed(&folder.join("entries.jsonl"), &e))?;
-        let Some(end) = end else {
-            let text =
-                format!("{} has fewer lines than leaves has hashes; export into an empty folder", folder.display());
-            return Err(CliError::Failed(text));
-        };
-        seek_to(&lines, end).map_err(|e| failed(&folder.join("entries.jsonl"), &e))?;
-        seek_to(&leaves, count * 32).map_err(|e| failed(&folder.join("leaves"), &e))?;
-        Ok(Copy { lines: BufWriter::new(lines), leaves, pending: Vec::new(), count, frontier, root })
-    }
-
-    fn add(&mut self, record: &v1::EntryRecord, checkpoint: &Checkpoint, folder: &Path) -> Result<(), CliError> {
-        if record.seq != self.count {
-            let text = format!(
-                "entry {} came where {} was due; export with the credential of an auditor, who sees every entry",
-                record.seq, self.count
-            );
-            return Err(CliError::Failed(text));
+        // The listing skips other tenants. The last sealed entry belongs to the system, so no gap remains below the checkpoint.
+        let skipped = futures::stream::iter(copy.tally().count..record.seq);
+        let mut hashes = skipped.map(|seq| hash_at(context, client, seq)).buffered(HASH_REQUESTS_MAX);
+        while let Some(hash) = hashes.try_next().await? {
+            copy.append(&[], hash)?;
         }
-        let hash =
-            if record.leaf.is_empty() {
-                Hash(
-                    record.leaf_hash.as_ref().try_into().map_err(|_| {
-                        CliError::Failed(format!("entry {} came with neither leaf nor hash", record.seq))
-                    })?,
-                )
-            } else {
-                leaf_hash(&record.leaf)
-            };
-        let written = self.lines.write_all(&record.leaf).and_then(|()| self.lines.write_all(b"\n"));
-        written.map_err(|e| failed(folder, &e))?;
-        self.pending.extend_from_slice(hash.as_bytes());
-        self.frontier.append(hash);
-        self.count += 1;
-        if self.count == checkpoint.size.0 {
-            self.root = Some(self.frontier.root());
-        }
-        if self.count.is_multiple_of(FLUSH_ENTRIES) { self.flush(folder) } else { Ok(()) }
+        copy.append(&record.leaf, hash)?;
     }
-
-    /// Lines first: a crash in between leaves lines without hashes, which the next start cuts off.
-    fn flush(&mut self, folder: &Path) -> Result<(), CliError> {
-        self.lines.flush().and_then(|()| self.lines.get_ref().sync_data()).map_err(|e| failed(folder, &e))?;
-        self.leaves.write_all(&self.pending).and_then(|()| self.leaves.sync_data()).map_err(|e| failed(folder, &e))?;
-        self.pending.clear();
-        Ok(())
-    }
+    copy.flush()
 }
 
-/// The offset behind line number `count`; `None` when there are fewer.
-fn end_of_line(file: &File, count: u64) -> std::io::Result<Option<u64>> {
-    let mut reader = BufReader::new(file);
-    let (mut offset, mut line) = (0u64, Vec::new());
-    for _ in 0..count {
-        line.clear();
-        let read = reader.read_until(b'\n', &mut line)?;
-        if line.last() != Some(&b'\n') {
-            return Ok(None);
-        }
-        offset += u64::try_from(read).unwrap_or(u64::MAX);
-    }
-    Ok(Some(offset))
+/// An entry's leaf hash, which any credential can read from an inclusion proof. The checkpoint's root verifies it later.
+async fn hash_at(context: &Context, client: &Client, seq: u64) -> Result<Hash, CliError> {
+    let proof = client.inclusion_proof(seq, seq + 1, context.deadline()).await?;
+    let hash = proof.leaf_hash.as_ref().try_into().map(Hash);
+    hash.map_err(|_| CliError::Failed(format!("the node returned a malformed hash for entry {seq}")))
 }
 
-fn seek_to(mut file: &File, offset: u64) -> std::io::Result<()> {
-    file.set_len(offset)?;
-    std::io::Seek::seek(&mut file, std::io::SeekFrom::Start(offset)).map(drop)
+fn check_root(tally: &Tally, checkpoint: &Checkpoint) -> Result<(), CliError> {
+    let Checkpoint { size, root: signed, .. } = checkpoint;
+    Err(CliError::Failed(match tally.root {
+        Some(root) if root == *signed => return Ok(()),
+        Some(root) => {
+            format!("NOT VALID: the entries give root {root} at size {size}, but the signed root is {signed}")
+        }
+        None => format!("the node returned {} entries, fewer than the checkpoint's {size}; retry", tally.count),
+    }))
 }
 
 fn failed(path: &Path, error: &dyn std::fmt::Display) -> CliError {

@@ -1,0 +1,163 @@
+//! Fetches the entries of an evidence directory: the selected ones, and those that bound or explain them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use assent_evidence::{DecisionLinks, FILES_MAX, Record, Selector, Subject, kind};
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::Time;
+use assent_sdk::{Client, v1};
+
+use crate::context::Context;
+use crate::output::CliError;
+
+/// The entries of a directory.
+pub struct Selection {
+    /// Entries that the page shows with their payloads, by position.
+    pub shown: BTreeMap<u64, Record>,
+    /// The tenant's entries just before and just after the period. Their payloads are not disclosed.
+    pub bounds: Vec<Record>,
+}
+
+/// One tenant's entries on a node.
+pub struct TenantEntries<'a> {
+    pub context: &'a Context,
+    pub client: &'a Client,
+    pub tenant: &'a str,
+}
+
+impl TenantEntries<'_> {
+    /// Resolves `--decision`: a number is an entry's position, and anything else is an event id.
+    pub async fn decision_id(&self, given: &str) -> Result<String, CliError> {
+        let Ok(seq) = given.parse::<u64>() else { return Ok(given.to_owned()) };
+        match self.first(v1::EntriesRequest { from_seq: seq, ..Default::default() }).await? {
+            Some(record) if record.seq == seq && record.kind == kind::DECISION => Ok(record.event_id),
+            _ => Err(CliError::Failed(format!("entry {seq} is not a decision of tenant {}", self.tenant))),
+        }
+    }
+
+    pub async fn select(&self, selector: &Selector, with_policy: bool) -> Result<Selection, CliError> {
+        let is_period = selector.subject == Subject::Period;
+        // Fetched first: once an entry after the period exists, no entry can be added to the period.
+        let after = match selector.until.filter(|_| is_period) {
+            Some(until) => {
+                self.first(v1::EntriesRequest { from_time: until.to_string(), ..Default::default() }).await?
+            }
+            None => None,
+        };
+        let selected = self.selected(selector).await?;
+        let Some(first) = selected.first().or(after.as_ref()) else {
+            return Err(CliError::Failed(format!("no entry of tenant {} matches", self.tenant)));
+        };
+        let before = if is_period && first.tseq > 0 { self.predecessor(first).await? } else { None };
+        let mut erasures = self.erasures(&selected).await?;
+        if is_period && after.is_none() {
+            // An erasure that arrived after the listing would look like a gap in the period.
+            erasures.retain(|erasure| selected.last().is_some_and(|last| erasure.seq <= last.seq));
+        }
+        let policies = self.policies(&selected, with_policy).await?;
+        let shown = selected.into_iter().chain(erasures).chain(policies).map(|record| (record.seq, record)).collect();
+        Ok(Selection { shown, bounds: before.into_iter().chain(after).collect() })
+    }
+
+    /// The entries of a listing that pass a filter.
+    pub async fn list(
+        &self,
+        request: v1::EntriesRequest,
+        mut filter: impl FnMut(&Record) -> bool,
+    ) -> Result<Vec<Record>, CliError> {
+        let request = v1::EntriesRequest { tenant: self.tenant.to_owned(), ..request };
+        let (mut found, mut entries) = (Vec::new(), self.client.entries(request, self.context.deadline()).await?);
+        while let Some(entry) = entries.next().await? {
+            let record = Record::parse(&entry.leaf);
+            let record = record.map_err(|e| CliError::Failed(format!("entry {} is malformed: {e}", entry.seq)))?;
+            if filter(&record) {
+                found.push(record);
+            }
+            check_size(found.len())?;
+        }
+        Ok(found)
+    }
+
+    async fn first(&self, request: v1::EntriesRequest) -> Result<Option<Record>, CliError> {
+        Ok(self.list(v1::EntriesRequest { limit: 1, ..request }, |_| true).await?.pop())
+    }
+
+    async fn selected(&self, selector: &Selector) -> Result<Vec<Record>, CliError> {
+        let text = |time: Option<Time>| time.map(|time| time.to_string()).unwrap_or_default();
+        let (from_time, until_time) = (text(selector.since), text(selector.until));
+        let request = v1::EntriesRequest { from_time, until_time, ..Default::default() };
+        match &selector.subject {
+            Subject::Period => self.list(request, |_| true).await,
+            Subject::Run(id) => self.list(v1::EntriesRequest { run_id: id.clone(), ..request }, |_| true).await,
+            Subject::Decision(id) => self.linked(id, request).await,
+        }
+    }
+
+    async fn linked(&self, id: &str, request: v1::EntriesRequest) -> Result<Vec<Record>, CliError> {
+        let mut links = DecisionLinks::new(id);
+        loop {
+            let known = links.clone();
+            let linked = self.list(request.clone(), |record| links.follow(record)).await?;
+            if !linked.iter().any(|record| record.kind == kind::DECISION && record.event_id == id) {
+                let text =
+                    format!("tenant {} has no decision {id:?}; give its full id or its entry number", self.tenant);
+                return Err(CliError::Failed(text));
+            }
+            if links == known {
+                return Ok(linked);
+            }
+        }
+    }
+
+    /// The tenant's entry before this one, found by bisection over positions.
+    async fn predecessor(&self, record: &Record) -> Result<Option<Record>, CliError> {
+        let (mut low, mut high) = (0, record.seq);
+        while low < high {
+            let from_seq = low.midpoint(high);
+            match self.first(v1::EntriesRequest { from_seq, ..Default::default() }).await? {
+                Some(found) if found.tseq.checked_add(1) == Some(record.tseq) => return Ok(Some(found)),
+                Some(found) if (from_seq..high).contains(&found.seq) => low = found.seq + 1,
+                _ => high = from_seq,
+            }
+        }
+        Ok(None)
+    }
+
+    /// Erasures of the selected entries' payloads, which can be in any run or period.
+    async fn erasures(&self, selected: &[Record]) -> Result<Vec<Record>, CliError> {
+        let payloads: BTreeSet<Hash> = selected.iter().flat_map(|r| &r.payloads).map(|p| p.commitment).collect();
+        self.list(of_kind(kind::ERASED), |r| r.hash("commitment").is_some_and(|hash| payloads.contains(&hash))).await
+    }
+
+    /// The activation behind each selected decision, and optionally the bundles' sources.
+    async fn policies(&self, selected: &[Record], with_source: bool) -> Result<Vec<Record>, CliError> {
+        let decisions = || selected.iter().filter(|record| record.kind == kind::DECISION);
+        let bundles: BTreeSet<Hash> = decisions().filter_map(|record| record.hash("bundle")).collect();
+        let is_used = |record: &Record| record.hash("bundle").is_some_and(|bundle| bundles.contains(&bundle));
+        let activations = self.list(of_kind(kind::ACTIVATED), is_used).await?;
+        let in_force = decisions().filter_map(|decision| {
+            let matches = |a: &Record| ["bundle", "environment"].iter().all(|key| a.text(key) == decision.text(key));
+            activations.iter().rfind(|activation| activation.seq < decision.seq && matches(activation))
+        });
+        let mut policies: Vec<Record> = in_force.cloned().collect();
+        if with_source {
+            policies.extend(self.list(of_kind(kind::OFFERED), is_used).await?);
+        }
+        Ok(policies)
+    }
+}
+
+/// A listing of one entry type.
+pub fn of_kind(kind: &str) -> v1::EntriesRequest {
+    v1::EntriesRequest { r#type: kind.to_owned(), ..Default::default() }
+}
+
+/// Rejects more entries and payloads than a directory can list.
+pub fn check_size(files: usize) -> Result<(), CliError> {
+    if files <= FILES_MAX {
+        return Ok(());
+    }
+    let text =
+        format!("a directory holds at most {FILES_MAX} entries and payloads; narrow it with --since and --until");
+    Err(CliError::Usage(text))
+}

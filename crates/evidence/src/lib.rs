@@ -1,0 +1,60 @@
+//! Evidence directories: checks the proofs in one and renders its page. The format is in `docs/formats/evidence.md`.
+//!
+//! `assent evidence` and `assent-verify evidence` both call [`Proven::verify`] and then [`render`]. The first writes the page; the second
+//! compares it with the page that it was given.
+//!
+//! Architecture Invariant: this crate is pure, and a released page format never changes, or existing directories would stop verifying. That
+//! covers `v1` and the rules in `scope` and `links` that it relies on. Different wording, or another kind of page, is a new [`PageFormat`].
+
+mod error;
+mod links;
+mod proven;
+mod record;
+mod scope;
+mod statement;
+mod v1;
+
+use std::collections::BTreeMap;
+
+pub use error::EvidenceError;
+pub use links::DecisionLinks;
+pub use proven::{Proven, cosignature_claim, file_bytes_max, salts_file};
+pub use record::{Record, kind};
+pub use scope::{Completeness, Selector, Subject};
+pub use statement::{PageFormat, REASON_BYTES_MAX, Statement};
+pub use v1::hidden::is_hidden;
+
+/// File name of the page.
+pub const PAGE: &str = "index.html";
+/// Start of the element that names a page's format. Pages from before formats were versioned do not contain it.
+pub const FORMAT_ELEMENT: &str = "<meta name=\"generator\"";
+/// Maximum number of entries and payloads in a directory. The signed list has to fit in one note.
+pub const FILES_MAX: usize = 7_000;
+
+/// File contents by path relative to the directory.
+pub type Files = BTreeMap<String, Vec<u8>>;
+
+/// A rendered page and the totals that it states.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Page {
+    /// The content of [`PAGE`].
+    pub html: String,
+    /// Number of entries in the page's timeline.
+    pub entries: usize,
+    /// Number of payloads that the entries commit to and that the directory omits without proof of erasure.
+    pub withheld: usize,
+    /// Number of omitted payloads whose erasure is proven.
+    pub erased: usize,
+    /// Whether the entries are proven to be all that match the selector.
+    pub completeness: Completeness,
+}
+
+/// Renders the page, after checking that the statement matches the proven entries.
+pub fn render(proven: &Proven, statement: &Statement) -> Result<Page, EvidenceError> {
+    if !statement.attestations.keys().eq(&proven.attestations) {
+        return Err(EvidenceError::Statement("the stated attestations are not those in the directory"));
+    }
+    match statement.format {
+        PageFormat::EvidenceV1 => v1::render(proven, statement),
+    }
+}

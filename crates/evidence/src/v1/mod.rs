@@ -1,0 +1,123 @@
+//! Page format `evidence/1`. Frozen: any change to the output invalidates existing directories. `testdata/evidence` pins it.
+//!
+//! The page runs no script and loads nothing. Its text comes from this module, proven entries and payloads, and the marked statement.
+
+mod closing;
+mod events;
+pub mod hidden;
+mod html;
+mod json;
+mod payloads;
+mod reasons;
+mod style;
+mod summary;
+
+use std::collections::BTreeSet;
+
+use assent_ledger::evidence::PAYLOADS;
+use assent_ledger::hash::Hash;
+
+use self::html::{Facts, block, escape, time, value};
+use self::payloads::{Payloads, Presence};
+use crate::error::EvidenceError;
+use crate::proven::Proven;
+use crate::record::{Record, kind};
+use crate::scope::{Scope, Selector, Subject};
+use crate::statement::Statement;
+use crate::{FORMAT_ELEMENT, Page};
+
+pub fn render(proven: &Proven, statement: &Statement) -> Result<Page, EvidenceError> {
+    let selector = &statement.selector;
+    let scope = Scope::new(selector, &proven.records)?;
+    let shown = scope.timeline.iter().chain(&scope.policies);
+    let commitments: BTreeSet<Hash> = shown.flat_map(|record| &record.payloads).map(|p| p.commitment).collect();
+    if let Some(other) = proven.payloads.keys().find(|commitment| !commitments.contains(commitment)) {
+        return Err(EvidenceError::file(&format!("{PAYLOADS}/{other}"), "its entry is outside the stated period"));
+    }
+    let payloads = Payloads::new(&proven.payloads, &scope.timeline);
+    let presences = || commitments.iter().map(|commitment| payloads.presence(commitment));
+    let mut page = Page {
+        html: head(proven, statement),
+        entries: scope.timeline.len(),
+        withheld: presences().filter(|presence| *presence == Presence::Withheld).count(),
+        erased: presences().filter(|presence| matches!(presence, Presence::Erased(_))).count(),
+        completeness: scope.completeness,
+    };
+    page.html.push_str(&summary::html(selector, &scope, &page));
+    page.html.push_str("<h2>What happened</h2>\n");
+    if scope.timeline.is_empty() {
+        page.html.push_str("<p>The ledger recorded nothing for this tenant in this period.</p>\n");
+    }
+    page.html.extend(scope.timeline.iter().map(|record| entry(record, selector, &payloads)));
+    page.html.push_str(&policies(&scope, &payloads));
+    page.html.push_str(&closing::html(statement, &proven.checkpoint));
+    Ok(page)
+}
+
+fn head(proven: &Proven, statement: &Statement) -> String {
+    let Selector { tenant, subject, .. } = &statement.selector;
+    let (noun, id) = match subject {
+        Subject::Period => ("tenant", tenant),
+        Subject::Run(id) => ("run", id),
+        Subject::Decision(id) => ("decision", id),
+    };
+    format!(
+        "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n{FORMAT_ELEMENT} content=\"assent {}\">\n\
+         <meta name=\"viewport\" content=\"width=device-width\">\n\
+         <meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n\
+         <title>Evidence for {noun} {}</title>\n<style>{}</style>\n<h1>Evidence for {noun} {}</h1>\n\
+         <p class=\"lead\">An extract from the ledger {} for tenant {}. It shows what AI agents asked to do, what was decided, and what \
+         was reported afterwards. Anyone can edit a web page, so <a href=\"#verify\">verify this one</a> before you rely on it.</p>\n",
+        statement.format.name(),
+        escape(id),
+        style::STYLE,
+        value(id),
+        value(proven.checkpoint.origin.as_str()),
+        value(tenant),
+    )
+}
+
+fn entry(record: &Record, selector: &Selector, payloads: &Payloads<'_>) -> String {
+    let mut facts = Facts::default();
+    let (class, sentence) = events::describe(record, &mut facts);
+    let run = record.run.as_ref().filter(|run| !matches!(&selector.subject, Subject::Run(id) if id == *run));
+    let leaf = String::from_utf8_lossy(&record.leaf);
+    format!(
+        "<article class=\"{class}\" id=\"entry-{seq}\">\n<header>\n<p class=\"when\">Entry {seq} &middot; {}{}</p>\n<h3>{sentence}</h3>\n\
+         {}</header>\n{}<details><summary>The entry as recorded</summary>\n{}</details>\n</article>\n",
+        time(record.time),
+        run.map(|run| format!(" &middot; run {}", value(run))).unwrap_or_default(),
+        facts.html(),
+        payloads.html(record),
+        block(&json::indented(&leaf).unwrap_or_else(|| escape(&leaf))),
+        seq = record.seq,
+    )
+}
+
+/// The bundles that made the timeline's decisions.
+fn policies(scope: &Scope<'_>, payloads: &Payloads<'_>) -> String {
+    let decisions = scope.timeline.iter().filter(|record| record.kind == kind::DECISION);
+    let mut seen = BTreeSet::new();
+    let mut out = String::new();
+    for bundle in decisions.filter_map(|record| record.hash("bundle")).filter(|bundle| seen.insert(*bundle)) {
+        let (mut facts, mut source, fingerprint) = (Facts::default(), String::new(), bundle.to_string());
+        facts.add("Fingerprint", value(&fingerprint));
+        for record in scope.policies.iter().filter(|record| record.hash("bundle") == Some(bundle)) {
+            let by = record.actor.as_ref().map(|actor| format!(" by {}", value(actor))).unwrap_or_default();
+            let event = format!("{}{by} (entry {})", time(record.time), record.seq);
+            if record.kind == kind::ACTIVATED {
+                facts.add("Activated", format!("{event} in environment {}", value(record.text("environment"))));
+            } else {
+                facts.add("Submitted", event);
+                source.push_str(&payloads.html(record));
+            }
+        }
+        facts.add("Text of the policy", if source.is_empty() { "Not included" } else { "" });
+        out.push_str(&format!(
+            "<article id=\"policy-{bundle}\">\n<header>\n<h3>Policy version {}</h3>\n{}</header>\n{source}</article>\n",
+            value(events::short_version(&fingerprint)),
+            facts.html()
+        ));
+    }
+    if out.is_empty() { out } else { format!("<h2>Policy versions that decided</h2>\n{out}") }
+}
