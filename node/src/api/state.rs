@@ -46,12 +46,14 @@ impl StateService {
         key: fn(TenantId, String) -> StateKey,
         item: impl Fn(&ListRequest, String, Record) -> Option<T> + Copy + Send + 'static,
     ) -> Result<(Vec<T>, String), Status> {
+        let (scan, request) = self.scan(request).await?;
+        list(&scan, request, key, item).await.map_err(|e| self.api.failed(e))
+    }
+
+    /// Authenticates the caller and starts a read.
+    async fn scan(&self, request: Request<ListRequest>) -> Result<(Scan, ListRequest), Status> {
         let (metadata, _, request) = request.into_parts();
-        let listed = match Scan::current(&self.api, &metadata).await {
-            Ok(scan) => list(&scan, request, key, item).await,
-            Err(error) => Err(error),
-        };
-        listed.map_err(|e| self.api.failed(e))
+        Ok((Scan::current(&self.api, &metadata).await.map_err(|e| self.api.failed(e))?, request))
     }
 }
 
@@ -148,6 +150,39 @@ async fn intents(scan: &Scan, request: ListRequest) -> Result<v1::IntentsRespons
     Ok(v1::IntentsResponse { intents, next_after })
 }
 
+async fn tenants(scan: &Scan, request: ListRequest) -> Result<v1::TenantsResponse, ApiError> {
+    let is_all = request.tenant.is_empty() && sees_all_tenants(&scan.caller);
+    let only = tenant_of(&request.tenant, &scan.caller)?;
+    let step = move |api: &Api, page: &mut Page<v1::TenantInfo>| {
+        let tenants = match is_all {
+            true => api.node.store().tenants(&page.after, page.rows_wanted()).map_err(errors::storage)?,
+            false => Vec::from_iter((only.as_str() > page.after.as_str()).then(|| only.clone())),
+        };
+        let view = api.node.store().view();
+        let rows = tenants.into_iter().map(|tenant| (tenant.to_string(), tenant)).collect();
+        page.add(rows, |request, _, tenant| write::tenant(request, view.as_ref(), tenant));
+        Ok(())
+    };
+    let (tenants, next_after) = Page::fill(scan, request, step).await?;
+    Ok(v1::TenantsResponse { tenants, next_after })
+}
+
+async fn credentials(scan: &Scan, request: ListRequest) -> Result<v1::CredentialsResponse, ApiError> {
+    if !matches!(scan.caller.role, Role::Operator | Role::TenantAdmin | Role::Auditor) {
+        return Err(ApiError::forbidden("only operators, tenant admins and auditors may list credentials"));
+    }
+    let tenant = tenant_of(&request.tenant, &scan.caller)?;
+    let step = move |api: &Api, page: &mut Page<v1::CredentialInfo>| {
+        let key = |name| StateKey::CredentialName(tenant.clone(), name);
+        let rows = api.node.store().records(key, &page.after, page.rows_wanted()).map_err(errors::storage)?;
+        let view = api.node.store().view();
+        page.add(rows, |request, _, record| write::credential(request, view.as_ref(), record));
+        Ok(())
+    };
+    let (credentials, next_after) = Page::fill(scan, request, step).await?;
+    Ok(v1::CredentialsResponse { credentials, next_after })
+}
+
 async fn approvals(scan: &Scan, request: ListRequest) -> Result<v1::ApprovalsResponse, ApiError> {
     let (tenant, role) = (tenant_of(&request.tenant, &scan.caller)?, scan.caller.role);
     let (approvals, next_after) = list(scan, request, StateKey::Approval, write::approval).await?;
@@ -207,13 +242,17 @@ fn limit_of(request: &ListRequest) -> Result<u32, ApiError> {
     }
 }
 
+fn sees_all_tenants(caller: &Caller) -> bool {
+    caller.tenant.is_system() && matches!(caller.role, Role::Auditor | Role::Operator)
+}
+
 /// Whose state a caller may list.
 fn tenant_of(asked: &str, caller: &Caller) -> Result<TenantId, ApiError> {
     if asked.is_empty() || asked == caller.tenant.as_str() {
         return Ok(caller.tenant.clone());
     }
     let tenant = field::tenant("tenant", asked)?;
-    if caller.tenant.is_system() && matches!(caller.role, Role::Auditor | Role::Operator) {
+    if sees_all_tenants(caller) {
         return Ok(tenant);
     }
     Err(ApiError::forbidden(format!("the state of tenant {tenant} is for its own callers; leave the tenant out")))
@@ -235,12 +274,8 @@ impl State for StateService {
     }
 
     async fn approvals(&self, request: Request<ListRequest>) -> Result<Response<v1::ApprovalsResponse>, Status> {
-        let (metadata, _, request) = request.into_parts();
-        let listed = match Scan::current(&self.api, &metadata).await {
-            Ok(scan) => approvals(&scan, request).await,
-            Err(error) => Err(error),
-        };
-        listed.map(Response::new).map_err(|e| self.api.failed(e))
+        let (scan, request) = self.scan(request).await?;
+        approvals(&scan, request).await.map(Response::new).map_err(|e| self.api.failed(e))
     }
 
     async fn leases(&self, request: Request<ListRequest>) -> Result<Response<v1::LeasesResponse>, Status> {
@@ -249,12 +284,18 @@ impl State for StateService {
     }
 
     async fn intents(&self, request: Request<ListRequest>) -> Result<Response<v1::IntentsResponse>, Status> {
-        let (metadata, _, request) = request.into_parts();
-        let listed = match Scan::current(&self.api, &metadata).await {
-            Ok(scan) => intents(&scan, request).await,
-            Err(error) => Err(error),
-        };
-        listed.map(Response::new).map_err(|e| self.api.failed(e))
+        let (scan, request) = self.scan(request).await?;
+        intents(&scan, request).await.map(Response::new).map_err(|e| self.api.failed(e))
+    }
+
+    async fn tenants(&self, request: Request<ListRequest>) -> Result<Response<v1::TenantsResponse>, Status> {
+        let (scan, request) = self.scan(request).await?;
+        tenants(&scan, request).await.map(Response::new).map_err(|e| self.api.failed(e))
+    }
+
+    async fn credentials(&self, request: Request<ListRequest>) -> Result<Response<v1::CredentialsResponse>, Status> {
+        let (scan, request) = self.scan(request).await?;
+        credentials(&scan, request).await.map(Response::new).map_err(|e| self.api.failed(e))
     }
 
     async fn principals(&self, request: Request<ListRequest>) -> Result<Response<v1::PrincipalsResponse>, Status> {

@@ -146,6 +146,18 @@ impl Store {
         fresh.take(limit).collect()
     }
 
+    /// The names of the tenants after `after`, in order; at most `limit`.
+    pub fn tenants(&self, after: &str, limit: usize) -> Result<Vec<TenantId>> {
+        let view = self.view();
+        let prefix = [StateKey::Tenant(TenantId::system()).number()];
+        let rows = view.db.scan(Column::State, &[&prefix, after.as_bytes()].concat(), &prefix)?;
+        let name = |row: std::result::Result<super::db::Row, DbError>| match StateKey::decode(&row?.0) {
+            Ok(StateKey::Tenant(tenant)) => Ok(tenant),
+            _ => Err(StoreError::Malformed("state key")),
+        };
+        rows.map(name).filter(|row| !matches!(row, Ok(tenant) if tenant.as_str() == after)).take(limit).collect()
+    }
+
     /// Decisions that wait to be redeemed or completed, from `from` on, of all tenants; at most `limit`.
     pub fn outstanding(&self, from: Seq, limit: usize) -> Result<Vec<(Seq, OutstandingRecord)>> {
         let view = self.view();

@@ -10650,6 +10650,52 @@ pub struct SignalValue {
     #[prost(string, tag = "3")]
     pub expires: ::prost::alloc::string::String,
 }
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TenantsResponse {
+    #[prost(message, repeated, tag = "1")]
+    pub tenants: ::prost::alloc::vec::Vec<TenantInfo>,
+    #[prost(string, tag = "2")]
+    pub next_after: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TenantInfo {
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(bool, tag = "2")]
+    pub disabled: bool,
+    #[prost(string, tag = "3")]
+    pub created: ::prost::alloc::string::String,
+    /// Policy is recorded but not enforced.
+    #[prost(bool, tag = "4")]
+    pub observe: bool,
+    /// Subjects that a tenant-wide credential asserts are denied.
+    #[prost(bool, tag = "5")]
+    pub require_attested: bool,
+    /// Agents act only in runs that were opened explicitly.
+    #[prost(bool, tag = "6")]
+    pub opened_runs: bool,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CredentialsResponse {
+    #[prost(message, repeated, tag = "1")]
+    pub credentials: ::prost::alloc::vec::Vec<CredentialInfo>,
+    #[prost(string, tag = "2")]
+    pub next_after: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CredentialInfo {
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub role: ::prost::alloc::string::String,
+    /// Empty for a tenant-wide credential.
+    #[prost(string, tag = "4")]
+    pub subject: ::prost::alloc::string::String,
+    #[prost(bool, tag = "5")]
+    pub revoked: bool,
+}
 /// Generated client implementations.
 pub mod state_client {
     #![allow(
@@ -10923,6 +10969,53 @@ pub mod state_client {
             req.extensions_mut().insert(GrpcMethod::new("assent.v1.State", "Signals"));
             self.inner.unary(req, path, codec).await
         }
+        /// Tenants and their settings. Operators and auditors of the ledger see all of them, other callers only their own.
+        pub async fn tenants(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::TenantsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.State/Tenants");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.State", "Tenants"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// A tenant's credentials, without tokens or their hashes. Their status is `active` or `revoked`. For operators, tenant admins and auditors.
+        pub async fn credentials(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CredentialsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.State/Credentials",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.State", "Credentials"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -10990,6 +11083,19 @@ pub mod state_server {
             &self,
             request: tonic::Request<super::ListRequest>,
         ) -> std::result::Result<tonic::Response<super::SignalsResponse>, tonic::Status>;
+        /// Tenants and their settings. Operators and auditors of the ledger see all of them, other callers only their own.
+        async fn tenants(
+            &self,
+            request: tonic::Request<super::ListRequest>,
+        ) -> std::result::Result<tonic::Response<super::TenantsResponse>, tonic::Status>;
+        /// A tenant's credentials, without tokens or their hashes. Their status is `active` or `revoked`. For operators, tenant admins and auditors.
+        async fn credentials(
+            &self,
+            request: tonic::Request<super::ListRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CredentialsResponse>,
+            tonic::Status,
+        >;
     }
     /// Lists of what holds now, in the order of names, in pages. A tenant's callers see their own; auditors and operators of the ledger any.
     #[derive(Debug)]
@@ -11397,6 +11503,92 @@ pub mod state_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = SignalsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.State/Tenants" => {
+                    #[allow(non_camel_case_types)]
+                    struct TenantsSvc<T: State>(pub Arc<T>);
+                    impl<T: State> tonic::server::UnaryService<super::ListRequest>
+                    for TenantsSvc<T> {
+                        type Response = super::TenantsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as State>::tenants(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = TenantsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.State/Credentials" => {
+                    #[allow(non_camel_case_types)]
+                    struct CredentialsSvc<T: State>(pub Arc<T>);
+                    impl<T: State> tonic::server::UnaryService<super::ListRequest>
+                    for CredentialsSvc<T> {
+                        type Response = super::CredentialsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as State>::credentials(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CredentialsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -1606,6 +1606,37 @@ Field { name: "signal", number: 1, kind: Kind::String, label: Label::Single, cho
 Field { name: "number", number: 2, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
 Field { name: "expires", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "From when on it says nothing any more." },
 ] };
+/// `TenantsResponse`.
+pub static TENANTS_RESPONSE: Message = Message {
+name: "TenantsResponse", doc: "", fields: &[
+Field { name: "tenants", number: 1, kind: Kind::Message(&TENANT_INFO), label: Label::Repeated, choice: None, doc: "" },
+Field { name: "next_after", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+] };
+/// `TenantInfo`.
+pub static TENANT_INFO: Message = Message {
+name: "TenantInfo", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "disabled", number: 2, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
+Field { name: "created", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "observe", number: 4, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Policy is recorded but not enforced." },
+Field { name: "require_attested", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Subjects that a tenant-wide credential asserts are denied." },
+Field { name: "opened_runs", number: 6, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Agents act only in runs that were opened explicitly." },
+] };
+/// `CredentialsResponse`.
+pub static CREDENTIALS_RESPONSE: Message = Message {
+name: "CredentialsResponse", doc: "", fields: &[
+Field { name: "credentials", number: 1, kind: Kind::Message(&CREDENTIAL_INFO), label: Label::Repeated, choice: None, doc: "" },
+Field { name: "next_after", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+] };
+/// `CredentialInfo`.
+pub static CREDENTIAL_INFO: Message = Message {
+name: "CredentialInfo", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "name", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "role", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty for a tenant-wide credential." },
+Field { name: "revoked", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
+] };
 /// `State.Runs`.
 pub static STATE_RUNS: Method = Method {
 service: "State", name: "Runs", path: "/assent.v1.State/Runs", doc: "Runs with their modes, counters and taint.",
@@ -1638,8 +1669,16 @@ input: &LIST_REQUEST, output: &KILL_SWITCHES_RESPONSE, streams_in: false, stream
 pub static STATE_SIGNALS: Method = Method {
 service: "State", name: "Signals", path: "/assent.v1.State/Signals", doc: "Signals that were reported and still hold.",
 input: &LIST_REQUEST, output: &SIGNALS_RESPONSE, streams_in: false, streams_out: false };
+/// `State.Tenants`.
+pub static STATE_TENANTS: Method = Method {
+service: "State", name: "Tenants", path: "/assent.v1.State/Tenants", doc: "Tenants and their settings. Operators and auditors of the ledger see all of them, other callers only their own.",
+input: &LIST_REQUEST, output: &TENANTS_RESPONSE, streams_in: false, streams_out: false };
+/// `State.Credentials`.
+pub static STATE_CREDENTIALS: Method = Method {
+service: "State", name: "Credentials", path: "/assent.v1.State/Credentials", doc: "A tenant's credentials, without tokens or their hashes. Their status is `active` or `revoked`. For operators, tenant admins and auditors.",
+input: &LIST_REQUEST, output: &CREDENTIALS_RESPONSE, streams_in: false, streams_out: false };
 /// `State`.
 pub static STATE: Service = Service {
-name: "State", doc: "Lists of what holds now, in the order of names, in pages. A tenant's callers see their own; auditors and operators of the ledger any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS] };
+name: "State", doc: "Lists of what holds now, in the order of names, in pages. A tenant's callers see their own; auditors and operators of the ledger any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS, &STATE_TENANTS, &STATE_CREDENTIALS] };
 /// Every service.
 pub static SERVICES: &[&Service] = &[&ADMIN, &APPROVALS, &ARCHIVE, &CAPABILITIES, &CLUSTER, &CONTROL, &LEDGER, &EXECUTION, &MEMORY, &MESSAGES, &PEER, &RUNS, &SIGNALS, &STATE];

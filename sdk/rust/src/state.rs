@@ -47,6 +47,10 @@ lists! {
     kill_switches: kill_switches -> KillSwitchesResponse;
     /// Signals that were reported and still hold.
     signals: signals -> SignalsResponse;
+    /// Tenants and their settings.
+    tenants: tenants -> TenantsResponse;
+    /// A tenant's credentials, without tokens or their hashes.
+    credentials: credentials -> CredentialsResponse;
 }
 
 impl Client {

@@ -408,6 +408,8 @@ impl<'a> Play<'a> {
             ("State.Principals", "principals"),
             ("State.KillSwitches", "switches"),
             ("State.Signals", "signals"),
+            ("State.Tenants", "tenants"),
+            ("State.Credentials", "credentials"),
         ] {
             let all = self.ok(name, "auditor", json!({"limit": 1000})).await;
             let count = all[list].as_array().unwrap().len();

@@ -104,11 +104,6 @@ impl Context {
         self.is_local().then(LocalNode::existing).flatten()
     }
 
-    /// The nodes to start from.
-    pub fn endpoints(&self) -> Result<Vec<String>, CliError> {
-        Ok(self.settings()?.endpoints)
-    }
-
     /// The request id of a command: an earlier attempt's, or empty for the client to draw a fresh one.
     pub fn request_id(&self) -> String {
         self.global.request_id.clone().unwrap_or_default()

@@ -1,9 +1,9 @@
 //! Records of the state on the wire; `None` for those that a list's filters leave out.
 
-use assent_kernel::command::{KillTarget, SignalScope};
-use assent_kernel::state::Record;
+use assent_kernel::command::{KillTarget, SignalScope, TenantSettings};
 use assent_kernel::state::keys::OutstandingRecord;
-use assent_ledger::ids::{Seq, Time};
+use assent_kernel::state::{Record, StateKey, StateRead};
+use assent_ledger::ids::{Seq, TenantId, Time};
 use assent_proto::v1;
 use assent_proto::v1::ListRequest;
 
@@ -114,6 +114,40 @@ pub fn intent(request: &ListRequest, seq: Seq, record: OutstandingRecord, is_voi
 pub fn principal(_: &ListRequest, subject: String, record: Record) -> Option<v1::PrincipalInfo> {
     let Record::Principal(principal) = record else { return None };
     Some(v1::PrincipalInfo { subject, owner: principal.owner.unwrap_or_default(), disabled: principal.disabled })
+}
+
+/// A tenant with its settings.
+pub fn tenant(request: &ListRequest, state: &impl StateRead, tenant: TenantId) -> Option<v1::TenantInfo> {
+    let record = state.get(&StateKey::Tenant(tenant.clone()))?;
+    let Record::Tenant(record) = &*record else { return None };
+    let settings = match state.get(&StateKey::TenantSettings(tenant.clone())).as_deref() {
+        Some(Record::TenantSettings(record)) => record.settings,
+        _ => TenantSettings::default(),
+    };
+    wanted(&request.status, if record.disabled { "disabled" } else { "enabled" }).then(|| v1::TenantInfo {
+        tenant: tenant.to_string(),
+        disabled: record.disabled,
+        created: record.created.to_string(),
+        observe: settings.observe,
+        require_attested: settings.require_attested,
+        opened_runs: settings.opened_runs,
+    })
+}
+
+/// The credential that a name refers to. The token's hash never leaves the node.
+pub fn credential(request: &ListRequest, state: &impl StateRead, record: Record) -> Option<v1::CredentialInfo> {
+    let Record::CredentialName(name) = record else { return None };
+    let record = state.get(&StateKey::Credential(name.token_hash))?;
+    let Record::Credential(credential) = &*record else { return None };
+    let subject = credential.subject.clone().unwrap_or_default();
+    let status = if credential.revoked { "revoked" } else { "active" };
+    (wanted(&request.subject, &subject) && wanted(&request.status, status)).then(|| v1::CredentialInfo {
+        tenant: credential.tenant.to_string(),
+        name: credential.name.clone(),
+        role: credential.role.to_string(),
+        subject,
+        revoked: credential.revoked,
+    })
 }
 
 /// A kill switch.

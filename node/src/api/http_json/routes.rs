@@ -116,6 +116,8 @@ pub static ROUTES: &[Route] = &[
     get("/v1/leases", &describe::STATE_LEASES),
     get("/v1/intents", &describe::STATE_INTENTS),
     get("/v1/principals", &describe::STATE_PRINCIPALS),
+    get("/v1/tenants", &describe::STATE_TENANTS),
+    get("/v1/credentials", &describe::STATE_CREDENTIALS),
     get("/v1/kill-switches", &describe::STATE_KILL_SWITCHES),
     get("/v1/signals", &describe::STATE_SIGNALS),
     post("/v1/signals", &describe::SIGNALS_REPORT),
