@@ -54,8 +54,11 @@ pub async fn handle(
         let _slot = slot;
         gateway.enforcer.call(&scope, request, token.as_deref(), &gateway.capacity.aborted).await
     }));
-    let crashed =
-        || Answer::Failed(Failure::unknown("The gateway failed; the ledger lists what is open. Tell the user."));
+    let crashed = || {
+        Answer::Failed(Failure::unknown(
+            "The gateway had an internal error; the ledger lists the open intents. Tell the user.",
+        ))
+    };
     let answer = running.await.unwrap_or_else(|_| crashed());
     if !matches!(answer, Answer::Done(_) | Answer::Rejected(Rejection::Denied(_) | Rejection::Waits { .. })) {
         call::describe(|span| span.fail(answer.status().1));

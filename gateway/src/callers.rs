@@ -36,7 +36,7 @@ impl Callers {
             .map(|caller| Ok((caller.subject.clone(), secrets.open(config.path(&caller.token_file))?)));
         let holders = TokenHolders { holders: holders.collect::<Result<_, GatewayError>>()?, index: Mutex::default() };
         if holders.read_index().values().any(Option::is_none) {
-            return Err(GatewayError("two of them have the same token".to_owned()));
+            return Err(GatewayError("two callers have the same token".to_owned()));
         }
         Ok(Callers::Many(holders))
     }

@@ -131,8 +131,8 @@ impl Enforcer {
 
     async fn permit_by_token(&self, scope: &Scope, request: &CallRequest, token: &str) -> Result<Permit, Rejection> {
         if !request.idempotency_key.is_empty() {
-            let advice = "give the key when you ask for the token, since the ledger checks it in the decision";
-            return Err(Rejection::refused(&format!("idempotency_key has no effect beside token; {advice}")));
+            let advice = "send the key when you request the token, because the ledger checks it in the decision";
+            return Err(Rejection::refused(&format!("idempotency_key has no effect with a token; {advice}")));
         }
         let denied = |cause: &dyn core::fmt::Display| Rejection::Denied(format!("This call did not run: {cause}."));
         let token = match self.keys.verify(&self.client(), token, &self.name).await {
@@ -181,7 +181,7 @@ impl Enforcer {
             match self.guard.complete(permit, Outcome { status, output: self.secrets.scrub(&text), labels }).await {
                 Ok(shown) => shown,
                 Err(error) => {
-                    tracing::warn!(tool = permit.tool, cause = error.0, "an outcome is not on the record");
+                    tracing::warn!(tool = permit.tool, cause = error.0, "could not record an outcome");
                     return Answer::Unrecorded(error.to_string());
                 }
             };

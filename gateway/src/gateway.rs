@@ -89,9 +89,9 @@ impl Gateway {
             if let Ok(permit) = permit
                 && let Err(error) = guard.release(&permit).await
             {
-                tracing::warn!(cause = error.0, "an intent stays open");
+                tracing::warn!(cause = error.0, "an intent remains open");
             }
         }));
-        decided.await.unwrap_or_else(|_| Err(Rejection::Undecided("The gateway failed.".to_owned())))
+        decided.await.unwrap_or_else(|_| Err(Rejection::Undecided("The gateway had an internal error.".to_owned())))
     }
 }

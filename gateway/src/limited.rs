@@ -9,19 +9,19 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use crate::error::GatewayError;
 
-/// What a program may use, and the program.
+/// A program and its resource limits.
 #[derive(Debug, Args)]
 pub struct Limits {
-    /// Seconds of the processor
+    /// CPU time in seconds
     #[arg(long)]
     pub cpu: u64,
-    /// Bytes of memory
+    /// Memory in bytes
     #[arg(long)]
     pub memory: u64,
-    /// Bytes of each file that it writes
+    /// Size of each written file in bytes
     #[arg(long)]
     pub file: u64,
-    /// Precedes an error of the launch, to tell it from the program's output
+    /// Prefix of launch errors, which distinguishes them from the program's output
     #[arg(long, default_value = "")]
     pub marker: String,
     /// The program and its arguments
@@ -46,7 +46,7 @@ impl Limits {
             }
         }
         let Some((program, arguments)) = self.command.split_first() else {
-            return GatewayError("no program".to_owned());
+            return GatewayError("no program specified".to_owned());
         };
         let error = Command::new(program).args(arguments).exec();
         GatewayError(format!("cannot start {}: {error}", program.display()))

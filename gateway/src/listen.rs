@@ -49,7 +49,7 @@ pub struct Listener {
 /// Binds an address.
 pub async fn bind(address: &str) -> Result<TcpListener, GatewayError> {
     let bound =
-        TcpListener::bind(address).await.map_err(|e| GatewayError(format!("cannot listen at {address}: {e}")))?;
+        TcpListener::bind(address).await.map_err(|e| GatewayError(format!("cannot listen on {address}: {e}")))?;
     let local = bound.local_addr().map_or_else(|_| address.to_owned(), |local| local.to_string());
     tracing::info!(address = local, "listening");
     Ok(bound)
@@ -63,7 +63,7 @@ impl Listener {
         loop {
             if slots.available_permits() == 0 {
                 tracing::warn!(
-                    "all {most} connections are in use, and the next one waits; raise the limit of open files"
+                    "all {most} connections are in use, so new ones must wait; raise the limit on open files"
                 );
             }
             let next = async { (slots.clone().acquire_owned().await, socket.accept().await) };

@@ -10,10 +10,10 @@ use crate::secrets::Secrets;
 /// The format of log lines.
 #[derive(Debug, Clone, Copy, Default, ValueEnum)]
 pub enum LogFormat {
-    /// For people
+    /// Human-readable text
     #[default]
     Text,
-    /// One object a line, for programs that collect logs
+    /// One JSON object per line, for log collectors
     Json,
 }
 

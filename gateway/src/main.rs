@@ -44,7 +44,7 @@ use error::GatewayError;
 use log::LogFormat;
 use secrets::Secrets;
 
-/// Runs tools for agents, when the ledger allows it.
+/// Holds the credentials of tools and runs only the calls that the ledger authorizes.
 #[derive(Debug, Parser)]
 #[command(name = "assent-gateway", version)]
 struct Arguments {
@@ -54,25 +54,25 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Runs the gateway until SIGTERM or SIGINT
+    /// Run the gateway until SIGTERM or SIGINT
     Run {
-        /// The configuration
+        /// The configuration file
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// How lines of the log are written to standard error
+        /// Format of the log on standard error
         #[arg(long, value_enum, default_value_t)]
         log_format: LogFormat,
     },
-    /// Opens everything that a configuration names, and lists its tools
+    /// Validate a configuration, open every resource that it refers to, and list its tools
     Check {
-        /// The configuration
+        /// The configuration file
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
         /// Do not connect to the ledger or to PostgreSQL
         #[arg(long)]
         offline: bool,
     },
-    /// Runs a program within limits; the gateway starts its tools with it
+    /// Run a program with resource limits; the gateway starts shell tools this way
     #[command(hide = true)]
     Limited(limited::Limits),
 }

@@ -44,7 +44,7 @@ pub fn subject(callers: &Callers, headers: &HeaderMap) -> Result<String, BadRequ
         return Err(BadRequest(StatusCode::FORBIDDEN, "requests from web pages are not accepted".to_owned()));
     }
     let subject = callers.of(headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok()));
-    let message = "send `authorization: Bearer TOKEN` with a token that the gateway's configuration names";
+    let message = "send `authorization: Bearer TOKEN` with a token from the gateway's configuration";
     subject.map(str::to_owned).ok_or_else(|| BadRequest(StatusCode::UNAUTHORIZED, message.to_owned()))
 }
 

@@ -33,7 +33,7 @@ pub fn router(gateway: Arc<Gateway>) -> Router {
             refused(StatusCode::NOT_FOUND, "no such route; the routes are /v1/call, /v1/data/PATH and /mcp/SERVER")
         })
         .method_not_allowed_fallback(|| async {
-            refused(StatusCode::METHOD_NOT_ALLOWED, "this route does not take this method")
+            refused(StatusCode::METHOD_NOT_ALLOWED, "this route does not support this method")
         })
         .with_state(gateway)
 }

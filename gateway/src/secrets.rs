@@ -83,7 +83,8 @@ impl Secrets {
     pub fn open(&self, path: PathBuf) -> Result<Secret, GatewayError> {
         let name = path.file_name().unwrap_or_default().len();
         if !path.exists() && (name > FILE_NAME_BYTES_MAX || path.to_string_lossy().contains([':', '=', ' '])) {
-            let advice = "this setting takes the path of a file with the secret, and there is no such file";
+            let advice =
+                "this setting must be the path of a file that contains the secret, but the file does not exist";
             return Err(GatewayError(format!("{advice}; its value is not shown, in case it is the secret itself")));
         }
         lock(&self.0).files.insert(path.clone(), None);

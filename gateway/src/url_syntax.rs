@@ -63,7 +63,7 @@ pub fn check_path(path: &str, is_lenient: bool) -> Result<(), String> {
     {
         "does not start with a slash, or has a backslash, a space, a # or a control character"
     } else if encode_stray_percent(path) != path {
-        "has a % that starts no escape"
+        "has a % that does not start an escape"
     } else if has_dot_segment(path) {
         "has a . or .. segment"
     } else if decode(path, is_unreserved) != upper {
@@ -89,7 +89,7 @@ pub fn parse(text: &str) -> Result<Url, String> {
     let form = "the URL must begin with http:// or https://";
     let url = Url::parse(text).map_err(|error| format!("{form} and name a host: {error}"))?;
     if !["http", "https"].contains(&url.scheme()) || !url.username().is_empty() || url.password().is_some() {
-        return Err(format!("{form} and name no user"));
+        return Err(format!("{form} and contain no user name"));
     }
     Ok(url)
 }

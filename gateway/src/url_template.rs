@@ -42,7 +42,7 @@ impl UrlTemplate {
     pub fn parse(text: &str) -> Result<UrlTemplate, String> {
         let template = Template::parse(text, |name| !name.is_empty());
         if !text.contains("{{") && text.matches('{').count() != template.names().count() {
-            return Err("it has a { without a name or without its }; write {{ and }} for literal braces".to_owned());
+            return Err("it has a { without a name or a closing }; write {{ and }} for literal braces".to_owned());
         }
         let mut parsed = UrlTemplate { template, sample: None, has_fixed_origin: false };
         if parsed.whole().is_some() {
@@ -58,7 +58,7 @@ impl UrlTemplate {
         let mut has_fixed_origin = true;
         let mut sample = |value: &str| {
             let text = parsed.write(|name, section| match section {
-                Section::Origin if name.starts_with(SECRET) => Err("a secret must stand after the host".to_owned()),
+                Section::Origin if name.starts_with(SECRET) => Err("a secret must come after the host".to_owned()),
                 _ => {
                     has_fixed_origin &= section != Section::Origin;
                     Ok(value.to_owned())

@@ -16,7 +16,7 @@ use assent_ledger::ids::{Seq, TenantId, Time, TreeSize};
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CodecError {
     /// The bytes end inside a value.
-    #[error("the bytes end inside {what}; send the whole value")]
+    #[error("the data ends inside {what}; send the whole value")]
     Truncated {
         /// What was being read.
         what: &'static str,
@@ -36,7 +36,7 @@ pub enum CodecError {
         got: u8,
     },
     /// A number that stands for nothing.
-    #[error("{what} has no choice numbered {got}")]
+    #[error("{what} has no variant numbered {got}")]
     Choice {
         /// What was being read.
         what: &'static str,
@@ -44,7 +44,7 @@ pub enum CodecError {
         got: u64,
     },
     /// A length or a count beyond its limit.
-    #[error("{what} has length {got}, at most {max} is allowed")]
+    #[error("{what} has length {got}; the limit is {max}")]
     TooLong {
         /// What was being read.
         what: &'static str,

@@ -124,7 +124,9 @@ fn restriction(tenant: &TenantId, run_id: &str, run: &RunRecord) -> String {
     } else {
         format!("{run_id} normal --tenant {tenant}")
     };
-    format!("the run is restricted to reading{cause}; a person can lift that with `assent run set-mode {arguments}`")
+    format!(
+        "the run is restricted to reading{cause}; an admin can lift the restriction with `assent run set-mode {arguments}`"
+    )
 }
 
 /// The detail of a call that a person has refused. `message` is the payload that the person wrote for the agent, and `expires` the end of the refusal,
@@ -133,7 +135,7 @@ pub fn refusal(message: Option<&[u8]>, expires: Option<Time>) -> String {
     let message = message.map(|text| format!(" and wrote: \"{}\"", String::from_utf8_lossy(text))).unwrap_or_default();
     let stands = expires.map(|expires| {
         let minutes = REFUSAL_MICROS / 60_000_000;
-        format!("; the refusal stands for {minutes} minutes, until {expires}, and the same call opens no new approval before then")
+        format!("; the refusal applies for {minutes} minutes, until {expires}, and the same call opens no new approval before then")
     });
     format!("a person refused this call{message}{}", stands.unwrap_or_default())
 }

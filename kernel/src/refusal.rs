@@ -50,16 +50,16 @@ macro_rules! refusals {
 
 refusals! {
     /// There is no ledger yet.
-    NotCreated = 1, "NOT_CREATED", "the ledger was not created yet; bootstrap it first; nothing was recorded";
+    NotCreated = 1, "NOT_CREATED", "the ledger has not been created yet; bootstrap it first; nothing was recorded";
     /// There is a ledger already.
-    AlreadyCreated = 2, "ALREADY_CREATED", "the ledger was created already; nothing was recorded";
+    AlreadyCreated = 2, "ALREADY_CREATED", "the ledger already exists; nothing was recorded";
     /// The genesis is for another ledger than this node's.
-    OtherOrigin = 3, "OTHER_ORIGIN", "the genesis names another ledger than this node is configured for; nothing was recorded";
+    OtherOrigin = 3, "OTHER_ORIGIN", "the genesis names a different ledger than this node is configured for; nothing was recorded";
     /// The genesis or an activation names a kernel that this build does not have, or an older one than is in force.
     OtherKernel {
         /// The newest that this build has.
         version: u32,
-    } = 4, "OTHER_KERNEL", "the newest kernel version here is {version}, and there is no way back to an older one; nothing was recorded";
+    } = 4, "OTHER_KERNEL", "the newest kernel version here is {version}, and downgrades are not possible; nothing was recorded";
     /// The version in force does not know this yet.
     NeedsKernel {
         /// The first that does.
@@ -73,26 +73,26 @@ refusals! {
         expected: &'static str,
     } = 10, "MALFORMED", "{field} must be {expected}; nothing was recorded";
     /// The stamp's time cannot be written.
-    TimeOutOfRange = 11, "TIME_OUT_OF_RANGE", "the stamp lies after the year 9999; check the leader's clock; nothing was recorded";
+    TimeOutOfRange = 11, "TIME_OUT_OF_RANGE", "the timestamp is after the year 9999; check the leader's clock; nothing was recorded";
     /// A leaf would be longer than a leaf may be, or cannot be written.
-    LeafTooLarge = 12, "LEAF_TOO_LARGE", "the entry does not fit into a leaf; ask for less at once; nothing was recorded";
+    LeafTooLarge = 12, "LEAF_TOO_LARGE", "the entry does not fit into a leaf; send a smaller request; nothing was recorded";
     /// The kernel failed.
     KernelFault = 13, "KERNEL_FAULT", "the kernel failed on this command; report it; nothing was recorded";
     /// Everything is as the command asks already.
-    Unchanged = 14, "UNCHANGED", "everything is as asked already; nothing was recorded";
+    Unchanged = 14, "UNCHANGED", "the request would change nothing; nothing was recorded";
     /// Not every member of the cluster is known to support the kernel's version.
     MembersBehind {
         /// The version that was to be activated.
         version: u32,
     } = 15, "MEMBERS_BEHIND", "not every member supports kernel version {version}; upgrade all nodes first; nothing was recorded";
     /// The same request id came with another content.
-    RequestIdReused = 20, "REQUEST_ID_REUSED", "this request id was used for another request; draw a new id; nothing was recorded";
+    RequestIdReused = 20, "REQUEST_ID_REUSED", "this request id was used for another request; generate a new id; nothing was recorded";
     /// The request id is older than what is remembered.
-    RequestIdTooOld = 21, "REQUEST_ID_TOO_OLD", "this request id is older than what is remembered; draw a new id; nothing was recorded";
+    RequestIdTooOld = 21, "REQUEST_ID_TOO_OLD", "this request id is older than the idempotency window; generate a new id; nothing was recorded";
     /// The request id lies too far in the future.
-    RequestIdInFuture = 22, "REQUEST_ID_IN_FUTURE", "this request id lies in the future; check the caller's clock; nothing was recorded";
+    RequestIdInFuture = 22, "REQUEST_ID_IN_FUTURE", "this request id has a timestamp in the future; check the caller's clock; nothing was recorded";
     /// The window of request ids is full, and the caller's tenant has the most ids in it.
-    TooManyRequests = 23, "TOO_MANY_REQUESTS", "the ledger cannot remember more request ids, and this tenant has the most; send fewer requests and retry; nothing was recorded";
+    TooManyRequests = 23, "TOO_MANY_REQUESTS", "the ledger cannot store more request ids, and this tenant has the most; reduce the request rate and retry; nothing was recorded";
     /// The role may not do this.
     RoleNotPermitted {
         /// The caller's role.
@@ -111,26 +111,26 @@ refusals! {
     /// No such tenant.
     TenantUnknown = 40, "TENANT_UNKNOWN", "no such tenant; nothing was recorded";
     /// The tenant exists.
-    TenantExists = 41, "TENANT_EXISTS", "the tenant exists already; nothing was recorded";
+    TenantExists = 41, "TENANT_EXISTS", "the tenant already exists; nothing was recorded";
     /// The tenant is disabled.
     TenantDisabled = 42, "TENANT_DISABLED", "the tenant is disabled; nothing was recorded";
     /// No such principal.
     PrincipalUnknown = 43, "PRINCIPAL_UNKNOWN", "no such principal; register it first; nothing was recorded";
     /// The principal exists.
-    PrincipalExists = 44, "PRINCIPAL_EXISTS", "the principal is registered already; nothing was recorded";
+    PrincipalExists = 44, "PRINCIPAL_EXISTS", "the principal is already registered; nothing was recorded";
     /// The principal is disabled.
     PrincipalDisabled = 45, "PRINCIPAL_DISABLED", "the principal is disabled; nothing was recorded";
     /// No such credential.
     CredentialUnknown = 46, "CREDENTIAL_UNKNOWN", "no such credential; nothing was recorded";
     /// The name or the token is taken.
-    CredentialExists = 47, "CREDENTIAL_EXISTS", "a credential with this name or token exists already; choose a new name and draw a new token; nothing was recorded";
+    CredentialExists = 47, "CREDENTIAL_EXISTS", "a credential with this name or token already exists; choose a new name and generate a new token; nothing was recorded";
     /// The credential was revoked before.
-    CredentialRevoked = 48, "CREDENTIAL_REVOKED", "the credential is revoked already; nothing was recorded";
+    CredentialRevoked = 48, "CREDENTIAL_REVOKED", "the credential is already revoked; nothing was recorded";
     /// The role does not fit the tenant.
     RoleNotOfTenant {
         /// The role that was to be given.
         role: Role,
-    } = 49, "ROLE_NOT_OF_TENANT", "role {role} cannot be given in this tenant; nothing was recorded";
+    } = 49, "ROLE_NOT_OF_TENANT", "role {role} cannot be assigned in this tenant; nothing was recorded";
     /// The bundle does not compile.
     BundleInvalid {
         /// How many errors there are.
@@ -139,36 +139,36 @@ refusals! {
         shown: String,
     } = 50, "BUNDLE_INVALID", "the bundle has {total} errors:\n{shown}\ncorrect them and offer it again; nothing was recorded";
     /// The bundle was offered before.
-    BundleExists = 51, "BUNDLE_EXISTS", "this bundle was offered to this tenant already; nothing was recorded";
+    BundleExists = 51, "BUNDLE_EXISTS", "this bundle was already offered to this tenant; nothing was recorded";
     /// The bundle was not offered to this tenant.
     BundleNotOffered = 52, "BUNDLE_NOT_OFFERED", "this bundle was not offered to this tenant; offer it first; nothing was recorded";
     /// The bundle is active.
-    BundleActive = 53, "BUNDLE_ACTIVE", "this bundle is active in this environment already; nothing was recorded";
+    BundleActive = 53, "BUNDLE_ACTIVE", "this bundle is already active in this environment; nothing was recorded";
     /// The tenant has bundles in as many environments as it may.
     TooManyEnvironments {
         /// The limit.
         max: usize,
-    } = 54, "TOO_MANY_ENVIRONMENTS", "the tenant has bundles in its limit of {max} environments; use one of those; nothing was recorded";
+    } = 54, "TOO_MANY_ENVIRONMENTS", "the tenant has reached its limit of {max} environments; use an existing one; nothing was recorded";
     /// The run exists.
-    RunExists = 60, "RUN_EXISTS", "the run exists already; nothing was recorded";
+    RunExists = 60, "RUN_EXISTS", "the run already exists; nothing was recorded";
     /// No such run.
     RunUnknown = 61, "RUN_UNKNOWN", "no such run; nothing was recorded";
     /// The run belongs to another subject.
     RunNotOwned = 62, "RUN_NOT_OWNED", "the run belongs to another subject; nothing was recorded";
     /// The run is closed.
-    RunClosed = 63, "RUN_CLOSED", "the run is closed already; nothing was recorded";
+    RunClosed = 63, "RUN_CLOSED", "the run is already closed; nothing was recorded";
     /// No such lease.
-    LeaseUnknown = 64, "LEASE_UNKNOWN", "no such lease, or it came to its end; nothing was recorded";
+    LeaseUnknown = 64, "LEASE_UNKNOWN", "no such lease, or it has expired; nothing was recorded";
     /// The lease is another subject's.
-    LeaseNotOwned = 65, "LEASE_NOT_OWNED", "only who holds a lease or passed it on may revoke it; nothing was recorded";
+    LeaseNotOwned = 65, "LEASE_NOT_OWNED", "only a lease's holder or delegator may revoke it; nothing was recorded";
     /// The lease was revoked before.
-    LeaseRevoked = 66, "LEASE_REVOKED", "the lease is revoked already; nothing was recorded";
+    LeaseRevoked = 66, "LEASE_REVOKED", "the lease is already revoked; nothing was recorded";
     /// No such approval.
-    ApprovalUnknown = 67, "APPROVAL_UNKNOWN", "no such approval, or it ended long ago; nothing was recorded";
+    ApprovalUnknown = 67, "APPROVAL_UNKNOWN", "no such approval, or it is no longer retained; nothing was recorded";
     /// The run is quarantined.
     RunQuarantined = 68, "RUN_QUARANTINED", "the run is quarantined; release it first; nothing was recorded";
     /// Who asks may not be who decides.
-    SeparationOfDuties = 69, "SEPARATION_OF_DUTIES", "nobody releases or reports on itself or an agent of its own; ask somebody else; nothing was recorded";
+    SeparationOfDuties = 69, "SEPARATION_OF_DUTIES", "a caller cannot release or report on itself or an agent that it owns; another person must do it; nothing was recorded";
     /// The endorsement or retirement is not accepted.
     KeyRefused {
         /// Why.
@@ -178,9 +178,9 @@ refusals! {
     TooManyKeys {
         /// The limit.
         max: usize,
-    } = 71, "TOO_MANY_KEYS", "the ledger holds its limit of {max} key events; nothing was recorded";
+    } = 71, "TOO_MANY_KEYS", "the ledger has reached its limit of {max} key events; nothing was recorded";
     /// The name of the agent's key is taken, perhaps by a key that has ended.
-    AgentKeyExists = 72, "AGENT_KEY_EXISTS", "the subject has had a key of this name; choose a new name; nothing was recorded";
+    AgentKeyExists = 72, "AGENT_KEY_EXISTS", "the subject has already used this key name; choose a new name; nothing was recorded";
     /// The revocation could leave the ledger without an operator.
     LastOperator = 73, "LAST_OPERATOR", "this may be the last operator credential; issue another one and revoke this one with it; nothing was recorded";
     /// The seal was proposed for another span than the open one.
@@ -194,18 +194,18 @@ refusals! {
         sealed: TreeSize,
     } = 81, "STALE_COSIGNED", "only size {sealed} can be cosigned, and only once; nothing was recorded";
     /// The anchor is not for the last cosigned checkpoint, or it was anchored already.
-    StaleAnchored = 82, "STALE_ANCHORED", "a span is anchored as it was cosigned, in order and only once; nothing was recorded";
+    StaleAnchored = 82, "STALE_ANCHORED", "spans must be anchored as cosigned, in order and only once; nothing was recorded";
     /// The span holds as many entries as one may; it has to be sealed first.
     SpanFull = 83, "SPAN_FULL", "the open span is full; wait for the seal; nothing was recorded";
     /// The last seal is not cosigned yet.
     SealPending {
         /// Size of the last sealed checkpoint.
         sealed: TreeSize,
-    } = 84, "SEAL_PENDING", "size {sealed} is being cosigned; seal again when it is; nothing was recorded";
+    } = 84, "SEAL_PENDING", "size {sealed} is being cosigned; seal again afterwards; nothing was recorded";
     /// Nothing ends.
-    NothingDue = 85, "NOTHING_DUE", "nothing has ended since the last tick; nothing was recorded";
+    NothingDue = 85, "NOTHING_DUE", "nothing has expired since the last tick; nothing was recorded";
     /// What is to be redeemed together with its evaluation was not allowed.
-    NothingAllowed = 86, "NOTHING_ALLOWED", "the evaluation under this request id allows nothing that could run; nothing was recorded";
+    NothingAllowed = 86, "NOTHING_ALLOWED", "the evaluation with this request id allowed no call; nothing was recorded";
 }
 
 #[cfg(test)]

@@ -16,7 +16,7 @@ pub use span_map::{Part, SpanMap, TenantLine, TenantParts, Unpacked};
 #[derive(Debug, thiserror::Error)]
 pub enum ArchiveError {
     /// Not a path that this crate would write.
-    #[error("no object of an archive has this path")]
+    #[error("this is not a valid path for an archive object")]
     Path,
     /// The object ends within a record.
     #[error("the {what} object ends within record {record}; fetch the whole object")]
@@ -49,7 +49,7 @@ pub enum ArchiveError {
         expected: &'static str,
     },
     /// The numbers of a tenant map path contradict each other.
-    #[error("the tenant map path states an index, a size or a number of hashes that cannot be")]
+    #[error("the tenant map path states an impossible index, size or number of hashes")]
     MapPath,
     /// A line of a span's map that is missing or malformed, from 1.
     #[error("line {line} of the span's map must be {expected}")]
@@ -60,7 +60,7 @@ pub enum ArchiveError {
         expected: &'static str,
     },
     /// The parts that a span's map lists leave gaps in a pack, overlap, or stand in another order.
-    #[error("the span's map does not place the {what} of tenant {id} right behind the part before it")]
+    #[error("the span's map does not place the {what} of tenant {id} directly after the previous part")]
     Part {
         /// Bundle or payloads.
         what: &'static str,

@@ -116,7 +116,7 @@ pub enum ChainErrorKind {
     #[error("prev is not the hash of the entry before it")]
     Prev,
     /// It claims another position in its tenant's chain.
-    #[error("it claims position {got} of its tenant, {expected} is due")]
+    #[error("it claims position {got} of its tenant, but {expected} is expected")]
     TenantSeq {
         /// The position that is due.
         expected: TenantSeq,
@@ -127,7 +127,7 @@ pub enum ChainErrorKind {
     #[error("tprev is not the hash of its tenant's entry before it")]
     TenantPrev,
     /// Its time lies before that of the entry in front of it.
-    #[error("time {got} lies before {last}")]
+    #[error("time {got} is before {last}")]
     Time {
         /// Time of the entry before it.
         last: Time,

@@ -25,7 +25,7 @@ pub enum CheckpointError {
     #[error("the checkpoint's root is malformed")]
     Root,
     /// The origin is another ledger's.
-    #[error("the checkpoint is of ledger {got}, expected {expected}")]
+    #[error("the checkpoint belongs to ledger {got}, expected {expected}")]
     OtherLedger {
         /// The ledger that was asked for.
         expected: Origin,

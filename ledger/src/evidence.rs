@@ -60,7 +60,7 @@ pub enum ContentsError {
     #[error("the list of contents is malformed")]
     Malformed,
     /// The signature.
-    #[error("the list of contents is not signed as it says: {0}")]
+    #[error("the signature of the list of contents is invalid: {0}")]
     Signature(#[from] NoteError),
 }
 

@@ -18,10 +18,10 @@ pub enum KeyError {
     #[error("expected a public key as 64 lower-case hexadecimal characters")]
     Text,
     /// The bytes are not the one canonical encoding of a curve point.
-    #[error("the public key is not a canonically encoded Ed25519 point; make a new key")]
+    #[error("the public key is not a canonically encoded Ed25519 point; generate a new key")]
     Encoding,
     /// A point of small order, or with a small-order part: signatures under it prove nothing.
-    #[error("the public key is weak (small order); make a new key")]
+    #[error("the public key is weak (small order); generate a new key")]
     Weak,
 }
 

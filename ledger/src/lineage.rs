@@ -121,14 +121,14 @@ impl LineageNote {
         if bytes.len() > LINEAGE_BYTES_MAX {
             return Err(malformed("it is too long"));
         }
-        let text = core::str::from_utf8(bytes).map_err(|_| malformed("it is no text"))?;
+        let text = core::str::from_utf8(bytes).map_err(|_| malformed("it is not text"))?;
         let (body, signature) = match text.split_once("\n\n") {
             Some((body, signature)) => (body, Some(signature.trim_end_matches('\n'))),
             None => (text.trim_end_matches('\n'), None),
         };
         let mut lines = body.split('\n').peekable();
         if lines.next() != Some(VERSION) {
-            return Err(malformed("it is of another version"));
+            return Err(malformed("it has an unsupported version"));
         }
         let mut next = |what| lines.next().ok_or(malformed(what));
         let lineage = Lineage {
@@ -137,7 +137,7 @@ impl LineageNote {
             size: next("no size")?.parse().map_err(|_| malformed("no size"))?,
             root: next("no root")?.parse().map_err(|_| malformed("no root"))?,
             lost: match lines.next_if(|line| line.starts_with(WITHOUT)) {
-                Some(line) => Some(lost(line).ok_or(malformed("what was lost cannot be read"))?),
+                Some(line) => Some(lost(line).ok_or(malformed("the range of lost entries cannot be read"))?),
                 None => None,
             },
             founders: lines.map(founder).collect::<Option<_>>().ok_or(malformed("a founder cannot be read"))?,
@@ -153,7 +153,7 @@ impl LineageNote {
             }
         };
         let note = LineageNote { lineage, signature };
-        if note.to_string().as_bytes() == bytes { Ok(note) } else { Err(malformed("it is written in another way")) }
+        if note.to_string().as_bytes() == bytes { Ok(note) } else { Err(malformed("it is not in canonical form")) }
     }
 
     /// Checks the root key's signature.

@@ -24,7 +24,7 @@ pub enum ManifestError {
         expected: &'static str,
     },
     /// The span is empty or longer than the cap.
-    #[error("the span [{start}, {end}) must hold 1 to {max} entries")]
+    #[error("the span [{start}, {end}) must contain 1 to {max} entries")]
     Span {
         /// First entry.
         start: Seq,
@@ -45,10 +45,10 @@ pub enum ManifestError {
         got: usize,
     },
     /// Objects that are not in strictly ascending order, or that the layout's manifests do not list.
-    #[error("objects must be in strictly ascending order of path and those that the layout's manifests list")]
+    #[error("objects must be in strictly ascending order of path and must be those that the layout requires")]
     Objects,
     /// The manifest is another ledger's.
-    #[error("the manifest is of another ledger than {expected}")]
+    #[error("the manifest does not belong to ledger {expected}")]
     OtherLedger {
         /// The ledger that was asked for.
         expected: Origin,

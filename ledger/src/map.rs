@@ -56,13 +56,13 @@ pub struct TenantMapPath {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TenantMapError {
     /// The same tenant twice.
-    #[error("tenant {id} is in the map already; give each tenant once")]
+    #[error("tenant {id} is already in the map; list each tenant once")]
     Duplicate {
         /// Its opaque id.
         id: Hash,
     },
     /// A tenant without entries is not in the map.
-    #[error("tenant {id} has no entries; leave it out")]
+    #[error("tenant {id} has no entries; omit it")]
     NoEntries {
         /// Its opaque id.
         id: Hash,
@@ -74,10 +74,10 @@ pub enum TenantMapError {
         id: Hash,
     },
     /// The path is malformed.
-    #[error("tenant map path is refused: {0}")]
+    #[error("tenant map path is invalid: {0}")]
     Path(#[from] ProofError),
     /// The path leads to another map.
-    #[error("tenant map path leads to another root than the one given")]
+    #[error("tenant map path does not lead to the expected root")]
     RootMismatch,
 }
 

@@ -46,7 +46,7 @@ pub enum PayloadError {
         got: usize,
     },
     /// Too short or too long for what it shall be, in bytes.
-    #[error("{what} has {got} bytes, which no {what} has")]
+    #[error("{what} has an invalid length of {got} bytes")]
     Length {
         /// `ciphertext` or `wrapped key`.
         what: &'static str,
@@ -54,7 +54,7 @@ pub enum PayloadError {
         got: usize,
     },
     /// Another key, another commitment, or changed bytes.
-    #[error("the bytes do not open under this key and commitment")]
+    #[error("the data cannot be decrypted with this key and commitment")]
     NotAuthentic,
     /// What was inside is not what was committed to.
     #[error("the payload does not match its commitment")]

@@ -34,10 +34,10 @@ pub enum ProofError {
         got: usize,
     },
     /// The path leads to another root.
-    #[error("proof leads to another root than the one given")]
+    #[error("proof does not lead to the expected root")]
     RootMismatch,
     /// The path leads to the newer root but not to the older one, or the older root is not that of its size.
-    #[error("proof leads to another older root than the one given")]
+    #[error("proof does not lead to the expected older root")]
     OldRootMismatch,
 }
 

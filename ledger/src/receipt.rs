@@ -36,7 +36,7 @@ pub enum ReceiptError {
     #[error(transparent)]
     Fields(#[from] BodyError),
     /// No entries, too many, or beyond the last sequence number.
-    #[error("a batch of {count} entries from {first_seq} cannot be: it must hold 1 to {max} entries")]
+    #[error("a batch of {count} entries from {first_seq} is invalid: it must contain 1 to {max} entries")]
     Batch {
         /// First entry.
         first_seq: Seq,
@@ -68,7 +68,7 @@ pub enum ReceiptError {
         key_name: String,
     },
     /// The receipt is another ledger's.
-    #[error("the receipt is of ledger {got}, expected {expected}")]
+    #[error("the receipt belongs to ledger {got}, expected {expected}")]
     OtherLedger {
         /// The ledger that was asked for.
         expected: Origin,
@@ -88,7 +88,7 @@ pub enum ReceiptError {
     #[error(transparent)]
     Entry(#[from] EntryError),
     /// The leaf's own `seq` or `origin` contradicts the receipt.
-    #[error("the leaf states another sequence number or ledger than its receipt")]
+    #[error("the leaf's sequence number or ledger differs from its receipt's")]
     LeafDisagrees,
 }
 

@@ -290,7 +290,7 @@ fn version_ids(items: &[Value]) -> Result<Vec<String>, BodyError> {
             _ => None,
         })
         .collect();
-    let expected = "a list, not empty, of 1 to 1024 visible ASCII characters each";
+    let expected = "a non-empty list of strings of 1 to 1024 visible ASCII characters";
     ids.filter(|i| !i.is_empty()).ok_or(BodyError::Invalid { field: "version_ids", expected })
 }
 

@@ -55,7 +55,7 @@ pub enum TlogProofError {
     #[error("the checkpoint is missing")]
     Checkpoint,
     /// The file does not carry the leaf, and none was given beside it.
-    #[error("the file does not carry the leaf; give it beside the proof")]
+    #[error("the file does not contain the leaf; provide it separately")]
     NoLeaf,
     /// The path does not lead to the checkpoint's root.
     #[error(transparent)]

@@ -30,19 +30,19 @@ pub enum TokenError {
     #[error("the token is malformed: {0}")]
     Json(#[from] JsonError),
     /// No key of this name signs tokens.
-    #[error("the token was signed with {0}, which is no key of this ledger")]
+    #[error("the token was signed with {0}, which is not a key of this ledger")]
     Key(String),
     /// The signature does not verify.
-    #[error("the token was altered or is another ledger's")]
+    #[error("the token was altered or belongs to another ledger")]
     Signature,
     /// The token is another ledger's.
-    #[error("the token is of the ledger {0}")]
+    #[error("the token belongs to ledger {0}")]
     Issuer(String),
     /// The token is for another executor.
     #[error("the token is for {0}")]
     Audience(String),
     /// The token's time is over.
-    #[error("the token has expired; ask for the same call again")]
+    #[error("the token has expired; request a new decision for the same call")]
     Expired,
 }
 
@@ -115,11 +115,11 @@ impl Token {
         let stated = |name| header.get(name).and_then(Value::as_str).unwrap_or_default();
         // No other algorithm is looked at, whatever the token says.
         if (stated("alg"), stated("typ")) != (ALGORITHM, TYPE) {
-            return Err(TokenError::Malformed("it is of another type"));
+            return Err(TokenError::Malformed("it has the wrong type"));
         }
         let key = key(stated("kid")).ok_or_else(|| TokenError::Key(stated("kid").to_owned()))?;
         let signature: [u8; SIGNATURE_BYTES] =
-            bytes(signature)?.try_into().map_err(|_| TokenError::Malformed("its signature is cut off"))?;
+            bytes(signature)?.try_into().map_err(|_| TokenError::Malformed("its signature is truncated"))?;
         key.verify(signed.as_bytes(), &signature)?;
         let token = Token::of(&decoded(claims)?).ok_or(TokenError::Malformed("a claim is missing"))?;
         if token.issuer != issuer {

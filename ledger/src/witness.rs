@@ -93,19 +93,19 @@ pub enum WitnessRefusal {
     #[error("the request is malformed")]
     Malformed,
     /// 404.
-    #[error("the witness knows no such log")]
+    #[error("the witness does not know this log")]
     UnknownLog,
     /// 403.
     #[error("no key that the witness knows for this log signed the checkpoint")]
     NotSigned,
     /// 409.
-    #[error("the witness cosigned size {0} last")]
+    #[error("the witness last cosigned size {0}")]
     OtherSize(TreeSize),
     /// 422.
-    #[error("the witness cosigned another root at size {0}")]
+    #[error("the witness cosigned a different root at size {0}")]
     OtherRoot(TreeSize),
     /// 422.
-    #[error("the checkpoint does not continue the one that the witness cosigned last")]
+    #[error("the checkpoint does not extend the one that the witness last cosigned")]
     Inconsistent,
 }
 

@@ -161,7 +161,7 @@ impl Future for Waiting {
     type Output = Result<Settled, ApiError>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        let stopped = || Err(ApiError::unknown("the node stopped while the command was under way"));
+        let stopped = || Err(ApiError::unknown("the node stopped while the command was in flight"));
         Pin::new(&mut self.0).poll(context).map(|settled| settled.unwrap_or_else(|_| stopped()))
     }
 }
@@ -236,7 +236,7 @@ fn applied(answer: BatchAnswer) -> Result<Arc<AppliedBatch>, ApiError> {
         BatchAnswer::Applied(batch) => Ok(batch),
         BatchAnswer::TooLarge => Err(ApiError::overloaded()),
         BatchAnswer::NotApplied | BatchAnswer::Nothing => {
-            Err(ApiError::unknown("the command was committed but not applied here"))
+            Err(ApiError::unknown("the command was committed but not applied on this node"))
         }
     }
 }
@@ -247,7 +247,7 @@ fn api_error(error: &RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> Api
         RaftError::APIError(ClientWriteError::ForwardToLeader(_)) => ApiError::no_leader(),
         // Discarded here while another leader's log was taken over; an earlier copy may yet be committed by that leader.
         RaftError::APIError(ClientWriteError::LogEntryDiscarded(_)) => {
-            ApiError::unknown("the leader changed while the command was under way")
+            ApiError::unknown("the leader changed while the command was in flight")
         }
         other => ApiError::unknown(format!("consensus: {other}")),
     }

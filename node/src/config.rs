@@ -233,7 +233,7 @@ impl Limits {
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     /// The file cannot be read.
-    #[error("cannot read {path}: {source}; name the file with --config")]
+    #[error("cannot read {path}: {source}; specify the file with --config")]
     Read {
         /// The file.
         path: PathBuf,
@@ -304,7 +304,7 @@ impl Config {
             return wrong(
                 "raft.election_ms_max",
                 format!(
-                    "must be at most {ELECTION_MS_MAX}; take about six times the longest round trip between two nodes"
+                    "must be at most {ELECTION_MS_MAX}; use about six times the longest round-trip time between two nodes"
                 ),
             );
         }
@@ -334,7 +334,7 @@ impl Config {
             return wrong("erasure.within_minutes", "must be at least 1".to_owned());
         }
         if self.cluster.as_ref().is_some_and(|cluster| cluster.founders.is_empty()) {
-            return wrong("cluster.founders", "must name the addresses of the nodes that begin the cluster".to_owned());
+            return wrong("cluster.founders", "must list the addresses of the founding nodes".to_owned());
         }
         if self.name.is_empty()
             || !self.name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-' || b == b'_' || b == b'.')

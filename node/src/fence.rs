@@ -24,7 +24,7 @@ impl Fence {
             Err(e) => return Err(e),
         };
         if let Some(reason) = &reason {
-            tracing::error!(reason, "this node was fenced off earlier; remove it from the cluster and add a new one");
+            tracing::error!(reason, "this node was fenced earlier; remove it from the cluster and add a new one");
         }
         Ok(Fence { file, state: watch::Sender::new(reason) })
     }
@@ -56,7 +56,7 @@ impl Fence {
         }
         tracing::error!(reason, "FENCED: this node stops serving and signing");
         if let Err(error) = files::write_durably(&self.file, format!("{reason}\n").as_bytes(), 0o600) {
-            tracing::error!(%error, "the fence mark could not be written");
+            tracing::error!(%error, "could not write the fence marker");
         }
     }
 }

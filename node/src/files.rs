@@ -45,7 +45,7 @@ pub fn create_secret(path: &Path, bytes: &[u8]) -> io::Result<()> {
                 Err(_) if path.symlink_metadata().is_err() => fs::rename(&tmp, path),
                 Err(_) => Err(io::Error::new(
                     io::ErrorKind::AlreadyExists,
-                    format!("{} exists already and is not overwritten", path.display()),
+                    format!("{} already exists and will not be overwritten", path.display()),
                 )),
                 Ok(()) => Ok(()),
             }
@@ -77,7 +77,7 @@ pub fn keep_to_oneself(folder: &Path) -> io::Result<File> {
     let file = OpenOptions::new().write(true).create(true).truncate(false).mode(0o600).open(folder.join("lock"))?;
     match file.try_lock() {
         Err(TryLockError::WouldBlock) => {
-            let message = format!("another assentd runs on this folder, {}; stop it first", folder.display());
+            let message = format!("another assentd is using the directory {}; stop it first", folder.display());
             Err(io::Error::new(io::ErrorKind::ResourceBusy, message))
         }
         // Some network file systems have no locks; RocksDB's own stays.
@@ -118,7 +118,7 @@ pub enum KeyFileError {
         mode: u32,
     },
     /// It does not hold a key.
-    #[error("key file {path} must hold one line of 64 lower-case hexadecimal characters")]
+    #[error("key file {path} must contain one line of 64 lower-case hexadecimal characters")]
     Format {
         /// The file.
         path: PathBuf,
@@ -163,7 +163,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let first = keep_to_oneself(folder.path()).unwrap();
         let refused = keep_to_oneself(folder.path()).unwrap_err();
-        assert!(refused.to_string().contains("another assentd runs on this folder"), "{refused}");
+        assert!(refused.to_string().contains("another assentd is using the directory"), "{refused}");
         drop(first);
         keep_to_oneself(folder.path()).unwrap();
     }

@@ -14,8 +14,7 @@ const DEFAULT_MAX: usize = 4096;
 /// The configuration asks for more connections than there are handles for.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "limits.connections_max is {wanted}, and the limit of {limit} open files has room for {possible} on each listener; \
-     lower it or raise the limit (ulimit -n)"
+    "limits.connections_max is {wanted}, but the limit of {limit} open files allows only {possible} per listener; lower it or raise the limit (ulimit -n)"
 )]
 pub struct TooFewHandles {
     wanted: usize,
@@ -26,7 +25,7 @@ pub struct TooFewHandles {
 /// Raises the soft limit of open files to the hard one; returns the limit that then holds.
 pub fn raise_limit() -> usize {
     if let Err(error) = assent_platform::raise_open_files_limit() {
-        tracing::warn!(%error, "the limit of open files could not be raised");
+        tracing::warn!(%error, "could not raise the limit on open files");
     }
     // No limit at all is said by leaving it out.
     getrlimit(Resource::Nofile).current.map_or(usize::MAX, |limit| usize::try_from(limit).unwrap_or(usize::MAX))

@@ -27,11 +27,11 @@ pub enum IdentityError {
     #[error("no node identity in {0}; run `assentd init` first, and have the root key endorse it")]
     Missing(PathBuf),
     /// There is one already.
-    #[error("{0} holds a node identity already; an id is never replaced, use another data_dir for a new node")]
+    #[error("{0} already contains a node identity; an id is never replaced, so use another data_dir for a new node")]
     Exists(PathBuf),
     /// A node has run with these keys, and its id is missing.
     #[error(
-        "{0} holds the keys of a node that has run, but no file `id`; restore that file, or use another data_dir for a new node"
+        "{0} contains the keys of a node that has run, but no file `id`; restore that file, or use another data_dir for a new node"
     )]
     IdLost(PathBuf),
     /// A file is broken.

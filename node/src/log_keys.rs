@@ -43,7 +43,7 @@ impl Node {
         let LogKeys { today, earlier } = self.log_keys();
         let own = core::iter::once(today).chain(earlier).find(|key| key.public() == *endorsed);
         own.cloned().ok_or_else(|| {
-            format!("the log key that is endorsed for size {size} is another one; name its file in keys.log_earlier")
+            format!("a different log key is endorsed for size {size}; list its file in keys.log_earlier")
         })
     }
 }

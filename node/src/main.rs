@@ -31,46 +31,46 @@ struct Cli {
 
 #[derive(Args)]
 struct DevArgs {
-    /// One voter with keys of its own, for a laptop; no configuration needed.
+    /// Run a single-node development ledger with generated keys; no configuration is needed.
     #[arg(long)]
     dev: bool,
-    /// Where the development node keeps its data.
+    /// The development node's data directory.
     #[arg(long, default_value = ".assent/dev", requires = "dev")]
     data: PathBuf,
-    /// First of the four ports on 127.0.0.1 that the development node listens on; 0 for any that are free.
+    /// First of the four ports on 127.0.0.1 that the development node listens on; 0 picks free ports.
     #[arg(long, default_value_t = 7400, requires = "dev")]
     port: u16,
-    /// The development node ends by itself when no client has asked it for anything for so long.
+    /// Exit after this many seconds without a client request.
     #[arg(long, value_name = "SECONDS", requires = "dev")]
     idle_exit: Option<u64>,
-    /// The development node leaves the session of the process that starts it, and with it what that session's end would end.
+    /// Detach from the parent process's session, so that the development node outlives it.
     #[arg(long, requires = "dev")]
     detach: bool,
 }
 
 #[derive(Subcommand)]
 enum Command {
-    /// Runs a node until it is told to stop.
+    /// Run a node until SIGTERM or SIGINT.
     Run {
         /// The configuration file.
         #[arg(long)]
         config: PathBuf,
-        /// How lines of the log are written to standard error.
+        /// Format of the log on standard error.
         #[arg(long, value_enum, default_value_t)]
         log_format: LogFormat,
     },
-    /// Makes the node's identity and prints its public part, for the root key to endorse.
+    /// Generate the node's identity and print its public part, for the root key to endorse.
     Init {
         /// The configuration file.
         #[arg(long)]
         config: PathBuf,
-        /// Also writes the public part to this file.
+        /// Also write the public part to this file.
         #[arg(long)]
         out: Option<PathBuf>,
     },
-    /// Goes on with a ledger when a majority of its nodes is lost: from a backup, or from the data folder of a node that is left.
+    /// Recover a ledger after the loss of a majority of its nodes, from a backup or a surviving node's data directory.
     Restore(RestoreArgs),
-    /// Looks at a configuration.
+    /// Work with configuration files.
     Config {
         #[command(subcommand)]
         command: ConfigCommand,
@@ -79,13 +79,13 @@ enum Command {
 
 #[derive(Args)]
 struct RestoreArgs {
-    /// The configuration file of the node that is to go on; its data_dir must be empty.
+    /// The configuration file of the node to restore into; its data_dir must be empty.
     #[arg(long)]
     config: PathBuf,
-    /// The backup's directory, or the data_dir of a stopped node.
+    /// The backup directory, or the data_dir of a stopped node.
     #[arg(long, value_name = "DIR", required_unless_present = "lineage", conflicts_with = "lineage")]
     from: Option<PathBuf>,
-    /// Folder for what the root key has to sign.
+    /// Output directory for the files that the root key must sign.
     #[arg(long, value_name = "DIR", default_value = "restored")]
     out: PathBuf,
     /// Also print the text to sign, each line prefixed with `lineage:`, for containers that files cannot be copied from.
@@ -94,23 +94,23 @@ struct RestoreArgs {
     /// Restore up to the first gap when entries of the backup's log are missing or damaged.
     #[arg(long, conflicts_with = "lineage")]
     accept_loss: bool,
-    /// The lineage that the root key has signed. With it the node can be started.
+    /// Finish the restore with the lineage that the root key has signed, so that the node can start.
     #[arg(long, value_name = "FILE")]
     lineage: Option<PathBuf>,
 }
 
 #[derive(Clone, Copy, Default, ValueEnum)]
 enum LogFormat {
-    /// For people.
+    /// Human-readable text.
     #[default]
     Text,
-    /// One object a line, for programs that collect logs.
+    /// One JSON object per line, for log collectors.
     Json,
 }
 
 #[derive(Subcommand)]
 enum ConfigCommand {
-    /// Says whether a configuration can be used: its values, and the files, keys, ports and certificates that it names.
+    /// Validate a configuration: its values, and the files, keys, ports and certificates that it refers to.
     Check {
         /// The configuration file.
         #[arg(long)]
@@ -167,7 +167,9 @@ fn run(cli: Cli) -> Result<(), String> {
             }
             block_on(dev::run(data, port, idle_exit.map(Duration::from_secs)))
         }
-        None => Err("say what to do: `assentd run --config FILE`, or `assentd --dev`; see `assentd --help`".to_owned()),
+        None => {
+            Err("no command given: use `assentd run --config FILE` or `assentd --dev`; see `assentd --help`".to_owned())
+        }
     }
 }
 
@@ -198,7 +200,7 @@ async fn restore(args: &RestoreArgs) -> Result<(), String> {
     if let Some(signed) = &args.lineage {
         let number = backup::begin_lineage(&config, signed).await.map_err(|e| e.to_string())?;
         println!(
-            "lineage {number} of {} has begun; start this node now, then the others, with empty folders",
+            "lineage {number} of {} has started; start this node now, then the others with empty data directories",
             config.origin
         );
         return Ok(());
@@ -206,11 +208,11 @@ async fn restore(args: &RestoreArgs) -> Result<(), String> {
     let from = args.from.as_deref().unwrap_or(Path::new("."));
     let restored = backup::restore(&config, from, &args.out, args.accept_loss).await.map_err(|e| e.to_string())?;
     let backup::Restored { origin, size, root, from_log, warnings, anchors, lineage, identity } = restored;
-    println!("{origin}: {size} entries, root {root}, with {from_log} Raft entries from the log behind the copy");
+    println!("{origin}: {size} entries, root {root}, including {from_log} Raft entries from the log after the copy");
     warnings.iter().for_each(|warning| println!("warning: {warning}"));
     println!("{anchors}");
     println!(
-        "to go on with it, the root key signs {} (assent keys lineage) and endorses {} (assent keys endorse)",
+        "to continue, use the root key to sign {} (assent keys lineage) and to endorse {} (assent keys endorse)",
         lineage.display(),
         identity.display()
     );
@@ -224,7 +226,10 @@ async fn restore(args: &RestoreArgs) -> Result<(), String> {
 fn init(config: &Path, out: Option<&Path>) -> Result<(), String> {
     let config = Config::load(config).map_err(|e| e.to_string())?;
     if let Some(out) = out.filter(|out| assent_node::files::is_key_file(out)) {
-        return Err(format!("{} holds a key and is not overwritten; name another file with --out", out.display()));
+        return Err(format!(
+            "{} contains a key and will not be overwritten; specify another file with --out",
+            out.display()
+        ));
     }
     let identity = NodeIdentity::create(&config.data_dir).map_err(|e| e.to_string())?;
     let document = identity.public_json(&config.name, config.client_address(), config.peer_address());

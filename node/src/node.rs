@@ -96,7 +96,7 @@ pub struct Node {
 fn compile_active(store: Arc<Store>) {
     tokio::task::spawn_blocking(move || match store.view().compile_active() {
         Ok(bundles) => tracing::info!(bundles, "active bundles are compiled"),
-        Err(error) => tracing::warn!(%error, "active bundles could not be compiled ahead"),
+        Err(error) => tracing::warn!(%error, "could not precompile the active bundles"),
     });
 }
 
@@ -116,7 +116,7 @@ async fn own_folder(data_dir: &Path) -> Result<File, StartError> {
 /// Who this node is. One that finds its cluster by itself makes its identity itself, too.
 fn identity(config: &Config) -> Result<NodeIdentity, StartError> {
     if backup::is_unfinished(&config.data_dir) {
-        let text = "the ledger in data_dir was restored, and nobody has signed yet that it is gone on with: assentd restore --lineage FILE";
+        let text = "the ledger in data_dir was restored, but its new lineage is not signed yet: assentd restore --lineage FILE";
         return Err(failed(text));
     }
     match NodeIdentity::load(&config.data_dir) {

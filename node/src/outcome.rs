@@ -92,7 +92,7 @@ impl ApiError {
 
     /// The queue is full.
     pub fn overloaded() -> Self {
-        let message = "the node has as much work as it takes".to_owned();
+        let message = "the node is overloaded".to_owned();
         Self::new("OVERLOADED", Code::ResourceExhausted, WriteOutcome::NotAccepted, message, 100)
     }
 
@@ -105,7 +105,7 @@ impl ApiError {
     /// The disk is nearly full; `free` and `reserve` are bytes.
     pub fn disk_full(free: u64, reserve: u64) -> Self {
         let message = format!(
-            "the node's disk has {} MiB free, and {} MiB are kept for what is recorded already; an operator has to make room",
+            "the node's disk has {} MiB free, and {} MiB are reserved for existing data; an operator must free up disk space",
             free >> 20,
             reserve >> 20
         );
@@ -114,50 +114,50 @@ impl ApiError {
 
     /// No leader is known.
     pub fn no_leader() -> Self {
-        let message = "the cluster has no leader at the moment".to_owned();
+        let message = "the cluster currently has no leader".to_owned();
         Self::new("NO_LEADER", Code::Unavailable, WriteOutcome::NotAccepted, message, 200)
     }
 
     /// This node has lost contact with the leader, so its state may be stale.
     pub fn cut_off() -> Self {
         let message =
-            "this node has no contact with a leader or a majority, so its data may be stale; ask another node";
+            "this node has no contact with a leader or a majority, so its data may be stale; try another node";
         ApiError { message: message.to_owned(), ..Self::no_leader() }
     }
 
     /// This node has applied fewer entries than the caller needs.
     pub fn behind(size: u64, needed: u64) -> Self {
-        let message = format!("this node has applied only {size} of {needed} entries; ask another node");
+        let message = format!("this node has applied only {size} of {needed} entries; try another node");
         ApiError { code: "BEHIND", message, ..Self::no_leader() }
     }
 
     /// This node may not serve: its record contradicts the quorum's.
     pub fn fenced(reason: &str) -> Self {
-        let message = format!("this node is fenced off ({reason}); ask another node");
+        let message = format!("this node is fenced ({reason}); try another node");
         Self::new("FENCED", Code::Unavailable, WriteOutcome::NotAccepted, message, 0)
     }
 
     /// The ledger here may lack entries that were recorded already.
     pub fn held(reason: &str) -> Self {
-        let message = format!("the ledger takes no new entries: {reason}");
+        let message = format!("the ledger is not accepting new entries: {reason}");
         Self::new("HELD", Code::Unavailable, WriteOutcome::NotAccepted, message, 1000)
     }
 
     /// This node does not apply what is committed, because a newer release wrote it.
     pub fn outdated(reason: &str) -> Self {
-        Self::new("OUTDATED", Code::Unavailable, WriteOutcome::NotAccepted, format!("{reason}; ask another node"), 0)
+        Self::new("OUTDATED", Code::Unavailable, WriteOutcome::NotAccepted, format!("{reason}; try another node"), 0)
     }
 
     /// The node is stopping.
     pub fn stopping() -> Self {
-        let message = "this node is stopping; ask another node".to_owned();
+        let message = "this node is stopping; try another node".to_owned();
         Self::new("STOPPING", Code::Unavailable, WriteOutcome::NotAccepted, message, 100)
     }
 
     /// This node has no ledger: it has not been created yet, or the node is new to its cluster and another one has it.
     pub fn not_bootstrapped() -> Self {
         let message =
-            "this node has no ledger yet; ask another node, or run `assent cluster bootstrap` where none has one";
+            "this node has no ledger yet; try another node, or run `assent cluster bootstrap` if no node has one";
         Self::new("NOT_BOOTSTRAPPED", Code::Unavailable, WriteOutcome::NotAccepted, message.to_owned(), 200)
     }
 

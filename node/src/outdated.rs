@@ -46,7 +46,7 @@ impl Outdated {
             "the committed Raft entry {index} needs a newer release than {}: {error}",
             env!("CARGO_PKG_VERSION")
         );
-        tracing::error!(reason, "nothing more is applied; replace this node's program");
+        tracing::error!(reason, "no further entries are applied; upgrade this node");
         self.state.send_replace(Some(reason));
     }
 

@@ -4,7 +4,7 @@
 pub fn bytes<const N: usize>() -> [u8; N] {
     let mut out = [0u8; N];
     if let Err(error) = getrandom::fill(&mut out) {
-        tracing::error!(%error, "the operating system gives no randomness; stopping");
+        tracing::error!(%error, "the operating system's random source failed; stopping");
         std::process::abort();
     }
     out

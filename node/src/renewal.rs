@@ -23,7 +23,7 @@ pub async fn watch(node: Arc<Node>) {
                 }
                 node.tls().trouble()
             }
-            Ok(Err(error)) => Some(format!("the new certificates cannot be used, the old ones go on: {error}")),
+            Ok(Err(error)) => Some(format!("cannot use the new certificates, so the old ones stay in use: {error}")),
             Err(error) => Some(error.to_string()),
         };
         if wrong != said {

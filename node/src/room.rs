@@ -76,7 +76,7 @@ impl Room {
         let held = self.reserve_bytes / HELD_PART;
         let file = self.data_dir.join(HELD_NAME);
         if free < held && file.exists() {
-            tracing::error!(free, "the disk is full: the room that was held back is given up");
+            tracing::error!(free, "the disk is full: releasing the reserved space");
             fs::remove_file(&file)?;
             free = free_bytes(&self.data_dir)?;
         } else if free > self.reserve_bytes + held && !file.exists() {
@@ -88,10 +88,10 @@ impl Room {
                 tracing::error!(
                     free,
                     reserve = self.reserve_bytes,
-                    "the disk is nearly full: nothing new is recorded until there is room"
+                    "the disk is nearly full: new entries are rejected until space is freed"
                 );
             }
-            (false, true) => tracing::info!(free, "there is room on the disk again"),
+            (false, true) => tracing::info!(free, "disk space is available again"),
             _ => {}
         }
         Ok(())
@@ -108,7 +108,7 @@ fn hold_back(file: &Path, bytes: u64) {
     let opened = OpenOptions::new().write(true).create(true).truncate(true).open(file);
     let held = opened.and_then(|opened| assent_platform::allocate(&opened, bytes));
     if let Err(error) = held {
-        tracing::debug!(%error, "no room is held back on this file system");
+        tracing::debug!(%error, "cannot reserve space on this file system");
     }
 }
 
@@ -118,11 +118,13 @@ impl Node {
     pub fn takes_entries(&self, entries: usize) -> Result<(), Status> {
         if entries > 0 && !self.room().is_enough_to_follow() {
             return Err(Status::resource_exhausted(
-                "this node's disk is full: it takes no entries until there is room",
+                "this node's disk is full: it rejects entries until space is freed",
             ));
         }
         if entries > 0 && self.store().outdated().is_far_behind() {
-            return Err(Status::resource_exhausted("this node needs a newer release before it takes more entries"));
+            return Err(Status::resource_exhausted(
+                "this node needs a newer release before it can accept more entries",
+            ));
         }
         Ok(())
     }
@@ -139,7 +141,7 @@ pub async fn watch(node: Arc<Node>) {
         // On a disk that hangs this call may hang too, and health must still answer.
         let room = node.room().clone();
         if let Ok(Err(error)) = tokio::task::spawn_blocking(move || room.look()).await {
-            tracing::warn!(%error, "the room on the disk is not known");
+            tracing::warn!(%error, "cannot determine the free disk space");
         }
         let again = handed_over.is_none_or(|at| at.elapsed() >= HAND_OVER_EVERY);
         if !node.room().is_enough() && node.is_leader() && again {

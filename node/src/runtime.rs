@@ -22,7 +22,7 @@ fn threads(setting: &str, cores: usize) -> Result<usize, String> {
     match setting.trim() {
         "" => Ok(cores.saturating_sub(1).max(1)),
         own => own.parse().ok().filter(|threads| (1..=THREADS_MAX).contains(threads)).ok_or_else(|| {
-            format!("{THREADS} is {setting:?}; set it to a whole number from 1 to {THREADS_MAX}, or unset it")
+            format!("{THREADS} is {setting:?}; set it to an integer from 1 to {THREADS_MAX}, or unset it")
         }),
     }
 }

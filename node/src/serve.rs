@@ -30,9 +30,9 @@ pub async fn serve(node: Arc<Node>, idle_max: Option<Duration>) -> Result<(), St
     };
     tokio::select! {
         signal = wait_for_signal() => signal?,
-        () = idle => tracing::info!("no client has asked for anything for a while"),
+        () = idle => tracing::info!("no client requests within the idle timeout"),
     }
-    tracing::info!("stopping: handing over, draining, flushing");
+    tracing::info!("stopping: transferring leadership, draining, flushing");
     node.begin_leaving();
     node.hand_over().await;
     node.begin_stop();

@@ -23,19 +23,19 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NoSuccessor {
     /// The node that is to hand over does not lead.
-    #[error("this node does not lead any more; look who leads before trying again")]
+    #[error("this node is no longer the leader; check the current leader before retrying")]
     Follows,
     /// The node leads.
-    #[error("node {0} leads already")]
+    #[error("node {0} is already the leader")]
     Leads(NodeId),
     /// The node is a learner or unknown.
-    #[error("node {0} is no voter; only voters lead")]
+    #[error("node {0} is not a voter; only voters can lead")]
     NoVoter(NodeId),
     /// The node is fenced off, sick or stopping, or does not answer.
-    #[error("node {0} is fenced off, sick, stopping or does not answer: it cannot lead")]
+    #[error("node {0} is fenced, sick, stopping or not responding, so it cannot lead")]
     Unfit(NodeId),
     /// There is none.
-    #[error("there is no other voter to hand over to that answers and is not fenced off, sick or stopping")]
+    #[error("no other voter can take over: each is fenced, sick, stopping or not responding")]
     Nobody,
 }
 
@@ -121,7 +121,7 @@ impl Node {
     pub async fn hand_over(&self) {
         let handed = tokio::time::timeout(TAKEN_WITHIN, async { while self.hand_over_once().await {} });
         if handed.await.is_err() {
-            tracing::warn!("no other leader within {TAKEN_WITHIN:?}; the others will elect one");
+            tracing::warn!("no new leader within {TAKEN_WITHIN:?}; the other nodes will elect one");
         }
     }
 
@@ -131,12 +131,12 @@ impl Node {
             Ok(to) => to,
             Err(NoSuccessor::Follows) => return false,
             Err(error) => {
-                tracing::warn!(%error, "leadership is not handed over");
+                tracing::warn!(%error, "leadership was not transferred");
                 return false;
             }
         };
         if let Err(error) = self.raft().trigger().transfer_leader(to).await {
-            tracing::warn!(%error, "leadership could not be handed over");
+            tracing::warn!(%error, "leadership transfer failed");
             return false;
         }
         let mut metrics = self.raft().server_metrics();
@@ -148,7 +148,7 @@ impl Node {
         };
         tokio::select! {
             Ok(_) = metrics.wait_until(|m| m.current_leader.is_some_and(|leader| leader != own)) => {
-                tracing::info!(to = %NodeId(to), "leadership handed over");
+                tracing::info!(to = %NodeId(to), "leadership transferred");
                 false
             }
             () = refused => true,

@@ -54,7 +54,7 @@ async fn ticks(node: &Node, count: usize) -> bool {
     match try_join_all((0..count).map(|_| node.batcher().submit(command(node)))).await {
         Ok(settled) => !settled.iter().any(|settled| matches!(settled.answer, CommandAnswer::Refused(_))),
         Err(error) => {
-            tracing::info!(%error, "what has ended is recorded later");
+            tracing::info!(%error, "recording of expirations is postponed");
             false
         }
     }

@@ -35,7 +35,7 @@ pub enum TlsError {
         source: std::io::Error,
     },
     /// A PEM file does not hold what it should.
-    #[error("{what}: {message}; check the files that [tls] names")]
+    #[error("{what}: {message}; check the files in [tls]")]
     Content {
         /// The key of the configuration.
         what: &'static str,
@@ -173,7 +173,9 @@ impl Loaded {
         let verifier = verifier.build().map_err(|e| wrong("tls.ca", &e))?;
         let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem.cert).collect();
         let chain = chain.map_err(|e| wrong("tls.cert", &e))?;
-        let Some((own, above)) = chain.split_first() else { return Err(wrong("tls.cert", &"it holds no certificate")) };
+        let Some((own, above)) = chain.split_first() else {
+            return Err(wrong("tls.cert", &"the file contains no certificate"));
+        };
         let (own, validity, refused) = (own.clone(), Validity::of(own), refusal(verifier.as_ref(), own, above));
         let key = PrivateKeyDer::from_pem_slice(&pem.key).map_err(|e| wrong("tls.key", &e))?;
         let listener = |verifier, protocols: &[&str]| {
@@ -226,7 +228,7 @@ pub fn refused_certificate(error: &rustls::Error) -> Option<String> {
         CertificateError::NotValidYetContext { not_before, .. } => {
             format!("its certificate is not valid before {}", date(not_before.as_secs()))
         }
-        CertificateError::UnknownIssuer => "its certificate is not signed by the authority in tls.ca".to_owned(),
+        CertificateError::UnknownIssuer => "its certificate is not signed by the CA in tls.ca".to_owned(),
         other => format!("its certificate is not accepted: {other}"),
     })
 }

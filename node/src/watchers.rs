@@ -51,14 +51,14 @@ pub async fn stop_when_raft_stops(node: Arc<Node>) {
         // The metrics change several times with each entry, and each change would wake a thread.
         tokio::time::sleep(Duration::from_millis(20)).await;
         tokio::select! {
-            changed = metrics.changed() => if changed.is_err() { break "its core panicked; see above".to_owned() },
+            changed = metrics.changed() => if changed.is_err() { break "the Raft core panicked; see above".to_owned() },
             () = node.stopped() => return,
         }
     };
     // A runtime that is being torn down ends the core first, and then this task while it waits here.
     tokio::time::sleep(Duration::from_millis(50)).await;
     if !node.stopping() {
-        tracing::error!(reason, "raft stopped; this process ends so that it is restarted or replaced");
+        tracing::error!(reason, "raft stopped; exiting so that the process is restarted or replaced");
         std::process::exit(CANNOT_GO_ON);
     }
 }
@@ -71,8 +71,8 @@ impl Node {
         tracing::error!(
             entry,
             folder = %self.config().data_dir.display(),
-            "this node has acknowledged a Raft entry that it does not have: its data folder is older than its last run, and it must not vote. \
-             Take it out of the voters, and add it under a new id with an empty data folder; this process ends"
+            "this node has acknowledged a Raft entry that it does not have: its data directory is older than its last run, so it must not \
+             vote. Remove it from the voters, and add it under a new id with an empty data directory; exiting"
         );
         std::process::exit(CANNOT_GO_ON);
     }

@@ -73,8 +73,8 @@ impl Validity {
     pub fn trouble(&self, now: SystemTime, date: impl Fn(u64) -> String) -> Option<String> {
         match self.standing(now) {
             Standing::Good => None,
-            Standing::EndsSoon => Some(format!("ends on {}; have it renewed", date(self.until))),
-            Standing::Expired => Some(format!("expired on {}; have it renewed", date(self.until))),
+            Standing::EndsSoon => Some(format!("expires on {}; renew it", date(self.until))),
+            Standing::Expired => Some(format!("expired on {}; renew it", date(self.until))),
             Standing::TooEarly => Some(format!("is not valid before {}; check this machine's clock", date(self.from))),
         }
     }

@@ -78,7 +78,7 @@ class AnyServer:
         packs = b"".join(pack.read_bytes() for pack in self.folder.glob("own/*/spans.2/*/pack-*"))
         self.assertTrue(b'"tenant":"acme"' in packs and b'"tenant":"zeta"' not in packs)
         self.assertEqual(json.loads(self.program(*fetch, "--tenant", "acme", "own"))["objects"], 0)
-        self.assertIn("its own callers", self.program(*fetch, "--tenant", "zeta", "other", code=1))
+        self.assertIn("only callers of tenant", self.program(*fetch, "--tenant", "zeta", "other", code=1))
 
     def test_throttling_lost_answers_and_a_wrong_clock_only_delay(self):
         self.cluster.create()
@@ -273,7 +273,7 @@ class OnMoto(AnyServer, BucketCase):
     def test_the_proof_fails_loudly(self):
         self.cluster.create()
         self.assertRegex(self.doctor(), "^!! .* NOT WRITE-ONCE: .* shortened")
-        self.troubled("found not to be write-once (shortened)")
+        self.troubled("failed the write-once check (shortened)")
         until("the metric", lambda: self.metric("storage_failed") == [1, 1, 1])
         self.program("assent", "doctor", code=1, environment={})
 

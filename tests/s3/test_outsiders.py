@@ -105,7 +105,7 @@ time_authority = [{{ url = "{authority.url}", certificate = "../tsa/root.pem" }}
         self.cluster.create()
         self.decide(100)
         self.anchored()
-        self.troubled("another history")
+        self.troubled("a different history")
         self.assertIn("not-attested", self.verify("anchors", *self.trusting, code=14))
         shutil.copytree(
             first.anchors / LEDGER / "witness", self.cluster.anchors / LEDGER / "witness", dirs_exist_ok=True

@@ -105,7 +105,7 @@ async fn a_cold_start_needs_the_archive_and_goes_on_by_itself() {
     let load = real.load(4);
     on_every_node(&mut real, |port| {
         let (ready, body) = readiness(port);
-        (!ready && body.contains("cannot be compared with its anchors")).then_some(()).ok_or(body)
+        (!ready && body.contains("cannot be compared with its archive")).then_some(()).ok_or(body)
     })
     .await;
     println!("{}", readiness(real.cluster.node(0).unwrap().ports.http).1);
@@ -124,7 +124,7 @@ async fn a_cold_start_needs_the_archive_and_goes_on_by_itself() {
     on_every_node(&mut real, |port| {
         let (ready, body) = readiness(port);
         // The reason, not the warning: only the comparison names the override.
-        (!ready && body.contains("lacks span") && body.contains("or go on without")).then_some(()).ok_or(body)
+        (!ready && body.contains("lacks span") && body.contains("or continue without")).then_some(()).ok_or(body)
     })
     .await;
     println!("{}", readiness(real.cluster.node(0).unwrap().ports.http).1);

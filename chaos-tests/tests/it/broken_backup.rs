@@ -139,11 +139,11 @@ async fn a_hanging_directory_is_reported_and_the_lag_survives_a_change_of_leader
     let size = decide(&real).await;
     let decided = Instant::now();
     eventually("lag", || behind(port(&real, leader)) >= 10.0).await;
-    let warning = health::wait(port(&real, leader), "/health/ready", "the backup hangs").await;
+    let warning = health::wait(port(&real, leader), "/health/ready", "the backup is stalled").await;
     assert!(warning.contains("200 OK") && warning.contains("/backup"), "{warning}");
-    eventually("a line in the log", || real.log_of(leader).contains("the backup hangs")).await;
+    eventually("a line in the log", || real.log_of(leader).contains("the backup is stalled")).await;
     let doctor = real.cluster.commands().output(Program::Assent, &["--config", "client.toml", "doctor"]).await.unwrap();
-    assert!(doctor.code == Some(1) && doctor.out.contains("the backup hangs"), "{}", doctor.out);
+    assert!(doctor.code == Some(1) && doctor.out.contains("the backup is stalled"), "{}", doctor.out);
 
     real.cluster.kill(leader).unwrap();
     let next = real.cluster.leader().await.unwrap();
@@ -151,7 +151,7 @@ async fn a_hanging_directory_is_reported_and_the_lag_survives_a_change_of_leader
     eventually("the next leader's lag", || behind(http) > 0.0).await;
     let waited = decided.elapsed().as_secs_f64();
     assert!(behind(http) > waited - 5.0, "{} s of {waited} s", behind(http));
-    health::wait(http, "/health/ready", "the backup hangs").await;
+    health::wait(http, "/health/ready", "the backup is stalled").await;
 
     fs::remove_file(&flag).unwrap();
     healthy(http).await;
@@ -193,7 +193,7 @@ async fn is_repaired(real: &RealCluster, cause: &str, damage: impl FnOnce(&Path)
     damage(real.dir());
     eventually(cause, || real.log_of(0)[logged..].contains(cause)).await;
     healthy(port(real, 0)).await;
-    assert!(real.log_of(0)[logged..].contains("the backup has a new copy"));
+    assert!(real.log_of(0)[logged..].contains("wrote a new copy of the store"));
     assert_restores(real, shipped(real, 0).await.0).await;
 }
 
@@ -201,7 +201,7 @@ async fn is_repaired(real: &RealCluster, cause: &str, damage: impl FnOnce(&Path)
 async fn damaged_parts_are_rewritten() {
     let real = create("parts", 1, &[]).await;
     let all = |dir: &Path| files(dir, "parts").into_iter();
-    is_repaired(&real, "does not open", |dir| all(dir).for_each(|part| flip(&part))).await;
+    is_repaired(&real, "cannot decrypt", |dir| all(dir).for_each(|part| flip(&part))).await;
     is_repaired(&real, "is damaged: parts/", |dir| all(dir).for_each(|part| fs::write(part, "cut").unwrap())).await;
 }
 
@@ -209,7 +209,7 @@ async fn damaged_parts_are_rewritten() {
 async fn a_damaged_or_missing_log_piece_is_bridged_by_a_copy() {
     let real = create("pieces", 1, &[]).await;
     let last = |dir: &Path| files(dir, "log").pop().unwrap();
-    is_repaired(&real, "does not open", |dir| flip(&last(dir))).await;
+    is_repaired(&real, "cannot decrypt", |dir| flip(&last(dir))).await;
     is_repaired(&real, "lacks Raft entries", |dir| fs::remove_file(last(dir)).unwrap()).await;
 }
 
@@ -280,7 +280,7 @@ async fn an_earlier_releases_backup_restores_from_either_copy_and_a_gap_is_state
         assert!(accepted.out.contains(&format!("from seq {size} on; this includes")), "{}", accepted.out);
     }
     flip(&files(dir, "copies")[0]);
-    assert!(restore(&commands, dir, &from).await.err.contains("lacks an intact copy"));
+    assert!(restore(&commands, dir, &from).await.err.contains("has no intact copy"));
 }
 
 #[tokio::test]
@@ -310,7 +310,7 @@ async fn both_steps_of_a_restore_can_be_repeated() {
         let output = restore(&commands, dir, &second).await;
         assert!(output.out.starts_with("lineage 1 "), "{}", output.err);
     }
-    assert!(restore(&commands, dir, &first).await.err.contains("has a node's data already"));
+    assert!(restore(&commands, dir, &first).await.err.contains("already contains a node's data"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -28,7 +28,7 @@ async fn a_dead_follower_is_reported_once_and_comes_back_by_snapshot() {
     real.kill_at_once(&[1]);
     let load = real.load(4);
     let until = Instant::now() + REPORTED_WITHIN;
-    while !real.log_of(0)[before..].contains("the node does not answer") {
+    while !real.log_of(0)[before..].contains("the node is not responding") {
         assert!(Instant::now() < until, "the dead node is not reported");
         load.more(50).await;
     }
@@ -41,7 +41,7 @@ async fn a_dead_follower_is_reported_once_and_comes_back_by_snapshot() {
     let size = load.stop().await;
     real.cluster.wait_converged(size).await.unwrap();
     assert!(real.log_of(1).contains("snapshot"), "it came back by a snapshot");
-    assert!(real.log_of(0)[before..].contains("the node answers again"));
+    assert!(real.log_of(0)[before..].contains("the node is responding again"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -32,7 +32,7 @@ async fn nobody_hands_over_to_a_fenced_node() {
         load.more(50).await;
         real.cluster.stop(leader).await.unwrap();
         let log = real.log_of(leader);
-        let handed = log.lines().rfind(|line| line.contains("leadership handed over")).expect(&log);
+        let handed = log.lines().rfind(|line| line.contains("leadership transferred")).expect(&log);
         assert!(!handed.contains(&id), "{handed}");
         real.cluster.start(leader).unwrap();
         health::wait(real.cluster.node(leader).unwrap().ports.http, "/health/ready", "\"ready\":true").await;

@@ -62,7 +62,7 @@ async fn restore(real: &mut RealCluster, from: &str) -> String {
     let config = "n1/assentd.toml";
     let said = command(real, Program::Assentd, &["restore", "--config", config, "--from", from]).await;
     let early = real.cluster.commands().output(Program::Assentd, &["run", "--config", config]).await.unwrap();
-    assert!(early.err.contains("nobody has signed yet"), "{}", early.err);
+    assert!(early.err.contains("is not signed yet"), "{}", early.err);
     let sign = ["keys", "lineage", "--root", "keys/root.key", "--out", "restored/signed", "restored/lineage"];
     command(real, Program::Assent, &sign).await;
     command(real, Program::Assentd, &["restore", "--config", config, "--lineage", "restored/signed"]).await;
@@ -119,7 +119,7 @@ async fn a_ledger_goes_on_from_its_backup_and_the_lost_nodes_stay_out() {
 
     cut_behind_the_seal(&real, sealed).await;
     let said = restore(&mut real, "backup").await;
-    assert!(said.contains("the anchors agree with the ledger"), "{said}");
+    assert!(said.contains("the archive matches the ledger"), "{said}");
     let kept = entries(&said);
     assert!(kept >= told, "{kept} of {told} entries");
     real.assert_on_every_node(&load).await;
@@ -138,7 +138,7 @@ async fn a_ledger_goes_on_from_its_backup_and_the_lost_nodes_stay_out() {
     real.cluster.start_all().unwrap();
     for node in NODES {
         let http = real.cluster.node(node).unwrap().ports.http;
-        println!("{}", health::wait(http, "/health/ready", "went on without this node").await);
+        println!("{}", health::wait(http, "/health/ready", "was recovered without this node").await);
     }
     let late = real.agent(TENANT).evaluate(allowed_call(1), Deadline::after(Duration::from_secs(3))).await;
     println!("{}", late.unwrap_err());

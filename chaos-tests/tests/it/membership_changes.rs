@@ -50,7 +50,7 @@ async fn voters_that_could_not_commit_are_refused() {
     refused(&assent(&real, &format!("cluster voters {STRANGER}")).await, "has not acknowledged any entry");
     // The leader counts a node as answering for three election timeouts.
     let noticed = async {
-        while !assent(&real, "doctor").await.out.contains(&format!("({}) does not answer", ids[2])) {
+        while !assent(&real, "doctor").await.out.contains(&format!("({}) does not respond", ids[2])) {
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     };
@@ -107,7 +107,7 @@ async fn a_seal_that_is_older_than_its_signers_is_reported_and_can_be_completed(
     eventually(&real, "cluster add-learner new.json").await;
     eventually(&real, &format!("cluster voters {} {}", ids[0], new["node"].as_str().unwrap())).await;
 
-    health::wait(leader.ports.http, "/health/ready", "endorsed for that size can give 1").await;
+    health::wait(leader.ports.http, "/health/ready", "endorsed for that size can provide 1").await;
     done(assent(&real, ENDORSE).await);
     health::wait(leader.ports.http, "/health/ready", "\"warnings\":[]").await;
     health::wait(wiped.ports.http, "/health/ready", "\"warnings\":[]").await;

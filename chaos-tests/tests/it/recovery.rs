@@ -91,7 +91,7 @@ async fn a_restore_voids_what_was_outstanding_and_the_root_key_replaces_a_lost_t
     fs::remove_file(&token).unwrap();
     done(assent(&real, SIGN).await);
     done(assent(&real, "credential recover rescue.json").await);
-    refused(&assent(&real, "credential recover rescue.json").await, "exists already");
+    refused(&assent(&real, "credential recover rescue.json").await, "already exists");
     fs::rename(real.dir().join("rescue.token"), &token).unwrap();
     assert_eq!(done(assent(&real, ENDORSE).await).matches("retired").count(), 2);
 
@@ -125,7 +125,10 @@ async fn replaced_nodes_lose_their_keys_and_what_they_signed_stays_valid() {
     restore(&mut real, "lost").await;
     assert_eq!(done(assent(&real, ENDORSE).await).matches("retired").count(), 6);
     assert!(
-        assent(&real, "doctor").await.out.contains("a seal needs 2 cosignatures, and the endorsed voters can give 1")
+        assent(&real, "doctor")
+            .await
+            .out
+            .contains("a seal needs 2 cosignatures, but the endorsed voters can provide 1")
     );
     for node in [1, 2] {
         real.cluster.start(node).unwrap();

@@ -47,7 +47,7 @@ async fn an_old_copy_of_a_follower_ends_and_its_leader_lives() {
     let status = process.wait(NOTICED_WITHIN).await.unwrap();
     let log = std::fs::read_to_string(process.log()).unwrap();
     assert_eq!(status.code(), Some(3), "{log}");
-    let word = log.lines().find(|line| line.contains("data folder is older than its last run"));
+    let word = log.lines().find(|line| line.contains("data directory is older than its last run"));
     println!("{}", word.expect(&log));
 
     load.more(300).await;

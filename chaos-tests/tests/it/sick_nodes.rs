@@ -153,7 +153,7 @@ async fn with_tables(name: &str) -> RealCluster {
     load.more(130).await;
     let size = load.stop().await;
     real.cluster.wait_anchored(size).await.unwrap();
-    until("there are snapshots", async || (0..3).all(|node| real.log_of(node).contains("snapshot made"))).await;
+    until("there are snapshots", async || (0..3).all(|node| real.log_of(node).contains("snapshot created"))).await;
     real
 }
 
@@ -224,9 +224,9 @@ async fn nodes_that_all_read_corrupt_tables_keep_one_leader_and_keep_serving() {
         read_entries(&real, node).await;
     }
     for node in 0..3 {
-        health_is(&real, node, true, "no sound node can lead").await;
+        health_is(&real, node, true, "no healthy node can lead").await;
     }
-    let handovers = || (0..3).map(|node| real.log_of(node).matches("sick and hands over").count()).sum::<usize>();
+    let handovers = || (0..3).map(|node| real.log_of(node).matches("sick and is transferring").count()).sum::<usize>();
     let (before, load) = (handovers(), real.load(1));
     // Longer than the pause between two handovers.
     tokio::time::sleep(Duration::from_secs(6)).await;

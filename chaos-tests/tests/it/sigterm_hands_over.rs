@@ -63,7 +63,7 @@ async fn a_follower_stops_when_its_clients_are_answered() {
         real.cluster.stop(follower).await.unwrap();
         println!("the follower ended after {:?}", told.elapsed());
         let log = real.log_of(follower);
-        assert!(!log.contains("cut off"), "{log}");
+        assert!(!log.contains("aborting calls"), "{log}");
         real.cluster.start(follower).unwrap();
         real.cluster.wait_node_answering(follower).await.unwrap();
     }

@@ -74,7 +74,11 @@ async fn the_agent_reads_the_message_of_a_refusal_but_not_its_justification() {
         let denied = play.ruled(method, "agents", asked, "deny").await;
         let detail = denied["detail"].as_str().unwrap_or_default();
         assert!(detail.starts_with(r#"a person refused this call and wrote: "sent already""#), "{method}: {denied}");
-        assert_eq!((detail.contains("stands for 10 minutes"), detail.contains("private")), (stands, false), "{detail}");
+        assert_eq!(
+            (detail.contains("applies for 10 minutes"), detail.contains("private")),
+            (stands, false),
+            "{detail}"
+        );
     }
 }
 

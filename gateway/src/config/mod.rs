@@ -128,10 +128,10 @@ impl Config {
     }
 
     fn check_callers(&self) -> Result<(), String> {
-        let advice = "give `subject` for one agent beside the gateway, or `callers` with a token each";
+        let advice = "set `subject` for a single local agent, or `callers` with a token each";
         match (&self.subject, self.callers.is_empty()) {
-            (None, true) => return Err(format!("nobody may call: {advice}")),
-            (Some(_), false) => return Err(format!("`subject` and `callers` are both given: {advice}")),
+            (None, true) => return Err(format!("no caller is configured: {advice}")),
+            (Some(_), false) => return Err(format!("`subject` and `callers` are both set: {advice}")),
             _ => {}
         }
         for (key, address) in [("listen", Some(&self.listen)), ("envoy", self.envoy.as_ref())] {
@@ -142,13 +142,13 @@ impl Config {
             }
         }
         if self.tls.is_none() && !is_loopback(&self.listen) {
-            let message = "would send tokens and results in plain text: listen on 127.0.0.1, or give `tls`";
+            let message = "would send tokens and results in plain text: listen on 127.0.0.1, or set `tls`";
             return Err(format!("listen: {} {message}", self.listen));
         }
         match &self.envoy {
-            Some(address) if !is_loopback(address) => {
-                Err(format!("envoy: {address} is not a loopback address; run the gateway beside the proxy"))
-            }
+            Some(address) if !is_loopback(address) => Err(format!(
+                "envoy: {address} is not a loopback address; run the gateway on the same host as the proxy"
+            )),
             None if self.envoy_without_body => Err("envoy_without_body has no effect without `envoy`".to_owned()),
             _ => Ok(()),
         }
@@ -193,7 +193,7 @@ mod tests {
     fn who_may_call_is_never_left_open() {
         let here = "listen = \"127.0.0.1:0\"\n";
         assert!(read(&format!("{here}subject = \"agent-1\"")).is_ok());
-        assert!(read(here).unwrap_err().0.contains("nobody may call"));
+        assert!(read(here).unwrap_err().0.contains("no caller is configured"));
         assert!(read("listen = \"0.0.0.0:8787\"\nsubject = \"agent-1\"").unwrap_err().0.contains("plain text"));
         let both = format!("{here}subject = \"a\"\ncallers = [{{subject = \"b\", token_file = \"t\"}}]");
         assert!(read(&both).unwrap_err().0.contains("both"));

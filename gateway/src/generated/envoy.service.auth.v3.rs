@@ -33,12 +33,12 @@ pub mod attribute_context {
             ::prost::alloc::string::String,
             ::prost::alloc::string::String,
         >,
-        /// With the query.
+        /// Includes the query.
         #[prost(string, tag = "4")]
         pub path: ::prost::alloc::string::String,
         #[prost(string, tag = "5")]
         pub host: ::prost::alloc::string::String,
-        /// -1: not known.
+        /// -1 if unknown.
         #[prost(int64, tag = "9")]
         pub size: i64,
         #[prost(string, tag = "11")]
@@ -75,7 +75,7 @@ pub struct CheckResponse {
 pub mod check_response {
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
     pub struct Status {
-        /// Of gRPC; 0 lets the request pass.
+        /// A gRPC status code; 0 allows the request.
         #[prost(int32, tag = "1")]
         pub code: i32,
         #[prost(string, tag = "2")]

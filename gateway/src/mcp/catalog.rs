@@ -49,12 +49,14 @@ impl Catalog {
         let mut merged = recorded.clone();
         let changes = ListChanges::merge(&mut merged, tools);
         if !changes.changed.is_empty() {
-            tracing::warn!(server, tools = ?changes.changed, "the server declares these tools differently than before; review them");
+            tracing::warn!(server, tools = ?changes.changed, "the server's declarations of these tools have changed; review them");
         }
         if changes.is_any() {
             match mediator.record_list(list).await {
                 Ok(()) => *recorded = merged,
-                Err(error) => tracing::warn!(server, %error, "a list of tools is not recorded; the next one will be"),
+                Err(error) => {
+                    tracing::warn!(server, %error, "could not record a tool list; the next one will be recorded")
+                }
             }
         }
     }

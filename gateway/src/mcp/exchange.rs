@@ -167,7 +167,7 @@ impl Exchange {
                     self.left_at = Some(Instant::now());
                 }
                 () = sleep_until(deadline), if !self.is_open_ended => {
-                    return Err(Failure::unknown(format!("{} gave no answer within {} s", self.server.name, silence.as_secs())));
+                    return Err(Failure::unknown(format!("{} did not respond within {} s", self.server.name, silence.as_secs())));
                 }
                 result = &mut work => return result,
                 () = sleep(self.keep_alive) => self.client.keep_alive(),
@@ -180,7 +180,7 @@ impl Exchange {
         let mut reply = self.wait(server.send(method, self.headers.clone(), body)).await?;
         let status = reply.status;
         if [StatusCode::UNAUTHORIZED, StatusCode::FORBIDDEN].contains(&status) {
-            return Err(format!("{} refuses the gateway's credentials ({status})", server.name).into());
+            return Err(format!("{} rejected the gateway's credentials ({status})", server.name).into());
         }
         if reply.is_stream() {
             self.client.stream(status, reply.headers.clone());
@@ -200,7 +200,10 @@ impl Exchange {
             None if !status.is_success() => text,
             None => match self.landed(&text).await {
                 _ if self.pending.is_some() => {
-                    return Err(Failure::unknown(format!("{} answers {status} without a response", server.name)));
+                    return Err(Failure::unknown(format!(
+                        "{} returned {status} without a response message",
+                        server.name
+                    )));
                 }
                 landed => landed.unwrap_or_default(),
             },
@@ -246,7 +249,7 @@ impl Exchange {
 
     /// A message of the server as the client may have it.
     async fn landed(&mut self, text: &str) -> Option<String> {
-        let unreadable = |error: &_| tracing::warn!(server = self.server.name, "a message is not passed on: {error}");
+        let unreadable = |error: &_| tracing::warn!(server = self.server.name, "a message was not forwarded: {error}");
         let message = Message::read(Some(text).filter(|text| !text.is_empty())?).inspect_err(unreadable).ok()?;
         if let Some(pending) = self.pending.take_if(|pending| responds_to(&message, pending)) {
             if let ("tools/list", Kind::Answer { result: Some(list), .. }) = (pending.method(), &message.kind) {

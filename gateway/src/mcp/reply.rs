@@ -103,7 +103,7 @@ impl Reply {
             bytes.extend_from_slice(&more);
         }
         let text = content::decode(&bytes, content::charset(&self.content_type));
-        Ok(self.cleaned(&text.ok_or_else(|| Failure::unknown("the response is not text in its charset"))?))
+        Ok(self.cleaned(&text.ok_or_else(|| Failure::unknown("the response is not valid text in its charset"))?))
     }
 
     /// The text without secrets, and with Python's `NaN` as the `null` that clients read.

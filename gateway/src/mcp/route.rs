@@ -31,7 +31,7 @@ pub async fn handle(
     let subject = request::subject(&gateway.callers, &headers)?;
     let server = name.ok().and_then(|name| gateway.servers.get(&name.0)).cloned();
     let server = server
-        .ok_or_else(|| BadRequest(StatusCode::NOT_FOUND, "this gateway has no MCP server of this name".to_owned()))?;
+        .ok_or_else(|| BadRequest(StatusCode::NOT_FOUND, "this gateway has no MCP server with this name".to_owned()))?;
     let mut passed = headers::of_client(&headers);
     open_session(&gateway, (&server.name, &subject), &mut passed)?;
     let mut ticket = server.large_requests.ticket();
@@ -44,7 +44,7 @@ pub async fn handle(
         _ => {
             return Err(BadRequest(
                 StatusCode::METHOD_NOT_ALLOWED,
-                "an MCP server takes POST, GET and DELETE".to_owned(),
+                "an MCP server supports only POST, GET and DELETE".to_owned(),
             ));
         }
     };
@@ -69,7 +69,12 @@ pub async fn handle(
             None => running.await,
         }
     });
-    let crashed = || refused(StatusCode::INTERNAL_SERVER_ERROR, "the gateway failed; the ledger lists what is open");
+    let crashed = || {
+        refused(
+            StatusCode::INTERNAL_SERVER_ERROR,
+            "the gateway had an internal error; the ledger lists the open intents",
+        )
+    };
     let mut response = response.await.unwrap_or_else(|_| crashed());
     let session = response.headers_mut().remove(SESSION);
     agent.into_iter().for_each(|agent| server.introduce(&subject, session.clone(), agent));
@@ -86,7 +91,7 @@ pub async fn handle(
 /// Replaces the client's session id with the server's. A session of another caller does not exist, which makes a client start a new one.
 fn open_session(gateway: &Gateway, owner: (&str, &str), headers: &mut HeaderMap) -> Result<(), BadRequest> {
     if headers.get_all(SESSION).iter().count() > 1 {
-        return Err(BadRequest::new(format!("the header {SESSION} is given twice")));
+        return Err(BadRequest::new(format!("the header {SESSION} appears twice")));
     }
     let (Some(signer), Some(signed)) = (&gateway.sessions, headers.get_mut(SESSION)) else { return Ok(()) };
     let session = signed.to_str().ok().and_then(|signed| signer.verify(owner, signed)?.parse().ok());
@@ -98,12 +103,12 @@ fn open_session(gateway: &Gateway, owner: (&str, &str), headers: &mut HeaderMap)
 fn read_message(body: Vec<u8>) -> Result<ClientMessage, String> {
     let body = without_halves(body);
     let read = text_of(&body).and_then(|text| match text.trim_start().starts_with('[') {
-        true => Err(Unreadable::new("send messages one by one")),
+        true => Err(Unreadable::new("batches are not supported; send one message per request")),
         false => Message::read(text),
     });
     let id = || salvaged_id(&body, &body).filter(|(_, is_request)| *is_request).map(|(id, _)| id);
     let message =
-        read.map_err(|error| protocol_error(id().as_ref(), PARSE_ERROR, &format!("not passed on: {error}")))?;
+        read.map_err(|error| protocol_error(id().as_ref(), PARSE_ERROR, &format!("not forwarded: {error}")))?;
     // Line breaks are white space here, but a bridge to a stdio server would start a new message at each.
     ClientMessage::of(&message)
         .map(|message| ClientMessage { text: message.text.replace(['\r', '\n'], " "), ..message })

@@ -107,7 +107,7 @@ impl File {
         invocation.label("tool-output", &self.name);
         match timeout_at(invocation.deadline, spawn_blocking(move || tool.act(&arguments, most))).await {
             Ok(Ok(result)) => result,
-            Ok(Err(_)) | Err(_) => Err(Failure::unknown("the file system did not answer in time")),
+            Ok(Err(_)) | Err(_) => Err(Failure::unknown("the file system did not respond in time")),
         }
     }
 
@@ -225,7 +225,7 @@ fn list(directory: &Dir, arguments: &Arguments, output_bytes: usize) -> RunResul
         .collect();
     let listing = raw(&names);
     if names.len() > NAMES_MAX || listing.get().len() > output_bytes {
-        let advice = "list it in pages: give a smaller `limit`, and the last name of each page as `after`";
+        let advice = "list it in pages: use a smaller `limit`, and pass the last name of each page as `after`";
         return Err(format!(
             "the listing has more than the limit of {NAMES_MAX} names or {output_bytes} bytes; {advice}"
         )
@@ -269,8 +269,8 @@ fn replace(directory: &Dir, name: &str, content: &str) -> io::Result<()> {
 
 fn described(error: &io::Error) -> String {
     match error.kind() {
-        ErrorKind::NotFound => "there is no such file or directory".to_owned(),
-        ErrorKind::PermissionDenied => "the gateway has no permission for it".to_owned(),
+        ErrorKind::NotFound => "no such file or directory".to_owned(),
+        ErrorKind::PermissionDenied => "the gateway lacks permission to access it".to_owned(),
         _ => error.to_string(),
     }
 }

@@ -67,7 +67,7 @@ impl Http {
             ServiceSettings { url, headers, secret_headers, secrets, secret_origins, ca: ca.as_deref(), networks };
         let shown = SHOWN_HEADERS.split(' ').chain(settings.response_headers.iter().map(String::as_str));
         let shown = shown.map(|name| {
-            name.parse().map_err(|_| GatewayError(format!("response_headers: {name:?} is not the name of a header")))
+            name.parse().map_err(|_| GatewayError(format!("response_headers: {name:?} is not a valid header name")))
         });
         let redirect_origins = Origins::parse(&settings.redirect_origins);
         let tool = Http {
@@ -105,7 +105,7 @@ impl Http {
     /// Sends the request of one call.
     pub async fn run(&self, invocation: &Invocation) -> RunResult {
         let (url, body) = self.request(&invocation.arguments)?;
-        let late = format!("{} did not answer in time", authority(&url));
+        let late = format!("{} did not respond in time", authority(&url));
         timeout_at(invocation.deadline, self.exchange(invocation, url, body))
             .await
             .unwrap_or_else(|_| Err(Failure::unknown(late)))
@@ -179,7 +179,7 @@ impl Http {
         let headers = self.shown_headers.iter().map(|name| (name.to_string(), text(name)));
         let (content_type, headers) =
             (text(&header::CONTENT_TYPE), headers.filter(|(_, value)| !value.is_empty()).collect());
-        let mut message = format!("the service answers {status}");
+        let mut message = format!("the service returned {status}");
         if status.is_redirection() && self.only_reads() && status != StatusCode::NOT_MODIFIED {
             message.push_str(
                 ", and a redirect to another origin is not followed; its target is in output.headers.location",

@@ -103,7 +103,7 @@ impl Columns {
                 _ => Err(format!("the statement returns more than one column {wanted}; rename the others")),
             }
         };
-        let id = position("id")?.ok_or("the statement returns no column id")?;
+        let id = position("id")?.ok_or("the statement returns no column named id")?;
         Ok(Columns { id, source: position("source")?, classification: position("classification")? })
     }
 

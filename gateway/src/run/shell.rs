@@ -136,7 +136,7 @@ impl Shell {
             Ok(status) if status.success() => Ok(output(&stdout, &stderr, None)),
             Ok(status) => {
                 let exit_code = status.code().or(status.signal().map(|signal| 128 + signal));
-                Err(Failure::unknown(format!("{name} ended with {status}"))
+                Err(Failure::unknown(format!("{name} exited with {status}"))
                     .with_output(output(&stdout, &stderr, exit_code)))
             }
             Err(cause) => {

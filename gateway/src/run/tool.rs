@@ -52,7 +52,7 @@ impl Tool {
             (None, None, Some(shell), None, None) => Executor::Shell(Shell::new(&setup, shell)?),
             (None, None, None, Some(sql), None) => Executor::Sql(Box::new(Sql::new(&setup, sql)?)),
             (None, None, None, None, Some(search)) => Executor::Search(Box::new(Search::new(&setup, search)?)),
-            _ => return Err(GatewayError("give exactly one of http, file, shell, sql and search".to_owned())),
+            _ => return Err(GatewayError("set exactly one of http, file, shell, sql and search".to_owned())),
         };
         if private_networks.is_some() && http.is_none() {
             return Err(GatewayError("private_networks has no effect here: it applies to http tools".to_owned()));
@@ -124,7 +124,7 @@ impl Tool {
         };
         let result = tokio::select! {
             result = timeout_at(invocation.deadline + GRACE, running) => {
-                result.unwrap_or_else(|_| Err(Failure::unknown(format!("no answer within {} s", self.time.as_secs()))))
+                result.unwrap_or_else(|_| Err(Failure::unknown(format!("no response within {} s", self.time.as_secs()))))
             }
             () = aborted => Err(Failure::unknown("the gateway was stopped")),
         };

@@ -87,7 +87,7 @@ impl Body {
         let corrupt = |error: io::Error| format!("the compressed response is corrupt: {error}");
         if self.unread.is_empty() {
             let chunk = self.response.chunk().await;
-            match chunk.map_err(|error| format!("the response broke off: {}", causes(&error.without_url())))? {
+            match chunk.map_err(|error| format!("the response was interrupted: {}", causes(&error.without_url())))? {
                 Some(chunk) => self.unread = chunk,
                 None => {
                     return self

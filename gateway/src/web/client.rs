@@ -60,7 +60,7 @@ impl Resolve for Resolver {
     }
 }
 
-const PRIVATE: &str = "it is in a private network that `private_networks` does not open for this tool and port";
+const PRIVATE: &str = "it is in a private network that `private_networks` does not allow for this tool and port";
 
 /// Host and port of a URL. Errors name no more, since path and query may contain a key.
 pub fn authority(url: &Url) -> &str {
@@ -132,7 +132,7 @@ impl WebClient {
             let root = std::iter::successors(Some(&error as &dyn std::error::Error), |error| error.source()).last();
             let (host, cause) = (authority(url), root.map(ToString::to_string).unwrap_or_default());
             match was_sent {
-                true => Failure::unknown(format!("{host} broke off: {cause}")),
+                true => Failure::unknown(format!("the connection to {host} was interrupted: {cause}")),
                 false => Failure::not_done(format!("cannot reach {host}: {cause}")),
             }
         })

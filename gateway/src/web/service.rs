@@ -59,8 +59,7 @@ pub struct Service {
 }
 
 fn header_name(name: &str) -> Result<HeaderName, String> {
-    let parsed =
-        HeaderName::from_bytes(name.as_bytes()).map_err(|_| format!("{name:?} is not the name of a header"))?;
+    let parsed = HeaderName::from_bytes(name.as_bytes()).map_err(|_| format!("{name:?} is not a valid header name"))?;
     if FRAMING.contains(&parsed.as_str()) { Err(format!("the header {name} cannot be configured")) } else { Ok(parsed) }
 }
 
@@ -74,7 +73,7 @@ impl Service {
     pub fn new(setup: &Setup<'_>, settings: &ServiceSettings<'_>) -> Result<Service, GatewayError> {
         let template = UrlTemplate::parse(settings.url).map_err(|error| GatewayError(format!("url: {error}")))?;
         if !template.secrets().collect::<std::collections::BTreeSet<_>>().into_iter().eq(settings.secrets.keys()) {
-            return Err(GatewayError("secrets: give exactly one file for each {secret:NAME} in the url".to_owned()));
+            return Err(GatewayError("secrets: specify exactly one file for each {secret:NAME} in the url".to_owned()));
         }
         let ca = settings.ca.map(|path| setup.path(path));
         let mut service = Service {
@@ -130,7 +129,8 @@ impl Service {
         match (fixed, self.has_credentials(), settings.secret_origins.is_empty()) {
             (Some(url), _, true) => self.secret_origins = Origins::of(url),
             (None, true, true) => {
-                let advice = r#"list the hosts that may get them, such as secret_origins = ["https://api.example"]"#;
+                let advice =
+                    r#"list the hosts that may receive them, such as secret_origins = ["https://api.example"]"#;
                 return Err(format!("an argument chooses the host, so the credentials could go anywhere: {advice}"));
             }
             (Some(_), _, false) | (None, false, false) => {

@@ -222,7 +222,7 @@ async fn a_huge_row_or_error_is_not_buffered() {
         "select repeat('x', 1000), generate_series(1, 1e12)",
         "select generate_series(1, 1e12)",
     ] {
-        assert!(gateway.failure("ask", json!({"sql": sql})).contains("ask for less"), "{sql}");
+        assert!(gateway.failure("ask", json!({"sql": sql})).contains("request less data"), "{sql}");
     }
     assert!(gateway.failure("ask", json!({"sql": "select repeat('x', 100000)::int"})).len() < 3_000);
     gateway.failure("ask", json!({"sql": format!("select 1{}", "+1".repeat(120_000))}));

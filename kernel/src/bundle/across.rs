@@ -108,11 +108,15 @@ impl Across {
                 .filter_map(|(quantity, key)| Some((quantity, fields.get(key)?)))
                 .collect();
         let [(quantity, argument)] = given.as_slice() else {
-            d.error(fields.at, BundleErrorKind::Duplicate, "a predicate adds up one of sum, count and distinct");
+            d.error(
+                fields.at,
+                BundleErrorKind::Duplicate,
+                "a predicate must have exactly one of sum, count and distinct",
+            );
             return None;
         };
         if let Some(node) = fields.get("argument") {
-            let message = "the argument of a predicate across steps stands beside sum, count or distinct";
+            let message = "a predicate across steps takes its argument from sum, count or distinct";
             d.error_hint(node.at, BundleErrorKind::Duplicate, message, "remove `argument`");
         }
         let written = text(argument, "the argument", d)?;
@@ -147,7 +151,7 @@ fn read_per(node: &Node, d: &mut Diagnostics) -> Option<Per> {
         "run" => Some(Per::Run),
         "day" => Some(Per::Day),
         other => {
-            let message = format!("nothing is added up per `{other}`");
+            let message = format!("`{other}` is not a valid value for `per`");
             d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "use run or day");
             None
         }
@@ -163,7 +167,7 @@ fn read_op(node: &Node, d: &mut Diagnostics) -> Option<Order> {
         ">" => Order::Greater,
         ">=" => Order::GreaterOrEqual,
         other => {
-            let message = format!("`{other}` does not compare sums and numbers");
+            let message = format!("`{other}` cannot compare sums or counts");
             d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "use one of ==, !=, <, <=, >, >=");
             return None;
         }

@@ -32,8 +32,8 @@ impl ApprovalNeed {
             None => least,
         };
         if required < least {
-            let message = format!("{required} people cannot hold {least} roles");
-            d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "raise required, or name fewer roles");
+            let message = format!("{required} approvers cannot cover {least} roles");
+            d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "raise required, or list fewer roles");
         }
         let expires_seconds = match expires {
             Some(seconds) => seconds?,
@@ -47,7 +47,7 @@ impl ApprovalNeed {
 fn positive(node: &Node, what: &str, max: u64, d: &mut Diagnostics) -> Option<u32> {
     let number = count(node, what, max, d)?;
     if number == 0 {
-        d.error(node.at, BundleErrorKind::InvalidValue, format!("{what} must be a whole number from 1 to {max}"));
+        d.error(node.at, BundleErrorKind::InvalidValue, format!("{what} must be an integer from 1 to {max}"));
         return None;
     }
     u32::try_from(number).ok()

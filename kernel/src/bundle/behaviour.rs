@@ -137,7 +137,7 @@ impl Behaviour {
 pub(super) fn read(nodes: &[Node], d: &mut Diagnostics) -> Vec<Behaviour> {
     let rules: Vec<Behaviour> = nodes.iter().flat_map(|node| read_rule(node, d)).collect();
     if let Some(node) = nodes.first().filter(|_| rules.len() > LATCHES_MAX) {
-        let message = format!("keep to {LATCHES_MAX} behaviour rules, built-in ones counted with all their parts");
+        let message = format!("use at most {LATCHES_MAX} behaviour rules, counting each part of a built-in rule");
         d.error(node.at, BundleErrorKind::TooLarge, message);
     }
     for (at, rule) in rules.iter().enumerate() {
@@ -145,7 +145,7 @@ pub(super) fn read(nodes: &[Node], d: &mut Diagnostics) -> Vec<Behaviour> {
             && let Some(node) = nodes.first()
         {
             let message = format!("the behaviour rule `{}` is declared twice", rule.id);
-            d.error_hint(node.at, BundleErrorKind::Duplicate, message, "give one of them another id");
+            d.error_hint(node.at, BundleErrorKind::Duplicate, message, "give one of them a different id");
         }
     }
     rules
@@ -169,7 +169,7 @@ fn read_rule(node: &Node, d: &mut Diagnostics) -> Vec<Behaviour> {
             let Some(parts) = builtin::rules(&asked) else {
                 let hint = nearest_hint(&asked, builtin::NAMES);
                 let hint = hint.unwrap_or_else(|| format!("use one of {}", builtin::NAMES.join(", ")));
-                let message = format!("no behaviour rule `{asked}` is built in");
+                let message = format!("`{asked}` is not a built-in behaviour rule");
                 d.error_hint(node.at, BundleErrorKind::UnknownName, message, &hint);
                 return Vec::new();
             };
@@ -184,7 +184,7 @@ fn read_rule(node: &Node, d: &mut Diagnostics) -> Vec<Behaviour> {
         }
         _ => {
             let message = "a behaviour rule is either built in or has steps";
-            d.error_hint(node.at, BundleErrorKind::MissingKey, message, "give builtin, or id and steps");
+            d.error_hint(node.at, BundleErrorKind::MissingKey, message, "set either builtin, or id and steps");
             Vec::new()
         }
     };
@@ -199,7 +199,7 @@ fn read_id(node: &Node, d: &mut Diagnostics) -> Option<Arc<str>> {
     let id = name(node, "a behaviour rule's id", d)?;
     if id.len() > BEHAVIOUR_ID_BYTES_MAX || id.starts_with(PRINCIPAL_LATCH_PREFIX) {
         let message = format!(
-            "a behaviour rule's id has at most {BEHAVIOUR_ID_BYTES_MAX} bytes and no prefix {PRINCIPAL_LATCH_PREFIX}"
+            "a behaviour rule's id must have at most {BEHAVIOUR_ID_BYTES_MAX} bytes and must not start with {PRINCIPAL_LATCH_PREFIX}"
         );
         d.error(node.at, BundleErrorKind::InvalidValue, message);
         return None;
@@ -214,8 +214,8 @@ fn read_steps(node: &Node, d: &mut Diagnostics) -> Vec<Vec<Matcher>> {
     }
     let steps: Vec<Vec<Matcher>> = items.iter().map(|item| read_step(item, d)).collect();
     if !steps.is_empty() && steps.iter().flatten().all(Matcher::is_condition) {
-        let message = "conditions on taint alone are completed by every call";
-        d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "add a step that a call takes");
+        let message = "a rule with only taint conditions would be completed by every call";
+        d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "add a step that matches a call");
     }
     steps
 }

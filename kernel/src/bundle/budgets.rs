@@ -135,8 +135,8 @@ pub(super) fn read_budget(node: &Node, d: &mut Diagnostics) -> Option<Budget> {
     let (mut scope, period) = (scope?, period?);
     if period == Period::Run && scope != Scope::Run {
         if fields.get("scope").is_some() {
-            let message = "a budget `per: run` is each run's own".to_owned();
-            d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "write scope: run, or leave it out");
+            let message = "a budget with `per: run` applies to each run separately".to_owned();
+            d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "write scope: run, or omit it");
         }
         scope = Scope::Run;
     }
@@ -187,8 +187,8 @@ fn choice<T>(
     let written = text(node, key, d)?;
     let found = from_name(written);
     if found.is_none() {
-        let message = format!("`{written}` is no {key} of a budget or rate");
-        d.error_hint(node.at, BundleErrorKind::InvalidValue, message, &format!("write one of: {}", all.join(", ")));
+        let message = format!("`{written}` is not a valid {key} for a budget or rate");
+        d.error_hint(node.at, BundleErrorKind::InvalidValue, message, &format!("use one of {}", all.join(", ")));
     }
     found
 }

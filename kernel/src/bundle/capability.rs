@@ -184,7 +184,7 @@ impl Principals {
             d.error(
                 node.at,
                 BundleErrorKind::Duplicate,
-                "this subject has a principal already, list its capabilities there",
+                "this subject already has a principal; list its capabilities there",
             );
         }
     }
@@ -296,7 +296,7 @@ fn read_actions(node: &Node, d: &mut Diagnostics) -> Option<Vec<Arc<str>>> {
     let is_star = |item: &Node| item.scalar_value().is_some_and(|value| value.as_str() == Some("*"));
     if items.iter().any(is_star) {
         if items.len() > 1 {
-            let message = "`*` covers every action, list it alone or not at all";
+            let message = "`*` covers every action and cannot be combined with other actions";
             d.error(node.at, BundleErrorKind::InvalidValue, message);
         }
         return None;
@@ -319,7 +319,7 @@ fn read_lease(fields: &Fields<'_>, d: &mut Diagnostics) -> Option<Option<LeaseTe
     let defaults = LeaseTerms { calls_max: LeaseTerms::CALLS_DEFAULT, seconds_max: LeaseTerms::SECONDS_DEFAULT };
     let needs = terms.is_some() || required == Some(true);
     if standing == Some(needs) || (terms.is_some() && required == Some(false)) {
-        let message = "a capability either stands or needs a lease";
+        let message = "a capability is either standing or requires a lease";
         d.error_hint(
             fields.at,
             BundleErrorKind::InvalidValue,

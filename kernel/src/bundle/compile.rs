@@ -205,12 +205,14 @@ fn index(bundle: &mut CompiledBundle, d: &mut Diagnostics) {
         let across = concern.map(Contract::across).sum::<usize>();
         if across > ACROSS_PER_TOOL_MAX {
             let message =
-                format!("{across} predicates across steps are about this tool, keep it to {ACROSS_PER_TOOL_MAX}");
+                format!("{across} predicates across steps apply to this tool; the limit is {ACROSS_PER_TOOL_MAX}");
             d.error(tool.at, BundleErrorKind::TooLarge, message);
         }
         tool.charged = budgets::positions(budgets, rates, tool);
         if total > CANDIDATES_MAX {
-            let message = format!("tools times rules exceed {CANDIDATES_MAX}, name classes or tools in more rules");
+            let message = format!(
+                "the number of tools times rules exceeds {CANDIDATES_MAX}; restrict more rules to classes or tools"
+            );
             d.error(tool.at, BundleErrorKind::TooLarge, message);
             return;
         }

@@ -51,7 +51,7 @@ impl Compute {
         }
         if fields.is_empty() {
             let message = "a compute rule that changes nothing is an allow rule";
-            d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "give tool, set or remove");
+            d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "add tool, set or remove");
         }
         Some(compute)
     }

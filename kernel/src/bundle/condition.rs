@@ -215,7 +215,7 @@ pub(super) fn read_values(node: &Node, what: &str, d: &mut Diagnostics) -> Optio
 /// Reads exactly one scalar as a set.
 pub(super) fn read_value(node: &Node, what: &str, d: &mut Diagnostics) -> Option<Values> {
     if !matches!(node.kind, NodeKind::Scalar { .. }) {
-        wrong_type(node, what, "one text, number or boolean", d);
+        wrong_type(node, what, "a single string, number or boolean", d);
         return None;
     }
     read_values(node, what, d)
@@ -248,7 +248,7 @@ pub(super) fn read_directories(node: &Node, what: &str, d: &mut Diagnostics) -> 
             d.error_hint(
                 item.at,
                 BundleErrorKind::InvalidValue,
-                format!("`{what}` lists something that is no directory"),
+                format!("`{what}` has an item that is not a directory"),
                 hint,
             );
         }

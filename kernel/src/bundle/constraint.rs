@@ -64,7 +64,7 @@ impl Constraints {
         let mut d = Diagnostics::of(meaning);
         let at = Position { line: 1, column: 1 };
         if !work.spend_pattern(json.len().saturating_mul(READ_UNITS_PER_BYTE)) {
-            d.error(at, BundleErrorKind::TooLarge, "reading the constraints is not paid for".to_owned());
+            d.error(at, BundleErrorKind::TooLarge, "parsing the constraints exceeds the evaluation budget".to_owned());
             return Err(d.errors);
         }
         match parse_object(json).map(|object| meaning.arguments(&object).into_owned()) {

@@ -153,7 +153,7 @@ impl Contract {
             d.error(
                 node.at,
                 BundleErrorKind::InvalidValue,
-                "a contract rule that requires nothing would allow everything",
+                "a contract rule without requirements would allow everything",
             );
         }
         let id = id?;
@@ -183,7 +183,7 @@ fn read_strength(fields: &Fields<'_>, d: &mut Diagnostics) -> Option<Strength> {
     match (soft, threshold) {
         (false, None) => Some(Strength::Hard),
         (false, Some(node)) => {
-            let message = "a threshold says nothing about a hard contract rule";
+            let message = "a threshold has no effect on a hard contract rule";
             d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "write soft: true, or remove it");
             None
         }
@@ -204,7 +204,7 @@ fn read_threshold(node: &Node, d: &mut Diagnostics) -> Option<Strength> {
     let share = number(node, "threshold", d)?;
     let milli = share.to_milli().and_then(|milli| u32::try_from(milli).ok()).filter(|milli| *milli <= 1_000);
     if milli.is_none() {
-        let message = "threshold must be a share from 0 to 1 with at most three decimals";
+        let message = "threshold must be a fraction from 0 to 1 with at most three decimals";
         d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "write it as 0.8, or use threshold_milli");
     }
     Some(Strength::Soft { threshold_milli: milli? })

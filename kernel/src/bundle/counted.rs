@@ -22,8 +22,8 @@ pub(super) fn check(bundle: &CompiledBundle, max: usize, prefix: usize, d: &mut 
         sum > max
     });
     if let Some((at, _)) = beyond {
-        let message = format!("all that is counted in each run takes {total} bytes there, and at most {max} are kept");
-        let hint = "from here on count for the subject or by the day, tell fewer values apart, or give shorter ids";
+        let message = format!("the per-run counters need {total} bytes, but the limit is {max}");
+        let hint = "count this and later items per subject or per day, track fewer distinct values, or use shorter ids";
         d.error_hint(*at, BundleErrorKind::TooLarge, message, hint);
     }
 }

@@ -156,7 +156,7 @@ impl DeniedCall<'_> {
             let failing: Vec<String> = rule.parameters.iter().filter(fails).map(parameter).collect();
             match (failing.is_empty(), &rule.condition) {
                 (false, _) => format!("{} applies only if {}", rule.id, failing.join(" and ")),
-                (true, Some(_)) => format!("the condition of {} does not hold", rule.id),
+                (true, Some(_)) => format!("the condition of {} is false", rule.id),
                 (true, None) => format!("{} applies only to tainted calls", rule.id),
             }
         });
@@ -204,9 +204,9 @@ fn broken<'a>(contract: &Contract, is_first: bool, args: &'a Object, memo: &Scra
     }
     arguments.dedup();
     let said = if !bounds.is_empty() {
-        format!("{} does not admit this {} ({})", contract.id, arguments.join(", "), bounds.join(" and "))
+        format!("{} does not allow this {} ({})", contract.id, arguments.join(", "), bounds.join(" and "))
     } else if is_first && !across.is_empty() {
-        format!("{} does not hold after what was done before ({})", contract.id, across.join(" and "))
+        format!("{} would be violated, counting earlier calls ({})", contract.id, across.join(" and "))
     } else {
         return None;
     };

@@ -25,7 +25,9 @@ impl CompiledBundle {
         let situation = facts.situation();
         let subject = situation.authority.unwrap_or(call.subject);
         match self.principals.check(subject, (call.tool, call.args), situation.leased, &Work::default()) {
-            Ok(()) => lines.push(format!("capability: one covers `{}` of class `{}`", call.tool.name, call.tool.class)),
+            Ok(()) => {
+                lines.push(format!("capability: granted for `{}` of class `{}`", call.tool.name, call.tool.class))
+            }
             Err(code) => lines.push(format!("capability: {}", code.description())),
         }
         if let Some(adjustment) = situation.adjusted.filter(|adjustment| !adjustment.is_empty()) {
@@ -74,7 +76,7 @@ impl CompiledBundle {
                 Err(_) => ("its condition fails", Verdict::Deny),
             };
             if rule.shadow {
-                lines.push(format!("rule {id} (line {line}): {does}, would decide {verdict}, is only tried"));
+                lines.push(format!("rule {id} (line {line}): {does}, would decide {verdict} (shadow rule)"));
             } else {
                 lines.push(format!("rule {id} (line {line}): {does}, decides {verdict}"));
                 return;
@@ -94,9 +96,9 @@ fn explain_contract(contract: &Contract, call: &Call<'_>, facts: &impl Facts) ->
             None => format!("the number of calls (line {})", predicate.at.line),
         })
         .collect();
-    let tried = if contract.shadow { ", is only tried" } else { "" };
+    let tried = if contract.shadow { " (shadow rule)" } else { "" };
     match failing.as_slice() {
-        [] => format!("contract {}: holds{tried}", contract.id),
+        [] => format!("contract {}: satisfied{tried}", contract.id),
         _ => format!("contract {}: violated by {}{tried}", contract.id, failing.join(", ")),
     }
 }

@@ -30,7 +30,11 @@ impl<'n> Fields<'n> {
         for (key, _) in members {
             let name = key.text.as_str();
             if later.contains(&name) {
-                d.unavailable(key.at, &format!("`{name}` of {what}"), "remove the key, nothing would enforce it");
+                d.unavailable(
+                    key.at,
+                    &format!("`{name}` of {what}"),
+                    "remove the key, because it would not be enforced",
+                );
             } else if !known.contains(&name) {
                 let hint = nearest_hint(name, known.iter().copied());
                 let all = || format!("known keys: {}", known.join(", "));
@@ -47,7 +51,7 @@ impl<'n> Fields<'n> {
         for (key, node) in self.members {
             if spellings.contains(&key.text.as_str()) {
                 if found.is_some() {
-                    let message = format!("`{}` is another spelling of a key given above", key.text);
+                    let message = format!("`{}` is an alias of a key that is already set", key.text);
                     d.error(key.at, BundleErrorKind::Duplicate, message);
                 }
                 found = found.or(Some(node));
@@ -90,7 +94,7 @@ pub(super) fn list<'n>(node: &'n Node, what: &str, max: usize, d: &mut Diagnosti
             d.error(
                 node.at,
                 BundleErrorKind::TooLarge,
-                format!("`{what}` has {} items, keep it to {max}", items.len()),
+                format!("`{what}` has {} items; the limit is {max}", items.len()),
             );
             &[]
         }
@@ -110,15 +114,15 @@ pub(super) fn wrong_type(node: &Node, what: &str, wanted: &str, d: &mut Diagnost
 /// A scalar's text, whatever type YAML would give it; null is refused.
 pub(super) fn text<'n>(node: &'n Node, what: &str, d: &mut Diagnostics) -> Option<&'n str> {
     let NodeKind::Scalar { text, plain } = &node.kind else {
-        wrong_type(node, what, "a text", d);
+        wrong_type(node, what, "a string", d);
         return None;
     };
     if *plain && node.scalar_value() == Some(Value::Null) {
-        d.error(node.at, BundleErrorKind::WrongType, format!("{what} must be a text, this is empty"));
+        d.error(node.at, BundleErrorKind::WrongType, format!("{what} must be a string, but it is empty"));
         return None;
     }
     if text.len() > TEXT_BYTES_MAX {
-        let message = format!("{what} has {} bytes, keep it to {TEXT_BYTES_MAX}", text.len());
+        let message = format!("{what} has {} bytes; the limit is {TEXT_BYTES_MAX}", text.len());
         d.error(node.at, BundleErrorKind::TooLarge, message);
         return None;
     }
@@ -130,7 +134,7 @@ pub(super) fn name(node: &Node, what: &str, d: &mut Diagnostics) -> Option<Arc<s
     let text = text(node, what, d)?;
     let allowed = |b: u8| b.is_ascii_alphanumeric() || b"._:/@#-".contains(&b);
     if text.is_empty() || text.len() > NAME_BYTES_MAX || !text.bytes().all(allowed) {
-        let message = format!("{what} must be 1 to {NAME_BYTES_MAX} of letters, digits and . _ : / @ # -");
+        let message = format!("{what} must have 1 to {NAME_BYTES_MAX} letters, digits or . _ : / @ # -");
         d.error(node.at, BundleErrorKind::InvalidValue, message);
         return None;
     }
@@ -146,7 +150,11 @@ pub(super) fn names(node: &Node, what: &str, max: usize, d: &mut Diagnostics) ->
 pub(super) fn one_or_many<'n>(node: &'n Node, what: &str, max: usize, d: &mut Diagnostics) -> &'n [Node] {
     match &node.kind {
         NodeKind::List(items) if items.is_empty() => {
-            d.error(node.at, BundleErrorKind::InvalidValue, format!("`{what}` is an empty list, it can never match"));
+            d.error(
+                node.at,
+                BundleErrorKind::InvalidValue,
+                format!("`{what}` is an empty list, so it can never match"),
+            );
             &[]
         }
         NodeKind::List(_) => list(node, what, max, d),
@@ -186,7 +194,7 @@ pub(super) fn scalar(node: &Node, what: &str, d: &mut Diagnostics) -> Option<Val
         Some(value @ (Value::Bool(_) | Value::Number(_))) => Some(value),
         Some(Value::String(_)) => text(node, what, d).map(|t| Value::String(t.to_owned())),
         Some(_) => {
-            wrong_type(node, what, "a text, a number or a boolean", d);
+            wrong_type(node, what, "a string, a number or a boolean", d);
             None
         }
         None if matches!(node.kind, NodeKind::Scalar { .. }) => {
@@ -195,12 +203,12 @@ pub(super) fn scalar(node: &Node, what: &str, d: &mut Diagnostics) -> Option<Val
                 node.at,
                 BundleErrorKind::InvalidValue,
                 message,
-                "write it in decimal, or quote it if it is a text",
+                "write it in decimal, or quote it if it is a string",
             );
             None
         }
         None => {
-            wrong_type(node, what, "a text, a number or a boolean", d);
+            wrong_type(node, what, "a string, a number or a boolean", d);
             None
         }
     }

@@ -79,13 +79,13 @@ struct Shape {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ArgumentError {
     /// The tool declares no such argument.
-    #[error("leave out `{argument}`, the tool declares no such argument")]
+    #[error("remove `{argument}`: the tool declares no such argument")]
     Unknown {
         /// The argument.
         argument: String,
     },
     /// A required argument is not there.
-    #[error("give the required argument `{argument}`")]
+    #[error("add the required argument `{argument}`")]
     Missing {
         /// The argument.
         argument: String,
@@ -105,7 +105,7 @@ pub enum ArgumentError {
         argument: String,
     },
     /// A text with too many characters, or an array with too many elements.
-    #[error("keep `{argument}` to a length of {max}")]
+    #[error("shorten `{argument}` to a length of at most {max}")]
     Length {
         /// The argument.
         argument: String,
@@ -121,13 +121,13 @@ pub enum ArgumentError {
         min: u64,
     },
     /// A text that does not match the declared pattern.
-    #[error("write `{argument}` as its declared pattern says")]
+    #[error("make `{argument}` match its declared pattern")]
     Pattern {
         /// The argument.
         argument: String,
     },
     /// An array that holds a value twice.
-    #[error("list every value of `{argument}` once")]
+    #[error("remove the duplicate values from `{argument}`")]
     Repeated {
         /// The argument.
         argument: String,
@@ -221,7 +221,7 @@ impl Inputs {
             return Inputs::default();
         };
         if members.len() > INPUTS_MAX {
-            d.error(node.at, BundleErrorKind::TooLarge, format!("keep a tool to {INPUTS_MAX} inputs"));
+            d.error(node.at, BundleErrorKind::TooLarge, format!("a tool may have at most {INPUTS_MAX} inputs"));
             return Inputs::default();
         }
         let mut inputs: Vec<Argument> = members.iter().filter_map(|(key, node)| read_input(key, node, d)).collect();
@@ -340,7 +340,8 @@ fn read_enum(node: &Node, kind: Kind, d: &mut Diagnostics) -> Vec<Value> {
         if kind.admits(&value) {
             values.push(value);
         } else {
-            let message = format!("a value of enum must be of type {}, this is a {}", kind.name(), value.type_name());
+            let message =
+                format!("a value of enum must be of type {}, but this is a {}", kind.name(), value.type_name());
             d.error(item.at, BundleErrorKind::WrongType, message);
         }
     }

@@ -90,7 +90,7 @@ pub fn compile_runtime(source: &[u8], bundle: &CompiledBundle) -> Result<Runtime
     let mut rules = rules.unwrap_or_default();
     for rule in &mut rules {
         if rule.layer == Layer::BuiltIn {
-            let message = "a rule of the runtime layer cannot be of the built-in one";
+            let message = "a rule in the runtime layer cannot belong to the built-in layer";
             d.error_hint(rule.at, BundleErrorKind::InvalidValue, message, "remove `layer`");
         }
         rule.layer = Layer::Runtime;
@@ -101,7 +101,7 @@ pub fn compile_runtime(source: &[u8], bundle: &CompiledBundle) -> Result<Runtime
             .chain(bundle.contracts.iter().map(|known| &known.id))
             .any(|id| *id == rule.id)
         {
-            let message = format!("the id `{}` is taken by a rule of the bundle", rule.id);
+            let message = format!("the id `{}` is already used by a rule of the bundle", rule.id);
             d.error(rule.at, BundleErrorKind::Duplicate, message);
         }
     }
@@ -155,8 +155,8 @@ impl CompiledBundle {
     pub fn check_baseline(&self) -> Result<(), Vec<BundleError>> {
         let mut d = Diagnostics::default();
         for (at, section) in &self.idle_in_baseline {
-            let message = format!("`{section}` says nothing in an operator's baseline");
-            let hint = "a baseline has tools, contract, rules and rego; the rest is for the tenants' bundles";
+            let message = format!("`{section}` has no effect in an operator's baseline");
+            let hint = "a baseline supports tools, contract, rules and rego; other sections belong in tenants' bundles";
             d.error_hint(*at, BundleErrorKind::InvalidValue, message, hint);
         }
         counted::check(self, BASELINE_COUNTED_BYTES_MAX, BASELINE_PREFIX.len(), &mut d);

@@ -51,7 +51,7 @@ fn contracts(bundle: &CompiledBundle, tools: &[&Tool], d: &mut Diagnostics) {
         redactions(&contract.id, &contract.obligations, contract.at, d);
         let mut concerned = tools.iter().filter(|tool| contract.concerns(tool)).peekable();
         if concerned.peek().is_none() {
-            let message = format!("the contract rule `{}` concerns no declared tool", contract.id);
+            let message = format!("the contract rule `{}` applies to no declared tool", contract.id);
             d.lint(contract.at, LintKind::MatchesNoTool, message);
         }
         for tool in concerned {
@@ -103,7 +103,7 @@ fn approvers(bundle: &CompiledBundle, rule: &Rule, d: &mut Diagnostics) {
     let held = |role: &str| role == "approver" || bundle.principals.has_role(role);
     if let Some(role) = rule.approval.roles.iter().find(|role| !held(role)) {
         let message = format!(
-            "`{}` waits for a `{role}`, and nobody is one; give somebody under principals the role, or ask for an approver",
+            "`{}` needs approval by a `{role}`, but no principal has that role; assign it under principals, or require an approver",
             rule.id
         );
         d.lint(rule.at, LintKind::RoleWithoutHolder, message);
@@ -135,7 +135,7 @@ fn condition_arguments(rule: &Rule, concerned: &[&&Tool], d: &mut Diagnostics) {
         if let Some(tool) = concerned.iter().find(|tool| tool.requires(argument).is_none()) {
             let (name, id) = (&tool.name, &rule.id);
             let message = format!(
-                "`{name}` declares no `{argument}`, so the condition of `{id}` fails and denies each call; ask has(args.{argument}) first"
+                "`{name}` declares no `{argument}`, so the condition of `{id}` fails and denies every call; test has(args.{argument}) first"
             );
             d.lint(rule.at, LintKind::UndeclaredArgument, message);
         }
@@ -150,9 +150,9 @@ fn may_hold(tool: &Tool, selector: &Selector, condition: &Condition) -> bool {
 fn types(tool: &Tool, selector: &Selector, condition: &Condition, at: Position, d: &mut Diagnostics) {
     if !may_hold(tool, selector, condition) {
         let wanted = condition.types().join(" or ");
-        let quote = if wanted == "string" { "" } else { "; quote what is a text" };
+        let quote = if wanted == "string" { "" } else { "; quote the value if it is a string" };
         let message =
-            format!("`{selector}` of `{}` is never a {wanted}, which this compares it with{quote}", tool.name);
+            format!("`{selector}` of `{}` is compared with a {wanted}, but is never a {wanted}{quote}", tool.name);
         d.lint(at, LintKind::OtherType, message);
     }
 }
@@ -175,7 +175,7 @@ fn unreachable(bundle: &CompiledBundle, d: &mut Diagnostics) {
     }
     for ((rule, reach), list) in bundle.rules.iter().zip(reachable).zip(listed) {
         if list && !reach {
-            let message = format!("the rule `{}` is never asked, an earlier rule always matches", rule.id);
+            let message = format!("the rule `{}` is never evaluated, because an earlier rule always matches", rule.id);
             d.lint(rule.at, LintKind::Unreachable, message);
         }
     }

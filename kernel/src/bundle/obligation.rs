@@ -66,9 +66,9 @@ pub(super) fn read_obligations(node: &Node, d: &mut Diagnostics) -> Vec<Obligati
 pub(super) fn read_kind(node: &Node, d: &mut Diagnostics) -> Option<Arc<str>> {
     let kind = name(node, "an obligation's type", d)?;
     if !Obligation::is_kind(&kind) {
-        let all = || format!("use one of {}, or a name of your own that begins with x-", KINDS.join(", "));
+        let all = || format!("use one of {}, or a custom name that begins with x-", KINDS.join(", "));
         let hint = nearest_hint(&kind, KINDS).unwrap_or_else(all);
-        d.error_hint(node.at, BundleErrorKind::InvalidValue, format!("`{kind}` is no type of obligation"), &hint);
+        d.error_hint(node.at, BundleErrorKind::InvalidValue, format!("`{kind}` is not an obligation type"), &hint);
         return None;
     }
     Some(kind)
@@ -81,7 +81,7 @@ pub(super) fn params_bytes(params: &[(Arc<str>, Arc<str>)]) -> usize {
 
 fn read_params(node: &Node, d: &mut Diagnostics) -> Vec<(Arc<str>, Arc<str>)> {
     let NodeKind::Map(members) = &node.kind else {
-        wrong_type(node, "params", "a mapping from name to text", d);
+        wrong_type(node, "params", "a mapping from name to string", d);
         return Vec::new();
     };
     let mut params: Vec<(Arc<str>, Arc<str>)> = Vec::new();
@@ -95,12 +95,12 @@ fn read_params(node: &Node, d: &mut Diagnostics) -> Vec<(Arc<str>, Arc<str>)> {
         }
     }
     if params.len() > OBLIGATION_PARAMS_MAX {
-        let message = format!("keep an obligation to {OBLIGATION_PARAMS_MAX} parameters");
+        let message = format!("an obligation may have at most {OBLIGATION_PARAMS_MAX} parameters");
         d.error(node.at, BundleErrorKind::TooLarge, message);
         return Vec::new();
     }
     if params_bytes(&params) > OBLIGATION_BYTES_MAX {
-        let message = format!("keep an obligation's parameters to {OBLIGATION_BYTES_MAX} bytes");
+        let message = format!("an obligation's parameters may have at most {OBLIGATION_BYTES_MAX} bytes");
         d.error(node.at, BundleErrorKind::TooLarge, message);
         return Vec::new();
     }

@@ -44,8 +44,13 @@ impl Knob {
     fn read(self, node: &Node, d: &mut Diagnostics) -> Option<u32> {
         let least = |value: u32, least: u32, d: &mut Diagnostics| {
             if value < least {
-                let message = format!("`{}` is too small, it would stop every call", self.key());
-                d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "a kill switch stops agents and tools");
+                let message = format!("`{}` is too small and would block every call", self.key());
+                d.error_hint(
+                    node.at,
+                    BundleErrorKind::InvalidValue,
+                    message,
+                    "use a kill switch to stop agents or tools",
+                );
             }
             (value >= least).then_some(value)
         };
@@ -201,7 +206,8 @@ pub(super) fn read(fields: &Fields<'_>, limits: Limits, d: &mut Diagnostics) -> 
     let rules: Vec<OrchestrationRule> = items.iter().filter_map(|item| read_rule(item, limits, d)).collect();
     for (at, rule) in rules.iter().enumerate() {
         if let Some(first) = rules.iter().take(at).find(|other| other.id == rule.id) {
-            let message = format!("the id `{}` is taken by the orchestration rule in line {}", rule.id, first.at.line);
+            let message =
+                format!("the id `{}` is already used by the orchestration rule in line {}", rule.id, first.at.line);
             d.error(rule.at, BundleErrorKind::Duplicate, message);
         }
     }
@@ -219,8 +225,8 @@ fn read_rule(node: &Node, limits: Limits, d: &mut Diagnostics) -> Option<Orchest
     let adjust = fields.get("adjust").map(|node| read_adjust(node, limits, d)).unwrap_or_default();
     let ask = read_ask(&fields, d);
     if fields.get("adjust").is_none() && fields.get("approval").is_none() {
-        let message = "an orchestration rule that adjusts nothing does nothing";
-        d.error_hint(node.at, BundleErrorKind::MissingKey, message, "give adjust, approval, or both");
+        let message = "an orchestration rule without an adjustment has no effect";
+        d.error_hint(node.at, BundleErrorKind::MissingKey, message, "add adjust, approval, or both");
     }
     Some(OrchestrationRule { at: node.at, id: id?, when: when?, adjust, ask })
 }
@@ -233,8 +239,8 @@ fn read_when(node: &Node, d: &mut Diagnostics) -> Option<Signals> {
         budget_use_milli: fields.get("budget_use").and_then(|node| share(node, "budget_use", BUDGET_USE_MILLI_MAX, d)),
     };
     if fields.is_empty() {
-        let message = "`when` names no signal, so the rule would hold always";
-        d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "name risk, queue_depth or budget_use");
+        let message = "`when` names no signal, so the rule would always apply";
+        d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "add risk, queue_depth or budget_use");
     }
     (!when.is_empty()).then_some(when)
 }
@@ -261,8 +267,8 @@ fn read_adjust(node: &Node, limits: Limits, d: &mut Diagnostics) -> BTreeMap<Kno
         adjust.insert(knob, value);
     }
     if fields.is_empty() {
-        let message = "`adjust` adjusts nothing";
-        d.error_hint(node.at, BundleErrorKind::InvalidValue, message, &format!("name one of {}", known.join(", ")));
+        let message = "`adjust` is empty";
+        d.error_hint(node.at, BundleErrorKind::InvalidValue, message, &format!("add one of {}", known.join(", ")));
     }
     adjust
 }
@@ -270,8 +276,8 @@ fn read_adjust(node: &Node, limits: Limits, d: &mut Diagnostics) -> BTreeMap<Kno
 fn read_ask(fields: &Fields<'_>, d: &mut Diagnostics) -> Option<Ask> {
     let Some(approval) = fields.get("approval") else {
         if let Some(node) = fields.get("match") {
-            let message = "`match` says to which calls people have to agree";
-            d.error_hint(node.at, BundleErrorKind::MissingKey, message, "give approval, or remove match");
+            let message = "`match` selects the calls that need approval, but the rule has no `approval`";
+            d.error_hint(node.at, BundleErrorKind::MissingKey, message, "add approval, or remove match");
         }
         return None;
     };
@@ -281,8 +287,8 @@ fn read_ask(fields: &Fields<'_>, d: &mut Diagnostics) -> Option<Ask> {
     let known = ["class", "classes", "action", "actions", "tool", "tools"];
     let fields = Fields::open(node, "an orchestration rule's match", &known, &[], d)?;
     if fields.is_empty() {
-        let message = "`match` names nothing";
-        d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "name class, action or tool, or remove match");
+        let message = "`match` is empty";
+        d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "add class, action or tool, or remove match");
     }
     let list = |spellings: [&str; 2], d: &mut Diagnostics| {
         fields.any(&spellings, d).map(|node| names(node, spellings[0], ITEMS_MAX, d))
@@ -300,7 +306,7 @@ fn share(node: &Node, what: &str, milli_max: u32, d: &mut Diagnostics) -> Option
     let milli = share.to_milli().and_then(|milli| u32::try_from(milli).ok()).filter(|milli| *milli <= milli_max);
     if milli.is_none() {
         let most = milli_max / 1_000;
-        let message = format!("{what} must be a share from 0 to {most} with at most three decimals");
+        let message = format!("{what} must be a fraction from 0 to {most} with at most three decimals");
         d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "write it as 0.8");
     }
     milli
@@ -327,7 +333,7 @@ pub(super) fn lint(rules: &[OrchestrationRule], tools: &[&Tool], d: &mut Diagnos
     for rule in rules {
         let concerned = |ask: &Ask| tools.iter().any(|tool| ask.concerns(tool));
         if rule.ask.as_ref().is_some_and(|ask| !concerned(ask)) {
-            let message = format!("the approval of the orchestration rule `{}` concerns no declared tool", rule.id);
+            let message = format!("the approval of the orchestration rule `{}` applies to no declared tool", rule.id);
             d.lint(rule.at, LintKind::MatchesNoTool, message);
         }
     }

@@ -16,7 +16,7 @@ pub const fn presets() -> &'static [Preset] {
     &[
         Preset {
             name: "contract-example",
-            description: "a frozen contract over mail, payments and deletions, with sums and counts across calls",
+            description: "a fixed contract for mail, payments and deletions, with sums and counts across calls",
             source: include_str!("../../presets/contract-example.yaml"),
         },
         Preset {
@@ -26,17 +26,17 @@ pub const fn presets() -> &'static [Preset] {
         },
         Preset {
             name: "safe-defaults",
-            description: "what no agent should do, for an operator's baseline",
+            description: "denies what no agent should do; for use as an operator's baseline",
             source: include_str!("../../presets/safe-defaults.yaml"),
         },
         Preset {
             name: "safe-research",
-            description: "an agent that reads the web, its folder and documents, and sends nothing",
+            description: "an agent that reads the web, its directory and documents, and sends nothing",
             source: include_str!("../../presets/safe-research.yaml"),
         },
         Preset {
             name: "workspace-assistant",
-            description: "an agent that works in a folder and asks before it sends, deletes or runs anything",
+            description: "an agent that works in a directory and needs approval to send, delete or run anything",
             source: include_str!("../../presets/workspace-assistant.yaml"),
         },
     ]

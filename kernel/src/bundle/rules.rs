@@ -287,7 +287,7 @@ fn read_taint(fields: &Fields<'_>, d: &mut Diagnostics) -> Option<TaintMatch> {
         None | Some((_, "run")) => false,
         Some((_, "call")) => true,
         Some((node, other)) => {
-            let message = format!("`{other}` is no scope of taint");
+            let message = format!("`{other}` is not a taint scope");
             d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "use call or run");
             false
         }
@@ -297,7 +297,7 @@ fn read_taint(fields: &Fields<'_>, d: &mut Diagnostics) -> Option<TaintMatch> {
             d.error_hint(
                 scope.at,
                 BundleErrorKind::InvalidValue,
-                "a scope of taint without taint sources says nothing",
+                "a taint scope has no effect without taint sources",
                 "add taintSources, or remove it",
             );
         }
@@ -312,7 +312,12 @@ fn read_taint(fields: &Fields<'_>, d: &mut Diagnostics) -> Option<TaintMatch> {
                 let names = TaintSources::all_names();
                 let all = || format!("use one of {}", names.join(", "));
                 let hint = nearest_hint(written, names).unwrap_or_else(all);
-                d.error_hint(item.at, BundleErrorKind::InvalidValue, format!("`{written}` is no taint source"), &hint);
+                d.error_hint(
+                    item.at,
+                    BundleErrorKind::InvalidValue,
+                    format!("`{written}` is not a taint source"),
+                    &hint,
+                );
             }
         }
     }
@@ -325,7 +330,7 @@ fn read_layer(node: &Node, d: &mut Diagnostics) -> Option<Layer> {
         "project" => Some(Layer::Project),
         "built-in" | "built_in" | "builtIn" => Some(Layer::BuiltIn),
         other => {
-            let message = format!("`{other}` is no layer");
+            let message = format!("`{other}` is not a layer");
             d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "use runtime, project or built-in");
             None
         }
@@ -339,7 +344,7 @@ fn read_decision(node: &Node, d: &mut Diagnostics) -> Option<Verdict> {
         "escalate" | "require-approval" | "require_approval" | "requireApproval" => Some(Verdict::Escalate),
         "compute" => Some(Verdict::Compute),
         other => {
-            let message = format!("`{other}` is no decision");
+            let message = format!("`{other}` is not a decision");
             let hint = "use allow, deny, escalate (or require-approval) or compute";
             d.error_hint(node.at, BundleErrorKind::InvalidValue, message, hint);
             None
@@ -353,7 +358,7 @@ fn read_outcome(fields: &Fields<'_>, verdict: Option<Verdict>, d: &mut Diagnosti
         if let (Some(node), Some(verdict)) = (fields.get(key), verdict)
             && verdict != fitting
         {
-            let message = format!("`{key}` says nothing about a rule that decides {verdict}");
+            let message = format!("`{key}` has no effect on a rule that decides {verdict}");
             d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "remove it, or correct the decision");
         }
     }

@@ -84,7 +84,7 @@ impl Resource {
         conditions.extend(fields.get("matches").map(|node| patterns.compile(node, d).map(Condition::Matches)));
         conditions.extend(fields.get("in").map(|node| read_values(node, "in", d).map(Condition::In)));
         if conditions.len() != 1 {
-            let message = "a resource lies at exactly one of within, host_in, matches and in";
+            let message = "a resource must have exactly one of within, host_in, matches and in";
             d.error(node.at, BundleErrorKind::MissingKey, message);
         }
         let condition = conditions.pop().flatten();

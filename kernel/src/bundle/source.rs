@@ -113,7 +113,7 @@ fn position(mark: Marker) -> Position {
 pub(super) fn parse(source: &[u8], diagnostics: &mut Diagnostics) -> Option<Node> {
     let start = Position { line: 1, column: 1 };
     if source.len() > SOURCE_BYTES_MAX {
-        let message = format!("the bundle has {} bytes, keep it to {SOURCE_BYTES_MAX}", source.len());
+        let message = format!("the bundle has {} bytes; the limit is {SOURCE_BYTES_MAX}", source.len());
         diagnostics.error(start, BundleErrorKind::TooLarge, message);
         return None;
     }
@@ -121,7 +121,11 @@ pub(super) fn parse(source: &[u8], diagnostics: &mut Diagnostics) -> Option<Node
         Ok(text) => text,
         Err(error) => {
             let before = source.get(..error.valid_up_to()).unwrap_or_default();
-            diagnostics.error(byte_position(before), BundleErrorKind::Syntax, "the bundle is not UTF-8 from here on");
+            diagnostics.error(
+                byte_position(before),
+                BundleErrorKind::Syntax,
+                "the bundle has invalid UTF-8 at this position",
+            );
             return None;
         }
     };
@@ -141,7 +145,7 @@ pub(super) fn parse(source: &[u8], diagnostics: &mut Diagnostics) -> Option<Node
         diagnostics.error(
             start,
             BundleErrorKind::Syntax,
-            "the bundle is empty, write at least name, version and rules",
+            "the bundle is empty; write at least name, version and rules",
         );
     }
     builder.root
@@ -173,16 +177,18 @@ impl Builder {
     fn event(&mut self, event: Event<'_>, at: Position) -> Result<(), Fault> {
         let syntax = |message: &str| Err((at, BundleErrorKind::Syntax, message.to_owned()));
         match event {
-            Event::Alias(_) => syntax("aliases are not part of a bundle, write the value out"),
+            Event::Alias(_) => syntax("YAML aliases are not supported; write the value out"),
             Event::Scalar(_, _, _, Some(_))
             | Event::SequenceStart(_, _, Some(_))
-            | Event::MappingStart(_, _, Some(_)) => syntax("tags are not part of a bundle, remove it"),
+            | Event::MappingStart(_, _, Some(_)) => syntax("YAML tags are not supported; remove the tag"),
             Event::Scalar(_, _, anchor, _) | Event::SequenceStart(_, anchor, _) | Event::MappingStart(_, anchor, _)
                 if anchor != 0 =>
             {
-                syntax("anchors are not part of a bundle, remove it")
+                syntax("YAML anchors are not supported; remove the anchor")
             }
-            Event::DocumentStart(..) if self.root.is_some() => syntax("a bundle is one document, remove the second"),
+            Event::DocumentStart(..) if self.root.is_some() => {
+                syntax("a bundle must be one document; remove the second")
+            }
             Event::Scalar(text, style, _, _) => {
                 self.scalar(at, self.meaning.text(&text).into_owned(), matches!(style, ScalarStyle::Plain))
             }
@@ -197,10 +203,14 @@ impl Builder {
 
     fn open(&mut self, at: Position, frame: Frame) -> Result<(), Fault> {
         if matches!(self.frames.last(), Some(Frame::Map { pending: None, .. })) {
-            return Err((at, BundleErrorKind::Syntax, "a key must be a plain or quoted text".to_owned()));
+            return Err((at, BundleErrorKind::Syntax, "a key must be a plain or quoted string".to_owned()));
         }
         if self.frames.len() >= DEPTH_MAX {
-            return Err((at, BundleErrorKind::TooLarge, format!("nest lists and mappings at most {DEPTH_MAX} deep")));
+            return Err((
+                at,
+                BundleErrorKind::TooLarge,
+                format!("lists and mappings may be nested at most {DEPTH_MAX} levels deep"),
+            ));
         }
         self.frames.push(frame);
         Ok(())
@@ -220,7 +230,7 @@ impl Builder {
                 return Err((
                     at,
                     BundleErrorKind::Duplicate,
-                    format!("the key `{text}` is written twice in this mapping"),
+                    format!("the key `{text}` appears twice in this mapping"),
                 ));
             }
             *pending = Some(Key { at, text });
@@ -232,7 +242,7 @@ impl Builder {
     fn place(&mut self, node: Node) -> Result<(), Fault> {
         self.nodes += 1;
         if self.nodes > NODES_MAX {
-            return Err((node.at, BundleErrorKind::TooLarge, format!("keep the bundle to {NODES_MAX} values")));
+            return Err((node.at, BundleErrorKind::TooLarge, format!("a bundle may have at most {NODES_MAX} values")));
         }
         match self.frames.last_mut() {
             Some(Frame::List(_, items)) => items.push(node),

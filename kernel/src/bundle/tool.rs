@@ -341,7 +341,7 @@ fn read_pin(node: &Node, d: &mut Diagnostics) -> Option<Hash> {
     let hash = written.strip_prefix("sha256:").unwrap_or(written).parse().ok();
     if hash.is_none() {
         let hint = "write the 64 lower-case hexadecimal digits of the SHA-256 of the tool's declaration";
-        d.error_hint(node.at, BundleErrorKind::InvalidValue, "this pin is no digest", hint);
+        d.error_hint(node.at, BundleErrorKind::InvalidValue, "this pin is not a digest", hint);
     }
     hash
 }
@@ -379,7 +379,7 @@ fn read_label(node: &Node, d: &mut Diagnostics) -> Option<TaintLabel> {
         Some(node) => {
             let milli = number(node, "confidence", d)?.to_milli().filter(|milli| *milli <= 1_000);
             if milli.is_none() {
-                let message = "confidence must be a share from 0 to 1 with at most three decimals";
+                let message = "confidence must be a fraction from 0 to 1 with at most three decimals";
                 d.error(node.at, BundleErrorKind::InvalidValue, message);
             }
             u16::try_from(milli?).ok()?

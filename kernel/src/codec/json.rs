@@ -262,7 +262,7 @@ impl<T: Default + PartialEq, F: Shown<T>> Member<T> for Rare<F> {
             return Ok(T::default());
         }
         let value = F::read(fields.take(name)?, name)?;
-        let expected = "another value than the usual, which is absent";
+        let expected = "omitted when it has the default value";
         if value == T::default() { Err(BodyError::Invalid { field: name, expected }) } else { Ok(value) }
     }
 }
@@ -279,7 +279,7 @@ impl<T, F: Shown<T>, const MAX: usize> Member<Vec<T>> for List<F, MAX> {
             return Ok(Vec::new());
         }
         let items = fields.take(name)?.as_list().filter(|items| (1..=MAX).contains(&items.len()));
-        let expected = "a list of as many items as its limit says, absent when there is none";
+        let expected = "a list within its length limit, omitted when empty";
         items.ok_or(BodyError::Invalid { field: name, expected })?.iter().map(|item| F::read(item, name)).collect()
     }
 }
@@ -322,8 +322,8 @@ json! {
     bool, "true or false": |is| Borrowed::owned(*is), |json| json.as_bool();
     u8, "an integer below 256": |n| Borrowed::owned(u32::from(*n)), |json| u8::try_from(json.as_int()?).ok();
     u32, "an integer below 2^32": |n| Borrowed::owned(*n), |json| u32::try_from(json.as_int()?).ok();
-    u64, "a number as text": |n| Borrowed::Decimal(*n), |json| json.as_decimal();
-    Seq, "a position as text": |seq| Borrowed::Decimal(seq.0), |json| json.as_decimal().map(Seq);
+    u64, "a number as a string": |n| Borrowed::Decimal(*n), |json| json.as_decimal();
+    Seq, "a position as a string": |seq| Borrowed::Decimal(seq.0), |json| json.as_decimal().map(Seq);
     Time, "a time in microseconds": |time| Borrowed::Decimal(time.0), |json| json.as_decimal().map(Time);
     Hash, "64 lower-case hexadecimal characters": |hash| Borrowed::Hex(&hash.0), |json| json.as_hash();
     [u8; 32], "64 lower-case hexadecimal characters": |bytes| Borrowed::Hex(bytes), |json| hex_fixed(json.as_str()?);

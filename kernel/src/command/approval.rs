@@ -85,7 +85,7 @@ impl Form<String> for Condition {
 impl FieldRule<String> for Condition {
     fn check(text: &String, field: &'static str) -> Result<(), Refusal> {
         let shaped = text.len() <= CONDITION_BYTES_MAX && split_condition(text).is_some();
-        let expected = "a list of at most 16 texts of the form name:value, of letters, digits and . _ : / @ # -";
+        let expected = "a list of at most 16 strings of the form name:value, of letters, digits and . _ : / @ # -";
         if shaped { Ok(()) } else { Err(Refusal::Malformed { field, expected }) }
     }
 }

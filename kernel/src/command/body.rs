@@ -189,7 +189,7 @@ fn is_for_everybody(body: &CommandBody) -> Result<(), Refusal> {
 }
 
 fn is_no_system(new: &NewTenant) -> Result<(), Refusal> {
-    let expected = "another name than that of the system";
+    let expected = "a name other than the system tenant's";
     if new.tenant.is_system() { Err(Refusal::Malformed { field: "tenant", expected }) } else { Ok(()) }
 }
 

@@ -50,7 +50,7 @@ impl<'a> CallBytes<'a> {
         let (_, EVALUATE, mut reader) = up_to_body(command).ok()? else { return None };
         // Environment; run, trace, the agent's three, subject; tool and content type.
         for is_optional in [false, true, true, true, true, true, true, false, false] {
-            if !is_optional || reader.bool("a text").ok()? {
+            if !is_optional || reader.bool("a string").ok()? {
                 skip_text(&mut reader).ok()?;
             }
         }
@@ -82,5 +82,5 @@ fn up_to_body(command: &[u8]) -> Result<(Role, u8, Reader<'_>), CodecError> {
 }
 
 fn skip_text(reader: &mut Reader<'_>) -> Result<(), CodecError> {
-    reader.bytes("a text", TEXT_BYTES_MAX).map(drop)
+    reader.bytes("a string", TEXT_BYTES_MAX).map(drop)
 }

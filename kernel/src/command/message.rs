@@ -95,7 +95,7 @@ part! {
 
 fn is_current(message: &AgentMessage) -> Result<(), Refusal> {
     if message.nonce.len() < NONCE_BYTES_MIN {
-        let expected = "at least 16 characters, drawn at random";
+        let expected = "at least 16 randomly generated characters";
         return Err(Refusal::Malformed { field: "protocol.nonce", expected });
     }
     if message.time > Time::MAX || message.expires_at > Time::MAX {

@@ -66,7 +66,7 @@ commands! {
 fn says_something(asked: &RunCommand) -> Result<(), Refusal> {
     let (field, expected) = match asked {
         RunCommand::SetRunMode { mode: RunMode::Closed, .. } => {
-            ("mode", "normal, restricted or quarantined; close-run closes")
+            ("mode", "normal, restricted or quarantined; use close-run to close a run")
         }
         RunCommand::AttachTaint { labels, .. } if labels.is_empty() => ("labels", "at least one label"),
         _ => return Ok(()),

@@ -52,7 +52,7 @@ pub struct GrantRuled {
 }
 
 object! {
-    "what was asked for" GrantRuled {
+    "the request" GrantRuled {
         actions: Vec<String> as List<Plain, LEASE_ACTIONS_MAX>,
         asked_run_id: Option<String>,
         asked_subject: Option<String>,

@@ -91,7 +91,7 @@ pub struct MemoryValue {
 }
 
 object! {
-    "what was asked for" MemoryAsked {
+    "the request" MemoryAsked {
         clearance: Option<Sensitivity>,
         labels: Vec<TaintLabel> as Labels,
         run_id: Option<String>,

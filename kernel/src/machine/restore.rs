@@ -21,7 +21,7 @@ pub enum RestoreError {
     #[error("a stored record is damaged: {0}; restore this node from a snapshot")]
     Damaged(#[from] CodecError),
     /// Head and frontier are of different sizes.
-    #[error("the head has {head} entries, the frontier {frontier}; restore this node from a snapshot")]
+    #[error("the head has {head} entries, but the frontier has {frontier}; restore this node from a snapshot")]
     Frontier {
         /// Size of the head.
         head: TreeSize,

@@ -88,10 +88,10 @@ impl fmt::Display for Finding {
         write!(f, "{} at entry {} of tenant {}: ", self.what.name(), self.seq, self.tenant)?;
         match &self.what {
             FindingKind::Differs { field, recorded, computed } => {
-                write!(f, "{field} is {recorded} on the record and {computed} when it is decided again")
+                write!(f, "{field} is {recorded} in the record but {computed} on replay")
             }
             FindingKind::Refused { text, .. } => write!(f, "this kernel refuses it: {text}"),
-            FindingKind::Unexplained => f.write_str("no command of the record makes this entry"),
+            FindingKind::Unexplained => f.write_str("no recorded command produces this entry"),
             FindingKind::NotReplayable(why) => why.fmt(f),
         }
     }
@@ -101,11 +101,11 @@ impl fmt::Display for Why {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Why::PayloadErased { role } => write!(f, "its {role} payload was erased"),
-            Why::PayloadMissing { role } => write!(f, "its {role} payload was not handed over"),
-            Why::RestsOnLost => f.write_str("the state that it was decided on rests on a payload that is gone"),
-            Why::BundleMissing => f.write_str("the source of the bundle that decided is gone"),
+            Why::PayloadMissing { role } => write!(f, "its {role} payload was not provided"),
+            Why::RestsOnLost => f.write_str("the state that it was decided on depends on a missing payload"),
+            Why::BundleMissing => f.write_str("the source of the deciding bundle is missing"),
             Why::UnknownType => {
-                f.write_str("this kernel does not know its type; replay it with the kernel that wrote it")
+                f.write_str("this kernel does not support its type; replay it with the kernel that wrote it")
             }
             Why::OtherKernel { version } => {
                 write!(f, "kernel version {version} decided it; replay it with the archived binary of that version")

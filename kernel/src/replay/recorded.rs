@@ -22,10 +22,10 @@ pub struct Recorded {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
     /// The bytes are no entry.
-    #[error("the leaf is no entry: {0}; verify the archive before replaying it")]
+    #[error("the leaf is not a valid entry: {0}; verify the archive before replaying it")]
     Entry(#[from] EntryError),
     /// The body does not have the shape of its type.
-    #[error("the body of entry {seq} is not one of type {kind}: {error}; replay it with the kernel that wrote it")]
+    #[error("the body of entry {seq} is not of type {kind}: {error}; replay it with the kernel that wrote it")]
     Body {
         /// The entry.
         seq: Seq,

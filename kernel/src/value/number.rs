@@ -75,7 +75,7 @@ struct Parts {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NumberError {
     /// Not of JSON's number grammar.
-    #[error("write the number as JSON does, such as -12.5 or 3e2")]
+    #[error("write the number in JSON syntax, such as -12.5 or 3e2")]
     Syntax,
     /// An integer below -2^63 or above 2^64 - 1.
     #[error("keep integers between -2^63 and 2^64 - 1")]

@@ -12,7 +12,7 @@ pub enum ValueError {
     #[error("send at most {INPUT_VALUES_MAX} JSON values")]
     TooManyValues,
     /// Not valid UTF-8.
-    #[error("encode the JSON as UTF-8: byte {offset} is not")]
+    #[error("encode the JSON as UTF-8: byte {offset} is invalid")]
     NotUtf8 {
         /// First byte that is not UTF-8.
         offset: usize,
@@ -32,13 +32,13 @@ pub enum ValueError {
         offset: usize,
     },
     /// Arrays and objects nest too deeply.
-    #[error("nest arrays and objects at most {INPUT_DEPTH_MAX} deep, byte {offset} goes deeper")]
+    #[error("nest arrays and objects at most {INPUT_DEPTH_MAX} levels deep: byte {offset} exceeds that")]
     TooDeep {
         /// Where the limit was passed.
         offset: usize,
     },
     /// An object names a member twice.
-    #[error("name every member once: the object that ends at byte {offset} repeats one")]
+    #[error("use each key once: the object that ends at byte {offset} has a duplicate")]
     DuplicateKey {
         /// Where the object ends.
         offset: usize,
@@ -244,7 +244,7 @@ impl<'a> Parser<'a> {
                 self.at += 1;
                 return self.unicode_escape(start);
             }
-            _ => return Err(self.expected("one of JSON's escapes")),
+            _ => return Err(self.expected("a valid JSON escape")),
         };
         self.at += 1;
         Ok(plain)

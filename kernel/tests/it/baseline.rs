@@ -28,7 +28,7 @@ fn a_baseline_has_no_sections_that_nothing_would_ask() {
         match offer(idle) {
             CommandAnswer::Refused(Refusal::BundleInvalid { total: 1, shown }) => {
                 let section = idle.split(':').next().unwrap();
-                assert!(shown.contains(&format!("`{section}` says nothing")), "{shown}");
+                assert!(shown.contains(&format!("`{section}` has no effect")), "{shown}");
             }
             other => panic!("{idle}: {other:?}"),
         }

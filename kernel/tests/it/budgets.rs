@@ -210,9 +210,9 @@ fn mistakes_in_budgets_are_named() {
         ("{id: few, limit: 1}", "is taken by the budget"),
         ("{id: a, limit: -1}", "whole number"),
         ("{id: a}", "needs the key `limit`"),
-        ("{id: a, limit: 1, unit: apples}", "no unit"),
-        ("{id: a, limit: 1, per: fortnight}", "no per"),
-        ("{id: a, limit: 1, scope: tenant, per: run}", "each run's own"),
+        ("{id: a, limit: 1, unit: apples}", "not a valid unit"),
+        ("{id: a, limit: 1, per: fortnight}", "not a valid per"),
+        ("{id: a, limit: 1, scope: tenant, per: run}", "applies to each run separately"),
         ("{id: a, limit: 1, match: {tool: pya}}", "no tool `pya`"),
         ("{id: a, limit: 1, match: {colour: red}}", "no key `colour`"),
     ] {

@@ -54,8 +54,8 @@ fn yaml_beyond_the_subset_is_refused_at_its_place() {
     for (source, place) in [
         ("name: &a x\nversion: *a\n", "bundle.yaml:1:"),
         ("name: !!str x\n", "bundle.yaml:1:"),
-        ("name: x\nname: y\n", "bundle.yaml:2:1: the key `name` is written twice"),
-        ("name: x\nversion: '1'\n---\nname: y\n", "bundle.yaml:3:1: a bundle is one document"),
+        ("name: x\nname: y\n", "bundle.yaml:2:1: the key `name` appears twice"),
+        ("name: x\nversion: '1'\n---\nname: y\n", "bundle.yaml:3:1: a bundle must be one document"),
         ("[a]: b\n", "bundle.yaml:1:"),
         ("", "bundle.yaml:1:1: the bundle is empty"),
         ("name: [", "bundle.yaml:1:"),

@@ -166,15 +166,15 @@ fn what_does_not_fit_is_refused_with_a_hint() {
     for (rule, predicate, words) in [
         ("soft: true,", good, "a contract rule needs the key `threshold`"),
         ("hard: true, soft: true, threshold: 0.5,", good, "either hard or soft"),
-        ("threshold: 0.5,", good, "a threshold says nothing about a hard contract rule"),
+        ("threshold: 0.5,", good, "a threshold has no effect on a hard contract rule"),
         ("soft: true, threshold: 0.8001,", good, "at most three decimals (write it as 0.8"),
-        ("soft: true, threshold: 1.1,", good, "a share from 0 to 1"),
+        ("soft: true, threshold: 1.1,", good, "a fraction from 0 to 1"),
         ("soft: true, threshold_milli: 1001,", good, "a whole number from 0 to 1000"),
         ("", "{sum: a, op: '==', value: 1}", "needs the key `per`"),
         ("", "{sum: a, count: b, per: run, op: '==', value: 1}", "one of sum, count and distinct"),
         ("", "{sum: a, argument: a, per: run, op: '==', value: 1}", "remove `argument`"),
         ("", "{sum: a, per: week, op: '==', value: 1}", "use run or day"),
-        ("", "{sum: a, per: run, op: in, value: 1}", "`in` does not compare sums"),
+        ("", "{sum: a, per: run, op: in, value: 1}", "`in` cannot compare sums"),
         ("", "{sum: a, per: run, op: '<', value: x}", "must be a decimal number"),
         ("", "{argument: a, per: run, op: '<', value: 1}", "`per` needs sum, count or distinct"),
     ] {

@@ -31,12 +31,12 @@ fn behaviour_rules() {
         format!("behaviour: [{}]", (0..count).map(rule).collect::<Vec<_>>().join(", "))
     };
     accepted(&rules(LATCHES_MAX));
-    refused(&rules(LATCHES_MAX + 1), &format!("keep to {LATCHES_MAX} behaviour rules"));
+    refused(&rules(LATCHES_MAX + 1), &format!("use at most {LATCHES_MAX} behaviour rules"));
     let named = |id: &str| format!("behaviour: [{{id: '{id}', steps: [{{tool: t}}]}}]");
     accepted(&named(&"x".repeat(BEHAVIOUR_ID_BYTES_MAX)));
-    refused(&named(&"x".repeat(BEHAVIOUR_ID_BYTES_MAX + 1)), "a behaviour rule's id has at most");
-    refused(&named(&format!("{PRINCIPAL_LATCH_PREFIX}x")), "a behaviour rule's id has at most");
-    refused("behaviour: [{id: r, steps: [{taint: web}]}]", "conditions on taint alone");
+    refused(&named(&"x".repeat(BEHAVIOUR_ID_BYTES_MAX + 1)), "a behaviour rule's id must have at most");
+    refused(&named(&format!("{PRINCIPAL_LATCH_PREFIX}x")), "a behaviour rule's id must have at most");
+    refused("behaviour: [{id: r, steps: [{taint: web}]}]", "a rule with only taint conditions");
     refused("behaviour: [{id: r, steps: []}]", "a behaviour rule needs at least one step");
     accepted("behaviour: [{id: r, steps: [{taint: web}, {tool: t}]}]");
     accepted("behaviour: [{id: r, steps: [{taint: web, tool: t}]}]");
@@ -144,7 +144,7 @@ fn selectors() {
         format!("contract: [{{id: k, tools: [t], require: [{{argument: {argument}, op: '==', value: 1}}]}}]")
     };
     accepted(&contract("a".repeat(longest)));
-    refused(&contract("a".repeat(longest + 1)), "keep it to 4096");
+    refused(&contract("a".repeat(longest + 1)), "the limit is 4096");
     // What the steps say is what is looked for.
     let source = format!(
         "{HEAD}principals: [{{subject: s, capabilities: [{{class: c, actions: [a]}}]}}]\n{}\n",

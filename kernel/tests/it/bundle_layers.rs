@@ -183,10 +183,10 @@ fn the_runtime_layer_is_asked_first_and_denies_nothing_by_being_there() {
 fn a_runtime_layer_holds_rules_that_fit_the_bundle_alone() {
     let project = project(ALLOW);
     for (source, words) in [
-        ("rules: [{id: allow-all, decision: deny, match: {}}]", "taken by a rule of the bundle"),
+        ("rules: [{id: allow-all, decision: deny, match: {}}]", "already used by a rule of the bundle"),
         ("rules: [{id: r, decision: deny, match: {}}, {id: r, decision: deny, match: {}}]", "the id `r` is taken"),
         ("rules: [{id: r, decision: deny, match: {tool: tt}}]", "no tool `tt` is declared"),
-        ("rules: [{id: r, layer: built-in, decision: deny, match: {}}]", "cannot be of the built-in one"),
+        ("rules: [{id: r, layer: built-in, decision: deny, match: {}}]", "cannot belong to the built-in layer"),
         ("contract: []\nrules: []", "a runtime layer has no key `contract`"),
         ("name: x", "needs the key `rules`"),
         ("", "is empty"),

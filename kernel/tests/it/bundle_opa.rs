@@ -172,12 +172,12 @@ fn what_does_not_belong_into_a_bundle_is_refused() {
     for (name, text, wanted) in [
         ("/patch.json", "{}", "delta bundle"),
         ("/policy.wasm", "x", "compiled policy"),
-        ("/README.md", "x", "no meaning"),
-        ("/.manifest", "{", "no JSON"),
-        ("/.manifest", r#"{"rego_version": 0}"#, "version 1"),
-        ("/.manifest", r#"{"file_rego_versions": {"/a.rego": 0}}"#, "version 1"),
+        ("/README.md", "x", "not a supported bundle file"),
+        ("/.manifest", "{", "not valid JSON"),
+        ("/.manifest", r#"{"rego_version": 0}"#, "version other than 1"),
+        ("/.manifest", r#"{"file_rego_versions": {"/a.rego": 0}}"#, "version other than 1"),
         ("/.manifest", r#"{"wasm": [{"entrypoint": "x"}]}"#, "compiled"),
-        ("/data.json", r#"{"limits": {"domains": 1}}"#, "another file gives too"),
+        ("/data.json", r#"{"limits": {"domains": 1}}"#, "another file also defines"),
         ("/data.json", "[1]", "mapping"),
         ("/data.yaml", "a: &x 1", "line 1"),
         ("/bundle.yaml", OWN, "keep one"),
@@ -185,7 +185,7 @@ fn what_does_not_belong_into_a_bundle_is_refused() {
         ("a//b.rego", "x", "path"),
         ("a\\b.rego", "x", "path"),
         ("c:x.rego", "x", "path"),
-        ("/.signatures.json", r#"{"signatures": []}"#, "no key is given"),
+        ("/.signatures.json", r#"{"signatures": []}"#, "no verification key was provided"),
     ] {
         let got = with(name, text);
         assert!(got.contains(wanted), "{name}: {got}");
@@ -270,14 +270,14 @@ fn hostile_archives_are_refused_within_bounds() {
     }
     let mut longer = good.clone();
     longer.extend(&good);
-    assert!(refusal(&longer).contains("follows"));
+    assert!(refusal(&longer).contains("has data after"));
     let plain = tar(&[("a.rego", b'0', b"package a")]);
     for at in [0, 124, 156, 257] {
         let mut damaged = plain.clone();
         damaged[at] ^= 0x15;
         assert!(refusal(&gzip(&damaged)).contains("damaged"), "{at}");
     }
-    assert!(refusal(&gzip(&plain[..512])).contains("cut off"));
+    assert!(refusal(&gzip(&plain[..512])).contains("truncated"));
     assert!(refusal(&gzip(&plain[..1024])).contains("end mark"));
 }
 
@@ -320,12 +320,12 @@ fn signatures_are_verified_with_the_key_and_refused_without() {
     let refused = |archive: &[u8], key: &[u8; 32]| unpack(archive, Some(key)).unwrap_err()[0].message.clone();
     let good = signed(&whole(), &key, "EdDSA", "");
     assert!(unpack(&good, Some(&public)).unwrap_or_else(|errors| panic!("{errors:?}")).verified);
-    assert!(refusal(&good).contains("no key is given"));
+    assert!(refusal(&good).contains("no verification key was provided"));
     assert!(compile(&good).is_err());
     let other = *SecretKey::from_seed(&[8; 32]).public().as_bytes();
     assert!(refused(&good, &other).contains("does not verify"));
     assert!(refused(&archive(&whole()), &public).contains("no .signatures.json"));
-    assert!(refused(&signed(&whole(), &key, "HS256", ""), &public).contains("shared secret"));
+    assert!(refused(&signed(&whole(), &key, "HS256", ""), &public).contains("shared-secret"));
     assert!(refused(&signed(&whole(), &key, "none", ""), &public).contains("EdDSA"));
     assert!(refused(&signed(&whole(), &key, "EdDSA", "/mail.rego"), &public).contains("not the file that was signed"));
     assert!(refused(&signed(&whole(), &key, "EdDSA", "extra"), &public).contains("not covered"));

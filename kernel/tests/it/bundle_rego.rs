@@ -79,7 +79,7 @@ fn errors_have_places_and_all_modules_are_looked_at() {
     assert!(errors[0].line >= 3, "{errors:?}");
     let dynamic = "package assent\ndecision if data.lib[input.args.name]";
     let errors = RegoPolicy::compile(&[("p.rego", dynamic), ("l.rego", "package lib\na if true")], None).unwrap_err();
-    assert!(errors[0].message.contains("not fixed") && errors[0].line == 2, "{errors:?}");
+    assert!(errors[0].message.contains("a dynamic reference") && errors[0].line == 2, "{errors:?}");
     let recursive = refused("package assent\ndecision if f(1)\nf(x) if g(x)\ng(x) if f(x)");
     assert!(
         recursive[0].message.contains("calls itself") || recursive[0].message.contains("recursion"),

@@ -95,16 +95,22 @@ fn a_schema_is_checked_keyword_by_keyword() {
 fn what_a_schema_cannot_check_is_refused_with_a_hint() {
     let with = |schema: &str| refused(&format!("tools:\n- name: t\n  class: c\n  action: a\n  schema: {schema}"));
     for (schema, words) in [
-        ("{type: object, $ref: '#/x'}", "7:32: `$ref` leads to `#/x`, which is not in this schema"),
-        ("{type: object, $ref: 'https://a.example/s.json'}", "nothing is fetched"),
-        ("{type: object, $ref: '#'}", "leads back to itself"),
-        ("{type: object, unevaluatedProperties: false}", "7:26: `unevaluatedProperties` depends on how the rest"),
+        ("{type: object, $ref: '#/x'}", "7:32: `$ref` points to `#/x`, which is not in this schema"),
+        ("{type: object, $ref: 'https://a.example/s.json'}", "remote references are not fetched"),
+        ("{type: object, $ref: '#'}", "refers to itself"),
+        (
+            "{type: object, unevaluatedProperties: false}",
+            "7:26: `unevaluatedProperties` depends on the results of the rest",
+        ),
         ("{type: object, additionalProprties: true}", "did you mean `additionalProperties`?"),
         ("{type: object, allOf: []}", "`allOf` lists no schema"),
         ("{type: object, properties: {x: {multipleOf: 0}}}", "multipleOf must be above 0"),
         ("{type: object, properties: {x: {type: text}}}", "`text` is no type (use one of null, boolean, integer"),
         ("{type: object, properties: {x: {pattern: '(?=a)'}}}", "the pattern does not compile"),
-        ("{type: object, required: [x], additionalProperties: false}", "`x` is required and not among the properties"),
+        (
+            "{type: object, required: [x], additionalProperties: false}",
+            "`x` is required but is not among the properties",
+        ),
         ("{type: array}", "must describe an object"),
         ("{type: object, properties: {x: {minLength: -1}}}", "a whole number from 0"),
     ] {
@@ -194,9 +200,9 @@ fn what_else_a_tool_declares() {
         assert!(!bundle.tool("t").unwrap().is_quarantine_safe());
     }
     for (body, words) in [
-        ("pin: abc", "this pin is no digest"),
+        ("pin: abc", "this pin is not a digest"),
         ("output_labels: [wbe]", "`wbe` is no taint source"),
-        ("output_labels: [{source: web, confidence: 1.5}]", "a share from 0 to 1"),
+        ("output_labels: [{source: web, confidence: 1.5}]", "a fraction from 0 to 1"),
         ("sensitivity: high", "`high` is no sensitivity (use one of none, internal"),
         ("resources: [{argument: x, sensitivity: secret}]", "exactly one of within"),
         ("cost: {tokens: 1.5}", "a whole number"),
@@ -270,7 +276,7 @@ fn a_capability_stands_or_needs_a_lease() {
     {
         let message =
             refused(&format!("principals: [{{subject: s, capabilities: [{{class: c, actions: [a], {body}}}]}}]"));
-        assert!(message.contains("either stands or needs a lease"), "{body}\n{message}");
+        assert!(message.contains("either standing or requires a lease"), "{body}\n{message}");
     }
 }
 

@@ -220,31 +220,34 @@ fn what_does_not_fit_is_refused_with_a_hint() {
         ("rules: [{id: r, decision: compute, match: {}}]", "a rule needs the key `compute`"),
         (
             "rules: [{id: r, decision: allow, match: {}, compute: {remove: [x]}}]",
-            "`compute` says nothing about a rule that decides allow",
+            "`compute` has no effect on a rule that decides allow",
         ),
         (
             "rules: [{id: r, decision: deny, match: {}, approval: {role: x}}]",
-            "`approval` says nothing about a rule that decides deny",
+            "`approval` has no effect on a rule that decides deny",
         ),
         ("rules: [{id: r, decision: compute, match: {}, compute: {}}]", "a compute rule that changes nothing"),
         (
             "rules: [{id: r, decision: compute, match: {}, compute: {tool: othr}}]",
             "no tool `othr` is declared (did you mean `other`?)",
         ),
-        ("rules: [{id: r, decision: allow, match: {taintSources: [wbe]}}]", "`wbe` is no taint source"),
-        ("rules: [{id: r, decision: allow, match: {taintScope: call}}]", "a scope of taint without taint sources"),
+        ("rules: [{id: r, decision: allow, match: {taintSources: [wbe]}}]", "`wbe` is not a taint source"),
+        (
+            "rules: [{id: r, decision: allow, match: {taintScope: call}}]",
+            "a taint scope has no effect without taint sources",
+        ),
         (
             "rules: [{id: r, decision: allow, match: {}, layer: system}]",
-            "`system` is no layer (use runtime, project or built-in)",
+            "`system` is not a layer (use runtime, project or built-in)",
         ),
         ("rules: [{id: r, decision: allow, match: {}, obligations: [audit_lgo]}]", "did you mean `audit_log`?"),
         (
             "rules: [{id: r, decision: escalate, match: {}, approval: {role: [a, b], required: 1}}]",
-            "1 people cannot hold 2 roles",
+            "1 approvers cannot cover 2 roles",
         ),
         (
             "rules: [{id: r, decision: escalate, match: {}, approval: {required: 0}}]",
-            "required must be a whole number from 1",
+            "required must be an integer from 1",
         ),
         ("rules: [{id: r, decision: block, match: {}}]", "use allow, deny, escalate"),
     ] {

@@ -45,8 +45,8 @@ fn each_kind_of_denial_says_what_to_change() {
         ("{\"cents\": 5", "expected"),
         ("[]", "send one JSON object"),
         ("{\"cents\": \"5\"}", "make `cents` a value of type integer"),
-        ("{}", "give the required argument `cents`"),
-        ("{\"cents\": 9999}", "ceiling does not admit this `cents`"),
+        ("{}", "add the required argument `cents`"),
+        ("{\"cents\": 9999}", "ceiling does not allow this `cents`"),
         ("{\"cents\": 5, \"to\": \"me\"}", "own: Nobody refunds to themselves."),
         ("{\"cents\": 100, \"to\": \"you\"}", "round denies it because of `cents`"),
     ] {
@@ -126,7 +126,7 @@ fn a_denial_names_the_argument_and_bound_or_the_rule_and_reason() {
         ("orphan", "{}", "no rule allows `orphan`"),
         ("sized", r#"{"n":10,"size":null}"#, "`n` within its declared range: at least 1 and at most 9"),
         ("sized", r#"{"size":"xl"}"#, r#"`size`: one of "s", "m""#),
-        ("nested", r#"{"ids":["b"]}"#, "`ids/0` as its declared pattern says: a string that matches ^a$"),
+        ("nested", r#"{"ids":["b"]}"#, "`ids/0` match its declared pattern: a string that matches ^a$"),
         ("pay", r#"{"cents":51}"#, "(the sum of `cents` per day must be at most 50): ask finance"),
         ("fetch", r#"{"url":"https://example.org/"}"#, "`url` must be a URL on *.example.com"),
         ("shell", "{}", "needs a capability for class shell with the actions exec"),
@@ -146,7 +146,7 @@ fn a_restriction_is_announced_and_names_the_command_that_lifts_it() {
         let mut said = |tool| answered(&mut world, run_id, tool, "{}");
         let restricted = format!(
             "the run is restricted to reading after 3 strikes for denied calls (`limits.strikes`); \
-             a person can lift that with `assent run set-mode {arguments}`"
+             an admin can lift the restriction with `assent run set-mode {arguments}`"
         );
         assert_eq!(said("wipe"), "keep denies it");
         assert!(said("wipe").contains("one more denial restricts this run"));

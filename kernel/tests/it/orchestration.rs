@@ -299,18 +299,18 @@ fn errors(section: &str) -> Vec<(u32, u32, String)> {
 fn what_is_wrong_with_a_rule_is_said_where_it_stands() {
     for (section, line, column, text) in [
         ("  - {id: a, when: {risk: 0.7}, adjust: {strikes: 9}}\n", 1, 50, "write 5 or less"),
-        ("  - {id: a, when: {risk: 1.7}, adjust: {strikes: 1}}\n", 1, 26, "a share from 0 to 1"),
-        ("  - {id: a, when: {}, adjust: {strikes: 1}}\n", 1, 19, "name risk, queue_depth or budget_use"),
-        ("  - {id: a, when: {risk: 0.7}}\n", 1, 5, "give adjust, approval, or both"),
+        ("  - {id: a, when: {risk: 1.7}, adjust: {strikes: 1}}\n", 1, 26, "a fraction from 0 to 1"),
+        ("  - {id: a, when: {}, adjust: {strikes: 1}}\n", 1, 19, "add risk, queue_depth or budget_use"),
+        ("  - {id: a, when: {risk: 0.7}}\n", 1, 5, "add adjust, approval, or both"),
         ("  - {id: a, when: {risk: 0.7}, adjust: {rates: 0}}\n", 1, 48, "kill switch"),
         ("  - {id: a, when: {risk: 0.7}, adjust: {rate: 0.5}}\n", 1, 41, "did you mean `rates`"),
-        ("  - {id: a, when: {risk: 0.7}, match: {class: money}, adjust: {rates: 0.5}}\n", 1, 39, "give approval"),
+        ("  - {id: a, when: {risk: 0.7}, match: {class: money}, adjust: {rates: 0.5}}\n", 1, 39, "add approval"),
         ("  - {id: a, when: {risk: 0.7}, match: {tool: pai}, approval: {required: 2}}\n", 1, 46, "pay"),
         (
             "  - {id: a, when: {risk: 0.7}, adjust: {rates: 0.5}}\n  - {id: a, when: {risk: 0.8}, adjust: {rates: 0.4}}\n",
             2,
             5,
-            "is taken by",
+            "is already used by",
         ),
     ] {
         let found = errors(section);

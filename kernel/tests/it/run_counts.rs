@@ -288,8 +288,8 @@ fn a_bundle_that_could_count_too_much_is_refused_at_the_place() {
     let [error] = errors.as_slice() else { panic!("{errors:?}") };
     let line = many("budget", 41).lines().position(|line| line.contains("budget-40")).unwrap() + 1;
     assert_eq!((error.line as usize, error.column), (line, 5));
-    assert_eq!(error.message, "all that is counted in each run takes 1435 bytes there, and at most 1403 are kept");
-    assert!(error.hint.as_ref().unwrap().contains("by the day"));
+    assert_eq!(error.message, "the per-run counters need 1435 bytes, but the limit is 1403");
+    assert!(error.hint.as_ref().unwrap().contains("per day"));
     // What is the subject's or a day's does not count; sums, values and shares do.
     assert!(compile(many("budget", 60).replace("per: run", "per: day").as_bytes()).is_ok());
     let distinct = |bound: &str, per: &str| {
@@ -325,7 +325,7 @@ fn a_baseline_counts_less() {
     // Each takes 2 bytes, 33 for its name and 45.
     assert!(compile(source(4).as_bytes()).unwrap().check_baseline().is_ok());
     let errors = compile(source(5).as_bytes()).unwrap().check_baseline().unwrap_err();
-    assert!(errors[0].message.ends_with("takes 400 bytes there, and at most 320 are kept"), "{errors:?}");
+    assert!(errors[0].message.ends_with("need 400 bytes, but the limit is 320"), "{errors:?}");
     assert_eq!(errors[0].line, 3);
 }
 

@@ -91,7 +91,7 @@ fn the_detail_of_a_denial_uses_the_path_roots() {
     context.add_path_root("/");
     let call = ("sized", &br#"{"path":"public/a","size":9}"#[..], &context);
     let detail = detail_in_context(Some(&bundle), call, &[ContractViolated], &["small-and-public".into()]);
-    assert_eq!(detail.as_deref(), Some("small-and-public does not admit this `size` (`size` must be less than 9)"));
+    assert_eq!(detail.as_deref(), Some("small-and-public does not allow this `size` (`size` must be less than 9)"));
 }
 
 /// The message that is recorded with the denial of a call.

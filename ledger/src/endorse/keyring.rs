@@ -16,7 +16,7 @@ pub enum KeyringError {
     #[error("the ledger must be created by entry 0 and by no other")]
     Creation,
     /// The ledger's own root key is not the pinned one.
-    #[error("the ledger names root key {got}, and another one is pinned; check which ledger this is")]
+    #[error("the ledger names root key {got}, but a different key is pinned; check which ledger this is")]
     RootKey {
         /// The caller's.
         pinned: Box<PublicKey>,
@@ -47,7 +47,7 @@ pub enum KeyringError {
         key_name: String,
     },
     /// The same key under another role or name, or the root key itself.
-    #[error("public key {public_key} is already in use as {used_as}; make a new key")]
+    #[error("public key {public_key} is already in use as {used_as}; generate a new key")]
     Reused {
         /// The key.
         public_key: Box<PublicKey>,

@@ -70,7 +70,7 @@ pub struct PayloadCommitment {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum EntryError {
     /// The leaf is longer than C2SP entry bundles can carry.
-    #[error("leaf has {got} bytes, at most {max} are allowed; move detail into a payload", max = limits::LEAF_BYTES_MAX)]
+    #[error("leaf has {got} bytes, but the limit is {max}; move detail into a payload", max = limits::LEAF_BYTES_MAX)]
     TooLong {
         /// Its length, in bytes.
         got: usize,
@@ -79,7 +79,7 @@ pub enum EntryError {
     #[error("entry is not narrow canonical JSON: {0}")]
     Json(#[from] JsonError),
     /// The first field is not `@v` with the version that this code reads.
-    #[error("entry does not start with the version {ENTRY_VERSION}; use a reader of its own version")]
+    #[error("entry does not start with the version {ENTRY_VERSION}; use a reader for its version")]
     Version,
     /// A field that the envelope does not have.
     #[error("unknown field {field}; only the fields of {ENTRY_VERSION} are allowed")]
@@ -88,7 +88,7 @@ pub enum EntryError {
         field: String,
     },
     /// A field that every entry has.
-    #[error("field {field} is missing; give every mandatory field")]
+    #[error("field {field} is missing; include every mandatory field")]
     MissingField {
         /// Its name.
         field: &'static str,
@@ -125,7 +125,7 @@ pub enum EntryError {
     #[error("field body must be an object")]
     BadBody,
     /// An empty list of payloads is written by leaving the field out.
-    #[error("field payloads is an empty list; leave the field out")]
+    #[error("field payloads is an empty list; omit the field")]
     EmptyPayloads,
     /// More payloads than an entry may have.
     #[error("entry has more than {max} payloads; split the event", max = limits::PAYLOADS_PER_ENTRY_MAX)]

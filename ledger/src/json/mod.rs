@@ -61,13 +61,13 @@ pub enum JsonError {
         at: usize,
     },
     /// A `null`.
-    #[error("null at byte {at}; leave the field out")]
+    #[error("null at byte {at}; omit the field")]
     Null {
         /// Where.
         at: usize,
     },
     /// The same key twice in one object.
-    #[error("duplicate key at byte {at}; give each field once")]
+    #[error("duplicate key at byte {at}; use each key once")]
     DuplicateKey {
         /// Where the second key starts.
         at: usize,

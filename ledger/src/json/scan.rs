@@ -270,11 +270,11 @@ impl<'a> Scanner<'a> {
             [_, b'u', b'0', b'0', high @ (b'0' | b'1'), low, ..] => {
                 let short = *high == b'0' && matches!(low, b'8' | b'9' | b'a' | b'c' | b'd');
                 if short || !matches!(low, b'0'..=b'9' | b'a'..=b'f') {
-                    return Err(JsonError::NotCanonical { at, what: "an escape with another spelling" });
+                    return Err(JsonError::NotCanonical { at, what: "a non-canonical escape" });
                 }
                 self.at += 6;
             }
-            [_, b'u' | b'/', ..] => return Err(JsonError::NotCanonical { at, what: "a needless escape" }),
+            [_, b'u' | b'/', ..] => return Err(JsonError::NotCanonical { at, what: "an unnecessary escape" }),
             [_] => return Err(JsonError::Truncated { at: at + 1 }),
             _ => return Err(JsonError::Unexpected { at }),
         }

@@ -17,10 +17,10 @@ pub enum NoteKeyError {
     #[error("expected a verifier key of the form <name>+<key id>+<base64 key>")]
     Format,
     /// A signature type that this crate does not verify.
-    #[error("the verifier key is of an unknown signature type")]
+    #[error("the verifier key has an unknown signature type")]
     Algorithm,
     /// The key id is not that of the name and key.
-    #[error("the verifier key's id does not belong to its name and key")]
+    #[error("the verifier key's id does not match its name and key")]
     Id,
     /// The public key itself is not accepted.
     #[error(transparent)]

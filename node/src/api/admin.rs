@@ -22,7 +22,7 @@ use crate::outcome::ApiError;
 impl Api {
     /// The bundle that an entry offers.
     fn offered(&self, seq: Seq) -> Result<Hash, ApiError> {
-        let other = || errors::after_commit(ApiError::internal(format!("entry {seq} offers no bundle")));
+        let other = || errors::after_commit(ApiError::internal(format!("entry {seq} is not a bundle offer")));
         let leaf = self.node.store().entry(seq).map_err(errors::storage)?.ok_or_else(other)?;
         let body = EntryView::parse(&leaf).ok().and_then(|view| view.body_value().ok()).ok_or_else(other)?;
         BundleOffered::from_value(&body).map(|offered| offered.bundle).map_err(|_| other())

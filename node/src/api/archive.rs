@@ -65,7 +65,10 @@ pub(super) fn storage_check(node: &Node) -> Option<StorageCheckRecord> {
 /// What is wrong with the archive, its storage and those who attest it.
 pub(super) fn troubles(node: &Node) -> Vec<String> {
     let failed = storage_check(node).filter(|check| check.write_once == WriteOnce::Failed).map(|check| {
-        format!("{} was found not to be write-once ({}): mend it and run assent doctor", check.storage, check.reason)
+        format!(
+            "{} failed the write-once check ({}): fix the storage and run assent doctor",
+            check.storage, check.reason
+        )
     });
     node.archive().trouble().into_iter().chain(failed).chain(node.archive().unattested()).collect()
 }
@@ -116,6 +119,6 @@ async fn attestations(node: &Node, from: TreeSize) -> Result<v1::AttestationsRes
 
 /// The cause may name servers, which are not a tenant's business.
 fn unusable(error: impl core::fmt::Display) -> ApiError {
-    tracing::warn!(%error, "the archive cannot be read for a caller");
-    ApiError::conflict("this node cannot read the archive now; its log says why")
+    tracing::warn!(%error, "cannot read the archive for a client request");
+    ApiError::conflict("this node cannot currently read the archive; see its log for the cause")
 }

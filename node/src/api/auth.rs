@@ -23,19 +23,21 @@ pub fn token_hash_of(metadata: &MetadataMap) -> Result<Hash, ApiError> {
         return Err(ApiError::unauthenticated("no token; send the metadata `authorization: Bearer <token>`"));
     };
     if values.next().is_some() {
-        return Err(ApiError::unauthenticated("more than one `authorization`; send exactly one"));
+        return Err(ApiError::unauthenticated("more than one `authorization` value; send exactly one"));
     }
     let token = value.to_str().ok().and_then(|text| text.strip_prefix(SCHEME)).filter(|token| hex32(token).is_some());
     // The token is secret, its shape is not: what is compared below is only the hash, by look-up.
     token.map(token_hash).ok_or_else(|| {
-        ApiError::unauthenticated("`authorization` must be `Bearer `, then 64 lower-case hexadecimal characters")
+        ApiError::unauthenticated("`authorization` must be `Bearer ` followed by 64 lower-case hexadecimal characters")
     })
 }
 
 /// The caller that a credential stands for.
 pub fn caller(credential: Option<&CredentialRecord>) -> Result<Caller, ApiError> {
     let Some(credential) = credential else {
-        return Err(ApiError::unauthenticated("the token is not registered here; have an administrator register it"));
+        return Err(ApiError::unauthenticated(
+            "the token is not registered in this ledger; have an administrator register it",
+        ));
     };
     if credential.revoked {
         return Err(ApiError::unauthenticated("the credential was revoked; have an administrator register a new one"));

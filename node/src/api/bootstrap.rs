@@ -109,10 +109,10 @@ impl Api {
         match self.node.anchor().is_empty().await {
             Ok(true) => Ok(()),
             Ok(false) => Err(ApiError::conflict(format!(
-                "{} holds objects of this ledger already; anchor the new ledger elsewhere or give it another origin",
-                self.node.anchor().uri().await.unwrap_or_else(|_| "the anchor directory".to_owned())
+                "{} already contains objects of this ledger; use a different archive or origin for the new ledger",
+                self.node.anchor().uri().await.unwrap_or_else(|_| "the archive directory".to_owned())
             ))),
-            Err(error) => Err(ApiError::conflict(format!("the anchor's storage cannot be read: {error}"))),
+            Err(error) => Err(ApiError::conflict(format!("cannot read the archive: {error}"))),
         }
     }
 
@@ -135,7 +135,9 @@ impl Api {
         if known.is_empty() || known == *members {
             return Ok(());
         }
-        Err(ApiError::conflict("the cluster was begun with other members; send the members of the first attempt"))
+        Err(ApiError::conflict(
+            "the cluster was initialized with different members; send the members of the first attempt",
+        ))
     }
 }
 
@@ -143,14 +145,14 @@ fn check_own(id: &str, own: &Member, listed: Option<&Member>) -> Result<(), ApiE
     let Some(listed) = listed else {
         return Err(convert::wrong(
             "members",
-            format_args!("do not contain node {id}, which was asked"),
-            "a list of all first members, this node among them",
+            format_args!("do not contain node {id}, which received this request"),
+            "a list of all initial members, including this node",
         ));
     };
     if listed != own {
         return Err(convert::wrong(
             "members",
-            format_args!("give node {id} as {}, {}, {}", listed.name, listed.peer_address, listed.client_address),
+            format_args!("list node {id} as {}, {}, {}", listed.name, listed.peer_address, listed.client_address),
             format_args!("as it is configured: {}, {}, {}", own.name, own.peer_address, own.client_address),
         ));
     }

@@ -24,11 +24,13 @@ impl Api {
         let command = command(request, caller, stamp)?;
         let size = self.node.store().progress().borrow().size.0;
         let decided = decide_guarded(self.node.store().view().as_ref(), &command).map_err(|e| errors::refused(&e))?;
-        let Decision::Events(events) = &decided else { return Err(ApiError::internal("a check was no decision")) };
+        let Decision::Events(events) = &decided else {
+            return Err(ApiError::internal("a check did not produce a decision event"));
+        };
         let found = events.iter().rev().find_map(decision);
-        let (found, subject) = found.ok_or_else(|| ApiError::internal("a check made no decision"))?;
+        let (found, subject) = found.ok_or_else(|| ApiError::internal("a check produced no decision"))?;
         let CommandBody::Evaluate(evaluate) = &command.body else {
-            return Err(ApiError::internal("a check was of no call"));
+            return Err(ApiError::internal("a check did not contain a call"));
         };
         let (mut detail, mut closed) = (None, false);
         if found.verdict == Verdict::Deny {

@@ -145,7 +145,7 @@ impl Api {
             last
         };
         let read = tokio::task::spawn_blocking(read).await.map_err(|e| ApiError::internal(e.to_string()))?;
-        read.ok_or_else(|| ApiError::internal("no digest was taken"))
+        read.ok_or_else(|| ApiError::internal("no state digest was computed"))
     }
 }
 

@@ -78,7 +78,7 @@ impl Api {
         let (bundles, source) = (store.bundles().clone(), offer.source.clone());
         let compiling = tokio::task::spawn_blocking(move || bundles.prepare(&source));
         if let Err(error) = compiling.await {
-            tracing::error!(%error, "an offered bundle could not be compiled ahead");
+            tracing::error!(%error, "could not precompile an offered bundle");
         }
     }
 

@@ -217,7 +217,7 @@ fn fitting(mut results: Vec<EvaluateResult>, max: usize) -> Vec<EvaluateResult> 
         if let Some(Outcome::Decision(decision)) = &result.result
             && bytes + length > max
         {
-            let error = ApiError::unknown("the answer did not fit beside the others");
+            let error = ApiError::unknown("the decision did not fit in the response with the other results");
             result.result = Some(Outcome::Failure(error.to_failure(&decision.request_id)));
         }
         bytes += result.encoded_len();

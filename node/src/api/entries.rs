@@ -66,7 +66,7 @@ impl Wanted {
         let kind = text_opt("type", &request.r#type, KIND_BYTES_MAX)?;
         let verdict = match request.verdict() {
             v1::Verdict::Unspecified if request.verdict != 0 => {
-                return Err(convert::wrong("verdict", "is not known", "deny, escalate, compute or allow"));
+                return Err(convert::wrong("verdict", "is unknown", "deny, escalate, compute or allow"));
             }
             v1::Verdict::Unspecified => None,
             v1::Verdict::Deny => Some(Verdict::Deny.name()),
@@ -124,14 +124,14 @@ impl Query {
             && !(all || tenant.is_system() || *tenant == caller.tenant)
         {
             return Err(ApiError::forbidden(format!(
-                "entries of tenant {tenant} are not for callers of tenant {}; leave the filter out",
+                "callers of tenant {} cannot read entries of tenant {tenant}; remove the filter",
                 caller.tenant
             )));
         }
         let source = match (request.run_id.is_empty(), asked) {
             (false, Some(tenant)) => Source::Run(tenant, text("run_id", request.run_id, ID_BYTES_MAX)?),
             (false, None) if all => {
-                return Err(convert::wrong("run_id", "comes without tenant", "sent with the run's tenant"));
+                return Err(convert::wrong("run_id", "is set without tenant", "sent with the run's tenant"));
             }
             (false, None) => Source::Run(caller.tenant.clone(), text("run_id", request.run_id, ID_BYTES_MAX)?),
             (true, Some(tenant)) => Source::Tenants(vec![tenant]),
@@ -149,10 +149,10 @@ fn text_opt(field: &str, value: &str, max: usize) -> Result<Option<String>, ApiE
 }
 
 fn time(field: &str, text: &str) -> Result<Option<Time>, ApiError> {
-    let right = "a time as entries state it, such as 2026-01-02T03:04:05.000006Z";
+    let right = "a timestamp in the format of entries, such as 2026-01-02T03:04:05.000006Z";
     match text {
         "" => Ok(None),
-        text => Time::parse(text.as_bytes()).map(Some).ok_or_else(|| convert::wrong(field, "does not parse", right)),
+        text => Time::parse(text.as_bytes()).map(Some).ok_or_else(|| convert::wrong(field, "cannot be parsed", right)),
     }
 }
 
@@ -347,7 +347,7 @@ mod tests {
         let acme = caller("acme", Role::Agent);
         let asked = |request: EntriesRequest| Query::new(request, &acme).unwrap_err().message;
         let none = EntriesRequest::default;
-        assert!(asked(EntriesRequest { verdict: 9, ..none() }).starts_with("verdict is not known"));
+        assert!(asked(EntriesRequest { verdict: 9, ..none() }).starts_with("verdict is unknown"));
         assert!(asked(EntriesRequest { tool: "x".repeat(999), ..none() }).starts_with("tool has 999 bytes"));
         assert!(
             asked(EntriesRequest { from_time: "yesterday".to_owned(), ..none() }).starts_with("from_time does not")

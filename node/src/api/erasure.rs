@@ -22,11 +22,11 @@ impl Api {
         if entry.is_some_and(|entry| entry.payloads().any(|payload| payload.commitment == *commitment)) {
             return Ok(());
         }
-        let what = format!("is {seq}, but tenant {tenant} has no entry there with payload {commitment}");
+        let what = format!("is {seq}, but tenant {tenant} has no entry at that position with payload {commitment}");
         Err(convert::wrong(
             "seq",
             what,
-            "the position of the entry that holds the payload; `assent show SEQ` lists an entry's payloads",
+            "the position of the entry that contains the payload; `assent show SEQ` lists an entry's payloads",
         ))
     }
 }

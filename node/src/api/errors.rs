@@ -28,7 +28,7 @@ pub fn after_commit(mut error: ApiError) -> ApiError {
 
 /// A command was not settled in time.
 pub fn timed_out() -> ApiError {
-    ApiError::unknown("the command was not settled in time")
+    ApiError::unknown("timed out waiting for the command to be committed and applied")
 }
 
 /// A reading call was not answered in time.
@@ -38,7 +38,7 @@ pub fn read_timed_out() -> ApiError {
 
 /// The leader's address does not answer, so that nothing was sent to it.
 pub fn leader_unreachable() -> ApiError {
-    with_message(ApiError::no_leader(), "the leader cannot be reached from this node")
+    with_message(ApiError::no_leader(), "the leader is unreachable from this node")
 }
 
 /// The store cannot give what was asked for.

@@ -48,7 +48,7 @@ impl Api {
         findings.push(self.erasure());
         let (reasons, warnings) = (self.condition().reasons(), self.warnings());
         if reasons.is_empty() && warnings.is_empty() {
-            findings.push(finding("service", true, "ready, with nothing to complain of".to_owned()));
+            findings.push(finding("service", true, "ready, with no warnings".to_owned()));
         }
         findings.extend(reasons.into_iter().map(|reason| finding("service", false, format!("not ready: {reason}"))));
         findings.extend(warnings.into_iter().map(|warning| finding("service", false, warning)));
@@ -57,7 +57,7 @@ impl Api {
 
     async fn disk_speed(&self) -> Result<Finding, ApiError> {
         let data_dir = self.node.config().data_dir.clone();
-        let hangs = format!("a write to {} does not finish: check the disk or its volume", data_dir.display());
+        let hangs = format!("a write to {} is stalled: check the disk or its volume", data_dir.display());
         // Each attempt on a disk that hangs would block one more thread.
         if !self.node.sickness().is_disk_suspect()
             && let Ok(found) =
@@ -73,7 +73,9 @@ impl Api {
         let free = format!("{} MiB free", room.free_bytes() >> 20);
         match room.is_enough() {
             true => finding("disk room", true, free),
-            false => finding("disk room", false, format!("{free}, less than limits.disk_reserve_bytes: make room")),
+            false => {
+                finding("disk room", false, format!("{free}, less than limits.disk_reserve_bytes: free up disk space"))
+            }
         }
     }
 
@@ -90,7 +92,7 @@ impl Api {
         let tls = self.node.tls();
         match tls.trouble() {
             Some(trouble) => finding("certificate", false, trouble),
-            None => finding("certificate", true, format!("ends {}", tls.ends().map(date).unwrap_or_default())),
+            None => finding("certificate", true, format!("expires on {}", tls.ends().map(date).unwrap_or_default())),
         }
     }
 
@@ -119,11 +121,11 @@ impl Api {
                         format!("{name} is unreachable at {}: check the firewall and DNS", member.client_address);
                     finding("other nodes", false, found)
                 }
-                true => finding("other nodes", true, format!("{name} answers")),
+                true => finding("other nodes", true, format!("{name} responds")),
                 false => finding(
                     "other nodes",
                     false,
-                    format!("{name} does not answer at {at}: start it, or look at the network in between"),
+                    format!("{name} does not respond at {at}: start it, or check the network"),
                 ),
             }
         };
@@ -135,13 +137,13 @@ impl Api {
 fn disk(data_dir: &Path) -> Finding {
     match sync_time(data_dir) {
         Ok(median) => {
-            let found = format!("{:.1} ms to make a write durable", median.as_secs_f64() * 1000.0);
+            let found = format!("{:.1} ms per durable write", median.as_secs_f64() * 1000.0);
             match median <= SYNC_MAX {
                 true => finding("disk speed", true, found),
                 false => finding(
                     "disk speed",
                     false,
-                    format!("{found}, and every decision waits for it: give data_dir a local or faster disk"),
+                    format!("{found}, which delays every decision: put data_dir on a local or faster disk"),
                 ),
             }
         }
@@ -173,7 +175,7 @@ fn files() -> Finding {
             "open files",
             false,
             format!(
-                "up to {limit}, which leaves few for connections: raise the limit to 65536 (ulimit -n, LimitNOFILE)"
+                "up to {limit}, which leaves too few for connections: raise the limit to 65536 (ulimit -n, LimitNOFILE)"
             ),
         ),
     }

@@ -47,8 +47,8 @@ impl Api {
             _ => {
                 return Err(convert::wrong(
                     "request_hash",
-                    "and call are both there or both missing",
-                    "one of the two",
+                    "and call are both set or both missing",
+                    "set if and only if call is missing",
                 ));
             }
         }
@@ -90,7 +90,7 @@ impl Api {
         let command = convert::command(call, caller.clone(), stamp)?;
         let subject = command.subject().map(str::to_owned);
         let CommandBody::Evaluate(mut evaluate) = command.body else {
-            return Err(ApiError::internal("a call was no evaluation"));
+            return Err(ApiError::internal("the call is not an evaluation"));
         };
         // Where no decision of the tenant stands there is nothing to redeem, which the kernel says, on the record.
         let mut schema = None;

@@ -74,10 +74,7 @@ impl Forwarder {
             return Ok(channel.clone());
         }
         let channel = connect(address, &self.tls).map_err(|error| {
-            errors::with_message(
-                ApiError::no_leader(),
-                format!("the leader's address {address} is not usable: {error}"),
-            )
+            errors::with_message(ApiError::no_leader(), format!("the leader's address {address} is invalid: {error}"))
         })?;
         if channels.len() >= CHANNELS_MAX {
             channels.clear();
@@ -95,7 +92,7 @@ impl Forwarder {
         match tokio::time::timeout(self.timeout, call).await {
             Ok(Ok(response)) => Ok(Response::new(response.into_inner())),
             Ok(Err(status)) => Err(failed(&status)),
-            Err(_) => Err(ApiError::unknown("the leader did not answer in time").into()),
+            Err(_) => Err(ApiError::unknown("the leader did not respond in time").into()),
         }
     }
 }
@@ -155,7 +152,7 @@ fn failed(status: &Status) -> CallError {
 pub fn onward<T>(message: T, metadata: &MetadataMap) -> Result<Request<T>, ApiError> {
     let hops = hops_of(metadata)?;
     if hops >= HOPS_MAX {
-        return Err(errors::with_message(ApiError::no_leader(), "the nodes do not agree on a leader at the moment"));
+        return Err(errors::with_message(ApiError::no_leader(), "the nodes do not currently agree on a leader"));
     }
     let mut request = Request::new(message);
     if let Some(token) = metadata.get(AUTHORIZATION_KEY) {
@@ -175,7 +172,7 @@ fn hops_of(metadata: &MetadataMap) -> Result<u8, ApiError> {
             .to_str()
             .ok()
             .and_then(|text| text.parse().ok())
-            .ok_or_else(|| ApiError::malformed(format!("metadata {HOPS_KEY} must be a small number; leave it out"))),
+            .ok_or_else(|| ApiError::malformed(format!("metadata {HOPS_KEY} must be a small number; omit it"))),
     }
 }
 

@@ -67,20 +67,20 @@ impl Condition {
     pub(super) fn reasons(&self) -> Vec<String> {
         let mut reasons = Vec::new();
         if let Some(why) = &self.ended {
-            reasons.push(format!("consensus has ended: {why}"));
+            reasons.push(format!("consensus has stopped: {why}"));
         }
         if self.leaving {
             reasons.push("the node is stopping".to_owned());
         }
         if let Some(reason) = &self.fenced {
-            reasons.push(format!("the node is fenced off: {reason}"));
+            reasons.push(format!("the node is fenced: {reason}"));
         }
         if let Some(reason) = &self.outdated {
             reasons.push(reason.clone());
         }
         reasons.extend(self.sick.iter().cloned());
         if let Some(why) = &self.waits {
-            reasons.push(format!("the node is no voter yet: {why}"));
+            reasons.push(format!("the node is not a voter yet: {why}"));
         } else if !self.member {
             reasons.push("the node is not a member of a cluster; bootstrap one or add the node".to_owned());
         } else if !self.created {
@@ -89,17 +89,21 @@ impl Condition {
         match self.leader {
             Leader::Unknown => reasons.push("no leader is known".to_owned()),
             Leader::This { has_quorum: false } => {
-                reasons.push("the node leads, but has not heard from a majority of the voters lately".to_owned());
+                reasons.push(
+                    "the node is the leader, but has had no recent contact with a majority of the voters".to_owned(),
+                );
             }
             Leader::Other { was_heard: false } => {
-                reasons.push("the node has not heard from its leader lately: it is cut off, or was removed".to_owned());
+                reasons.push(
+                    "the node has had no recent contact with its leader: it is partitioned or was removed".to_owned(),
+                );
             }
             Leader::This { has_quorum: true } | Leader::Other { was_heard: true } => {}
         }
         if self.lag > LAG_MAX {
             reasons.push(format!("{} committed Raft entries are not applied yet, more than {LAG_MAX}", self.lag));
         }
-        reasons.extend(self.held.iter().map(|reason| format!("the ledger takes no new entries: {reason}")));
+        reasons.extend(self.held.iter().map(|reason| format!("the ledger is not accepting new entries: {reason}")));
         reasons
     }
 }
@@ -140,13 +144,13 @@ impl Api {
     pub(super) fn warnings(&self) -> Vec<String> {
         let clock = clock_warning(self.node.clock().ahead_micros(self.node.is_leader()));
         let endorse = (!self.node.is_endorsed()).then(|| {
-            "this node's keys are not endorsed, so it cannot sign answers or seals: assent cluster endorse".to_owned()
+            "this node's keys are not endorsed, so it cannot sign receipts or seals: assent cluster endorse".to_owned()
         });
         let (erasure, leads) = (self.node.erasure(), self.node.is_leader());
         let erasure = erasure.overdue(leads).into_iter().chain(erasure.earlier_backup().filter(|_| leads));
         let storage = super::archive::troubles(&self.node).into_iter().chain(self.node.backup().trouble());
         let tolerated = if self.node.lacks_sound_leader() { self.sicknesses() } else { Vec::new() };
-        let sick = tolerated.into_iter().map(|why| format!("{why}. It keeps serving because no sound node can lead"));
+        let sick = tolerated.into_iter().map(|why| format!("{why}. It keeps serving because no healthy node can lead"));
         let keys = self.node.tls().trouble().into_iter().chain(endorse).chain(self.node.too_few_signers());
         let others = clock.into_iter().chain(erasure).chain(storage).chain(keys);
         sick.chain(self.node.formation().key_mismatch()).chain(others).collect()
@@ -175,7 +179,7 @@ async fn ready(State(api): State<Arc<Api>>) -> Response {
 async fn metrics(State(api): State<Arc<Api>>) -> Response {
     match api.metrics_text() {
         Ok(text) => (StatusCode::OK, OPEN_METRICS, text).into_response(),
-        Err(_) => (StatusCode::INTERNAL_SERVER_ERROR, "the metrics could not be written\n").into_response(),
+        Err(_) => (StatusCode::INTERNAL_SERVER_ERROR, "could not encode the metrics\n").into_response(),
     }
 }
 
@@ -212,7 +216,7 @@ mod tests {
             (Condition { created: false, ..good.clone() }, "no ledger yet"),
             (Condition { leader: Leader::Unknown, ..good.clone() }, "no leader"),
             (Condition { leader: Leader::This { has_quorum: false }, ..good.clone() }, "majority"),
-            (Condition { leader: Leader::Other { was_heard: false }, ..good.clone() }, "heard from its leader"),
+            (Condition { leader: Leader::Other { was_heard: false }, ..good.clone() }, "contact with its leader"),
             (Condition { lag: LAG_MAX + 1, ..good.clone() }, "not applied"),
             (Condition { held: Some("the anchors know more".to_owned()), ..good.clone() }, "know more"),
         ] {

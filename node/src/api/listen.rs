@@ -181,7 +181,7 @@ async fn connection(shared: Arc<Shared>, stream: TcpStream, _slot: OwnedSemaphor
             exchange(&shared, stream, peer).await;
         }
         Ok(Err(error)) => shared.refused(peer.ok(), &error),
-        Err(_) => tracing::debug!("a connection was given up during its handshake"),
+        Err(_) => tracing::debug!("a connection was dropped during its handshake"),
     }
 }
 
@@ -221,7 +221,7 @@ where
 
 fn ended(served: io::Result<Result<(), BoxError>>) {
     if let Err(error) = served.unwrap_or_else(|broken| Err(broken.into())) {
-        tracing::debug!(%error, "a connection ended");
+        tracing::debug!(%error, "a connection closed");
     }
 }
 

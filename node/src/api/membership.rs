@@ -110,7 +110,7 @@ impl Api {
         let deadline = Instant::now() + VOTER_WAIT;
         loop {
             let present = self.node.voters().into_keys().collect();
-            let checked = check_majority(&present, "the present voters have", answers)
+            let checked = check_majority(&present, "the current voters have", answers)
                 .and_then(|()| check_voters(&self.node.raft_metrics(), voters))
                 .and_then(|()| check_majority(voters, "these voters would have", answers));
             if checked.is_ok() || Instant::now() >= deadline {
@@ -169,7 +169,7 @@ impl Api {
             Ok(Err(error)) => Err(refused(error)),
             Err(_) => Err(errors::with_message(
                 ApiError::unknown(""),
-                "the change was not committed in time; look at the members before trying again",
+                "the change was not committed in time; check the membership before retrying",
             )),
         }
     }
@@ -188,7 +188,7 @@ impl Api {
             Ok(Ok(_)) => Ok(MembershipResponse { log_index }),
             _ => Err(errors::with_message(
                 ApiError::no_leader(),
-                format!("node {} has not taken over; look who leads before trying again", NodeId(to)),
+                format!("node {} has not become the leader; check the current leader before retrying", NodeId(to)),
             )),
         }
     }
@@ -210,7 +210,7 @@ fn addition(membership: &StoredMembership, id: NodeId, member: &Member) -> Resul
     let Some(known) = membership.get_node(&id.0) else { return Ok(Addition::Learner) };
     if known.name != member.name {
         return Err(ApiError::conflict(format!(
-            "node {id} is called {:?}, not {:?}; another node needs an id of its own",
+            "node {id} is named {:?}, not {:?}; a different node needs a different id",
             known.name, member.name
         )));
     }
@@ -219,9 +219,10 @@ fn addition(membership: &StoredMembership, id: NodeId, member: &Member) -> Resul
             && (other.peer_address == member.peer_address || other.client_address == member.client_address)
     };
     match membership.nodes().find(|(_, other)| taken(other)) {
-        Some((other, _)) => {
-            Err(ApiError::conflict(format!("node {} has one of these addresses; correct that first", NodeId(*other))))
-        }
+        Some((other, _)) => Err(ApiError::conflict(format!(
+            "node {} already uses one of these addresses; correct that first",
+            NodeId(*other)
+        ))),
         None => Ok(Addition::Correction),
     }
 }
@@ -231,7 +232,7 @@ fn check_removable(membership: &StoredMembership, id: NodeId) -> Result<(), ApiE
         return Err(ApiError::conflict(format!("node {id} is not in the cluster")));
     }
     if membership.voter_ids().any(|voter| voter == id.0) {
-        return Err(ApiError::conflict(format!("node {id} is a voter; set the voters without it, which removes it")));
+        return Err(ApiError::conflict(format!("node {id} is a voter; to remove it, set the voters without it")));
     }
     Ok(())
 }
@@ -247,12 +248,12 @@ pub(crate) fn check_voters(metrics: &RaftMetrics<TypeConfig>, voters: &BTreeSet<
         }
         let Some(matched) = metrics.replication.as_ref().and_then(|r| r.get(id)?.map(|log_id| log_id.index)) else {
             return Err(ApiError::conflict(format!(
-                "node {name} has not acknowledged any entry; check that it runs under this id, and wait until it has caught up"
+                "node {name} has not acknowledged any entry; check that it is running with this id, and wait until it has caught up"
             )));
         };
         if last.saturating_sub(matched) > VOTER_LAG_MAX {
             return Err(ApiError::conflict(format!(
-                "node {name} holds {matched} of {last} Raft entries; wait until it has caught up"
+                "node {name} has {matched} of {last} Raft entries; wait until it has caught up"
             )));
         }
     }
@@ -266,7 +267,7 @@ fn check_majority(voters: &BTreeSet<u64>, who: &str, answers: impl Fn(u64) -> bo
         return Ok(());
     }
     let silent = silent.join(", ");
-    Err(ApiError::conflict(format!("{who} no majority, because {silent} did not answer lately")))
+    Err(ApiError::conflict(format!("{who} no majority, because {silent} did not respond recently")))
 }
 
 fn refused(error: RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> ApiError {

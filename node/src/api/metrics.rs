@@ -52,15 +52,15 @@ impl Metrics {
         let (decisions, refused) = (Family::default(), Family::default());
         let batch_commands = Histogram::new(exponential_buckets(1.0, 2.0, 13));
         let commit_seconds = Histogram::new(exponential_buckets(0.000_5, 2.0, 15));
-        r.register("decisions", "Decisions that were committed and answered here", decisions.clone());
-        r.register("refused", "Calls that failed, by the error's name", refused.clone());
+        r.register("decisions", "Decisions committed and returned by this node", decisions.clone());
+        r.register("refused", "Failed calls, by error code", refused.clone());
         let scan_slices = Counter::default();
-        r.register("scan_slices", "Slices of listings, searches and proofs that were run", scan_slices.clone());
+        r.register("scan_slices", "Slices of listings, searches and proofs executed", scan_slices.clone());
         r.register("batch_commands", "Commands per Raft entry", batch_commands.clone());
-        r.register("commit_seconds", "From queued to committed and applied", commit_seconds.clone());
-        r.register("log_sync_seconds", "How long the disk takes to make new Raft entries durable", log_sync);
+        r.register("commit_seconds", "Latency from queuing a command to applying it", commit_seconds.clone());
+        r.register("log_sync_seconds", "Latency of making new Raft entries durable on disk", log_sync);
         let spans_dropped = Counter::default();
-        r.register("spans_dropped", "Spans of traces that the collector did not take", spans_dropped.clone());
+        r.register("spans_dropped", "Trace spans that the collector did not accept", spans_dropped.clone());
         let observed = Observed::new(r);
         Metrics {
             registry,
@@ -79,9 +79,9 @@ impl Metrics {
     /// The same with what a store counts.
     pub fn of(mut self, store: &Store) -> Self {
         let r = self.registry.sub_registry_with_prefix("assent");
-        r.register("reading_cpu_seconds", "Processor time of reading committed batches", store.reading.0.clone());
-        r.register("deciding_cpu_seconds", "Processor time of the serial part of applying", store.deciding.0.clone());
-        r.register("recording_cpu_seconds", "Processor time of the part behind it", store.recording.0.clone());
+        r.register("reading_cpu_seconds", "CPU time spent parsing committed batches", store.reading.0.clone());
+        r.register("deciding_cpu_seconds", "CPU time spent in the serial decision stage", store.deciding.0.clone());
+        r.register("recording_cpu_seconds", "CPU time spent recording decided batches", store.recording.0.clone());
         self
     }
 

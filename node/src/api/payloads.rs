@@ -80,8 +80,8 @@ async fn must_have_written(
         }
     }
     Err(ApiError::forbidden(
-        "payloads are for the tenant's admins and auditors, and for whoever wrote them; name the entry with seq, and the subject that the credential \
-         stated",
+        "only the tenant's admins and auditors and the payload's author may read it; as the author, specify the entry's seq and the \
+         subject that you asserted",
     ))
 }
 
@@ -106,7 +106,7 @@ pub(super) fn tenant_of(asked: &str, caller: &Caller) -> Result<TenantId, ApiErr
     if caller.tenant.is_system() && caller.role == Role::Auditor {
         return Ok(tenant);
     }
-    Err(ApiError::forbidden(format!("payloads of tenant {tenant} are for its own callers and the ledger's auditors")))
+    Err(ApiError::forbidden(format!("only callers of tenant {tenant} and the ledger's auditors may read its payloads")))
 }
 
 #[cfg(test)]

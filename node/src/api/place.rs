@@ -20,7 +20,7 @@ impl Api {
         self.open()?;
         // Raft blocks on a vote that it cannot store, so this node may never learn who leads now.
         if self.node.sickness().has(Cause::DiskStalled) && self.check_leader_contact().is_err() {
-            return Err(errors::with_message(ApiError::no_leader(), "this node's disk hangs; ask another node"));
+            return Err(errors::with_message(ApiError::no_leader(), "this node's disk is stalled; try another node"));
         }
         if self.node.is_leader() {
             return Ok(Place::Here);

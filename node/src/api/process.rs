@@ -29,12 +29,12 @@ impl Process {
         let since = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         process.started.set(since.as_secs_f64());
         let r = registry;
-        r.register("process_cpu_seconds", "Processor time", process.cpu_seconds.clone());
-        r.register("process_resident_memory_bytes", "Memory in use", process.memory.clone());
-        r.register("process_open_fds", "Open files", process.files.clone());
-        r.register("process_max_fds", "Most open files", process.files_max.clone());
-        r.register("process_start_time_seconds", "When it started, since 1970", process.started.clone());
-        r.register("assent_build", "The program", Info::new([("version", env!("CARGO_PKG_VERSION"))]));
+        r.register("process_cpu_seconds", "CPU time", process.cpu_seconds.clone());
+        r.register("process_resident_memory_bytes", "Resident memory", process.memory.clone());
+        r.register("process_open_fds", "Open file descriptors", process.files.clone());
+        r.register("process_max_fds", "Limit on open file descriptors", process.files_max.clone());
+        r.register("process_start_time_seconds", "Unix time at which the process started", process.started.clone());
+        r.register("assent_build", "Build information", Info::new([("version", env!("CARGO_PKG_VERSION"))]));
         process
     }
 

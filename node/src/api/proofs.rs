@@ -40,7 +40,10 @@ impl Api {
         let Some(cosigned) = &seal.cosigned else { return Ok(None) };
         let checkpoint = Checkpoint { origin: self.node.origin().clone(), size: seal.size, root: seal.root };
         if checkpoint.digest() != cosigned.checkpoint {
-            return Err(ApiError::internal(format!("the stored seal of size {} is not what was co-signed", seal.size)));
+            return Err(ApiError::internal(format!(
+                "the stored seal of size {} differs from the cosigned one",
+                seal.size
+            )));
         }
         let key = self.node.log_key_at(seal.size).map_err(ApiError::conflict)?;
         let signed = checkpoint.sign(&key).map_err(|e| ApiError::internal(e.to_string()))?;
@@ -54,7 +57,7 @@ impl Api {
             return Err(convert::wrong(
                 "seq",
                 format_args!("is {}", request.seq),
-                format_args!("below the size, {size}; the newest entries are proven once the next seal is co-signed"),
+                format_args!("below the size, {size}; newer entries can be proven once the next seal is cosigned"),
             ));
         }
         let tree = self.node.store().nodes();
@@ -85,7 +88,7 @@ impl Api {
         }
         let here = self.node.store().progress().borrow().size;
         if size > here.0 {
-            let right = format_args!("at most {here}, what this node has applied");
+            let right = format_args!("at most {here}, the size that this node has applied");
             return Err(convert::wrong(field, format_args!("is {size}"), right));
         }
         Ok(TreeSize(size))
@@ -125,7 +128,10 @@ impl Api {
         let objects = span::build(self.node.store(), self.node.origin(), &key, seal);
         let manifest = objects.map_err(|e| ApiError::internal(e.to_string()))?.manifest;
         if manifest.digest() != cosigned.manifest {
-            return Err(ApiError::internal(format!("the manifest of size {} is not what was committed", seal.size)));
+            return Err(ApiError::internal(format!(
+                "the manifest of size {} differs from the committed one",
+                seal.size
+            )));
         }
         Ok(manifest.to_bytes())
     }
@@ -149,7 +155,7 @@ pub(super) async fn seals(scan: &Scan, request: &SealsRequest) -> Result<SealsRe
 }
 
 fn no_checkpoint() -> ApiError {
-    ApiError::not_found("no checkpoint has been co-signed yet; wait for the first seal")
+    ApiError::not_found("no checkpoint has been cosigned yet; wait for the first seal")
 }
 
 fn proof(size: TreeSize, root: Hash, path: Vec<Hash>) -> ProofResponse {

@@ -42,7 +42,7 @@ impl Api {
         let command = convert::admitted(self.override_of(caller, request)?)?;
         let waits = !self.node.gate().is_open() || self.node.archive().lacks();
         if !waits && self.remembered(RequestKey::of(&command)).is_none() {
-            return Err(ApiError::conflict("the ledger does not wait for its anchors; there is nothing to resume"));
+            return Err(ApiError::conflict("the ledger is not waiting for its archive; there is nothing to resume"));
         }
         let recording = self.node.batcher().past_gate();
         let settled = match tokio::time::timeout(self.request_timeout(), recording.submit(command)).await {
@@ -51,7 +51,7 @@ impl Api {
         };
         let answer = self.recorded(&settled)?;
         self.node.archive().accept_lack();
-        self.node.gate().open("an operator said so");
+        self.node.gate().open("an operator resumed it");
         Ok(answer)
     }
 
@@ -65,10 +65,11 @@ impl Api {
 }
 
 fn justification(bytes: &[u8]) -> Result<&str, ApiError> {
-    let right = format_args!("a text of 1 to {JUSTIFICATION_BYTES_MAX} bytes that says why the ledger may go on");
+    let right =
+        format_args!("a string of 1 to {JUSTIFICATION_BYTES_MAX} bytes that explains why the ledger may resume");
     match std::str::from_utf8(bytes) {
         Ok(text) if !text.trim().is_empty() && text.len() <= JUSTIFICATION_BYTES_MAX => Ok(text),
-        _ => Err(convert::wrong("justification", "is missing, too long or no text", right)),
+        _ => Err(convert::wrong("justification", "is missing, too long or not text", right)),
     }
 }
 

@@ -65,7 +65,7 @@ const DRAIN_MAX: Duration = Duration::from_secs(12);
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
     /// An address cannot be listened at.
-    #[error("cannot listen at {address} ({what}): {source}; free the address or set listen.{what}")]
+    #[error("cannot listen on {address} ({what}): {source}; free the address or set listen.{what}")]
     Bind {
         /// The key of the configuration.
         what: &'static str,
@@ -166,7 +166,7 @@ impl Servers {
         for Running { stop, mut task } in self.running {
             stop.cancel();
             if tokio::time::timeout(DRAIN_MAX, &mut task).await.is_err() {
-                tracing::warn!("calls were still under way; they are cut off");
+                tracing::warn!("aborting calls that are still in flight");
                 task.abort();
             }
         }

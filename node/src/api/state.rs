@@ -133,7 +133,7 @@ async fn intents(scan: &Scan, request: ListRequest) -> Result<v1::IntentsRespons
         let from = match page.after.as_str() {
             "" => 0,
             text => {
-                let wrong = |_| convert::wrong("after", "is no position", "the last page's next_after");
+                let wrong = |_| convert::wrong("after", "is not a position", "the last page's next_after");
                 text.parse::<u64>().map_err(wrong)?.saturating_add(1)
             }
         };
@@ -255,7 +255,7 @@ fn tenant_of(asked: &str, caller: &Caller) -> Result<TenantId, ApiError> {
     if sees_all_tenants(caller) {
         return Ok(tenant);
     }
-    Err(ApiError::forbidden(format!("the state of tenant {tenant} is for its own callers; leave the tenant out")))
+    Err(ApiError::forbidden(format!("only callers of tenant {tenant} may read its state; omit the tenant")))
 }
 
 #[tonic::async_trait]

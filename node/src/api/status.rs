@@ -63,11 +63,11 @@ impl Api {
         match tokio::time::timeout(self.request_timeout(), confirmed).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(RaftError::Fatal(fatal))) => {
-                Err(errors::with_message(ApiError::stopping(), format!("raft: {fatal}; ask another node")))
+                Err(errors::with_message(ApiError::stopping(), format!("raft: {fatal}; try another node")))
             }
             Ok(Err(RaftError::APIError(error))) => Err(errors::with_message(
                 ApiError::no_leader(),
-                format!("this node could not confirm that it leads: {error}"),
+                format!("this node could not confirm its leadership: {error}"),
             )),
             Err(_) => Err(errors::read_timed_out()),
         }

@@ -63,8 +63,8 @@ impl Checker {
         if let Some(foreign) = listed_end.filter(|listed| *listed > end) {
             report.inventory.has_foreign = true;
             report.defect = Some(format!(
-                "the directory has Raft entries up to {foreign}, but this ledger has only reached {end}; \
-                 they belong to another history, so move the directory's contents away"
+                "the directory has Raft entries up to {foreign}, but this ledger has only reached {end}; they belong to a different \
+                 history, so move the directory's contents elsewhere"
             ));
         }
         Ok(report)

@@ -73,7 +73,7 @@ pub async fn get(vault: &Vault, piece: Piece) -> Result<Vec<Entry>, BackupError>
     let name = piece.name();
     let bytes = vault.get(&name).await?;
     let read = || {
-        let mut r = Reader::versioned(&bytes, "a piece of the log", VERSION)?;
+        let mut r = Reader::versioned(&bytes, "a log segment", VERSION)?;
         let count = r.count("entries", ENTRIES_MAX)?;
         let entries = (0..count).map(|_| take_entry(&mut r)).collect::<Result<Vec<_>, _>>()?;
         r.finish()?;

@@ -46,12 +46,12 @@ pub enum BackupError {
     Directory(std::path::PathBuf, #[source] std::io::Error),
     /// An object does not open.
     #[error(
-        "{0} in the backup does not open: keys.storage is another file than that of the nodes that wrote it, or it is damaged"
+        "cannot decrypt {0} in the backup: it is damaged, or keys.storage differs from the key of the nodes that wrote it"
     )]
     Sealed(String),
     /// No copy's index file opens.
     #[error(
-        "the backup does not open: keys.storage is another file than that of the nodes that wrote it, or the backup lacks an intact copy"
+        "cannot decrypt the backup: it has no intact copy, or keys.storage differs from the key of the nodes that wrote it"
     )]
     WrongKey,
     /// An object opens and cannot be read.
@@ -72,6 +72,6 @@ pub enum BackupError {
     #[error(transparent)]
     Io(#[from] std::io::Error),
     /// Whoever led does not any more; the new leader goes on.
-    #[error("this node does not lead any more")]
+    #[error("this node is no longer the leader")]
     NotLeader,
 }

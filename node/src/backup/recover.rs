@@ -23,7 +23,7 @@ pub async fn from_backup(
 ) -> Result<Recovered, BackupError> {
     let nothing = || {
         BackupError::Lacks(format!(
-            "a copy of ledger {origin} in {}; name the directory that backup.directory named",
+            "a copy of ledger {origin} in {}; specify the directory that was configured as backup.directory",
             from.display()
         ))
     };
@@ -37,7 +37,7 @@ pub async fn from_backup(
         let vault = Vault::open(from, origin, lineage, key, &Pending::default()).await?;
         let indexes = copies::indexes(&vault).await?;
         let Some(&newest) = indexes.last() else {
-            warnings.push(format!("lineage {lineage} has no copy, so nothing that it recorded is restored"));
+            warnings.push(format!("lineage {lineage} has no copy, so none of its entries are restored"));
             continue;
         };
         let copied = install_copy(&vault, &indexes, store, &mut warnings).await?;

@@ -93,7 +93,7 @@ pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool
     warnings.extend(loss);
     if is_refused {
         return Err(failed(format!(
-            "{}; to restore what comes before, repeat with --accept-loss",
+            "{}; to restore the entries before the gap, repeat with --accept-loss",
             warnings.join("; ")
         )));
     }
@@ -108,7 +108,7 @@ pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool
         client_address: own.client_address.clone(),
         peer_address: own.peer_address.clone(),
     };
-    let ledger = store.view().ledger().ok_or_else(|| failed("there is no ledger in what was restored"))?;
+    let ledger = store.view().ledger().ok_or_else(|| failed("the restored data contains no ledger"))?;
     let mut notes = signed(&anchor, &ledger).await.map_err(failed)?;
     // An interrupted second step may have published this very lineage.
     let is_this = |it: &Lineage| it.was_begun_by(identity.id) && (it.size, it.root) == (progress.size, progress.root);
@@ -117,11 +117,11 @@ pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool
         Ok(Finding::Later { archived, root, own }) => (
             Some(Lost { size: archived, root }),
             format!(
-                "the anchors hold entries up to size {archived}: those from {own} on are lost, and the ledger goes on without them"
+                "the archive has entries up to size {archived}: those from {own} on are lost, and the ledger continues without them"
             ),
         ),
         Ok(finding) => (None, finding.to_string()),
-        Err(error) => (None, format!("the anchors could not be read: {error}")),
+        Err(error) => (None, format!("cannot read the archive: {error}")),
     };
     let lineage = published.unwrap_or(Lineage {
         origin: config.origin.clone(),
@@ -162,14 +162,14 @@ async fn free_number(anchor: &AnchorTarget, notes: &[LineageNote]) -> Result<u32
     let newest = notes.first().map_or(0, |note| note.lineage.number);
     let taken = anchor.lineages().await.map_err(failed)?;
     let free = (newest..u32::MAX).skip(1).find(|number| !taken.contains_key(number));
-    free.ok_or_else(|| failed("the archive has no number left for another lineage"))
+    free.ok_or_else(|| failed("the archive has reached its maximum number of lineages"))
 }
 
 /// Marks the directory as incomplete and removes what an earlier attempt has left, except the identity. A directory that a node works with is left alone.
 fn clear(data_dir: &Path) -> Result<(), RestoreError> {
     let (parts, node) = (["db", "raft"].map(|part| data_dir.join(part)), data_dir.join("node"));
     if !is_unfinished(data_dir) && parts.iter().chain([&node]).any(|part| part.exists()) {
-        let text = format!("{} has a node's data already; restore into an empty data_dir", data_dir.display());
+        let text = format!("{} already contains a node's data; restore into an empty data_dir", data_dir.display());
         return Err(RestoreError(text));
     }
     files::write_durably(&data_dir.join(UNFINISHED), INCOMPLETE, 0o600).map_err(failed)?;
@@ -203,7 +203,7 @@ async fn take_over(
 ) -> Result<(), RestoreError> {
     let id = identity.id.0;
     let last = crate::store::load::last_applied(&store.view().db).map_err(failed)?;
-    let last = last.ok_or_else(|| failed("there is no ledger in what was restored"))?;
+    let last = last.ok_or_else(|| failed("the restored data contains no ledger"))?;
     let leader_id = LeaderId { term: last.leader_id.term + 1, node_id: id };
     let membership = Membership::new(vec![BTreeSet::from([id])], BTreeMap::from([(id, own)])).map_err(failed)?;
     let entry = Entry { log_id: LogId::new(leader_id, last.index + 1), payload: EntryPayload::Membership(membership) };
@@ -239,19 +239,19 @@ pub async fn begin_lineage(config: &Config, file: &Path) -> Result<u32, RestoreE
     let key = StorageKey::new(files::read_key(&config.keys.storage).map_err(failed)?);
     let fence = Arc::new(Fence::load(data_dir).map_err(failed)?);
     let store = Store::open(data_dir, config.origin.clone(), key, fence).map_err(failed)?;
-    let ledger = store.view().ledger().ok_or_else(|| failed("there is no ledger in the data folder"))?;
+    let ledger = store.view().ledger().ok_or_else(|| failed("the data directory contains no ledger"))?;
     let progress = store.progress().borrow().clone();
     note.verify(&ledger.root_key).map_err(|_| wrong(&"not signed by the ledger's root key: assent keys lineage"))?;
     let lineage = &note.lineage;
     let is_same =
         (lineage.size, lineage.root) == (progress.size, progress.root) || super::void::is_done(&store, lineage);
     if !is_same || !lineage.was_begun_by(identity.id) {
-        return Err(wrong(&"it is about another restored copy than the one in data_dir"));
+        return Err(wrong(&"it refers to a different restored copy than the one in data_dir"));
     }
     let anchor = AnchorTarget::new(&config.anchor, &config.origin);
     let there = anchor.begin_lineage(&note).await.map_err(failed)?;
     if there != note {
-        let text = format!("lineage {} was begun by another node: restore again, or join that one", lineage.number);
+        let text = format!("lineage {} was started by another node: restore again, or join that node", lineage.number);
         return Err(RestoreError(text));
     }
     if lineage.lost.is_some() {
@@ -275,5 +275,5 @@ async fn already_begun(config: &Config, note: &LineageNote) -> Result<u32, Resto
     if is_founder && anchor.lineage(number).await.map_err(failed)?.as_ref() == Some(note) {
         return Ok(number);
     }
-    Err(RestoreError(format!("{} has no restored ledger that waits for this", config.data_dir.display())))
+    Err(RestoreError(format!("{} has no restored ledger that is waiting for a lineage", config.data_dir.display())))
 }

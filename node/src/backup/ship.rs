@@ -73,7 +73,7 @@ async fn ship(node: &Node, term: u64, position: &mut Option<Position>) -> Result
         {
             position.index = copied;
         } else {
-            tracing::warn!(next, "the backup lacks entries that are purged already; it gets a new copy of the store");
+            tracing::warn!(next, "the backup lacks entries that are already purged; writing a new copy of the store");
             node.backup().lacks_entries(committed);
             position.index = committed;
         }

@@ -61,7 +61,7 @@ async fn from_node(from: &Path, origin: &Origin, key: &StorageKey, store: &Arc<S
     let _folder = files::keep_to_oneself(from)?;
     let fence = Arc::new(Fence::load(from)?);
     if let Some(reason) = fence.reason() {
-        return Err(failed(format!("the node of {} is fenced off, use another one's: {reason}", from.display())));
+        return Err(failed(format!("the node in {} is fenced; restore from another node: {reason}", from.display())));
     }
     let old = Store::open(from, origin.clone(), key.clone(), fence).map_err(failed)?;
     let mut first = 0;

@@ -77,12 +77,12 @@ impl State {
     }
 
     fn problems(&self) -> Vec<String> {
-        let hanging = self.hanging.iter().map(|what| format!("the backup hangs: {what}"));
+        let hanging = self.hanging.iter().map(|what| format!("the backup is stalled: {what}"));
         let errors = self.errors.iter().map(|(task, why)| match task {
             Task::Ship => format!("the backup cannot be written: {why}"),
             Task::Copy => format!("the backup cannot be written: no new copy of the store: {why}"),
             Task::Check => format!("the backup cannot be checked or pruned: {why}"),
-            Task::Follow => format!("this node cannot read the backup directory, and needs it when it leads: {why}"),
+            Task::Follow => format!("this node cannot read the backup directory, which it needs as the leader: {why}"),
         });
         let defect = self.defect.iter().map(|why| format!("the backup is broken: {why}"));
         let mut problems: Vec<String> = hanging.chain(errors).chain(defect).collect();
@@ -128,8 +128,8 @@ impl BackupStatus {
             line = state.log_line();
         });
         match line {
-            Some(Err(why)) => tracing::error!(why, "the backup is not working; it is retried"),
-            Some(Ok(())) => tracing::info!("this node has no backup problem to report any more"),
+            Some(Err(why)) => tracing::error!(why, "the backup is failing; retrying"),
+            Some(Ok(())) => tracing::info!("this node's backup problem is resolved"),
             None => {}
         }
     }

@@ -189,6 +189,11 @@ async fn write_copy(node: Arc<Node>, vault: Vault, term: u64, reason: Reason, ve
     });
     let snapshot = made.await.map_err(io::Error::other)??;
     let copy = copies::put(&vault, &snapshot, now, verify, || writing_term(&node) == Some(term)).await?;
-    tracing::info!(index = copy.index(), size = copy.header.size, ?reason, "the backup has a new copy of the store");
+    tracing::info!(
+        index = copy.index(),
+        size = copy.header.size,
+        ?reason,
+        "wrote a new copy of the store to the backup"
+    );
     Ok(())
 }

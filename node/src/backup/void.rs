@@ -19,9 +19,9 @@ use crate::random;
 use crate::store::Store;
 use crate::store::load::last_applied;
 
-const NOT_VOIDED: &str = "WARNING: the ledger's kernel version is below 12, so this restore does NOT void what was outstanding.\n\
-    WARNING: a decision, approval or lease that was used just before the loss CAN BE USED A SECOND TIME.\n\
-    WARNING: keep agents away until you have engaged and released the kill switch of each agent (docs/operating/recovery.md).";
+const NOT_VOIDED: &str = "WARNING: the ledger's kernel version is below 12, so this restore does NOT void outstanding authorizations.\nWARNING: a decision, \
+     approval or lease that was used just before the loss CAN BE USED A SECOND TIME.\nWARNING: keep agents disconnected until you have \
+     engaged and released the kill switch of each agent (docs/operating/recovery.md).";
 
 /// Whether the store holds this lineage's ledger and the entry that voids, as an interrupted attempt leaves it.
 pub(super) fn is_done(store: &Store, lineage: &Lineage) -> bool {
@@ -44,7 +44,7 @@ pub(super) async fn outstanding(store: &Arc<Store>, lineage: &Lineage) -> io::Re
 fn record(store: &Store, lineage: &Lineage, command: Command) -> io::Result<()> {
     if !is_done(store, lineage) {
         let last = last_applied(&store.view().db).map_err(io::Error::other)?;
-        let last = last.ok_or_else(|| io::Error::other("there is no ledger in the data directory"))?;
+        let last = last.ok_or_else(|| io::Error::other("the data directory contains no ledger"))?;
         let payload = EntryPayload::Normal(CommandBatch::from(Batch { commands: vec![command] }.encode()));
         store.apply_or_stop(Entry { log_id: LogId::new(last.leader_id, last.index + 1), payload })?;
     }

@@ -127,7 +127,7 @@ fn encode(command: &Command) -> Result<Vec<u8>, ApiError> {
     let bytes = command.encode();
     if bytes.len() > COMMAND_BYTES_MAX {
         return Err(ApiError::too_large(format!(
-            "the request has {} bytes as a command, and a command may have {COMMAND_BYTES_MAX}; send less at once",
+            "the request encodes to a command of {} bytes, but the limit is {COMMAND_BYTES_MAX}; send a smaller request",
             bytes.len()
         )));
     }

@@ -41,7 +41,7 @@ async fn next_step(node: &Node, id: NodeId, member: Member) -> Result<(), String
     if let Some(alive) =
         earlier.iter().find(|old| node.network().peers().answered_within(**old, node.config().raft.lately()))
     {
-        return Err(format!("node {} is called {:?}, too, and is alive", NodeId(*alive), member.name));
+        return Err(format!("node {} is also named {:?} and is still running", NodeId(*alive), member.name));
     }
     let raft = node.raft();
     if membership.get_node(&id.0).is_none() {
@@ -52,11 +52,11 @@ async fn next_step(node: &Node, id: NodeId, member: Member) -> Result<(), String
             removed.map_err(|error| error.to_string())?;
         }
         raft.add_learner(id.0, member, false).await.map_err(|error| error.to_string())?;
-        return Err("follows, and gets what the cluster has".to_owned());
+        return Err("it is a learner and is catching up".to_owned());
     }
     let mut next: BTreeSet<u64> = voters.difference(&earlier).copied().collect();
     if next.len() == voters.len() && voters.len() >= VOTERS_MAX {
-        return Err(format!("follows without a vote: there are {VOTERS_MAX} voters"));
+        return Err(format!("it remains a learner because the cluster already has {VOTERS_MAX} voters"));
     }
     // Two voters whose signatures nobody believes could outvote the one that may lead.
     let unendorsed = node.unendorsed_voters().into_iter().filter(|voter| next.contains(&voter.0));
@@ -65,14 +65,14 @@ async fn next_step(node: &Node, id: NodeId, member: Member) -> Result<(), String
     let unendorsed: Vec<(NodeId, String)> = unendorsed.map(names).collect();
     if !unendorsed.is_empty() {
         return Err(format!(
-            "follows, and votes once the keys of {} are endorsed: assent cluster endorse",
+            "it is a learner and becomes a voter once the keys of {} are endorsed: assent cluster endorse",
             named(unendorsed)
         ));
     }
     next.insert(id.0);
     check_voters(&metrics, &next).map_err(|error| error.message)?;
     raft.change_membership(next, false).await.map_err(|error| error.to_string())?;
-    tracing::info!(node = %id, "a node that asked for a place votes");
+    tracing::info!(node = %id, "a joining node was promoted to voter");
     Ok(())
 }
 
@@ -84,7 +84,7 @@ impl Node {
             let Ok(found) = ask(self, peer_address).await else { return Ok(()) };
             if let Some(other) = found.node.filter(|found| found.node != *id) {
                 return Err(format!(
-                    "the node at {peer_address} is {}, not {}: a node that was restored or lost its data has a new id; use its present identity",
+                    "the node at {peer_address} is {}, not {}: a node that was restored or lost its data has a new id; use its current identity",
                     NodeId(other.node),
                     NodeId(*id)
                 ));

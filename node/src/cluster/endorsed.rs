@@ -102,8 +102,7 @@ impl Node {
         let voters = Some(self.voters()).filter(|voters| voters.contains_key(&self.id().0))?;
         if signers < quorum as usize {
             return Some(format!(
-                "nothing is sealed or anchored: a seal needs {quorum} cosignatures, and the endorsed voters can give {signers}; \
-                 add or endorse nodes"
+                "nothing is sealed or anchored: a seal needs {quorum} cosignatures, but the endorsed voters can provide {signers}; add or endorse nodes"
             ));
         }
         let progress = self.store().progress().borrow().clone();
@@ -113,8 +112,8 @@ impl Node {
         let signers = cosigners.filter(|key| key.node.is_some_and(|node| voters.contains_key(&node.0))).count();
         (signers < quorum as usize).then(|| {
             format!(
-                "nothing is sealed or anchored: the seal of size {sealed} needs {quorum} cosignatures, and the voters that are \
-                 endorsed for that size can give {signers}; run assent cluster endorse"
+                "nothing is sealed or anchored: the seal of size {sealed} needs {quorum} cosignatures, but the voters that are endorsed \
+                 for that size can provide {signers}; run assent cluster endorse"
             )
         })
     }
@@ -127,7 +126,7 @@ impl Node {
         if recovers || matches!(command, CommandBody::EndorseKey(_) | CommandBody::RetireKey(_)) || self.is_endorsed() {
             return Ok(());
         }
-        let why = format!("the keys of node {}, which leads, are not endorsed: assent cluster endorse", self.id());
+        let why = format!("the keys of the leader, node {}, are not endorsed: assent cluster endorse", self.id());
         Err(if self.signers() > 0 { with_message(ApiError::no_leader(), why) } else { ApiError::held(&why) })
     }
 }

@@ -48,7 +48,7 @@ impl Formation {
         self.waits.send_if_modified(|known| {
             let changes = *known != waits;
             if let Some(why) = waits.as_ref().filter(|_| changes) {
-                tracing::info!(why, "no voter of a cluster yet");
+                tracing::info!(why, "not a voter in a cluster yet");
             }
             *known = waits;
             changes
@@ -115,7 +115,7 @@ async fn step(node: &Node, founders: &[String]) -> Result<(), String> {
         return enter(node, &leader).await;
     }
     if !silent.is_empty() {
-        return Err(format!("waits for {}", silent.join(", ")));
+        return Err(format!("waiting for {}", silent.join(", ")));
     }
     propose(node, answers, founders.len()).await
 }
@@ -134,7 +134,7 @@ async fn introduced(node: &Node, at: &str) -> (String, Result<assent_proto::v1::
 /// Asks for a place in the cluster that is there.
 async fn enter(node: &Node, leader: &str) -> Result<(), String> {
     if leader.is_empty() {
-        return Err("the cluster has no leader at the moment".to_owned());
+        return Err("the cluster currently has no leader".to_owned());
     }
     match join(node, leader).await? {
         answer if answer.voter => Ok(()),
@@ -145,16 +145,18 @@ async fn enter(node: &Node, leader: &str) -> Result<(), String> {
 /// Puts down who begins the cluster. Everybody may try: the first note stays, and the next step reads it.
 async fn propose(node: &Node, nodes: BTreeMap<NodeId, Member>, expected: usize) -> Result<(), String> {
     if nodes.len() != expected || !nodes.contains_key(&node.id()) {
-        return Err("the founders are not as many nodes as there are addresses in cluster.founders".to_owned());
+        return Err(
+            "the number of distinct founders differs from the number of addresses in cluster.founders".to_owned()
+        );
     }
     let unusable = |error: crate::seal::anchor::AnchorError| error.to_string();
     if !node.anchor().is_empty().await.map_err(unusable)? {
-        return Err("the archive has a ledger of this name already, and none of the founders has its data: restore it from a backup, or \
-                    give the new ledger another name"
+        return Err("the archive already has a ledger with this name, and no founder has its data: restore it from a backup, or give the new \
+             ledger a different name"
             .to_owned());
     }
     if expected > 1 && !node.anchor().puts_only_if_absent().await.map_err(unusable)? {
-        return Err("the storage ignores put-if-absent, so that two clusters could begin: begin this one with assent cluster identities, then bootstrap"
+        return Err("the storage ignores put-if-absent, so two clusters could form: create this one with assent cluster identities, then bootstrap"
             .to_owned());
     }
     let lineage = Lineage {
@@ -171,7 +173,7 @@ async fn propose(node: &Node, nodes: BTreeMap<NodeId, Member>, expected: usize) 
     }
     let begun_with = begun.lineage.founders.into_iter().map(|founder| (founder.node, founder.name));
     Err(format!(
-        "another cluster was begun with {}: start one of them. If they are gone for good, nothing is lost but the ledger's name: give it another one",
+        "another cluster was founded by {}: start one of those nodes. If they are permanently lost, no data is lost, but the ledger needs a different name",
         super::named(begun_with)
     ))
 }
@@ -189,7 +191,7 @@ async fn begin(node: &Node, lineage: &Lineage) -> Result<(), String> {
     });
     match node.raft().initialize(members.collect::<BTreeMap<_, _>>()).await {
         // Another founder was first, and its messages have arrived.
-        Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Err("the cluster is beginning".to_owned()),
+        Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => Err("the cluster is forming".to_owned()),
         Err(error) => Err(error.to_string()),
     }
 }

@@ -40,7 +40,7 @@ async fn told(node: &Node, id: NodeId, member: &Member) -> Result<IntroduceRespo
     // A replacement may have its address by now.
     match answer.node.as_ref().map(|node| NodeId(node.node)) {
         Some(found) if found == id => Ok(answer),
-        found => Err(format!("at its address is node {}", found.unwrap_or_default())),
+        found => Err(format!("its address belongs to node {}", found.unwrap_or_default())),
     }
 }
 

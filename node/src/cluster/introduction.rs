@@ -61,6 +61,6 @@ async fn within<T>(asked: impl Future<Output = Result<tonic::Response<T>, tonic:
     match tokio::time::timeout(ANSWERS_WITHIN, asked).await {
         Ok(Ok(answer)) => Ok(answer.into_inner()),
         Ok(Err(status)) => Err(status.message().to_owned()),
-        Err(_) => Err(format!("no answer within {ANSWERS_WITHIN:?}")),
+        Err(_) => Err(format!("no response within {ANSWERS_WITHIN:?}")),
     }
 }

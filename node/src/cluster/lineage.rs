@@ -42,7 +42,7 @@ pub async fn taken_over(node: &Node) -> Result<Option<String>, AnchorError> {
     let founders = lineage.founders.iter().map(|founder| (founder.node, founder.name.clone()));
     Ok((!follows).then(|| {
         format!(
-            "the ledger went on without this node: lineage {} began at size {} with {}",
+            "the ledger was recovered without this node: lineage {} started at size {} with {}",
             lineage.number,
             lineage.size,
             super::named(founders)

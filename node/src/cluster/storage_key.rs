@@ -31,7 +31,7 @@ impl KeyMismatch {
     pub fn warning(&self) -> Option<String> {
         let seen = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         seen.filter(|at| at.elapsed() <= REPORTED_FOR)
-            .map(|_| format!("this node's storage key differs from that of a node that calls it: {REMEDY}"))
+            .map(|_| format!("this node's storage key differs from that of a calling node: {REMEDY}"))
     }
 }
 

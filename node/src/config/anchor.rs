@@ -111,7 +111,8 @@ impl TimeAuthority {
     /// Reads the certificate.
     pub fn trusted(&self) -> Result<Authority, String> {
         let bytes = std::fs::read(&self.certificate).map_err(|error| error.to_string());
-        let read = bytes.and_then(|bytes| Authority::parse(&bytes).ok_or_else(|| "it holds no certificate".to_owned()));
+        let read = bytes
+            .and_then(|bytes| Authority::parse(&bytes).ok_or_else(|| "the file contains no certificate".to_owned()));
         read.map_err(|error| format!("anchor.time_authority: {}: {error}", self.certificate.display()))
     }
 }
@@ -154,21 +155,23 @@ impl Anchor {
     pub(super) fn check(&self) -> Result<(), (&'static str, String)> {
         let wrong = |key, message: &str| Err((key, message.to_owned()));
         if self.has_directory() == self.url.is_some() {
-            return wrong("anchor", "give either directory or url");
+            return wrong("anchor", "set either directory or url");
         }
         if self.directory.to_string_lossy().contains("://") {
-            return wrong("anchor.directory", "this is a URL; give it as anchor.url");
+            return wrong("anchor.directory", "this is a URL; set it as anchor.url");
         }
         if self.attest_seconds == 0 {
             return wrong("anchor.attest_seconds", "must be at least 1");
         }
         let is_s3 = self.location().bucket().is_some_and(|bucket| bucket.service == Service::S3);
         match &self.lock {
-            None if is_s3 => wrong("anchor.lock", r#"say how objects are locked: { mode = "compliance", days = 365 }"#),
+            None if is_s3 => {
+                wrong("anchor.lock", r#"specify how objects are locked: { mode = "compliance", days = 365 }"#)
+            }
             Some(lock) if lock.mode.0.is_none() && lock.legal_hold => wrong("anchor.lock.legal_hold", "needs a mode"),
             None | Some(LockSettings { mode: LockMode(None), .. }) => Ok(()),
             Some(_) if !is_s3 => {
-                wrong("anchor.lock", "only S3 locks single objects; set a policy on the storage instead")
+                wrong("anchor.lock", "only S3 locks individual objects; set a retention policy on the storage instead")
             }
             Some(lock) if (1..=RETENTION_DAYS_MAX).contains(&lock.days) => Ok(()),
             Some(_) => wrong("anchor.lock.days", &format!("must be 1 to {RETENTION_DAYS_MAX}")),

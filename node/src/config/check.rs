@@ -38,7 +38,7 @@ impl Config {
         }
         for (key, folder) in folders.into_iter().chain(backups) {
             if fs::metadata(folder).is_ok_and(|found| !found.is_dir()) {
-                checked.errors.push(format!("{key}: {} is no folder", folder.display()));
+                checked.errors.push(format!("{key}: {} is not a directory", folder.display()));
             }
         }
         checked
@@ -48,7 +48,7 @@ impl Config {
     pub fn root_key(&self) -> Option<Result<PublicKey, String>> {
         let file = self.cluster.as_ref()?.root_key.as_ref()?;
         let read = fs::read_to_string(file).map_err(|error| error.to_string());
-        let key = read.and_then(|text| text.trim().parse().map_err(|_| "it holds no public key".to_owned()));
+        let key = read.and_then(|text| text.trim().parse().map_err(|_| "the file contains no public key".to_owned()));
         Some(key.map_err(|error| format!("cluster.root_key: {}: {error}", file.display())))
     }
 
@@ -63,7 +63,7 @@ impl Config {
         let mut taken: Vec<(&str, Option<IpAddr>, u16)> = Vec::new();
         for (key, address) in all.into_iter().filter_map(|(key, address)| Some((key, address?))) {
             let Some((host, port)) = split(address) else {
-                checked.errors.push(format!("{key}: {address:?} is no address; write host:port"));
+                checked.errors.push(format!("{key}: {address:?} is not an address; use host:port"));
                 continue;
             };
             let host: Option<IpAddr> = host.parse().ok();
@@ -74,7 +74,7 @@ impl Config {
             };
             if let Some((other, ..)) = taken.iter().find(|(_, other, known)| port > 0 && *known == port && meets(other))
             {
-                checked.errors.push(format!("{key}: port {port} is {other}'s already"));
+                checked.errors.push(format!("{key}: port {port} is already used by {other}"));
             }
             taken.push((key, host, port));
         }
@@ -84,10 +84,11 @@ impl Config {
         ] {
             let everywhere = told.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_unspecified());
             if split(told).is_none() {
-                checked.errors.push(format!("{key}: {told:?} is no address; write host:port"));
+                checked.errors.push(format!("{key}: {told:?} is not an address; use host:port"));
             } else if everywhere {
-                let message =
-                    format!("{key} is missing: others would be told {told} of {listens}, where nobody finds this node");
+                let message = format!(
+                    "{key} is missing: the node would advertise {told} from {listens}, which other hosts cannot reach"
+                );
                 checked.errors.push(message);
             }
         }
@@ -108,7 +109,7 @@ impl Config {
         if let (Some(log), Some(storage)) = both
             && *log == *storage
         {
-            errors.push("keys.storage: it is the log key; make a key of its own".to_owned());
+            errors.push("keys.storage: this is the log key; generate a separate key".to_owned());
         }
     }
 
@@ -118,7 +119,7 @@ impl Config {
             Err(error) => return checked.errors.push(error.to_string()),
         };
         if let Some(why) = tls.refused() {
-            checked.errors.push(format!("tls.cert: the other nodes would refuse it: {why}"));
+            checked.errors.push(format!("tls.cert: the other nodes would reject it: {why}"));
         }
         if let Some(trouble) = tls.trouble() {
             let list = if tls.is_valid_now() { &mut checked.warnings } else { &mut checked.errors };
@@ -128,7 +129,7 @@ impl Config {
         if !ids.iter().any(|id| id.starts_with(&node_spiffe_id(""))) {
             checked
                 .errors
-                .push(format!("tls.cert: it names no node, so that no node admits it; it needs the URI {own}"));
+                .push(format!("tls.cert: it names no node, so other nodes will reject it; it needs the URI {own}"));
         } else if !ids.contains(&own) {
             checked.warnings.push(format!("tls.cert: it is the certificate of {}, not of {own}", ids.join(", ")));
         }
@@ -136,7 +137,9 @@ impl Config {
             let Some((host, _)) = split(address) else { continue };
             let is_named = ServerName::try_from(host).is_ok_and(|name| tls.is_for(&name));
             if !is_named && !host.parse::<IpAddr>().is_ok_and(|host| host.is_unspecified()) {
-                checked.errors.push(format!("tls.cert: it is not valid for {host}, where {what} look for this node"));
+                checked
+                    .errors
+                    .push(format!("tls.cert: it is not valid for {host}, which {what} use to reach this node"));
             }
         }
     }

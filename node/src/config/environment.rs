@@ -18,10 +18,10 @@ fn filled_in_line(line: &str, variable: &impl Fn(&str) -> Option<String>) -> Res
             rest = after;
             continue;
         };
-        let value = variable(name).ok_or_else(|| format!("the environment has no variable {name}"))?;
+        let value = variable(name).ok_or_else(|| format!("the environment variable {name} is not set"))?;
         // The value stands between quotation marks of either kind: it must not end the text.
         if value.chars().any(|c| c.is_control() || matches!(c, '"' | '\'' | '\\')) {
-            return Err(format!("the variable {name} has a quotation mark, a backslash or a control character"));
+            return Err(format!("the variable {name} contains a quotation mark, a backslash or a control character"));
         }
         filled.push_str(&value);
         rest = behind;

@@ -73,7 +73,7 @@ async fn bootstrap(node: &Arc<Node>, files: &DevFiles) -> Result<(), StartError>
         node.raft().initialize(BTreeMap::from([(node.id().0, member)])).await.map_err(failed)?;
     }
     let wait = node.raft().wait(Some(Duration::from_secs(10)));
-    wait.current_leader(node.id().0, "the only voter leads").await.map_err(failed)?;
+    wait.current_leader(node.id().0, "the only voter is the leader").await.map_err(failed)?;
     node.gate().opened().await;
     let stamp = node.stamp();
     let command = Command {
@@ -132,7 +132,7 @@ fn announce(files: &DevFiles, listen: &Listen) {
     println!("Talk to it:");
     println!("  export ASSENT_CONFIG={}", quoted(&shown(&client)));
     println!("  assent cluster info");
-    println!("Stop it with Ctrl-C; the data stays and the next start goes on with it.");
+    println!("Stop it with Ctrl-C. The data is kept for the next start.");
 }
 
 fn shown(path: &Path) -> String {

@@ -96,7 +96,7 @@ impl ErasureStatus {
         }
         let late = inner.backup_since.filter(|(_, since)| leads && is_late(*since));
         late.map(|_| {
-            format!("erased data is still in the backup after {minutes} min: check that new copies get written")
+            format!("erased data is still in the backup after {minutes} min: check that new copies are being written")
         })
     }
 }

@@ -60,7 +60,7 @@ impl Channels {
     /// A connection, which is made when it is first used.
     pub fn get(&self, node: u64, purpose: Purpose) -> Result<PeerClient<Channel>, String> {
         let mut nodes = self.nodes.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = nodes.get_mut(&node).ok_or_else(|| format!("the address of node {node:016x} is not known"))?;
+        let known = nodes.get_mut(&node).ok_or_else(|| format!("the address of node {node:016x} is unknown"))?;
         let renewals = self.tls.renewals();
         if known.renewals != renewals {
             (known.renewals, known.open) = (renewals, BTreeMap::new());

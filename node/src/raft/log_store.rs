@@ -141,8 +141,7 @@ impl RaftLogStorage<TypeConfig> for RaftLogStore {
             let engine = Arc::clone(&self.engine);
             let read = tokio::task::spawn_blocking(move || engine.read(last..last + 1, usize::MAX));
             let found = read.await.map_err(io::Error::other)??;
-            let record =
-                found.first().ok_or_else(|| io::Error::other("the last entry of the raft log is not there"))?;
+            let record = found.first().ok_or_else(|| io::Error::other("the last entry of the raft log is missing"))?;
             last_log_id = Some(record_log_id(record).map_err(undecodable)?);
         }
         Ok(LogState { last_purged_log_id: purged, last_log_id })

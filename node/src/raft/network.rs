@@ -160,7 +160,7 @@ fn unreachable(what: impl ToString) -> RPCError<TypeConfig> {
 }
 
 fn malformed(error: CodecError) -> RPCError<TypeConfig> {
-    RPCError::Network(NetworkError::from_string(format!("malformed answer: {error}")))
+    RPCError::Network(NetworkError::from_string(format!("malformed response: {error}")))
 }
 
 impl PeerConnection {
@@ -187,7 +187,7 @@ impl PeerConnection {
             let answer = match tokio::time::timeout(CALL_MAX, client.call(call)).await {
                 Ok(Ok(answer)) => answer.into_inner(),
                 Ok(Err(status)) => return Err(network.failed(target, Purpose::Calls, unreachable(status.message()))),
-                Err(_) => return Err(network.failed(target, Purpose::Calls, unreachable("no answer in time"))),
+                Err(_) => return Err(network.failed(target, Purpose::Calls, unreachable("no response in time"))),
             };
             network.peers.answered(target, Purpose::Calls);
             network.peers.set_declines(target, answer.declines_to_lead);
@@ -203,8 +203,11 @@ impl PeerConnection {
 
     fn addressed<T>(&self, body: T) -> Rpc<tonic::Request<T>> {
         let mut request = tonic::Request::new(body);
-        let ledger =
-            self.network.ledger.parse().map_err(|_| unreachable("the ledger's origin is no metadata value"))?;
+        let ledger = self
+            .network
+            .ledger
+            .parse()
+            .map_err(|_| unreachable("the ledger's origin is not a valid metadata value"))?;
         request.metadata_mut().insert(LEDGER_KEY, ledger);
         request.metadata_mut().insert(TARGET_KEY, self.target.into());
         let fingerprint = self.network.key_fingerprint.parse().map_err(unreachable)?;
@@ -242,7 +245,9 @@ impl PeerConnection {
             (AppendEntriesResponse::PartialSuccess(upto), _) => Ok(upto),
             (AppendEntriesResponse::HigherVote(vote), _) => Err(StreamAppendError::HigherVote(vote)),
             (AppendEntriesResponse::Conflict, Some(known)) => Err(StreamAppendError::Conflict(known)),
-            (AppendEntriesResponse::Conflict, None) => return Err(unreachable("a conflict about nothing")),
+            (AppendEntriesResponse::Conflict, None) => {
+                return Err(unreachable("a conflict was reported for a request without a previous log id"));
+            }
         };
         self.checked(&vote, answer)
     }
@@ -318,7 +323,7 @@ impl PeerConnection {
             if least == u64::MAX || got_on.elapsed() >= SNAPSHOT_STALLED {
                 return Err(error);
             }
-            tracing::debug!(target_node = self.target, missing = least, %error, "snapshot transfer broke off; it goes on");
+            tracing::debug!(target_node = self.target, missing = least, %error, "snapshot transfer was interrupted; resuming");
             tokio::time::sleep(SNAPSHOT_PAUSE).await;
         }
     }
@@ -334,7 +339,9 @@ impl PeerConnection {
         let offer = self.call(self.message(Kind::SnapshotOffer, header.clone())).await?;
         let offsets = wire::decode_offsets(&offer).map_err(malformed)?;
         if offsets.len() != folder.header.files.len() {
-            return Err(RPCError::Network(NetworkError::from_string("the receiver counts other files")));
+            return Err(RPCError::Network(NetworkError::from_string(
+                "the receiver reports a different number of files",
+            )));
         }
         *least = folder.missing(&offsets).min(*least);
         let chunks = folder.clone().chunks(header, offsets, SNAPSHOT_CHUNK_BYTES);

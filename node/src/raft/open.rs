@@ -44,7 +44,7 @@ pub fn open(folder: &Path, storage_key: &[u8; 32], origin: &Origin) -> Result<Ra
     };
     let (engine, recovered) = RaftLogEngine::open(Arc::new(disk), options, storage_key)?;
     if let Some(torn) = &recovered.torn {
-        tracing::warn!(?torn, "a crash left a torn tail that nobody was answered for; it was cut off");
+        tracing::warn!(?torn, "truncated a torn tail left by a crash; none of it was acknowledged");
     }
     tracing::info!(first = ?recovered.first, last = ?recovered.last, "raft log opened");
     Ok(RaftLogStore::new(Arc::new(engine)).timed(sync_seconds))

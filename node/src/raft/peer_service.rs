@@ -48,7 +48,7 @@ impl PeerService {
             ));
         }
         if ledger != self.node.origin().as_str() {
-            return Err(Status::failed_precondition(format!("this node keeps ledger {}", self.node.origin())));
+            return Err(Status::failed_precondition(format!("this node belongs to ledger {}", self.node.origin())));
         }
         Ok(ids)
     }
@@ -64,7 +64,7 @@ impl PeerService {
 
     fn admit_stream<T>(&self, request: &Request<T>) -> Result<(), Status> {
         let text = |key| request.metadata().get(key).and_then(|v| v.to_str().ok()).unwrap_or_default().to_owned();
-        let target = text(TARGET_KEY).parse().map_err(|_| Status::invalid_argument("no target node named"))?;
+        let target = text(TARGET_KEY).parse().map_err(|_| Status::invalid_argument("no target node specified"))?;
         self.admit(request, &text(LEDGER_KEY), target)
     }
 
@@ -84,7 +84,7 @@ impl PeerService {
                 let request = wire::decode_transfer(body).map_err(malformed)?;
                 if *request.to_node_id() == self.node.id().0 && self.node.declines_to_lead() {
                     return Err(Status::failed_precondition(
-                        "this node is fenced off or stopping: it does not take over",
+                        "this node is fenced or stopping and cannot become the leader",
                     ));
                 }
                 let response = raft.handle_transfer_leader(request).await.map_err(stopped)?;
@@ -218,7 +218,7 @@ impl Peer for PeerService {
         self.admit(&request, &request.get_ref().ledger, self.node.id().0)?;
         let call = request.into_inner();
         let root: [u8; 32] =
-            call.root.as_ref().try_into().map_err(|_| Status::invalid_argument("a root has 32 bytes"))?;
+            call.root.as_ref().try_into().map_err(|_| Status::invalid_argument("a root must have 32 bytes"))?;
         let answer = self.node.cosigner().answer(TreeSize(call.size), Hash(root)).await;
         Ok(Response::new(answer))
     }
@@ -236,10 +236,10 @@ impl Peer for PeerService {
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {
         let ids = self.admit_node(&request, &request.get_ref().ledger)?;
         let JoinRequest { node, storage_key_fingerprint, .. } = request.into_inner();
-        let asked = node.ok_or_else(|| Status::invalid_argument("no node named"))?;
+        let asked = node.ok_or_else(|| Status::invalid_argument("no node specified"))?;
         // Who asks for a name's place can show that the name is its own.
         if !ids.contains(&tls::node_spiffe_id(&asked.name)) {
-            return Err(Status::permission_denied(format!("the certificate is not that of node {:?}", asked.name)));
+            return Err(Status::permission_denied(format!("the certificate does not belong to node {:?}", asked.name)));
         }
         self.node.compare_storage_key(&asked.name, &storage_key_fingerprint).map_err(Status::failed_precondition)?;
         Ok(Response::new(cluster::admit(&self.node, asked).await))

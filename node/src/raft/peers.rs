@@ -46,7 +46,7 @@ impl Peers {
         let peer = known.peers.entry(node).or_default();
         peer.answered = Some(Instant::now());
         if let Some((_, true)) = peer.failing.remove(&purpose) {
-            tracing::info!(node = %NodeId(node), ?purpose, "the node answers again");
+            tracing::info!(node = %NodeId(node), ?purpose, "the node is responding again");
         }
     }
 
@@ -56,7 +56,7 @@ impl Peers {
         let peer = known.peers.entry(node).or_default();
         let (since, reported) = peer.failing.entry(purpose).or_insert_with(|| (Instant::now(), false));
         if since.elapsed() >= SILENT_AFTER && !std::mem::replace(reported, true) {
-            tracing::warn!(node = %NodeId(node), ?purpose, why, "the node does not answer; it is tried again and again without a word");
+            tracing::warn!(node = %NodeId(node), ?purpose, why, "the node is not responding; further retries are not logged");
         }
     }
 
@@ -120,8 +120,8 @@ impl Peers {
             tracing::error!(
                 node = %NodeId(node),
                 entry = lacking.index,
-                "lacks a Raft entry that it has acknowledged: its data is older than its last run; nothing is replicated to it. \
-                 Take it out of the voters and add it under a new id, with an empty data folder"
+                "the node lacks a Raft entry that it has acknowledged: its data is older than its last run, so replication to it has \
+                 stopped. Remove it from the voters and add it under a new id, with an empty data directory"
             );
         }
         lost

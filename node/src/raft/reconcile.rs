@@ -35,7 +35,7 @@ pub async fn reconcile(log: &mut RaftLogStore, store: &Store) -> io::Result<()> 
     } else {
         false
     };
-    tracing::warn!(%applied, log_end = ?state.last_log_id, "the store is ahead of the raft log after a loss of power");
+    tracing::warn!(%applied, log_end = ?state.last_log_id, "the store is ahead of the raft log after a power loss");
     let covered = store
         .snapshots()
         .current()

@@ -98,7 +98,7 @@ pub fn encode_append_response(response: &AppendEntriesResponse<TypeConfig>) -> V
 /// Decodes the answer to a single AppendEntries request.
 pub fn decode_append_response(bytes: &[u8]) -> Result<AppendEntriesResponse<TypeConfig>, CodecError> {
     let mut r = open(bytes, Kind::AppendResponse)?;
-    let response = match r.u8("the kind of answer")? {
+    let response = match r.u8("the response kind")? {
         0 => AppendEntriesResponse::Success,
         1 => AppendEntriesResponse::PartialSuccess(r.option("a log id", take_log_id)?),
         2 => AppendEntriesResponse::Conflict,
@@ -132,7 +132,7 @@ pub fn encode_stream_result(result: &StreamAppendResult<TypeConfig>) -> Vec<u8> 
 /// Decodes one answer of an append stream.
 pub fn decode_stream_result(bytes: &[u8]) -> Result<StreamAppendResult<TypeConfig>, CodecError> {
     let mut r = open(bytes, Kind::StreamResult)?;
-    let result = match r.u8("the kind of answer")? {
+    let result = match r.u8("the response kind")? {
         0 => Ok(r.option("a log id", take_log_id)?),
         1 => Err(StreamAppendError::Conflict(take_log_id(&mut r)?)),
         2 => Err(StreamAppendError::HigherVote(take_vote(&mut r)?)),
@@ -225,7 +225,7 @@ pub fn decode_transfer_response(
 ) -> Result<openraft::raft::TransferLeaderResponse<TypeConfig>, CodecError> {
     use openraft::raft::TransferLeaderError as E;
     let mut r = open(bytes, Kind::TransferResponse)?;
-    let response = match r.u8("the kind of answer")? {
+    let response = match r.u8("the response kind")? {
         0 => Ok(()),
         1 => Err(E::VoteChanged { expected: take_vote(&mut r)?, actual: take_vote(&mut r)? }),
         2 => Err(E::LogNotFlushed {

@@ -68,7 +68,7 @@ impl RealDisk {
         lock.try_lock().map_err(|error| match error {
             std::fs::TryLockError::WouldBlock => io::Error::new(
                 io::ErrorKind::WouldBlock,
-                format!("{} is held by another process; stop it first", dir.display()),
+                format!("{} is locked by another process; stop it first", dir.display()),
             ),
             std::fs::TryLockError::Error(error) => error,
         })?;

@@ -282,7 +282,7 @@ impl RaftLogEngine {
 
     fn send(&self, op: Op) -> io::Result<()> {
         let can_wait = matches!(op, Op::Committed { .. });
-        self.queue.send(op).map_err(|_| poisoned("the writer thread is gone"))?;
+        self.queue.send(op).map_err(|_| poisoned("the writer thread has exited"))?;
         if let Some(writer) = self.thread.as_ref().filter(|_| !can_wait) {
             writer.thread().unpark();
         }

@@ -32,8 +32,8 @@ pub enum OpenError {
     },
     /// Acknowledged bytes are not what was written.
     #[error(
-        "the raft log is damaged in {segment} at offset {offset} ({reason}), first bad entry {first_bad_index}; \
-         do not start this node again, add a new one in its place"
+        "the raft log is damaged in {segment} at offset {offset} ({reason}), first bad entry {first_bad_index}; do not restart this node, \
+         replace it with a new one"
     )]
     Rot {
         /// File name of the segment.
@@ -46,7 +46,7 @@ pub enum OpenError {
         reason: RotReason,
     },
     /// The storage key is not the one the log was written under.
-    #[error("the raft log in {segment} was written under another storage key; configure that key")]
+    #[error("the raft log in {segment} was written with a different storage key; configure that key")]
     WrongKey {
         /// File name of the segment.
         segment: String,
@@ -80,7 +80,7 @@ pub enum RotReason {
     #[error("the segment is missing")]
     MissingSegment,
     /// The frames are sound one by one but contradict each other.
-    #[error("sound frames contradict each other")]
+    #[error("intact frames contradict each other")]
     Contradiction,
     /// Entries that were never purged are in no segment.
     #[error("entries that were never purged are missing")]

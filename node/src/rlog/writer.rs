@@ -164,7 +164,7 @@ fn when_there_is_room<T>(give_up: &AtomicBool, mut write: impl FnMut() -> io::Re
         match write() {
             Err(error) if is_passing(&error) && !give_up.load(Ordering::Acquire) => {
                 if !told {
-                    tracing::error!(%error, "the raft log has no room: it takes nothing more until there is some");
+                    tracing::error!(%error, "the raft log is out of disk space and rejects writes until space is freed");
                     told = true;
                 }
                 std::thread::sleep(ROOM_PAUSE);
@@ -441,7 +441,7 @@ impl Writer {
 /// The answer to everything after the disk failed.
 pub(super) fn poisoned(cause: &str) -> io::Error {
     io::Error::other(format!(
-        "the raft log failed and takes nothing more ({cause}); the outcome of writes in flight is unknown"
+        "the raft log failed and rejects further writes ({cause}); the outcome of writes in flight is unknown"
     ))
 }
 

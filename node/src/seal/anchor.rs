@@ -98,7 +98,7 @@ impl SpanUpload<'_> {
             let first = self.target.objects(self.folder).await?;
             if kept.iter().any(|(object, kept)| first.get(object).is_none_or(|first| first.version != kept.version)) {
                 return Err(
-                    StorageError::Failed(format!("somebody else wrote to {} at the same time", self.folder)).into()
+                    StorageError::Failed(format!("another writer wrote to {} concurrently", self.folder)).into()
                 );
             }
         }
@@ -126,7 +126,11 @@ impl AnchorTarget {
 
     /// What an operator is told while the storage is slow.
     pub fn silent(&self) -> &'static str {
-        if self.location.bucket().is_some() { "anchor.url does not answer" } else { "anchor.directory does not answer" }
+        if self.location.bucket().is_some() {
+            "anchor.url is not responding"
+        } else {
+            "anchor.directory is not responding"
+        }
     }
 
     /// The storage.

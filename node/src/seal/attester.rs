@@ -55,9 +55,7 @@ async fn rounds(node: &Node) {
         match reqwest::Client::builder().timeout(ANSWERS_WITHIN).redirect(reqwest::redirect::Policy::none()).build() {
             Ok(client) => client,
             Err(error) => {
-                return node
-                    .archive()
-                    .set_unattested(vec![format!("nobody can be asked to attest: {}", cause(&error))]);
+                return node.archive().set_unattested(vec![format!("cannot request attestations: {}", cause(&error))]);
             }
         };
     let mut outsiders: Vec<Outsider<'_>> = (settings.witness.iter().map(Party::Witness))
@@ -87,10 +85,12 @@ impl Outsider<'_> {
         // A URL may hold a password.
         let who = match self.party {
             Party::Witness(witness) => format!("witness {}", witness.key.name()),
-            Party::Authority(authority) => format!("time authority {}", authority.url.host_str().unwrap_or_default()),
+            Party::Authority(authority) => {
+                format!("timestamp authority {}", authority.url.host_str().unwrap_or_default())
+            }
         };
         let trouble = format!("{who} has not attested size {}: {error}", row.size);
-        tracing::warn!(trouble, "it is asked again");
+        tracing::warn!(trouble, "attestation failed; retrying");
         Some(trouble)
     }
 
@@ -125,7 +125,7 @@ async fn cosigned(
     // Another leader may have been there since: then the witness says which size it has.
     for _ in 0..2 {
         if old > checkpoint.size {
-            return Err(format!("it has cosigned size {old} already").into());
+            return Err(format!("it has already cosigned size {old}").into());
         }
         let proof = consistency_path(node.store().nodes().as_ref(), old, checkpoint.size).map_err(|e| e.to_string())?;
         let request = AddCheckpoint { old, proof, note: note.clone() }.to_bytes();
@@ -134,29 +134,31 @@ async fn cosigned(
         match status {
             StatusCode::OK => {
                 let found = cosignature_in(&answer, note.text(), &witness.key);
-                note.append(found.ok_or("its answer has no cosignature by the configured key")?.0)?;
+                note.append(found.ok_or("its response has no cosignature by the configured key")?.0)?;
                 return Ok(note.to_bytes());
             }
             StatusCode::CONFLICT => old = answer.trim().parse().map_or(old, TreeSize),
             StatusCode::UNPROCESSABLE_ENTITY => break,
             StatusCode::FORBIDDEN | StatusCode::NOT_FOUND => {
-                return Err(format!("it answers {status}; give it what `assent witness log-key` prints").into());
+                return Err(
+                    format!("it returned {status}; configure it with the output of `assent witness log-key`").into()
+                );
             }
-            _ => return Err(format!("it answers {status}").into()),
+            _ => return Err(format!("it returned {status}").into()),
         }
     }
-    Err(format!("it has cosigned another history of this ledger, of size {old}").into())
+    Err(format!("it has cosigned a different history of this ledger, of size {old}").into())
 }
 
 async fn stamped(client: &reqwest::Client, authority: &TimeAuthority, checkpoint: &Checkpoint) -> Attempt<Vec<u8>> {
     let (trusted, request) = (authority.trusted()?, assent_timestamp::request(&checkpoint.digest()));
     let (status, answer) = post(client, authority.url.clone(), "application/timestamp-query", request).await?;
     if !status.is_success() {
-        return Err(format!("it answers {status}").into());
+        return Err(format!("it returned {status}").into());
     }
     let stamp = Timestamp::parse(&answer)?;
     stamp.verify(&trusted)?;
-    if stamp.digest == checkpoint.digest() { Ok(answer) } else { Err("it has stamped something else".into()) }
+    if stamp.digest == checkpoint.digest() { Ok(answer) } else { Err("it timestamped different data".into()) }
 }
 
 async fn post(client: &reqwest::Client, url: Url, media_type: &str, body: Vec<u8>) -> Attempt<(StatusCode, Vec<u8>)> {
@@ -166,7 +168,7 @@ async fn post(client: &reqwest::Client, url: Url, media_type: &str, body: Vec<u8
     while let Some(bytes) = response.chunk().await.map_err(failed)? {
         answer.extend_from_slice(&bytes);
         if answer.len() > ATTESTATION_BYTES_MAX {
-            return Err(format!("its answer is longer than {ATTESTATION_BYTES_MAX} bytes").into());
+            return Err(format!("its response is longer than {ATTESTATION_BYTES_MAX} bytes").into());
         }
     }
     Ok((response.status(), answer))

@@ -33,7 +33,7 @@ pub enum CompareError {
     #[error(transparent)]
     Anchor(#[from] AnchorError),
     /// This node's own store cannot be read.
-    #[error("the node's own store: {0}")]
+    #[error("the local store: {0}")]
     Store(#[from] StoreError),
     /// The ledger's keys do not fit together.
     #[error("the ledger's keys: {0}")]
@@ -70,21 +70,21 @@ pub enum Finding {
 impl fmt::Display for Finding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Finding::Agrees => f.write_str("the anchors agree with the ledger"),
+            Finding::Agrees => f.write_str("the archive matches the ledger"),
             Finding::Lacks(span) => {
                 write!(
                     f,
-                    "the anchor storage lacks span {span}, which this ledger has anchored; mount or name the one that all nodes share"
+                    "the archive lacks span {span}, which this ledger has anchored; mount or configure the archive that all nodes share"
                 )
             }
             Finding::Later { archived, own, .. } => write!(
                 f,
-                "the anchors hold a co-signed checkpoint of size {archived} and this ledger ends at {own}, so that its nodes run on an \
+                "the archive has a cosigned checkpoint of size {archived}, but this ledger ends at {own}, so its nodes are running on an \
                  older copy of their data; start the nodes that have the later entries"
             ),
             Finding::Other { size, archived, own } => write!(
                 f,
-                "the anchors hold another history: at size {size} a quorum co-signed root {archived} and this ledger has {own}; start \
+                "the archive has a different history: at size {size} a quorum cosigned root {archived}, but this ledger has {own}; start \
                  the nodes that have that history"
             ),
         }
@@ -96,9 +96,9 @@ impl Finding {
     pub fn remedy(&self) -> &'static str {
         match self {
             Finding::Agrees => "",
-            Finding::Lacks(_) => "or begin anew in this one: assent cluster resume --because TEXT",
+            Finding::Lacks(_) => "or continue in this archive without the span: assent cluster resume --because TEXT",
             Finding::Later { .. } | Finding::Other { .. } => {
-                "or set anchor.directory or anchor.url to a new one with the spans up to the last that this ledger anchored"
+                "or set anchor.directory or anchor.url to a new archive with the spans up to the last one that this ledger anchored"
             }
         }
     }
@@ -140,7 +140,7 @@ pub async fn contradiction(target: &AnchorTarget, store: &Store) -> Result<Findi
     // The oldest first: they are signed with keys that the ledger knows, and tell the keys of those behind them.
     for span in &spans {
         let Some(checkpoint) = co_signed(target, store, &mut keyring, *span).await? else {
-            tracing::debug!(%span, "the anchor directory has a span that no quorum of this ledger signed; it is passed over");
+            tracing::debug!(%span, "ignoring a span in the archive that no quorum of this ledger signed");
             continue;
         };
         match against(store, &checkpoint)? {

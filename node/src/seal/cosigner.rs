@@ -27,10 +27,10 @@ const CATCH_UP: Duration = Duration::from_secs(2);
 #[derive(Debug, thiserror::Error)]
 pub enum CosignRefusal {
     /// It is fenced off.
-    #[error("fenced off: {0}")]
+    #[error("is fenced: {0}")]
     Fenced(String),
     /// It has not applied that much yet.
-    #[error("has applied {have} entries, not yet {want}")]
+    #[error("has applied only {have} of {want} entries")]
     Behind {
         /// What it has.
         have: TreeSize,
@@ -41,7 +41,7 @@ pub enum CosignRefusal {
     #[error("recomputed root {0}")]
     OtherRoot(Hash),
     /// It signed at that size or beyond already, and not this.
-    #[error("has co-signed size {0} already and never goes back")]
+    #[error("has already cosigned size {0} and never signs a smaller size")]
     SignedBefore(TreeSize),
     /// Its own disk or store.
     #[error("{0}")]
@@ -153,7 +153,7 @@ impl Cosigner {
                 refusal: String::new(),
             },
             Err(refusal) => {
-                tracing::warn!(%size, %refusal, "not co-signed");
+                tracing::warn!(%size, %refusal, "refused to cosign");
                 let contradiction = match &refusal {
                     CosignRefusal::OtherRoot(own) => own.0.to_vec(),
                     _ => Vec::new(),

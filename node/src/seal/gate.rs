@@ -42,7 +42,7 @@ impl WriteGate {
     pub fn reason(&self) -> Option<String> {
         match &*self.state.borrow() {
             GateState::Open => None,
-            GateState::Comparing => Some("the ledger has not been compared with its anchors yet".to_owned()),
+            GateState::Comparing => Some("the ledger has not been compared with its archive yet".to_owned()),
             GateState::Held(reason) => Some(reason.clone()),
         }
     }
@@ -61,7 +61,7 @@ impl WriteGate {
             GateState::Open => Ok(()),
             // A new leader needs a moment for it: callers try again as they do while there is none.
             GateState::Comparing => {
-                Err(with_message(ApiError::no_leader(), "the new leader is comparing the ledger with its anchors"))
+                Err(with_message(ApiError::no_leader(), "the new leader is comparing the ledger with its archive"))
             }
             GateState::Held(reason) => Err(ApiError::held(reason)),
         }
@@ -70,14 +70,14 @@ impl WriteGate {
     /// Lets commands through for good; `because` is for the log.
     pub fn open(&self, because: &str) {
         if self.set(GateState::Open) {
-            tracing::info!(because, "the ledger takes new entries");
+            tracing::info!(because, "the ledger is accepting new entries");
         }
     }
 
     /// Keeps commands out. An open gate stays open.
     pub fn hold(&self, reason: String) {
         if self.set(GateState::Held(reason.clone())) {
-            tracing::error!(reason, "HELD: the ledger takes no new entries");
+            tracing::error!(reason, "HELD: the ledger is not accepting new entries");
         }
     }
 

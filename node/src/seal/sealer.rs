@@ -103,7 +103,7 @@ pub async fn run(node: Arc<Node>) {
                 Err(error) => {
                     if logged.is_none_or(|at| at.elapsed() >= LOG_AGAIN_AFTER) {
                         logged = Some(Instant::now());
-                        tracing::warn!(%error, "sealing is held up; it is tried again");
+                        tracing::warn!(%error, "sealing is delayed; retrying");
                     }
                     RETRY_AFTER
                 }
@@ -199,7 +199,7 @@ pub(super) async fn submit(node: &Node, body: CommandBody) -> Result<(), SealErr
     let settled =
         node.batcher().submit(Command { request_id, stamp, caller, body }).await.map_err(SealError::Submit)?;
     if let CommandAnswer::Refused(refusal) = &settled.answer {
-        tracing::info!(name, %refusal, "not needed any more");
+        tracing::info!(name, %refusal, "the command is no longer needed");
     }
     Ok(())
 }
@@ -292,14 +292,14 @@ async fn gather(node: &Arc<Node>, row: &SealRow, objects: &SpanObjects) -> Resul
     match timeout_at(until, own.join_next()).await {
         Ok(Some(signed)) => round.take_own(signed.map_err(other)?)?,
         Ok(None) => {}
-        Err(_) => round.reasons.push("this node did not sign in time: its disk is slow or hangs".to_owned()),
+        Err(_) => round.reasons.push("this node did not sign in time: its disk is slow or stalled".to_owned()),
     }
     if let Some(lines) = round.quorum(node, objects, needed)? {
         return Ok(lines);
     }
     round.fence_if_contradicted(node, row, members.len());
     if !node.unendorsed_voters().is_empty() {
-        round.reasons.push("those of nodes that are not endorsed do not count: assent cluster endorse".to_owned());
+        round.reasons.push("cosignatures of unendorsed nodes do not count: assent cluster endorse".to_owned());
     }
     round.reasons.extend(node.too_few_signers());
     let (got, reasons) = (round.lines.len(), round.reasons.join("; "));
@@ -310,7 +310,7 @@ async fn sign_own(node: Arc<Node>, size: TreeSize, root: Hash) -> Result<NoteSig
     let signed = node.cosigner().sign(size, root).await;
     // Its own store gives another root now than when it sealed: nothing that it holds can be trusted.
     if let Err(CosignRefusal::OtherRoot(own)) = &signed {
-        node.fence().raise(&format!("own store gives root {own} at size {size}, it sealed {root}"));
+        node.fence().raise(&format!("the local store has root {own} at size {size}, but it sealed {root}"));
     }
     signed
 }
@@ -327,7 +327,7 @@ impl Round {
     fn take_own(&mut self, signed: Result<NoteSignature, CosignRefusal>) -> Result<(), SealError> {
         match signed {
             Ok(line) => self.lines.push(line),
-            Err(CosignRefusal::OtherRoot(_)) => return Err(other("this node contradicts itself")),
+            Err(CosignRefusal::OtherRoot(_)) => return Err(other("this node's store contradicts its own seal")),
             Err(refusal) => self.reasons.push(format!("this node {refusal}")),
         }
         Ok(())
@@ -337,7 +337,7 @@ impl Round {
         match answer {
             Ok(answer) if answer.refusal.is_empty() => match NoteSignature::parse(&answer.signature_line) {
                 Some(line) => self.lines.push(line),
-                None => self.reasons.push(format!("node {id:016x} answered no signature line")),
+                None => self.reasons.push(format!("node {id:016x} returned no signature line")),
             },
             Ok(answer) => {
                 if let Ok(theirs) = <[u8; 32]>::try_from(answer.root.as_ref())
@@ -391,7 +391,7 @@ async fn ask(
         Ok(mut client) => match timeout(COSIGN_LIMIT, client.cosign(request)).await {
             Ok(Ok(answer)) => Ok(answer.into_inner()),
             Ok(Err(status)) => Err(status.message().to_owned()),
-            Err(_) => Err("did not answer in time".to_owned()),
+            Err(_) => Err("did not respond in time".to_owned()),
         },
         Err(error) => Err(error.to_string()),
     };

@@ -82,7 +82,7 @@ fn lay_out(
 ) -> Result<Option<SpanObjects>, String> {
     let map = tenant_map(store, seal)?;
     if map.root() != seal.tenant_map_root {
-        return Err(format!("tenant map has root {}, the seal says {}", map.root(), seal.tenant_map_root));
+        return Err(format!("the tenant map has root {}, but the seal states {}", map.root(), seal.tenant_map_root));
     }
     let mut leaves = Vec::new();
     collected.hashes.iter().for_each(|hash| append_leaf_hash(&mut leaves, hash));

@@ -25,7 +25,7 @@ const ANSWER_LIMIT: Duration = Duration::from_secs(2);
 /// How long this node may take to get what the leader had; then the leader is asked anew, for it may be another one.
 const CATCH_UP: Duration = Duration::from_secs(10);
 /// What an operator can do besides mending the cause.
-const OVERRIDE: &str = "or go on without it: assent cluster resume --because TEXT";
+const OVERRIDE: &str = "or continue without it: assent cluster resume --because TEXT";
 
 /// Runs until the gate is open or the node stops.
 pub async fn run(node: Arc<Node>) {
@@ -52,9 +52,9 @@ async fn compare_here(node: &Node) {
     if node.catch_up().await.is_err() {
         return;
     }
-    let slow = || node.gate().hold(format!("{}; mend it, {OVERRIDE}", node.anchor().silent()));
+    let slow = || node.gate().hold(format!("{}; fix it, {OVERRIDE}", node.anchor().silent()));
     let unreadable = |error: &dyn core::fmt::Display| {
-        format!("the ledger cannot be compared with its anchors ({error}); mend it, {OVERRIDE}")
+        format!("the ledger cannot be compared with its archive ({error}); fix it, {OVERRIDE}")
     };
     match attended(lineage::taken_over(node), slow).await {
         Ok(None) => {}
@@ -63,7 +63,7 @@ async fn compare_here(node: &Node) {
     }
     let compared = async { compare(&lineage::archive(node).await?, node.store()).await };
     match attended(compared, slow).await {
-        Ok(Finding::Agrees) => node.gate().open("the anchors hold nothing that this ledger lacks"),
+        Ok(Finding::Agrees) => node.gate().open("the archive has nothing that this ledger lacks"),
         Ok(finding) => node.gate().hold(format!("{finding}, {OVERRIDE}")),
         Err(error) => node.gate().hold(unreadable(&error)),
     }
@@ -85,7 +85,7 @@ async fn ask(node: &Node, leader: NodeId, member: &Member) {
     };
     let mut progress = node.store().progress();
     if let Ok(Ok(_)) = timeout(CATCH_UP, progress.wait_for(|p| p.applied_index >= applied_index)).await {
-        node.gate().open("the leader's ledger was compared");
+        node.gate().open("the leader has compared its ledger with the archive");
     }
 }
 

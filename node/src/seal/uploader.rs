@@ -83,8 +83,8 @@ impl ArchiveAccess {
         self.trouble.send_if_modified(|trouble| {
             let changes = *trouble != new;
             match &new {
-                Some(reason) if changes => tracing::warn!(reason, "spans are not anchored from here; sealing goes on"),
-                None if changes => tracing::info!("the archive can be used again"),
+                Some(reason) if changes => tracing::warn!(reason, "this node cannot anchor spans; sealing continues"),
+                None if changes => tracing::info!("the archive is available again"),
                 _ => {}
             }
             *trouble = new;
@@ -202,7 +202,7 @@ async fn ensure_same_archive(node: &Node, target: &AnchorTarget, position: &mut 
 /// Brings a span into the archive and records it. Before kernel version 8 only the newest span of a backlog has a record, which covers the others.
 async fn advance(node: &Node, target: &AnchorTarget, row: &SealRow) -> Result<(), SealError> {
     let awaits_record = || awaiting_anchor(node.store().view().as_ref(), row.size).is_some();
-    let chosen = row.cosigned.as_ref().ok_or_else(|| other(format!("size {} is not co-signed", row.size)))?;
+    let chosen = row.cosigned.as_ref().ok_or_else(|| other(format!("size {} is not cosigned", row.size)))?;
     if !awaits_record() && target.holds(SpanName { start: row.start, end: row.size }, &chosen.manifest).await? {
         return Ok(());
     }
@@ -227,7 +227,7 @@ async fn upload(
 ) -> Result<SpanAnchored, SealError> {
     let made = build(node, row).await?;
     if made.manifest.digest() != chosen.manifest {
-        return Err(other(format!("the manifest of size {} is not the committed one", row.size)));
+        return Err(other(format!("the manifest of size {} differs from the committed one", row.size)));
     }
     let checkpoint = span::with_cosignatures(made.checkpoint, &chosen.cosignatures).map_err(other)?;
     let names: Vec<SpanObject> = made.objects.iter().map(|(object, _)| *object).collect();

@@ -165,7 +165,7 @@ async fn diagnose(node: Arc<Node>) {
         sickness.disk_suspect.store(suspect, Ordering::Relaxed);
         let stalled = stalled.map(|what| {
             let directory = node.config().data_dir.display();
-            format!("a write to {what} in {directory} hangs; check the disk or its volume, or replace the node")
+            format!("a write to {what} in {directory} is stalled; check the disk or its volume, or replace the node")
         });
         sickness.set(Cause::DiskStalled, stalled);
         diagnose_data(&node);
@@ -206,7 +206,7 @@ async fn step_aside(node: Arc<Node>) {
         if since >= backoff && should_go && node.leads_a_quorum() {
             backoff = if since > 2 * BACKOFF_MAX { BACKOFF_MIN } else { BACKOFF_MAX.min(2 * backoff) };
             last = Some(Instant::now());
-            tracing::warn!("this node is sick and hands over the leadership");
+            tracing::warn!("this node is sick and is transferring leadership");
             node.hand_over().await;
         }
     }

@@ -125,7 +125,7 @@ impl Store {
                 }
                 Read::TooLarge(excess) => {
                     // A rule of the record: every replica, of whatever release, passes over this batch and has the same ledger after it.
-                    tracing::error!(%log_id, %excess, "a committed batch is too large for every replica: nothing of it is recorded");
+                    tracing::error!(%log_id, %excess, "a committed batch exceeds the size limit: every replica skips it");
                     Decided::TooLarge
                 }
                 Read::Unreadable(error) => {
@@ -189,7 +189,7 @@ impl Store {
             match own {
                 Ok(own) if own.digest() == facts.checkpoint => {}
                 Ok(own) => self.fence.raise(&format!(
-                    "a quorum co-signed another checkpoint of size {} than this node's, whose root is {}",
+                    "a quorum cosigned a checkpoint of size {} that differs from this node's, whose root is {}",
                     facts.size, own.root
                 )),
                 Err(error) => {
@@ -216,7 +216,7 @@ fn when_there_is_room(write: impl Fn() -> Result<(), CommitError>) -> io::Result
         match write() {
             Err(CommitError::Db(error)) if error.is_out_of_room() => {
                 if !told {
-                    tracing::error!(%error, "the database has no room: applying waits until there is some");
+                    tracing::error!(%error, "the database is out of disk space: applying is paused until space is freed");
                     told = true;
                 }
                 aside(|| std::thread::sleep(ROOM_PAUSE));

@@ -113,7 +113,7 @@ impl Db {
     fn plain<V: AsRef<[u8]> + From<Vec<u8>>>(&self, column: Column, key: &[u8], value: V) -> Result<V, DbError> {
         let cipher = self.cipher.as_ref().filter(|_| column == Column::State && is_encrypted(value.as_ref()));
         let Some(cipher) = cipher else { return Ok(value) };
-        let failed = "a record does not decrypt: check keys.storage, it must be the same file on every node";
+        let failed = "cannot decrypt a record: check keys.storage, which must be the same file on every node";
         cipher.decrypt(key, value.as_ref()).map(V::from).ok_or_else(|| self.error(failed.to_owned()))
     }
 
@@ -267,7 +267,10 @@ impl Db {
         // RocksDB's C API drops the status of a manual compaction. The next write returns it, if it was fatal.
         self.batch().write()?;
         match self.tables(column)?.intersection(&old).next() {
-            Some(table) => Err(self.error(format!("{} was not compacted; see LOG beside it", table.display()))),
+            Some(table) => {
+                Err(self
+                    .error(format!("{} was not compacted; see the LOG file in the same directory", table.display())))
+            }
             None => Ok(old.into_iter().collect()),
         }
     }

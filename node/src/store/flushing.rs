@@ -23,7 +23,7 @@ impl Store {
             *flushed_at = now;
             // The next write meets whatever is wrong with the database, and knows what to do about it.
             if let Err(error) = aside(|| self.view().db.begin_flush()) {
-                tracing::warn!(%error, "the database is flushed later");
+                tracing::warn!(%error, "the database flush is postponed");
             }
         }
     }

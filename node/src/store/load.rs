@@ -43,13 +43,13 @@ pub enum LoadError {
         source: CodecError,
     },
     /// The parts do not fit together.
-    #[error("the stored parts do not fit together: {0}; restore this node from its peers under a new id")]
+    #[error("the stored data is inconsistent: {0}; restore this node from its peers under a new id")]
     Machine(#[from] RestoreError),
     /// A newer program has written it.
-    #[error("the ledger is under kernel version {0}, which this program does not know; start the newer program again")]
+    #[error("the ledger uses kernel version {0}, which this release does not support; start the newer release again")]
     NewerKernel(u32),
     /// It belongs to another ledger.
-    #[error("the database belongs to ledger {found}, this node is configured for {expected}")]
+    #[error("the database belongs to ledger {found}, but this node is configured for {expected}")]
     OtherLedger {
         /// The database's.
         found: String,

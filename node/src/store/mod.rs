@@ -275,7 +275,7 @@ impl Store {
         })?;
         let (size, files) = (built.header.size, built.header.files.len());
         let [took_ms, held_ms] = [begun.elapsed(), held].map(|time| time.as_millis() as u64);
-        tracing::info!(size, files, took_ms, held_ms, "snapshot made");
+        tracing::info!(size, files, took_ms, held_ms, "snapshot created");
         Ok(built)
     }
 

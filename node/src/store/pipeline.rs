@@ -58,7 +58,7 @@ impl Pipeline {
             Some(running) => running,
             none => none.insert(start(store)?),
         };
-        let room = jobs.reserve().await.map_err(|_| io::Error::other("the threads that apply have ended"))?;
+        let room = jobs.reserve().await.map_err(|_| io::Error::other("the apply threads have exited"))?;
         room.send(Job { at: entry.log_id, work: entry, answer, unwritten: store.backlog.enter() });
         Ok(())
     }

@@ -14,7 +14,7 @@ pub struct StorageKey(Arc<Zeroizing<[u8; 32]>>);
 
 /// A wrapped key does not open: the storage key is another, or the database is damaged.
 #[derive(Debug, thiserror::Error)]
-#[error("the key of tenant {0} does not open: check keys.storage, it must be the same file on every node")]
+#[error("cannot decrypt the key of tenant {0}: check keys.storage, which must be the same file on every node")]
 pub struct UnwrapError(pub TenantId);
 
 impl StorageKey {

@@ -55,7 +55,9 @@ pub enum SnapshotError {
     #[error("malformed snapshot: {0}")]
     Malformed(String),
     /// The disk is too small for what is offered.
-    #[error("no room for a snapshot: {missing} bytes are to come and {free} are free; make room on {path}")]
+    #[error(
+        "not enough disk space for a snapshot: {missing} bytes are needed and {free} are free; free up space on {path}"
+    )]
     NoRoom {
         /// Where it would be received.
         path: PathBuf,
@@ -65,7 +67,7 @@ pub enum SnapshotError {
         free: u64,
     },
     /// The sender ended the transfer before a file was complete.
-    #[error("snapshot file {name} is not complete; the transfer goes on from where it stands")]
+    #[error("snapshot file {name} is incomplete; the transfer will resume where it stopped")]
     Incomplete {
         /// The file.
         name: String,
@@ -77,7 +79,7 @@ pub enum SnapshotError {
         name: String,
     },
     /// The content does not come to what the header says.
-    #[error("snapshot holds {what} {got}, its header says {expected}; it was not installed")]
+    #[error("snapshot has {what} {got}, but its header states {expected}; it was not installed")]
     Contradiction {
         /// Which figure.
         what: &'static str,

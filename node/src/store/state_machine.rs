@@ -103,7 +103,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, folder: SnapshotFolder) -> Result<(), io::Error> {
         if *meta != folder.header.meta {
-            return Err(io::Error::other("the snapshot's header is about another position than Raft's"));
+            return Err(io::Error::other("the position in the snapshot's header differs from Raft's"));
         }
         let store = self.store.clone();
         tokio::task::spawn_blocking(move || store.install_snapshot(&folder))

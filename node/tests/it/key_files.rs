@@ -50,7 +50,7 @@ fn init_overwrites_neither_a_key_named_as_its_output_nor_the_keys_of_a_node() {
     let read = |name: &str| fs::read(folder.join(name)).unwrap();
     for key in ["storage.key", "n.key"] {
         let before = read(key);
-        assert_fails(&init(key), "is not overwritten");
+        assert_fails(&init(key), "will not be overwritten");
         assert_eq!(read(key), before);
     }
     assert!(init("identity.json").status.success());

@@ -65,8 +65,8 @@ fn a_check_looks_at_everything_that_the_configuration_names() {
     for (wrong, right, words) in [
         ("127.0.0.1:3", "127.0.0.1:2", "listen.http: port 2 is listen.peer's already"),
         ("127.0.0.1:1", "0.0.0.0:1", "advertise.client is missing"),
-        ("127.0.0.1:1", "n1.example:1", "not valid for n1.example, where clients look for this node"),
-        ("storage.key", "log.key", "keys.storage: it is the log key"),
+        ("127.0.0.1:1", "n1.example:1", "not valid for n1.example, which clients use to reach this node"),
+        ("storage.key", "log.key", "keys.storage: this is the log key"),
         ("n.key", "log.key", "tls.key"),
         ("\"worm\"", "\"ca.pem\"", "anchor.directory: ./ca.pem is no folder"),
     ] {
@@ -111,6 +111,6 @@ fn a_wrong_number_of_threads_is_named() {
         let output = node.output().unwrap();
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         let said = text(&output.stderr);
-        assert!(said.contains(&format!("TOKIO_WORKER_THREADS is \"{wrong}\"; set it to a whole number")), "{said}");
+        assert!(said.contains(&format!("TOKIO_WORKER_THREADS is \"{wrong}\"; set it to an integer")), "{said}");
     }
 }

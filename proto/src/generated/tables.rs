@@ -1,6 +1,6 @@
 /// `CommandResponse`.
 pub static COMMAND_RESPONSE: Message = Message {
-name: "CommandResponse", doc: "Answer to a command that is not an evaluation.", fields: &[
+name: "CommandResponse", doc: "The response to a command other than an evaluation.", fields: &[
 Field { name: "first_seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
 Field { name: "entries", number: 2, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
 Field { name: "replayed", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
@@ -19,16 +19,16 @@ Field { name: "value", number: 2, kind: Kind::String, label: Label::Single, choi
 ] };
 /// `RulingResponse`.
 pub static RULING_RESPONSE: Message = Message {
-name: "RulingResponse", doc: "What something else than an evaluation came to: a redemption, a capability, an approval, a message, an access to memory.", fields: &[
+name: "RulingResponse", doc: "The result of a request other than an evaluation: a redemption, a capability request, an approval, a message or a memory access.", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "event_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Event id of the ruling's entry; empty for what is only recorded." },
-Field { name: "verdict", number: 3, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "Unspecified for what is only recorded." },
+Field { name: "event_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Event id of the ruling's entry; empty if the request is recorded without a verdict." },
+Field { name: "verdict", number: 3, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "Unspecified if the request is recorded without a verdict." },
 Field { name: "codes", number: 4, kind: Kind::Message(&REASON_CODE), label: Label::Repeated, choice: None, doc: "" },
 Field { name: "seq", number: 5, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "details", number: 6, kind: Kind::Message(&DETAIL), label: Label::Repeated, choice: None, doc: "What else the caller needs to know, such as the id of a lease." },
-Field { name: "replayed", number: 7, kind: Kind::Bool, label: Label::Single, choice: None, doc: "True when the request id was known and this repeats the first answer." },
-Field { name: "receipt", number: 8, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Canonical JSON (docs/formats/receipts.md); empty for what is only recorded." },
-Field { name: "value", number: 9, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "What a read of memory gives out." },
+Field { name: "details", number: 6, kind: Kind::Message(&DETAIL), label: Label::Repeated, choice: None, doc: "Additional results, such as the id of a lease." },
+Field { name: "replayed", number: 7, kind: Kind::Bool, label: Label::Single, choice: None, doc: "True if the request id was already known and this repeats the first response." },
+Field { name: "receipt", number: 8, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Canonical JSON (docs/formats/receipts.md); empty if the request is recorded without a verdict." },
+Field { name: "value", number: 9, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The value that a memory read returns." },
 ] };
 /// `Verdict`.
 pub static VERDICT: Enumeration = Enumeration {
@@ -66,9 +66,9 @@ name: "RegisterCredentialRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "name", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "token_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "SHA-256 of the token: the node never sees the token itself here." },
+Field { name: "token_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "SHA-256 of the token. The token itself is not sent." },
 Field { name: "role", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "agent, tenant-admin, approver, auditor, reporter, operator" },
-Field { name: "subject", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty: tenant-wide." },
+Field { name: "subject", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty for a tenant-wide credential." },
 ] };
 /// `RevokeCredentialRequest`.
 pub static REVOKE_CREDENTIAL_REQUEST: Message = Message {
@@ -132,64 +132,64 @@ Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single,
 ] };
 /// `Admin.CreateTenant`.
 pub static ADMIN_CREATE_TENANT: Method = Method {
-service: "Admin", name: "CreateTenant", path: "/assent.v1.Admin/CreateTenant", doc: "Creates a tenant. Operator.",
+service: "Admin", name: "CreateTenant", path: "/assent.v1.Admin/CreateTenant", doc: "Creates a tenant. Role: operator.",
 input: &CREATE_TENANT_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin.RegisterPrincipal`.
 pub static ADMIN_REGISTER_PRINCIPAL: Method = Method {
-service: "Admin", name: "RegisterPrincipal", path: "/assent.v1.Admin/RegisterPrincipal", doc: "Makes an agent or a person known to its tenant. Operator or the tenant's admin, as for everything below that names a tenant.",
+service: "Admin", name: "RegisterPrincipal", path: "/assent.v1.Admin/RegisterPrincipal", doc: "Registers an agent or a person with a tenant. Role: operator or the tenant's admin, as for every method below that names a tenant.",
 input: &REGISTER_PRINCIPAL_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin.DisablePrincipal`.
 pub static ADMIN_DISABLE_PRINCIPAL: Method = Method {
-service: "Admin", name: "DisablePrincipal", path: "/assent.v1.Admin/DisablePrincipal", doc: "Denies everything that a principal asks for from now on; `Control.EnablePrincipal` undoes it.",
+service: "Admin", name: "DisablePrincipal", path: "/assent.v1.Admin/DisablePrincipal", doc: "Denies all further requests of a principal; `Control.EnablePrincipal` reverses it.",
 input: &DISABLE_PRINCIPAL_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin.RegisterCredential`.
 pub static ADMIN_REGISTER_CREDENTIAL: Method = Method {
-service: "Admin", name: "RegisterCredential", path: "/assent.v1.Admin/RegisterCredential", doc: "Makes a credential known by the hash of its token.",
+service: "Admin", name: "RegisterCredential", path: "/assent.v1.Admin/RegisterCredential", doc: "Registers a credential by the hash of its token.",
 input: &REGISTER_CREDENTIAL_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin.RevokeCredential`.
 pub static ADMIN_REVOKE_CREDENTIAL: Method = Method {
-service: "Admin", name: "RevokeCredential", path: "/assent.v1.Admin/RevokeCredential", doc: "Ends a credential for good.",
+service: "Admin", name: "RevokeCredential", path: "/assent.v1.Admin/RevokeCredential", doc: "Revokes a credential permanently.",
 input: &REVOKE_CREDENTIAL_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin.OfferBundle`.
 pub static ADMIN_OFFER_BUNDLE: Method = Method {
-service: "Admin", name: "OfferBundle", path: "/assent.v1.Admin/OfferBundle", doc: "Compiles a policy bundle and keeps it; it decides nothing yet. One with errors is refused, and the message names them.",
+service: "Admin", name: "OfferBundle", path: "/assent.v1.Admin/OfferBundle", doc: "Compiles and stores a policy bundle without activating it. An invalid bundle is refused with a message that lists its errors.",
 input: &OFFER_BUNDLE_REQUEST, output: &OFFER_BUNDLE_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin.ActivateBundle`.
 pub static ADMIN_ACTIVATE_BUNDLE: Method = Method {
-service: "Admin", name: "ActivateBundle", path: "/assent.v1.Admin/ActivateBundle", doc: "Makes an offered bundle decide in an environment.",
+service: "Admin", name: "ActivateBundle", path: "/assent.v1.Admin/ActivateBundle", doc: "Activates an offered bundle in an environment.",
 input: &ACTIVATE_BUNDLE_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin.OpenRun`.
 pub static ADMIN_OPEN_RUN: Method = Method {
-service: "Admin", name: "OpenRun", path: "/assent.v1.Admin/OpenRun", doc: "Opens a run. Its agent.",
+service: "Admin", name: "OpenRun", path: "/assent.v1.Admin/OpenRun", doc: "Opens a run. Role: the run's agent.",
 input: &OPEN_RUN_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin.CloseRun`.
 pub static ADMIN_CLOSE_RUN: Method = Method {
-service: "Admin", name: "CloseRun", path: "/assent.v1.Admin/CloseRun", doc: "Closes a run: no call is decided in it any more. Its agent.",
+service: "Admin", name: "CloseRun", path: "/assent.v1.Admin/CloseRun", doc: "Closes a run, so that it accepts no further calls. Role: the run's agent.",
 input: &CLOSE_RUN_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin.EndorseKey`.
 pub static ADMIN_ENDORSE_KEY: Method = Method {
-service: "Admin", name: "EndorseKey", path: "/assent.v1.Admin/EndorseKey", doc: "Records that the root key has endorsed a key. Operator.",
+service: "Admin", name: "EndorseKey", path: "/assent.v1.Admin/EndorseKey", doc: "Records the root key's endorsement of a key. Role: operator.",
 input: &ENDORSE_KEY_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin.RetireKey`.
 pub static ADMIN_RETIRE_KEY: Method = Method {
-service: "Admin", name: "RetireKey", path: "/assent.v1.Admin/RetireKey", doc: "Records that the root key has retired a key. Operator.",
+service: "Admin", name: "RetireKey", path: "/assent.v1.Admin/RetireKey", doc: "Records the root key's retirement of a key. Role: operator.",
 input: &RETIRE_KEY_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin.SealNow`.
 pub static ADMIN_SEAL_NOW: Method = Method {
-service: "Admin", name: "SealNow", path: "/assent.v1.Admin/SealNow", doc: "Seals what is there now, without waiting for count or time.",
+service: "Admin", name: "SealNow", path: "/assent.v1.Admin/SealNow", doc: "Seals the open span immediately, without waiting for the count or time threshold.",
 input: &SEAL_NOW_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Admin`.
 pub static ADMIN: Service = Service {
-name: "Admin", doc: "Administrative commands; each is an entry on the ledger.", methods: &[&ADMIN_CREATE_TENANT, &ADMIN_REGISTER_PRINCIPAL, &ADMIN_DISABLE_PRINCIPAL, &ADMIN_REGISTER_CREDENTIAL, &ADMIN_REVOKE_CREDENTIAL, &ADMIN_OFFER_BUNDLE, &ADMIN_ACTIVATE_BUNDLE, &ADMIN_OPEN_RUN, &ADMIN_CLOSE_RUN, &ADMIN_ENDORSE_KEY, &ADMIN_RETIRE_KEY, &ADMIN_SEAL_NOW] };
+name: "Admin", doc: "Administrative commands. Each is recorded as a ledger entry.", methods: &[&ADMIN_CREATE_TENANT, &ADMIN_REGISTER_PRINCIPAL, &ADMIN_DISABLE_PRINCIPAL, &ADMIN_REGISTER_CREDENTIAL, &ADMIN_REVOKE_CREDENTIAL, &ADMIN_OFFER_BUNDLE, &ADMIN_ACTIVATE_BUNDLE, &ADMIN_OPEN_RUN, &ADMIN_CLOSE_RUN, &ADMIN_ENDORSE_KEY, &ADMIN_RETIRE_KEY, &ADMIN_SEAL_NOW] };
 /// `ResolveApprovalRequest`.
 pub static RESOLVE_APPROVAL_REQUEST: Message = Message {
 name: "ResolveApprovalRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "approval_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "action", number: 3, kind: Kind::Enumeration(&APPROVAL_ACTION), label: Label::Single, choice: None, doc: "" },
-Field { name: "inputs", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "With `modify`: the arguments that are to run instead, all of them." },
-Field { name: "conditions", number: 5, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Under which conditions, each `name:value`." },
-Field { name: "justification", number: 6, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Why, in words; becomes a payload of the entry." },
+Field { name: "inputs", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "With `modify`: the complete replacement arguments." },
+Field { name: "conditions", number: 5, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Conditions of the approval, each as `name:value`." },
+Field { name: "justification", number: 6, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text reason, stored as a payload of the entry." },
 Field { name: "tell_agent", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "With `deny`: a message that the agent reads in the `detail` of its denial, at most 1,000 bytes. It becomes a payload of the entry. The agent never reads the justification. Needs kernel version 12." },
 ] };
 /// `ApprovalAction`.
@@ -203,11 +203,11 @@ Value { name: "request-more-info", number: 4 },
 ] };
 /// `Approvals.Resolve`.
 pub static APPROVALS_RESOLVE: Method = Method {
-service: "Approvals", name: "Resolve", path: "/assent.v1.Approvals/Resolve", doc: "A person's answer. What was approved is decided anew; the agent that retries under the same request id hears of it.",
+service: "Approvals", name: "Resolve", path: "/assent.v1.Approvals/Resolve", doc: "Records an approver's vote. An approved call is re-evaluated; the agent gets the result by retrying with the same request id.",
 input: &RESOLVE_APPROVAL_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Approvals`.
 pub static APPROVALS: Service = Service {
-name: "Approvals", doc: "Approvals; what waits is listed by `State.Approvals`.", methods: &[&APPROVALS_RESOLVE] };
+name: "Approvals", doc: "Approvals. `State.Approvals` lists the pending ones.", methods: &[&APPROVALS_RESOLVE] };
 /// `ArchiveStatusRequest`.
 pub static ARCHIVE_STATUS_REQUEST: Message = Message {
 name: "ArchiveStatusRequest", doc: "", fields: &[
@@ -215,38 +215,38 @@ name: "ArchiveStatusRequest", doc: "", fields: &[
 /// `ArchiveStatusResponse`.
 pub static ARCHIVE_STATUS_RESPONSE: Message = Message {
 name: "ArchiveStatusResponse", doc: "", fields: &[
-Field { name: "storage", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The storage, as entries name it." },
-Field { name: "url", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "How the node reaches a bucket, without credentials. For the ledger's operators and auditors." },
-Field { name: "lock_mode", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "compliance or governance: the strictest that the node asks S3 for. Empty where it asks for no lock." },
+Field { name: "storage", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The storage's name as it appears in entries." },
+Field { name: "url", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The bucket's URL, without credentials. Only for the ledger's operators and auditors." },
+Field { name: "lock_mode", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The strictest lock mode that the node requests from S3: compliance or governance. Empty if it requests no lock." },
 Field { name: "cosigned_size", number: 4, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
 Field { name: "anchored_size", number: 5, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "backlog_since", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "When the oldest span was sealed that waits for its anchor." },
-Field { name: "retain_until", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "Until when every object of the newest anchored span is locked." },
-Field { name: "write_once", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "The last trial of this storage: proven, configured or failed. Empty when there was none." },
+Field { name: "backlog_since", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "When the oldest span that is not anchored yet was sealed." },
+Field { name: "retain_until", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "The time until which every object of the newest anchored span is locked." },
+Field { name: "write_once", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Result of the last storage check: proven, configured or failed. Empty if there was none." },
 Field { name: "reason", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "checked", number: 10, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "troubles", number: 11, kind: Kind::String, label: Label::Repeated, choice: None, doc: "What keeps this node from the storage, or from witnesses. For the ledger's operators and auditors." },
+Field { name: "troubles", number: 11, kind: Kind::String, label: Label::Repeated, choice: None, doc: "This node's problems with the storage or with witnesses. Only for the ledger's operators and auditors." },
 ] };
 /// `LinksRequest`.
 pub static LINKS_REQUEST: Message = Message {
 name: "LinksRequest", doc: "", fields: &[
-Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty: the caller's own." },
-Field { name: "after_size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Spans that end behind this size." },
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the caller's tenant." },
+Field { name: "after_size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Selects spans that end after this size." },
 ] };
 /// `Link`.
 pub static LINK: Message = Message {
 name: "Link", doc: "", fields: &[
-Field { name: "object", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Of the object, below the archive's root." },
-Field { name: "url", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "For GET, within 15 minutes." },
+Field { name: "object", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The object's path, relative to the archive's root." },
+Field { name: "url", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "URL for a GET request, valid for 15 minutes." },
 Field { name: "offset", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
 Field { name: "length", number: 4, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "range", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "The header `Range` that is signed with the URL; empty for a whole object." },
+Field { name: "range", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "The `Range` header that is signed with the URL; empty for a whole object." },
 ] };
 /// `LinksResponse`.
 pub static LINKS_RESPONSE: Message = Message {
 name: "LinksResponse", doc: "", fields: &[
 Field { name: "links", number: 1, kind: Kind::Message(&LINK), label: Label::Repeated, choice: None, doc: "Empty when no more spans are anchored." },
-Field { name: "size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Where the last of the spans ends." },
+Field { name: "size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The size at which the last returned span ends." },
 Field { name: "tenant_id", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The tenant's opaque id, in hexadecimal." },
 ] };
 /// `AttestationsRequest`.
@@ -257,57 +257,57 @@ Field { name: "from_size", number: 1, kind: Kind::Uint64, label: Label::Single, 
 /// `Attestation`.
 pub static ATTESTATION: Message = Message {
 name: "Attestation", doc: "", fields: &[
-Field { name: "name", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Of the object in the archive's folder `witness`." },
+Field { name: "name", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The object's name in the archive's `witness` directory." },
 Field { name: "content", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
 ] };
 /// `AttestationsResponse`.
 pub static ATTESTATIONS_RESPONSE: Message = Message {
 name: "AttestationsResponse", doc: "", fields: &[
-Field { name: "size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Of the checkpoint; 0 when there is none." },
+Field { name: "size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The checkpoint's size; 0 if there is none." },
 Field { name: "attestations", number: 2, kind: Kind::Message(&ATTESTATION), label: Label::Repeated, choice: None, doc: "" },
-Field { name: "configured", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether the node asks anybody to attest." },
+Field { name: "configured", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether the node has any witness or timestamp authority configured." },
 ] };
 /// `Archive.Status`.
 pub static ARCHIVE_STATUS: Method = Method {
-service: "Archive", name: "Status", path: "/assent.v1.Archive/Status", doc: "How far the archive has come, and what is known of its storage.",
+service: "Archive", name: "Status", path: "/assent.v1.Archive/Status", doc: "Returns the anchoring progress and the status of the storage.",
 input: &ARCHIVE_STATUS_REQUEST, output: &ARCHIVE_STATUS_RESPONSE, streams_in: false, streams_out: false };
 /// `Archive.Links`.
 pub static ARCHIVE_LINKS: Method = Method {
-service: "Archive", name: "Links", path: "/assent.v1.Archive/Links", doc: "Signed URLs for what a tenant's auditor may read of some anchored spans. The tenant's admins and auditors, and the ledger's; S3 only.",
+service: "Archive", name: "Links", path: "/assent.v1.Archive/Links", doc: "Returns signed URLs for a tenant's part of some anchored spans. Role: the tenant's admin or auditor, or the ledger's. S3 only.",
 input: &LINKS_REQUEST, output: &LINKS_RESPONSE, streams_in: false, streams_out: false };
 /// `Archive.Attestations`.
 pub static ARCHIVE_ATTESTATIONS: Method = Method {
-service: "Archive", name: "Attestations", path: "/assent.v1.Archive/Attestations", doc: "Timestamps and witnesses' cosignatures of the first checkpoint from a size on that has any.",
+service: "Archive", name: "Attestations", path: "/assent.v1.Archive/Attestations", doc: "Returns the timestamps and witness cosignatures of the first attested checkpoint at or after a size.",
 input: &ATTESTATIONS_REQUEST, output: &ATTESTATIONS_RESPONSE, streams_in: false, streams_out: false };
 /// `Archive`.
 pub static ARCHIVE: Service = Service {
-name: "Archive", doc: "What is anchored where, and how auditors get at it. Any node answers.", methods: &[&ARCHIVE_STATUS, &ARCHIVE_LINKS, &ARCHIVE_ATTESTATIONS] };
+name: "Archive", doc: "Archive status and access for auditors. Served by any node.", methods: &[&ARCHIVE_STATUS, &ARCHIVE_LINKS, &ARCHIVE_ATTESTATIONS] };
 /// `GrantTerms`.
 pub static GRANT_TERMS: Message = Message {
-name: "GrantTerms", doc: "What a lease is to allow.", fields: &[
-Field { name: "environment", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The environment in whose bundle the capability lies." },
-Field { name: "run_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The run to which the lease is bound; empty: every run of its holder." },
-Field { name: "class", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The class of tools." },
-Field { name: "actions", number: 4, kind: Kind::String, label: Label::Repeated, choice: None, doc: "`*` alone is every action that the bundle's capability covers." },
-Field { name: "constraints", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "What arguments must satisfy besides: a JSON object as the bundle's `constraints`." },
-Field { name: "calls", number: 6, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "For how many calls." },
-Field { name: "seconds", number: 7, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "For how long, in seconds." },
-Field { name: "justification", number: 8, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Why, in words; becomes a payload of the entry." },
+name: "GrantTerms", doc: "The permissions of a lease.", fields: &[
+Field { name: "environment", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The environment whose bundle defines the capability." },
+Field { name: "run_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The run to which the lease is bound; empty for every run of its holder." },
+Field { name: "class", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The tool class." },
+Field { name: "actions", number: 4, kind: Kind::String, label: Label::Repeated, choice: None, doc: "`*` alone means every action that the bundle's capability covers." },
+Field { name: "constraints", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Additional constraints on arguments: a JSON object in the format of the bundle's `constraints`." },
+Field { name: "calls", number: 6, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "Maximum number of calls." },
+Field { name: "seconds", number: 7, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "Lifetime in seconds." },
+Field { name: "justification", number: 8, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text reason, stored as a payload of the entry." },
 ] };
 /// `RequestCapabilityRequest`.
 pub static REQUEST_CAPABILITY_REQUEST: Message = Message {
 name: "RequestCapabilityRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "subject", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted; only with tenant-wide credentials." },
+Field { name: "subject", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted subject; only with tenant-wide credentials." },
 Field { name: "terms", number: 3, kind: Kind::Message(&GRANT_TERMS), label: Label::Single, choice: None, doc: "" },
 ] };
 /// `DelegateRequest`.
 pub static DELEGATE_REQUEST: Message = Message {
 name: "DelegateRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "subject", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted; only with tenant-wide credentials." },
-Field { name: "lease_id", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The lease that is passed on; empty: a standing capability of the bundle." },
-Field { name: "to", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Who gets it." },
+Field { name: "subject", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted subject; only with tenant-wide credentials." },
+Field { name: "lease_id", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The lease to delegate; empty to delegate a standing capability of the bundle." },
+Field { name: "to", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The receiving subject." },
 Field { name: "terms", number: 5, kind: Kind::Message(&GRANT_TERMS), label: Label::Single, choice: None, doc: "" },
 ] };
 /// `RevokeCapabilityRequest`.
@@ -315,25 +315,25 @@ pub static REVOKE_CAPABILITY_REQUEST: Message = Message {
 name: "RevokeCapabilityRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted; only with tenant-wide credentials of agents." },
+Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted subject; only with tenant-wide agent credentials." },
 Field { name: "lease_id", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "justification", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
 ] };
 /// `Capabilities.Request`.
 pub static CAPABILITIES_REQUEST: Method = Method {
-service: "Capabilities", name: "Request", path: "/assent.v1.Capabilities/Request", doc: "Asks for a lease within a capability of the bundle that needs one.",
+service: "Capabilities", name: "Request", path: "/assent.v1.Capabilities/Request", doc: "Requests a lease for a capability of the bundle that requires one.",
 input: &REQUEST_CAPABILITY_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Capabilities.Delegate`.
 pub static CAPABILITIES_DELEGATE: Method = Method {
-service: "Capabilities", name: "Delegate", path: "/assent.v1.Capabilities/Delegate", doc: "Passes a lease, or a standing capability, on to another subject, narrowed.",
+service: "Capabilities", name: "Delegate", path: "/assent.v1.Capabilities/Delegate", doc: "Delegates a lease or a standing capability to another subject, with narrower terms.",
 input: &DELEGATE_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Capabilities.Revoke`.
 pub static CAPABILITIES_REVOKE: Method = Method {
-service: "Capabilities", name: "Revoke", path: "/assent.v1.Capabilities/Revoke", doc: "Takes a lease back, and with it everything that was passed on from it.",
+service: "Capabilities", name: "Revoke", path: "/assent.v1.Capabilities/Revoke", doc: "Revokes a lease and every lease that was delegated from it.",
 input: &REVOKE_CAPABILITY_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Capabilities`.
 pub static CAPABILITIES: Service = Service {
-name: "Capabilities", doc: "Leases: asking for one, passing one on, taking one back.", methods: &[&CAPABILITIES_REQUEST, &CAPABILITIES_DELEGATE, &CAPABILITIES_REVOKE] };
+name: "Capabilities", doc: "Requesting, delegating and revoking leases.", methods: &[&CAPABILITIES_REQUEST, &CAPABILITIES_DELEGATE, &CAPABILITIES_REVOKE] };
 /// `ClusterInfoRequest`.
 pub static CLUSTER_INFO_REQUEST: Message = Message {
 name: "ClusterInfoRequest", doc: "", fields: &[
@@ -346,7 +346,7 @@ Field { name: "name", number: 2, kind: Kind::String, label: Label::Single, choic
 Field { name: "client_address", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "peer_address", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "voter", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
-Field { name: "matched_index", number: 6, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Leader's view; 0 on followers." },
+Field { name: "matched_index", number: 6, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Last replicated Raft index as seen by the leader; 0 on followers." },
 ] };
 /// `ClusterInfoResponse`.
 pub static CLUSTER_INFO_RESPONSE: Message = Message {
@@ -369,10 +369,10 @@ Field { name: "fence_reason", number: 15, kind: Kind::String, label: Label::Sing
 Field { name: "kernel_version", number: 16, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
 Field { name: "server_state", number: 17, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "last_log_index", number: 18, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "kernel_versions", number: 19, kind: Kind::Uint32, label: Label::Repeated, choice: None, doc: "Versions of the kernel that this node can decide with." },
+Field { name: "kernel_versions", number: 19, kind: Kind::Uint32, label: Label::Repeated, choice: None, doc: "Kernel versions that this node supports." },
 Field { name: "unendorsed_voters", number: 20, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Voters whose keys the root key has not endorsed, by node id." },
-Field { name: "held_reason", number: 30, kind: Kind::String, label: Label::Single, choice: None, doc: "Why the ledger takes no new entries: it was not compared with its anchors, or they know more. Empty when it does." },
-Field { name: "archive_trouble", number: 31, kind: Kind::String, label: Label::Single, choice: None, doc: "What keeps this node from the archive. Empty when nothing does." },
+Field { name: "held_reason", number: 30, kind: Kind::String, label: Label::Single, choice: None, doc: "Why the ledger rejects new entries: it has not been compared with its archive, or the archive is ahead. Empty if it accepts them." },
+Field { name: "archive_trouble", number: 31, kind: Kind::String, label: Label::Single, choice: None, doc: "Why this node cannot use the archive. Empty if it can." },
 ] };
 /// `IdentitiesRequest`.
 pub static IDENTITIES_REQUEST: Message = Message {
@@ -385,10 +385,10 @@ Field { name: "node_id", number: 1, kind: Kind::String, label: Label::Single, ch
 Field { name: "name", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "client_address", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "peer_address", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "cosigner_key", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Verifies its cosignatures; empty when the member did not answer." },
-Field { name: "receipt_key", number: 6, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Verifies its receipts; empty when the member did not answer." },
+Field { name: "cosigner_key", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Public key for its cosignatures; empty if the member did not respond." },
+Field { name: "receipt_key", number: 6, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Public key for its receipts; empty if the member did not respond." },
 Field { name: "endorsed", number: 7, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether the root key has endorsed the member's keys." },
-Field { name: "trouble", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Why the member did not answer." },
+Field { name: "trouble", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Why the member did not respond." },
 ] };
 /// `IdentitiesResponse`.
 pub static IDENTITIES_RESPONSE: Message = Message {
@@ -402,8 +402,8 @@ name: "ExamineRequest", doc: "", fields: &[
 /// `Finding`.
 pub static FINDING: Message = Message {
 name: "Finding", doc: "", fields: &[
-Field { name: "subject", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "What was looked at, such as disk speed." },
-Field { name: "found", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "What was found and, where it is not good, what to do." },
+Field { name: "subject", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The check's name, such as disk speed." },
+Field { name: "found", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The result, with advice if the check failed." },
 Field { name: "good", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
 ] };
 /// `ExamineResponse`.
@@ -435,7 +435,7 @@ Field { name: "voters", number: 1, kind: Kind::String, label: Label::Repeated, c
 /// `TransferLeaderRequest`.
 pub static TRANSFER_LEADER_REQUEST: Message = Message {
 name: "TransferLeaderRequest", doc: "", fields: &[
-Field { name: "node_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty: the follower that is furthest." },
+Field { name: "node_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the most up-to-date follower." },
 ] };
 /// `RemoveLearnerRequest`.
 pub static REMOVE_LEARNER_REQUEST: Message = Message {
@@ -451,47 +451,47 @@ Field { name: "log_index", number: 1, kind: Kind::Uint64, label: Label::Single, 
 pub static RESUME_REQUEST: Message = Message {
 name: "ResumeRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "justification", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Why, in words; a payload of the entry." },
+Field { name: "justification", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text reason, stored as a payload of the entry." },
 ] };
 /// `Cluster.Info`.
 pub static CLUSTER_INFO: Method = Method {
-service: "Cluster", name: "Info", path: "/assent.v1.Cluster/Info", doc: "What the node that answers knows of itself and of the cluster.",
+service: "Cluster", name: "Info", path: "/assent.v1.Cluster/Info", doc: "Returns the responding node's view of itself and the cluster.",
 input: &CLUSTER_INFO_REQUEST, output: &CLUSTER_INFO_RESPONSE, streams_in: false, streams_out: false };
 /// `Cluster.Identities`.
 pub static CLUSTER_IDENTITIES: Method = Method {
-service: "Cluster", name: "Identities", path: "/assent.v1.Cluster/Identities", doc: "The members' public keys, as each member says them itself: for the root key to endorse.",
+service: "Cluster", name: "Identities", path: "/assent.v1.Cluster/Identities", doc: "Returns the public keys that each member reports, for the root key to endorse.",
 input: &IDENTITIES_REQUEST, output: &IDENTITIES_RESPONSE, streams_in: false, streams_out: false };
 /// `Cluster.Examine`.
 pub static CLUSTER_EXAMINE: Method = Method {
-service: "Cluster", name: "Examine", path: "/assent.v1.Cluster/Examine", doc: "What the node that answers finds out about its machine and its surroundings, and what to do about it.",
+service: "Cluster", name: "Examine", path: "/assent.v1.Cluster/Examine", doc: "Runs diagnostics on the responding node's machine and network, and returns findings with advice.",
 input: &EXAMINE_REQUEST, output: &EXAMINE_RESPONSE, streams_in: false, streams_out: false };
 /// `Cluster.Bootstrap`.
 pub static CLUSTER_BOOTSTRAP: Method = Method {
-service: "Cluster", name: "Bootstrap", path: "/assent.v1.Cluster/Bootstrap", doc: "Creates the ledger: initialises Raft with the given members and commits the genesis. Once, on one node, before anything else.",
+service: "Cluster", name: "Bootstrap", path: "/assent.v1.Cluster/Bootstrap", doc: "Creates the ledger: initialises Raft with the given members and commits the genesis. Call it once, on one node, before anything else.",
 input: &BOOTSTRAP_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Cluster.AddLearner`.
 pub static CLUSTER_ADD_LEARNER: Method = Method {
-service: "Cluster", name: "AddLearner", path: "/assent.v1.Cluster/AddLearner", doc: "Adds a node that follows without a vote. For a member, voter or not, it corrects the addresses; its name must be the same.",
+service: "Cluster", name: "AddLearner", path: "/assent.v1.Cluster/AddLearner", doc: "Adds a non-voting node. For an existing member, voter or not, it updates the addresses; the name must be the same.",
 input: &ADD_LEARNER_REQUEST, output: &MEMBERSHIP_RESPONSE, streams_in: false, streams_out: false };
 /// `Cluster.ChangeMembers`.
 pub static CLUSTER_CHANGE_MEMBERS: Method = Method {
-service: "Cluster", name: "ChangeMembers", path: "/assent.v1.Cluster/ChangeMembers", doc: "Sets the voters, all of them.",
+service: "Cluster", name: "ChangeMembers", path: "/assent.v1.Cluster/ChangeMembers", doc: "Replaces the set of voters.",
 input: &CHANGE_MEMBERS_REQUEST, output: &MEMBERSHIP_RESPONSE, streams_in: false, streams_out: false };
 /// `Cluster.TransferLeader`.
 pub static CLUSTER_TRANSFER_LEADER: Method = Method {
-service: "Cluster", name: "TransferLeader", path: "/assent.v1.Cluster/TransferLeader", doc: "Hands leadership to a node.",
+service: "Cluster", name: "TransferLeader", path: "/assent.v1.Cluster/TransferLeader", doc: "Transfers leadership to a node.",
 input: &TRANSFER_LEADER_REQUEST, output: &MEMBERSHIP_RESPONSE, streams_in: false, streams_out: false };
 /// `Cluster.Resume`.
 pub static CLUSTER_RESUME: Method = Method {
-service: "Cluster", name: "Resume", path: "/assent.v1.Cluster/Resume", doc: "Lets a ledger that waits for its anchors go on without them. Recorded with the reason.",
+service: "Cluster", name: "Resume", path: "/assent.v1.Cluster/Resume", doc: "Resumes writes on a ledger that is waiting for its archive. The override is recorded with its reason.",
 input: &RESUME_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Cluster.RemoveLearner`.
 pub static CLUSTER_REMOVE_LEARNER: Method = Method {
-service: "Cluster", name: "RemoveLearner", path: "/assent.v1.Cluster/RemoveLearner", doc: "Removes a node that has no vote.",
+service: "Cluster", name: "RemoveLearner", path: "/assent.v1.Cluster/RemoveLearner", doc: "Removes a non-voting node.",
 input: &REMOVE_LEARNER_REQUEST, output: &MEMBERSHIP_RESPONSE, streams_in: false, streams_out: false };
 /// `Cluster`.
 pub static CLUSTER: Service = Service {
-name: "Cluster", doc: "Membership and health of the cluster; operators only, but for Info.", methods: &[&CLUSTER_INFO, &CLUSTER_IDENTITIES, &CLUSTER_EXAMINE, &CLUSTER_BOOTSTRAP, &CLUSTER_ADD_LEARNER, &CLUSTER_CHANGE_MEMBERS, &CLUSTER_TRANSFER_LEADER, &CLUSTER_RESUME, &CLUSTER_REMOVE_LEARNER] };
+name: "Cluster", doc: "Cluster membership and health. Every method except Info requires the operator role.", methods: &[&CLUSTER_INFO, &CLUSTER_IDENTITIES, &CLUSTER_EXAMINE, &CLUSTER_BOOTSTRAP, &CLUSTER_ADD_LEARNER, &CLUSTER_CHANGE_MEMBERS, &CLUSTER_TRANSFER_LEADER, &CLUSTER_RESUME, &CLUSTER_REMOVE_LEARNER] };
 /// `ErasePayloadRequest`.
 pub static ERASE_PAYLOAD_REQUEST: Message = Message {
 name: "ErasePayloadRequest", doc: "", fields: &[
@@ -499,16 +499,16 @@ Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single,
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The entry that commits to the payload." },
 Field { name: "commitment", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The commitment in that entry." },
-Field { name: "justification", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Why, in words; becomes a payload itself." },
+Field { name: "justification", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text reason, stored as a new payload." },
 ] };
 /// `ConfigureTenantRequest`.
 pub static CONFIGURE_TENANT_REQUEST: Message = Message {
 name: "ConfigureTenantRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "observe", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Policy is recorded and not enforced." },
-Field { name: "require_attested", number: 4, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Only proven subjects may act, not those that a tenant-wide credential states." },
-Field { name: "opened_runs", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Agents act in opened runs only: a mistyped run id does not open another one. Kernel version 4." },
+Field { name: "observe", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Verdicts are recorded but not enforced." },
+Field { name: "require_attested", number: 4, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Only attested subjects may act, not subjects that a tenant-wide credential asserts." },
+Field { name: "opened_runs", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Agents may act only in explicitly opened runs, so a mistyped run id does not open a new one. Needs kernel version 4." },
 ] };
 /// `SetTenantDisabledRequest`.
 pub static SET_TENANT_DISABLED_REQUEST: Message = Message {
@@ -522,10 +522,10 @@ pub static SET_KILL_SWITCH_REQUEST: Message = Message {
 name: "SetKillSwitchRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "target", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "What is stopped: tenant, agent or tool." },
+Field { name: "target", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The kill switch's scope: tenant, agent or tool." },
 Field { name: "name", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The agent's subject or the tool's name; empty for the tenant." },
 Field { name: "engaged", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
-Field { name: "justification", number: 6, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Why, in words; becomes a payload of the entry." },
+Field { name: "justification", number: 6, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text reason, stored as a payload of the entry." },
 ] };
 /// `ActivateKernelVersionRequest`.
 pub static ACTIVATE_KERNEL_VERSION_REQUEST: Message = Message {
@@ -539,7 +539,7 @@ name: "SetRuntimeRulesRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "environment", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "source", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "YAML with `rules`; one without rules takes the layer away." },
+Field { name: "source", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "YAML with `rules`; a document without rules removes the runtime layer." },
 ] };
 /// `EnablePrincipalRequest`.
 pub static ENABLE_PRINCIPAL_REQUEST: Message = Message {
@@ -553,15 +553,15 @@ pub static SET_RETENTION_REQUEST: Message = Message {
 name: "SetRetentionRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "days", number: 3, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "At most 36500; 0 is the nodes' default." },
+Field { name: "days", number: 3, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "At most 36500; 0 selects the nodes' default." },
 ] };
 /// `RecordStorageCheckRequest`.
 pub static RECORD_STORAGE_CHECK_REQUEST: Message = Message {
 name: "RecordStorageCheckRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "storage", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "As `Archive.Status` names it." },
+Field { name: "storage", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The name that `Archive.Status` returns." },
 Field { name: "write_once", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "proven, configured or failed" },
-Field { name: "reason", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Why, in a word." },
+Field { name: "reason", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "A short name for the reason." },
 ] };
 /// `RecoverOperatorRequest`.
 pub static RECOVER_OPERATOR_REQUEST: Message = Message {
@@ -571,47 +571,47 @@ Field { name: "statement", number: 2, kind: Kind::Bytes, label: Label::Single, c
 ] };
 /// `Control.ErasePayload`.
 pub static CONTROL_ERASE_PAYLOAD: Method = Method {
-service: "Control", name: "ErasePayload", path: "/assent.v1.Control/ErasePayload", doc: "Makes a payload unreadable for good; every proof stays valid.",
+service: "Control", name: "ErasePayload", path: "/assent.v1.Control/ErasePayload", doc: "Erases a payload permanently; every proof stays valid.",
 input: &ERASE_PAYLOAD_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control.ConfigureTenant`.
 pub static CONTROL_CONFIGURE_TENANT: Method = Method {
-service: "Control", name: "ConfigureTenant", path: "/assent.v1.Control/ConfigureTenant", doc: "Sets how a tenant is decided for; what was set before is gone.",
+service: "Control", name: "ConfigureTenant", path: "/assent.v1.Control/ConfigureTenant", doc: "Replaces all of a tenant's settings.",
 input: &CONFIGURE_TENANT_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control.SetTenantDisabled`.
 pub static CONTROL_SET_TENANT_DISABLED: Method = Method {
-service: "Control", name: "SetTenantDisabled", path: "/assent.v1.Control/SetTenantDisabled", doc: "Switches a tenant off or on.",
+service: "Control", name: "SetTenantDisabled", path: "/assent.v1.Control/SetTenantDisabled", doc: "Disables or enables a tenant.",
 input: &SET_TENANT_DISABLED_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control.SetKillSwitch`.
 pub static CONTROL_SET_KILL_SWITCH: Method = Method {
-service: "Control", name: "SetKillSwitch", path: "/assent.v1.Control/SetKillSwitch", doc: "Stops an agent, a tool or the whole tenant at once, or lets it go on.",
+service: "Control", name: "SetKillSwitch", path: "/assent.v1.Control/SetKillSwitch", doc: "Engages or releases the kill switch of an agent, a tool or the whole tenant, with immediate effect.",
 input: &SET_KILL_SWITCH_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control.ActivateKernelVersion`.
 pub static CONTROL_ACTIVATE_KERNEL_VERSION: Method = Method {
-service: "Control", name: "ActivateKernelVersion", path: "/assent.v1.Control/ActivateKernelVersion", doc: "Makes another version of the kernel decide; every member of the cluster must know it.",
+service: "Control", name: "ActivateKernelVersion", path: "/assent.v1.Control/ActivateKernelVersion", doc: "Activates a kernel version; every member of the cluster must support it.",
 input: &ACTIVATE_KERNEL_VERSION_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control.SetRuntimeRules`.
 pub static CONTROL_SET_RUNTIME_RULES: Method = Method {
-service: "Control", name: "SetRuntimeRules", path: "/assent.v1.Control/SetRuntimeRules", doc: "Sets the rules that are asked before those of the active bundle.",
+service: "Control", name: "SetRuntimeRules", path: "/assent.v1.Control/SetRuntimeRules", doc: "Sets the rules that are evaluated before those of the active bundle.",
 input: &SET_RUNTIME_RULES_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control.EnablePrincipal`.
 pub static CONTROL_ENABLE_PRINCIPAL: Method = Method {
-service: "Control", name: "EnablePrincipal", path: "/assent.v1.Control/EnablePrincipal", doc: "Lets a disabled principal act again.",
+service: "Control", name: "EnablePrincipal", path: "/assent.v1.Control/EnablePrincipal", doc: "Re-enables a disabled principal.",
 input: &ENABLE_PRINCIPAL_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control.SetRetention`.
 pub static CONTROL_SET_RETENTION: Method = Method {
-service: "Control", name: "SetRetention", path: "/assent.v1.Control/SetRetention", doc: "Sets how long storage locks a tenant's part of the open span and of later ones. Operator; kernel version 8.",
+service: "Control", name: "SetRetention", path: "/assent.v1.Control/SetRetention", doc: "Sets how long the storage locks a tenant's part of the open span and of later spans. Role: operator. Needs kernel version 8.",
 input: &SET_RETENTION_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control.RecordStorageCheck`.
 pub static CONTROL_RECORD_STORAGE_CHECK: Method = Method {
-service: "Control", name: "RecordStorageCheck", path: "/assent.v1.Control/RecordStorageCheck", doc: "Records what a trial of the archive's storage came to. Operator; kernel version 8.",
+service: "Control", name: "RecordStorageCheck", path: "/assent.v1.Control/RecordStorageCheck", doc: "Records the result of a check of the archive's storage. Role: operator. Needs kernel version 8.",
 input: &RECORD_STORAGE_CHECK_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control.RecoverOperator`.
 pub static CONTROL_RECOVER_OPERATOR: Method = Method {
-service: "Control", name: "RecoverOperator", path: "/assent.v1.Control/RecoverOperator", doc: "Registers an operator by a statement that the root key has signed. Needs no token; kernel version 12.",
+service: "Control", name: "RecoverOperator", path: "/assent.v1.Control/RecoverOperator", doc: "Registers an operator with a statement signed by the root key. Needs kernel version 12, but no token.",
 input: &RECOVER_OPERATOR_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control`.
 pub static CONTROL: Service = Service {
-name: "Control", doc: "What operators and tenants' administrators do besides registering; each is an entry on the ledger.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK, &CONTROL_RECOVER_OPERATOR] };
+name: "Control", doc: "Operational commands for operators and tenant admins. Each is recorded as a ledger entry.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK, &CONTROL_RECOVER_OPERATOR] };
 /// `Agent`.
 pub static AGENT: Message = Message {
 name: "Agent", doc: "", fields: &[
@@ -622,68 +622,68 @@ Field { name: "version", number: 3, kind: Kind::String, label: Label::Single, ch
 /// `EvaluateRequest`.
 pub static EVALUATE_REQUEST: Message = Message {
 name: "EvaluateRequest", doc: "", fields: &[
-Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "UUIDv7, lower case; the same id with the same content is answered with the first decision." },
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Lower-case UUIDv7 that makes the request idempotent: a retry with the same id and content returns the first decision." },
 Field { name: "environment", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "run_id", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty: the principal's implicit run." },
+Field { name: "run_id", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the principal's implicit run." },
 Field { name: "trace_id", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "agent", number: 5, kind: Kind::Message(&AGENT), label: Label::Single, choice: None, doc: "" },
-Field { name: "subject", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted subject; only for tenant-wide credentials, recorded as not attested." },
+Field { name: "subject", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted subject; only with tenant-wide credentials, and recorded as not attested." },
 Field { name: "tool", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "content_type", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty: application/json." },
+Field { name: "content_type", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to application/json." },
 Field { name: "inputs", number: 9, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The tool's arguments: the caller's exact bytes." },
-Field { name: "context", number: 10, kind: Kind::Message(&CALL_CONTEXT), label: Label::Single, choice: None, doc: "What else the caller says. None of it is trusted: it may only tighten." },
-Field { name: "redeem", number: 11, kind: Kind::Message(&REDEMPTION), label: Label::Single, choice: None, doc: "Also redeems what is allowed, in the same step. Kernel version 6." },
-Field { name: "token_audience", number: 12, kind: Kind::String, label: Label::Single, choice: None, doc: "Asks for a signed token for this executor, such as a gateway's name." },
+Field { name: "context", number: 10, kind: Kind::Message(&CALL_CONTEXT), label: Label::Single, choice: None, doc: "Additional context from the caller. It is not trusted, so it can only make the decision stricter." },
+Field { name: "redeem", number: 11, kind: Kind::Message(&REDEMPTION), label: Label::Single, choice: None, doc: "Also redeems an allowed decision in the same step. Needs kernel version 6." },
+Field { name: "token_audience", number: 12, kind: Kind::String, label: Label::Single, choice: None, doc: "Requests a signed token for this executor, such as a gateway's name." },
 ] };
 /// `Redemption`.
 pub static REDEMPTION: Message = Message {
-name: "Redemption", doc: "A redemption that comes with its evaluation.", fields: &[
-Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "A UUIDv7 of its own, which only the executing process knows: whoever repeats it is told again that it may run." },
-Field { name: "audience", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Which executor it is; needed when the decision names one." },
+name: "Redemption", doc: "A redemption that is submitted with its evaluation.", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "A separate UUIDv7 that only the executing process may know: any caller that repeats it is also told to run the call." },
+Field { name: "audience", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The executor's name; required if the decision names an audience." },
 ] };
 /// `CallContext`.
 pub static CALL_CONTEXT: Message = Message {
-name: "CallContext", doc: "The envelope around a call; everything is optional.", fields: &[
+name: "CallContext", doc: "The context of a call. All fields are optional.", fields: &[
 Field { name: "span_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "parent_decision", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The decision in whose execution this call is made." },
-Field { name: "on_behalf_of", number: 3, kind: Kind::String, label: Label::Repeated, choice: None, doc: "On whose behalf, from the nearest to the origin; each step must be a recorded delegation." },
-Field { name: "taint", number: 4, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Labels of the data in the arguments." },
+Field { name: "parent_decision", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The decision whose execution makes this call." },
+Field { name: "on_behalf_of", number: 3, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The delegation chain, from the nearest subject to the original one; each step must be a recorded delegation." },
+Field { name: "taint", number: 4, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Taint labels of the data in the arguments." },
 Field { name: "source_labels", number: 5, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Labels of the sources, such as user_input." },
-Field { name: "orm_risk_score_milli", number: 6, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "What the caller believes its risk to be, in thousandths; counts only when it is higher than what is known." },
-Field { name: "budgets", number: 7, kind: Kind::Message(&CALLER_BUDGETS), label: Label::Single, choice: None, doc: "What the caller may still spend." },
-Field { name: "usage", number: 8, kind: Kind::Message(&USAGE), label: Label::Single, choice: None, doc: "What the call will use; a tool's declared cost is the least." },
-Field { name: "approval_id", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "An approval that the caller holds for this very call." },
-Field { name: "claimed", number: 10, kind: Kind::Message(&CLAIMED_TOOL), label: Label::Single, choice: None, doc: "What the caller believes the tool and its policy to be; a mismatch denies." },
-Field { name: "tool_idempotency_key", number: 11, kind: Kind::String, label: Label::Single, choice: None, doc: "The same effect twice is denied." },
-Field { name: "claims", number: 12, kind: Kind::Message(&CLAIM), label: Label::Repeated, choice: None, doc: "Digests of what the agent consists of." },
-Field { name: "fulfils", number: 13, kind: Kind::Message(&OBLIGATIONS), label: Label::Single, choice: None, doc: "Obligations that the enforcement point can fulfil; absent when it does not say." },
-Field { name: "cooperative", number: 14, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The agent enforces in its own process." },
+Field { name: "orm_risk_score_milli", number: 6, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "The caller's own risk score, in thousandths; used only if it is higher than the known risk." },
+Field { name: "budgets", number: 7, kind: Kind::Message(&CALLER_BUDGETS), label: Label::Single, choice: None, doc: "The caller's remaining budgets." },
+Field { name: "usage", number: 8, kind: Kind::Message(&USAGE), label: Label::Single, choice: None, doc: "The call's expected usage; the tool's declared cost is the minimum." },
+Field { name: "approval_id", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "An approval that the caller has for this exact call." },
+Field { name: "claimed", number: 10, kind: Kind::Message(&CLAIMED_TOOL), label: Label::Single, choice: None, doc: "The caller's claims about the tool and its policy; a mismatch denies the call." },
+Field { name: "tool_idempotency_key", number: 11, kind: Kind::String, label: Label::Single, choice: None, doc: "Idempotency key of the effect; a second call with the same effect is denied." },
+Field { name: "claims", number: 12, kind: Kind::Message(&CLAIM), label: Label::Repeated, choice: None, doc: "Digests of the agent's components." },
+Field { name: "fulfils", number: 13, kind: Kind::Message(&OBLIGATIONS), label: Label::Single, choice: None, doc: "Obligations that the enforcement point can fulfil; absent if unspecified." },
+Field { name: "cooperative", number: 14, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The agent enforces the decision in its own process." },
 Field { name: "path_roots", number: 15, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Absolute directories that all name the directory against which the enforcement point resolves relative paths: at most 4, of at most 1,024 bytes each. Cannot be combined with token_audience. Kernel version 12." },
 ] };
 /// `TaintLabel`.
 pub static TAINT_LABEL: Message = Message {
-name: "TaintLabel", doc: "Where data came from.", fields: &[
+name: "TaintLabel", doc: "The provenance of data.", fields: &[
 Field { name: "source", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "web, rag, email, retrieved-doc, model-generated, user-provided, tool-output" },
-Field { name: "origin", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Which one, such as a host or a collection; never text of the data itself." },
-Field { name: "confidence_milli", number: 3, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "How sure the labeller is, 0 to 1000 thousandths; absent: 1000." },
-Field { name: "propagated_from", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The decision, message or memory entry that it came with." },
+Field { name: "origin", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The specific source, such as a host or a collection; never the data itself." },
+Field { name: "confidence_milli", number: 3, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "The labeller's confidence in thousandths, 0 to 1000; defaults to 1000." },
+Field { name: "propagated_from", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The decision, message or memory entry that the label came from." },
 ] };
 /// `CallerBudgets`.
 pub static CALLER_BUDGETS: Message = Message {
-name: "CallerBudgets", doc: "What remains of a caller's own budgets; what is absent is not limited.", fields: &[
+name: "CallerBudgets", doc: "The remainder of a caller's own budgets; an absent budget is unlimited.", fields: &[
 Field { name: "tokens_remaining", number: 1, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "" },
 Field { name: "tool_calls_remaining", number: 2, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "" },
 Field { name: "cost_micro_usd_remaining", number: 3, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "Millionths of a US dollar." },
 ] };
 /// `Usage`.
 pub static USAGE: Message = Message {
-name: "Usage", doc: "What something uses.", fields: &[
+name: "Usage", doc: "Resource usage.", fields: &[
 Field { name: "tokens", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
 Field { name: "cost_micro_usd", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Millionths of a US dollar." },
 ] };
 /// `ClaimedTool`.
 pub static CLAIMED_TOOL: Message = Message {
-name: "ClaimedTool", doc: "What the caller believes; what is empty is not claimed.", fields: &[
+name: "ClaimedTool", doc: "The caller's claims about a tool; empty fields claim nothing.", fields: &[
 Field { name: "category", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "risk_tier", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "policy_bundle_hash", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Hash of the active bundle." },
@@ -692,13 +692,13 @@ Field { name: "tool_schema_hash", number: 5, kind: Kind::Bytes, label: Label::Si
 ] };
 /// `Claim`.
 pub static CLAIM: Message = Message {
-name: "Claim", doc: "A digest of something that the agent consists of.", fields: &[
+name: "Claim", doc: "The digest of one of the agent's components.", fields: &[
 Field { name: "name", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Such as image_digest or config_hash." },
 Field { name: "digest", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
 ] };
 /// `Obligations`.
 pub static OBLIGATIONS: Message = Message {
-name: "Obligations", doc: "Types of obligations.", fields: &[
+name: "Obligations", doc: "Obligation types.", fields: &[
 Field { name: "types", number: 1, kind: Kind::String, label: Label::Repeated, choice: None, doc: "" },
 ] };
 /// `EvaluateResponse`.
@@ -711,50 +711,50 @@ Field { name: "codes", number: 4, kind: Kind::Message(&REASON_CODE), label: Labe
 Field { name: "seq", number: 5, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
 Field { name: "run_id", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "request_salt", number: 7, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The salt under which the request's hash is committed in the leaf; 32 bytes." },
-Field { name: "replayed", number: 8, kind: Kind::Bool, label: Label::Single, choice: None, doc: "True when the id was known and this repeats the first decision." },
+Field { name: "replayed", number: 8, kind: Kind::Bool, label: Label::Single, choice: None, doc: "True if the request id was already known and this repeats the first decision." },
 Field { name: "receipt", number: 9, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Canonical JSON (docs/formats/receipts.md)." },
-Field { name: "terms", number: 10, kind: Kind::Message(&DECISION_TERMS), label: Label::Single, choice: None, doc: "Under which terms the call may run." },
-Field { name: "detail", number: 11, kind: Kind::String, label: Label::Single, choice: None, doc: "Of a denied call, in few words what to change: which argument, which rule. For the model; it is nowhere on the record." },
-Field { name: "redemption", number: 12, kind: Kind::Message(&RULING_RESPONSE), label: Label::Single, choice: None, doc: "What came of the redemption that was asked for; absent when nothing may run." },
-Field { name: "token", number: 13, kind: Kind::String, label: Label::Single, choice: None, doc: "The token that was asked for (docs/formats/tokens.md); empty when nothing may run, or when it runs already." },
+Field { name: "terms", number: 10, kind: Kind::Message(&DECISION_TERMS), label: Label::Single, choice: None, doc: "The terms under which the call may run." },
+Field { name: "detail", number: 11, kind: Kind::String, label: Label::Single, choice: None, doc: "For a denied call, a short explanation for the model that names the argument or rule. It is not recorded." },
+Field { name: "redemption", number: 12, kind: Kind::Message(&RULING_RESPONSE), label: Label::Single, choice: None, doc: "The result of the requested redemption; absent if no call may run." },
+Field { name: "token", number: 13, kind: Kind::String, label: Label::Single, choice: None, doc: "The requested token (docs/formats/tokens.md); empty if no call may run or the decision is already redeemed." },
 ] };
 /// `DecisionTerms`.
 pub static DECISION_TERMS: Message = Message {
-name: "DecisionTerms", doc: "Under which terms a decided call may run.", fields: &[
-Field { name: "effective", number: 1, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "What is enforced; differs from the verdict in observe mode only." },
+name: "DecisionTerms", doc: "The terms under which a decided call may run.", fields: &[
+Field { name: "effective", number: 1, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "The enforced verdict; differs from the policy's verdict only in observe mode." },
 Field { name: "observe", number: 2, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The decision is recorded without being enforced." },
-Field { name: "token_expires", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Until when the decision can be redeemed; empty when it cannot." },
-Field { name: "audience", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The only executor that can redeem it." },
-Field { name: "constraints", number: 5, kind: Kind::Message(&DETAIL), label: Label::Repeated, choice: None, doc: "What an approver tied it to." },
-Field { name: "obligations", number: 6, kind: Kind::Message(&OBLIGATION), label: Label::Repeated, choice: None, doc: "What the enforcement point has to do besides." },
-Field { name: "approval_id", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "The approval that it waits for." },
-Field { name: "replacement_tool", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "The tool that is to run in the call's place, when it is another one." },
-Field { name: "replacement_inputs", number: 9, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The arguments that are to run in the call's place." },
-Field { name: "tool_schema_hash", number: 10, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Hash of the declaration of the tool that may run, as request hashes need it; empty when the tool is not known." },
+Field { name: "token_expires", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The deadline for redeeming the decision; empty if it cannot be redeemed." },
+Field { name: "audience", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The only executor that can redeem the decision." },
+Field { name: "constraints", number: 5, kind: Kind::Message(&DETAIL), label: Label::Repeated, choice: None, doc: "Conditions that an approver attached." },
+Field { name: "obligations", number: 6, kind: Kind::Message(&OBLIGATION), label: Label::Repeated, choice: None, doc: "Additional actions that the enforcement point must perform." },
+Field { name: "approval_id", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "The approval that the call is waiting for." },
+Field { name: "replacement_tool", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "The tool to run instead, if the policy replaced it." },
+Field { name: "replacement_inputs", number: 9, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The arguments to use instead, if the policy replaced the call." },
+Field { name: "tool_schema_hash", number: 10, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Hash of the declaration of the tool that may run, needed for request hashes; empty if the tool is unknown." },
 ] };
 /// `Obligation`.
 pub static OBLIGATION: Message = Message {
-name: "Obligation", doc: "Something that an enforcement point has to do besides.", fields: &[
+name: "Obligation", doc: "An additional action that an enforcement point must perform.", fields: &[
 Field { name: "kind", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "required", number: 2, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The call must not run without it." },
+Field { name: "required", number: 2, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The call must not run unless the obligation is fulfilled." },
 Field { name: "params", number: 3, kind: Kind::Message(&DETAIL), label: Label::Repeated, choice: None, doc: "" },
 ] };
 /// `CheckResponse`.
 pub static CHECK_RESPONSE: Message = Message {
-name: "CheckResponse", doc: "What a call would come to.", fields: &[
+name: "CheckResponse", doc: "The result of a dry run.", fields: &[
 Field { name: "verdict", number: 1, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "" },
-Field { name: "effective", number: 2, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "What would be enforced; differs from the verdict in observe mode only." },
+Field { name: "effective", number: 2, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "The verdict that would be enforced; differs from the policy's verdict only in observe mode." },
 Field { name: "codes", number: 3, kind: Kind::Message(&REASON_CODE), label: Label::Repeated, choice: None, doc: "" },
-Field { name: "bundle_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The bundle that decided; empty when it did not come to that." },
-Field { name: "rules", number: 5, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The first rules that mattered, and how many there are." },
+Field { name: "bundle_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The deciding bundle; empty if evaluation stopped before a bundle was selected." },
+Field { name: "rules", number: 5, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The first rules that determined the verdict, and their total number." },
 Field { name: "rules_total", number: 6, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
-Field { name: "size", number: 7, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The size of the ledger that this is an answer of." },
-Field { name: "detail", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Of a denied call, in few words what to change: which argument, which rule." },
-Field { name: "closed", number: 9, kind: Kind::Bool, label: Label::Single, choice: None, doc: "No call of this tool by this subject would be allowed now, whatever its arguments are." },
+Field { name: "size", number: 7, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The ledger size at which the call was evaluated." },
+Field { name: "detail", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "For a denied call, a short explanation that names the argument or rule." },
+Field { name: "closed", number: 9, kind: Kind::Bool, label: Label::Single, choice: None, doc: "True if this subject would currently be denied every call of this tool, regardless of the arguments." },
 ] };
 /// `Failure`.
 pub static FAILURE: Message = Message {
-name: "Failure", doc: "Why something was not decided, and whether anything was recorded.", fields: &[
+name: "Failure", doc: "The reason why a request was not decided, and whether anything was recorded.", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "code", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "message", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
@@ -781,7 +781,7 @@ Field { name: "results", number: 1, kind: Kind::Message(&EVALUATE_RESULT), label
 pub static STATUS_REQUEST: Message = Message {
 name: "StatusRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "subject", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The subject that the request asserted, if it did." },
+Field { name: "subject", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The subject that the request asserted, if any." },
 ] };
 /// `StatusResponseState`.
 pub static STATUS_RESPONSE_STATE: Enumeration = Enumeration {
@@ -803,21 +803,21 @@ Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice
 pub static ENTRIES_REQUEST: Message = Message {
 name: "EntriesRequest", doc: "", fields: &[
 Field { name: "from_seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "limit", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "0: as many as there are now." },
-Field { name: "tenant", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Only this tenant's entries; empty: every entry that the caller may see." },
+Field { name: "limit", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Maximum number of entries; 0 for all current entries." },
+Field { name: "tenant", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Only this tenant's entries; empty for every entry that the caller may see." },
 Field { name: "run_id", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "type", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "follow", number: 6, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Go on with new entries as they are committed." },
+Field { name: "follow", number: 6, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Keeps streaming new entries as they are committed." },
 Field { name: "verdict", number: 7, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "Only decisions with this verdict." },
 Field { name: "tool", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Only decisions about this tool." },
-Field { name: "from_time", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "Only entries from this time on, RFC 3339 in UTC as entries state it." },
+Field { name: "from_time", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "Only entries at or after this time, in RFC 3339 and UTC, as in entries." },
 Field { name: "until_time", number: 10, kind: Kind::String, label: Label::Single, choice: None, doc: "Only entries before this time." },
 ] };
 /// `EntryRecord`.
 pub static ENTRY_RECORD: Message = Message {
 name: "EntryRecord", doc: "", fields: &[
 Field { name: "seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "leaf", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The leaf's bytes, verbatim; empty where the caller may only see the hash." },
+Field { name: "leaf", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The leaf's bytes, verbatim; empty if the caller may see only the hash." },
 Field { name: "leaf_hash", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
 ] };
 /// `PayloadRequest`.
@@ -825,16 +825,16 @@ pub static PAYLOAD_REQUEST: Message = Message {
 name: "PayloadRequest", doc: "", fields: &[
 Field { name: "commitment", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The entry that commits to it. Whoever wrote it finds the newest ones without." },
-Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The subject that it was written under; only with tenant-wide credentials." },
-Field { name: "with_key", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Asks for the data key, too." },
+Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The entry that commits to the payload. The payload's author may omit it for recent payloads." },
+Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The subject that the payload was written under; only with tenant-wide credentials." },
+Field { name: "with_key", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Also requests the data key." },
 ] };
 /// `PayloadResponse`.
 pub static PAYLOAD_RESPONSE: Message = Message {
 name: "PayloadResponse", doc: "", fields: &[
 Field { name: "salt", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
 Field { name: "content", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-Field { name: "data_key", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "What opens the payload in the archive, if it was asked for: as confidential as the content, and useful for as long." },
+Field { name: "data_key", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The key that decrypts the payload in the archive, if requested. It is as confidential as the content, for as long as the content." },
 ] };
 /// `CheckpointRequest`.
 pub static CHECKPOINT_REQUEST: Message = Message {
@@ -850,7 +850,7 @@ Field { name: "size", number: 2, kind: Kind::Uint64, label: Label::Single, choic
 pub static INCLUSION_PROOF_REQUEST: Message = Message {
 name: "InclusionProofRequest", doc: "", fields: &[
 Field { name: "seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "0: the newest co-signed size." },
+Field { name: "size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Defaults to the newest cosigned size." },
 ] };
 /// `ConsistencyProofRequest`.
 pub static CONSISTENCY_PROOF_REQUEST: Message = Message {
@@ -894,7 +894,7 @@ Field { name: "min_size", number: 1, kind: Kind::Uint64, label: Label::Single, c
 pub static KEYRING_RESPONSE: Message = Message {
 name: "KeyringResponse", doc: "", fields: &[
 Field { name: "genesis", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The body of the ledger's first entry, as canonical JSON." },
-Field { name: "changes", number: 2, kind: Kind::Message(&KEY_CHANGE), label: Label::Repeated, choice: None, doc: "In the order of the ledger." },
+Field { name: "changes", number: 2, kind: Kind::Message(&KEY_CHANGE), label: Label::Repeated, choice: None, doc: "In ledger order." },
 Field { name: "size", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The response includes every change among this many entries." },
 ] };
 /// `KeyChange`.
@@ -937,69 +937,69 @@ Value { name: "outcome-unknown", number: 3 },
 ] };
 /// `Ledger.Evaluate`.
 pub static LEDGER_EVALUATE: Method = Method {
-service: "Ledger", name: "Evaluate", path: "/assent.v1.Ledger/Evaluate", doc: "Decides one action; answers after the decision is durable on a quorum.",
+service: "Ledger", name: "Evaluate", path: "/assent.v1.Ledger/Evaluate", doc: "Evaluates one call and responds after the decision is durable on a quorum.",
 input: &EVALUATE_REQUEST, output: &EVALUATE_RESPONSE, streams_in: false, streams_out: false };
 /// `Ledger.EvaluateMany`.
 pub static LEDGER_EVALUATE_MANY: Method = Method {
-service: "Ledger", name: "EvaluateMany", path: "/assent.v1.Ledger/EvaluateMany", doc: "Decides several actions; answers in the order of the requests, each on its own merits.",
+service: "Ledger", name: "EvaluateMany", path: "/assent.v1.Ledger/EvaluateMany", doc: "Evaluates several calls independently and returns the results in request order.",
 input: &EVALUATE_MANY_REQUEST, output: &EVALUATE_MANY_RESPONSE, streams_in: false, streams_out: false };
 /// `Ledger.EvaluateStream`.
 pub static LEDGER_EVALUATE_STREAM: Method = Method {
-service: "Ledger", name: "EvaluateStream", path: "/assent.v1.Ledger/EvaluateStream", doc: "Decides actions as they come; answers in the order of the requests.",
+service: "Ledger", name: "EvaluateStream", path: "/assent.v1.Ledger/EvaluateStream", doc: "Evaluates a stream of calls and returns the results in request order.",
 input: &EVALUATE_REQUEST, output: &EVALUATE_RESULT, streams_in: true, streams_out: true };
 /// `Ledger.Check`.
 pub static LEDGER_CHECK: Method = Method {
-service: "Ledger", name: "Check", path: "/assent.v1.Ledger/Check", doc: "What a call would come to now: nothing is recorded, and no token comes of it. Any node answers, as of its own size.",
+service: "Ledger", name: "Check", path: "/assent.v1.Ledger/Check", doc: "Evaluates a call as a dry run: nothing is recorded and no token is issued. Any node responds from the state that it has applied.",
 input: &EVALUATE_REQUEST, output: &CHECK_RESPONSE, streams_in: false, streams_out: false };
 /// `Ledger.Status`.
 pub static LEDGER_STATUS: Method = Method {
-service: "Ledger", name: "Status", path: "/assent.v1.Ledger/Status", doc: "What became of a request id.",
+service: "Ledger", name: "Status", path: "/assent.v1.Ledger/Status", doc: "Returns the status of a request id.",
 input: &STATUS_REQUEST, output: &STATUS_RESPONSE, streams_in: false, streams_out: false };
 /// `Ledger.Entries`.
 pub static LEDGER_ENTRIES: Method = Method {
-service: "Ledger", name: "Entries", path: "/assent.v1.Ledger/Entries", doc: "Entries in order; a tenant's callers see their own and the system's, auditors of the ledger all.",
+service: "Ledger", name: "Entries", path: "/assent.v1.Ledger/Entries", doc: "Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors see all.",
 input: &ENTRIES_REQUEST, output: &ENTRY_RECORD, streams_in: false, streams_out: true };
 /// `Ledger.Payload`.
 pub static LEDGER_PAYLOAD: Method = Method {
-service: "Ledger", name: "Payload", path: "/assent.v1.Ledger/Payload", doc: "One payload's bytes, decrypted: for the tenant's admins and auditors, the ledger's auditors, and whoever wrote it.",
+service: "Ledger", name: "Payload", path: "/assent.v1.Ledger/Payload", doc: "Returns one decrypted payload. Role: the tenant's admin or auditor, the ledger's auditor, or the payload's author.",
 input: &PAYLOAD_REQUEST, output: &PAYLOAD_RESPONSE, streams_in: false, streams_out: false };
 /// `Ledger.Checkpoint`.
 pub static LEDGER_CHECKPOINT: Method = Method {
-service: "Ledger", name: "Checkpoint", path: "/assent.v1.Ledger/Checkpoint", doc: "The newest co-signed checkpoint.",
+service: "Ledger", name: "Checkpoint", path: "/assent.v1.Ledger/Checkpoint", doc: "Returns the newest cosigned checkpoint.",
 input: &CHECKPOINT_REQUEST, output: &CHECKPOINT_RESPONSE, streams_in: false, streams_out: false };
 /// `Ledger.InclusionProof`.
 pub static LEDGER_INCLUSION_PROOF: Method = Method {
-service: "Ledger", name: "InclusionProof", path: "/assent.v1.Ledger/InclusionProof", doc: "Proves that an entry is in the tree of a size.",
+service: "Ledger", name: "InclusionProof", path: "/assent.v1.Ledger/InclusionProof", doc: "Proves that an entry is in the tree of a given size.",
 input: &INCLUSION_PROOF_REQUEST, output: &PROOF_RESPONSE, streams_in: false, streams_out: false };
 /// `Ledger.ConsistencyProof`.
 pub static LEDGER_CONSISTENCY_PROOF: Method = Method {
-service: "Ledger", name: "ConsistencyProof", path: "/assent.v1.Ledger/ConsistencyProof", doc: "Proves that the tree of a size begins with the tree of a smaller one.",
+service: "Ledger", name: "ConsistencyProof", path: "/assent.v1.Ledger/ConsistencyProof", doc: "Proves that the tree of a given size extends the tree of a smaller size.",
 input: &CONSISTENCY_PROOF_REQUEST, output: &PROOF_RESPONSE, streams_in: false, streams_out: false };
 /// `Ledger.Seals`.
 pub static LEDGER_SEALS: Method = Method {
-service: "Ledger", name: "Seals", path: "/assent.v1.Ledger/Seals", doc: "Seals, newest last.",
+service: "Ledger", name: "Seals", path: "/assent.v1.Ledger/Seals", doc: "Lists seals, oldest first.",
 input: &SEALS_REQUEST, output: &SEALS_RESPONSE, streams_in: false, streams_out: false };
 /// `Ledger.TokenKeys`.
 pub static LEDGER_TOKEN_KEYS: Method = Method {
-service: "Ledger", name: "TokenKeys", path: "/assent.v1.Ledger/TokenKeys", doc: "The keys that sign tokens now, as a JSON Web Key Set. Anybody may ask, without a credential.",
+service: "Ledger", name: "TokenKeys", path: "/assent.v1.Ledger/TokenKeys", doc: "Returns the current token signing keys as a JSON Web Key Set. Needs no credential.",
 input: &TOKEN_KEYS_REQUEST, output: &TOKEN_KEYS_RESPONSE, streams_in: false, streams_out: false };
 /// `Ledger.Keyring`.
 pub static LEDGER_KEYRING: Method = Method {
-service: "Ledger", name: "Keyring", path: "/assent.v1.Ledger/Keyring", doc: "The genesis and every endorsement and retirement, each signed by the root key. The cost does not depend on the ledger's size.",
+service: "Ledger", name: "Keyring", path: "/assent.v1.Ledger/Keyring", doc: "Returns the genesis and every endorsement and retirement, each signed by the root key. The cost is independent of the ledger's size.",
 input: &KEYRING_REQUEST, output: &KEYRING_RESPONSE, streams_in: false, streams_out: false };
 /// `Ledger`.
 pub static LEDGER: Service = Service {
-name: "Ledger", doc: "Deciding, reading and proving. Authentication: mutual TLS, and `authorization: Bearer <token>` naming tenant and role.\nA failed call carries in its metadata `assent-code` (a name from the table of errors) and `assent-write`: `refused` (nothing was recorded), `not-accepted` (nothing was recorded, try again) or `outcome-unknown` (retry with the same request id only).", methods: &[&LEDGER_EVALUATE, &LEDGER_EVALUATE_MANY, &LEDGER_EVALUATE_STREAM, &LEDGER_CHECK, &LEDGER_STATUS, &LEDGER_ENTRIES, &LEDGER_PAYLOAD, &LEDGER_CHECKPOINT, &LEDGER_INCLUSION_PROOF, &LEDGER_CONSISTENCY_PROOF, &LEDGER_SEALS, &LEDGER_TOKEN_KEYS, &LEDGER_KEYRING] };
+name: "Ledger", doc: "Decisions, entries and proofs. Authentication: mutual TLS, and `authorization: Bearer <token>`, which determines tenant and role.\nThe metadata of a failed call has `assent-code` (an error code) and `assent-write`: `refused` (nothing was recorded), `not-accepted` (nothing was recorded, try again) or `outcome-unknown` (retry with the same request id only).", methods: &[&LEDGER_EVALUATE, &LEDGER_EVALUATE_MANY, &LEDGER_EVALUATE_STREAM, &LEDGER_CHECK, &LEDGER_STATUS, &LEDGER_ENTRIES, &LEDGER_PAYLOAD, &LEDGER_CHECKPOINT, &LEDGER_INCLUSION_PROOF, &LEDGER_CONSISTENCY_PROOF, &LEDGER_SEALS, &LEDGER_TOKEN_KEYS, &LEDGER_KEYRING] };
 /// `RedeemRequest`.
 pub static REDEEM_REQUEST: Message = Message {
 name: "RedeemRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "decision_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Position of the decision." },
-Field { name: "request_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Digest of what is about to run (docs/formats/entry.md); or `call`, from which the node computes it." },
-Field { name: "call", number: 5, kind: Kind::Message(&EVALUATE_REQUEST), label: Label::Single, choice: None, doc: "What is about to run, as it was evaluated: environment, subject, tool, content_type, inputs, context.on_behalf_of." },
+Field { name: "request_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Digest of the call that is about to run (docs/formats/entry.md). Alternatively set `call`, and the node computes it." },
+Field { name: "call", number: 5, kind: Kind::Message(&EVALUATE_REQUEST), label: Label::Single, choice: None, doc: "The call that is about to run, as it was evaluated: environment, subject, tool, content_type, inputs, context.on_behalf_of." },
 Field { name: "request_salt", number: 6, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The salt that came with the decision; 32 bytes." },
-Field { name: "audience", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "Which executor it is; needed when the decision names one." },
+Field { name: "audience", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "The executor's name; required if the decision names an audience." },
 ] };
 /// `CompleteRequest`.
 pub static COMPLETE_REQUEST: Message = Message {
@@ -1009,12 +1009,12 @@ Field { name: "decision_id", number: 2, kind: Kind::String, label: Label::Single
 Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Position of the decision." },
 Field { name: "status", number: 4, kind: Kind::Enumeration(&COMPLETION), label: Label::Single, choice: None, doc: "" },
 Field { name: "duration_ms", number: 5, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "content_type", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty: application/json." },
-Field { name: "output", number: 7, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "What the tool returned, exactly; empty when there is nothing." },
-Field { name: "redacted", number: 8, kind: Kind::Bytes, label: Label::Optional, choice: None, doc: "The same as it may be shown; absent when nothing was redacted." },
-Field { name: "taint", number: 9, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Labels of the output, besides those that the tool always has." },
+Field { name: "content_type", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to application/json." },
+Field { name: "output", number: 7, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The tool's exact output; empty if there is none." },
+Field { name: "redacted", number: 8, kind: Kind::Bytes, label: Label::Optional, choice: None, doc: "The output after redaction; absent if nothing was redacted." },
+Field { name: "taint", number: 9, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Taint labels of the output, in addition to those that the tool declares." },
 Field { name: "fulfilled", number: 10, kind: Kind::Message(&FULFILLED_OBLIGATION), label: Label::Repeated, choice: None, doc: "Obligations that were fulfilled." },
-Field { name: "usage", number: 11, kind: Kind::Message(&USAGE), label: Label::Single, choice: None, doc: "What it used; absent: what was set aside counts as used." },
+Field { name: "usage", number: 11, kind: Kind::Message(&USAGE), label: Label::Single, choice: None, doc: "Actual usage; if absent, the reserved amount is charged." },
 ] };
 /// `SettleRequest`.
 pub static SETTLE_REQUEST: Message = Message {
@@ -1022,8 +1022,8 @@ name: "SettleRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "decision_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Position of the decision." },
-Field { name: "status", number: 4, kind: Kind::Enumeration(&COMPLETION), label: Label::Single, choice: None, doc: "What has been found out: success or failure." },
-Field { name: "justification", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "How, in words." },
+Field { name: "status", number: 4, kind: Kind::Enumeration(&COMPLETION), label: Label::Single, choice: None, doc: "The established outcome: success or failure." },
+Field { name: "justification", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text description of how the outcome was established." },
 ] };
 /// `FulfilledObligation`.
 pub static FULFILLED_OBLIGATION: Message = Message {
@@ -1033,7 +1033,7 @@ Field { name: "proof", number: 2, kind: Kind::Bytes, label: Label::Single, choic
 ] };
 /// `Completion`.
 pub static COMPLETION: Enumeration = Enumeration {
-name: "Completion", doc: "How an execution ended.", values: &[
+name: "Completion", doc: "The outcome of an execution.", values: &[
 Value { name: "unspecified", number: 0 },
 Value { name: "success", number: 1 },
 Value { name: "failure", number: 2 },
@@ -1042,26 +1042,26 @@ Value { name: "not-observed", number: 4 },
 ] };
 /// `Execution.Redeem`.
 pub static EXECUTION_REDEEM: Method = Method {
-service: "Execution", name: "Redeem", path: "/assent.v1.Execution/Redeem", doc: "Asks to run what was allowed; of all that ask, at most one may. Act only when the verdict is allow.",
+service: "Execution", name: "Redeem", path: "/assent.v1.Execution/Redeem", doc: "Claims an allowed decision. If several executors try, at most one succeeds. Run the call only if the verdict is allow.",
 input: &REDEEM_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Execution.Complete`.
 pub static EXECUTION_COMPLETE: Method = Method {
-service: "Execution", name: "Complete", path: "/assent.v1.Execution/Complete", doc: "Reports what came of an execution.",
+service: "Execution", name: "Complete", path: "/assent.v1.Execution/Complete", doc: "Reports the outcome of an execution.",
 input: &COMPLETE_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Execution.Settle`.
 pub static EXECUTION_SETTLE: Method = Method {
-service: "Execution", name: "Settle", path: "/assent.v1.Execution/Settle", doc: "Says what came of an execution whose executor does not know it, or cannot be asked any more. Tenant admins; kernel version 5.",
+service: "Execution", name: "Settle", path: "/assent.v1.Execution/Settle", doc: "Records the outcome of an execution whose executor crashed or reported `unknown`. Role: tenant admin. Needs kernel version 5.",
 input: &SETTLE_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Execution`.
 pub static EXECUTION: Service = Service {
-name: "Execution", doc: "Executors redeem a decision before they act, and say afterwards what came of it.", methods: &[&EXECUTION_REDEEM, &EXECUTION_COMPLETE, &EXECUTION_SETTLE] };
+name: "Execution", doc: "Executors redeem a decision before they run the call, and report its outcome afterwards.", methods: &[&EXECUTION_REDEEM, &EXECUTION_COMPLETE, &EXECUTION_SETTLE] };
 /// `MemoryAct`.
 pub static MEMORY_ACT: Message = Message {
-name: "MemoryAct", doc: "Who acts on which namespace.", fields: &[
-Field { name: "environment", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The environment whose bundle decides; memory of another one is apart." },
+name: "MemoryAct", doc: "The subject and namespace of a memory access.", fields: &[
+Field { name: "environment", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The environment whose bundle decides; each environment has separate memory." },
 Field { name: "namespace", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted; only with tenant-wide credentials." },
-Field { name: "run_id", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty: the subject's implicit run." },
+Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted subject; only with tenant-wide credentials." },
+Field { name: "run_id", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the subject's implicit run." },
 Field { name: "trace_id", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 ] };
 /// `MemoryWriteRequest`.
@@ -1069,23 +1069,23 @@ pub static MEMORY_WRITE_REQUEST: Message = Message {
 name: "MemoryWriteRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "act", number: 2, kind: Kind::Message(&MEMORY_ACT), label: Label::Single, choice: None, doc: "" },
-Field { name: "key", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The entry's name; never text of the value." },
-Field { name: "content_type", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty: application/json." },
+Field { name: "key", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The entry's name; it must not contain any of the value." },
+Field { name: "content_type", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to application/json." },
 Field { name: "value", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The exact bytes of the value, or of a reference to it." },
-Field { name: "external", number: 6, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The value lies elsewhere and the bytes are a reference." },
-Field { name: "ttl_seconds", number: 7, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "Absent: as long as the namespace lets it." },
-Field { name: "labels", number: 8, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Labels of the value, besides those of the run." },
-Field { name: "classification", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "none, internal, confidential, secret; empty: none." },
+Field { name: "external", number: 6, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The value is stored externally and the bytes are a reference to it." },
+Field { name: "ttl_seconds", number: 7, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "Defaults to the longest lifetime that the namespace allows." },
+Field { name: "labels", number: 8, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Taint labels of the value, in addition to those of the run." },
+Field { name: "classification", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "none (the default), internal, confidential or secret" },
 ] };
 /// `MemoryReadRequest`.
 pub static MEMORY_READ_REQUEST: Message = Message {
 name: "MemoryReadRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "act", number: 2, kind: Kind::Message(&MEMORY_ACT), label: Label::Single, choice: None, doc: "" },
-Field { name: "key", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The entry's name; or `query`." },
-Field { name: "query", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "A query to an external store, byte for byte." },
-Field { name: "content_type", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "Of the query; empty: application/json." },
-Field { name: "clearance", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "The highest classification that this use admits; empty: the namespace's." },
+Field { name: "key", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The entry's name. Set either this or `query`." },
+Field { name: "query", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The exact bytes of a query to an external store." },
+Field { name: "content_type", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "The query's media type; defaults to application/json." },
+Field { name: "clearance", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "The highest classification that this use permits; defaults to the namespace's." },
 ] };
 /// `MemoryForgetRequest`.
 pub static MEMORY_FORGET_REQUEST: Message = Message {
@@ -1106,8 +1106,8 @@ Field { name: "items", number: 4, kind: Kind::Message(&RETRIEVED_ITEM), label: L
 pub static RETRIEVED_ITEM: Message = Message {
 name: "RetrievedItem", doc: "One item of an external store.", fields: &[
 Field { name: "id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Its id in that store." },
-Field { name: "labels", number: 2, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Labels of where it came from." },
-Field { name: "classification", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "none, internal, confidential, secret; empty: none." },
+Field { name: "labels", number: 2, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Taint labels of the item." },
+Field { name: "classification", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "none (the default), internal, confidential or secret" },
 ] };
 /// `MemoryQuarantineRequest`.
 pub static MEMORY_QUARANTINE_REQUEST: Message = Message {
@@ -1118,53 +1118,53 @@ Field { name: "environment", number: 3, kind: Kind::String, label: Label::Single
 Field { name: "namespace", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "key", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "The entry's name, or the external item's id." },
 Field { name: "quarantined", number: 6, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
-Field { name: "justification", number: 7, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Why, in words; becomes a payload of the entry." },
+Field { name: "justification", number: 7, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text reason, stored as a payload of the entry." },
 ] };
 /// `Memory.Write`.
 pub static MEMORY_WRITE: Method = Method {
-service: "Memory", name: "Write", path: "/assent.v1.Memory/Write", doc: "Keeps a value, or a reference to one that lies elsewhere.",
+service: "Memory", name: "Write", path: "/assent.v1.Memory/Write", doc: "Stores a value, or a reference to an external value.",
 input: &MEMORY_WRITE_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Memory.Read`.
 pub static MEMORY_READ: Method = Method {
-service: "Memory", name: "Read", path: "/assent.v1.Memory/Read", doc: "Reads a value of the built-in store, or asks to query an external one, whose results need `Release`.",
+service: "Memory", name: "Read", path: "/assent.v1.Memory/Read", doc: "Reads a value from the built-in store, or requests permission to query an external store, whose results then need `Release`.",
 input: &MEMORY_READ_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Memory.Forget`.
 pub static MEMORY_FORGET: Method = Method {
-service: "Memory", name: "Forget", path: "/assent.v1.Memory/Forget", doc: "Drops a value.",
+service: "Memory", name: "Forget", path: "/assent.v1.Memory/Forget", doc: "Deletes a value.",
 input: &MEMORY_FORGET_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Memory.Release`.
 pub static MEMORY_RELEASE: Method = Method {
-service: "Memory", name: "Release", path: "/assent.v1.Memory/Release", doc: "Asks which of the items that an external query has found may be used.",
+service: "Memory", name: "Release", path: "/assent.v1.Memory/Release", doc: "Decides which of the items that an external query returned may be used.",
 input: &MEMORY_RELEASE_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Memory.Quarantine`.
 pub static MEMORY_QUARANTINE: Method = Method {
-service: "Memory", name: "Quarantine", path: "/assent.v1.Memory/Quarantine", doc: "Keeps an entry or an external item from being read, or lets it be read again.",
+service: "Memory", name: "Quarantine", path: "/assent.v1.Memory/Quarantine", doc: "Quarantines an entry or an external item so that it cannot be read, or releases it.",
 input: &MEMORY_QUARANTINE_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Memory`.
 pub static MEMORY: Service = Service {
 name: "Memory", doc: "Each access is decided and recorded; reads taint the run.", methods: &[&MEMORY_WRITE, &MEMORY_READ, &MEMORY_FORGET, &MEMORY_RELEASE, &MEMORY_QUARANTINE] };
 /// `RecordMessageRequest`.
 pub static RECORD_MESSAGE_REQUEST: Message = Message {
-name: "RecordMessageRequest", doc: "A message from one agent to another of its tenant (DARE's AgentMessageEnvelope).", fields: &[
+name: "RecordMessageRequest", doc: "A message from one agent to another in the same tenant (DARE's AgentMessageEnvelope).", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "schema_version", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "time", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "When it was written, as entries state times." },
+Field { name: "time", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "When the message was written, in the time format of entries." },
 Field { name: "run_id", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "trace_id", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "protocol", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "capabilities", number: 7, kind: Kind::String, label: Label::Repeated, choice: None, doc: "What the sender lets the recipient do." },
-Field { name: "nonce", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Never used twice by the sender; at least 16 characters, drawn at random." },
+Field { name: "capabilities", number: 7, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The capabilities that the sender grants the recipient." },
+Field { name: "nonce", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "At least 16 randomly generated characters; the sender must never reuse a nonce." },
 Field { name: "expires_at", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "sender_instance", number: 10, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "sender", number: 11, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "recipient", number: 12, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "recipient_run_id", number: 13, kind: Kind::String, label: Label::Single, choice: None, doc: "The run in which the recipient is to act on it." },
-Field { name: "content_type", number: 14, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty: application/json." },
+Field { name: "recipient_run_id", number: 13, kind: Kind::String, label: Label::Single, choice: None, doc: "The run in which the recipient will act on the message." },
+Field { name: "content_type", number: 14, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to application/json." },
 Field { name: "payload", number: 15, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-Field { name: "payload_hash", number: 16, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "SHA-256 of the payload, as the sender has it." },
+Field { name: "payload_hash", number: 16, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "SHA-256 of the payload, computed by the sender." },
 Field { name: "key_id", number: 17, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "signature", number: 18, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The sender's Ed25519 signature; 64 bytes." },
-Field { name: "taint", number: 19, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Labels of what the message holds, besides those of the run." },
+Field { name: "taint", number: 19, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Taint labels of the message's content, in addition to those of the run." },
 ] };
 /// `RegisterAgentKeyRequest`.
 pub static REGISTER_AGENT_KEY_REQUEST: Message = Message {
@@ -1183,7 +1183,7 @@ Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, cho
 Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "key_id", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The new key's name." },
 Field { name: "public_key", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-Field { name: "old_key_id", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "The key that ends." },
+Field { name: "old_key_id", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "The key to replace." },
 Field { name: "signature", number: 7, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The old key's signature over the rotation; 64 bytes." },
 ] };
 /// `Messages.Record`.
@@ -1192,24 +1192,24 @@ service: "Messages", name: "Record", path: "/assent.v1.Messages/Record", doc: "R
 input: &RECORD_MESSAGE_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Messages.RegisterKey`.
 pub static MESSAGES_REGISTER_KEY: Method = Method {
-service: "Messages", name: "RegisterKey", path: "/assent.v1.Messages/RegisterKey", doc: "Makes a key known with which a subject signs.",
+service: "Messages", name: "RegisterKey", path: "/assent.v1.Messages/RegisterKey", doc: "Registers a subject's signing key.",
 input: &REGISTER_AGENT_KEY_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Messages.RotateKey`.
 pub static MESSAGES_ROTATE_KEY: Method = Method {
-service: "Messages", name: "RotateKey", path: "/assent.v1.Messages/RotateKey", doc: "Puts a key in the place of another one, which vouches for it.",
+service: "Messages", name: "RotateKey", path: "/assent.v1.Messages/RotateKey", doc: "Replaces a signing key with a new key that the old one has signed.",
 input: &ROTATE_AGENT_KEY_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Messages`.
 pub static MESSAGES: Service = Service {
-name: "Messages", doc: "Signed, versioned, nonce-protected, expiring messages; taint travels with them.", methods: &[&MESSAGES_RECORD, &MESSAGES_REGISTER_KEY, &MESSAGES_ROTATE_KEY] };
+name: "Messages", doc: "Signed, versioned, nonce-protected, expiring messages that propagate taint.", methods: &[&MESSAGES_RECORD, &MESSAGES_REGISTER_KEY, &MESSAGES_ROTATE_KEY] };
 /// `RaftMessage`.
 pub static RAFT_MESSAGE: Message = Message {
 name: "RaftMessage", doc: "", fields: &[
 Field { name: "body", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-Field { name: "clock_micros", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Of answers to calls: the answering node's clock, in microseconds since 1970; 0 from a node that does not say." },
-Field { name: "declines_to_lead", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Of answers to calls: the answering node must not lead, because it is fenced off or stopping." },
-Field { name: "sick", number: 4, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Of answers to calls: the answering node is sick, and should lead only if no other node can." },
-Field { name: "dialing", number: 5, kind: Kind::Enumeration(&DIALING), label: Label::Single, choice: None, doc: "Of answers to calls: whether the answering node can dial its leader's client address." },
-Field { name: "traced", number: 10, kind: Kind::Message(&TRACED_ENTRY), label: Label::Repeated, choice: None, doc: "Of log entries: those that belong to traces, for the receiver's own spans. Nothing else depends on it." },
+Field { name: "clock_micros", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "In responses to calls: the responder's clock, in microseconds since 1970; 0 if not reported." },
+Field { name: "declines_to_lead", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "In responses to calls: the responder must not lead, because it is fenced or stopping." },
+Field { name: "sick", number: 4, kind: Kind::Bool, label: Label::Single, choice: None, doc: "In responses to calls: the responder is sick, and should lead only if no other node can." },
+Field { name: "dialing", number: 5, kind: Kind::Enumeration(&DIALING), label: Label::Single, choice: None, doc: "In responses to calls: whether the responder can dial its leader's client address." },
+Field { name: "traced", number: 10, kind: Kind::Message(&TRACED_ENTRY), label: Label::Repeated, choice: None, doc: "With log entries: the entries that belong to traces. Used only for the receiver's trace spans." },
 ] };
 /// `TracedEntry`.
 pub static TRACED_ENTRY: Message = Message {
@@ -1232,17 +1232,17 @@ pub static RAFT_CALL: Message = Message {
 name: "RaftCall", doc: "", fields: &[
 Field { name: "kind", number: 1, kind: Kind::Enumeration(&RAFT_CALL_KIND), label: Label::Single, choice: None, doc: "" },
 Field { name: "ledger", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "target", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The node that the sender means to reach; another node refuses." },
+Field { name: "target", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The intended recipient; any other node rejects the call." },
 Field { name: "body", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-Field { name: "clock_micros", number: 5, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Of heartbeats: the ledger's time as the leader reckons it, in microseconds since 1970; 0 from a leader that does not say." },
-Field { name: "acknowledged", number: 6, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Of heartbeats: the target has acknowledged the entry that the message builds on. A target that lacks it has lost data." },
-Field { name: "dialing", number: 7, kind: Kind::Enumeration(&DIALING), label: Label::Single, choice: None, doc: "Of heartbeats: whether the leader can dial the target's client address." },
-Field { name: "lacks_successor", number: 8, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Of heartbeats: the leader is sick and has no sound successor." },
+Field { name: "clock_micros", number: 5, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "In heartbeats: the leader's estimate of the ledger's time, in microseconds since 1970; 0 if not reported." },
+Field { name: "acknowledged", number: 6, kind: Kind::Bool, label: Label::Single, choice: None, doc: "In heartbeats: the target has acknowledged the entry that the message builds on. A target that lacks it has lost data." },
+Field { name: "dialing", number: 7, kind: Kind::Enumeration(&DIALING), label: Label::Single, choice: None, doc: "In heartbeats: whether the leader can dial the target's client address." },
+Field { name: "lacks_successor", number: 8, kind: Kind::Bool, label: Label::Single, choice: None, doc: "In heartbeats: the leader is sick and has no healthy successor." },
 ] };
 /// `SnapshotChunk`.
 pub static SNAPSHOT_CHUNK: Message = Message {
 name: "SnapshotChunk", doc: "", fields: &[
-Field { name: "header", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "In the first chunk only: the vote, the snapshot's meta data and the list of files, in Assent's own encoding." },
+Field { name: "header", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "In the first chunk only: the vote, the snapshot's metadata and the list of files, in Assent's own encoding." },
 Field { name: "file", number: 2, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
 Field { name: "offset", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
 Field { name: "data", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
@@ -1257,10 +1257,10 @@ Field { name: "root", number: 3, kind: Kind::Bytes, label: Label::Single, choice
 /// `CosignResponse`.
 pub static COSIGN_RESPONSE: Message = Message {
 name: "CosignResponse", doc: "", fields: &[
-Field { name: "key_name", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Present when this node recomputed the same root: its signature line." },
+Field { name: "key_name", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The signature line; present if this node recomputed the same root." },
 Field { name: "signature_line", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "root", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The root that this node recomputed; differs from the request's when it contradicts." },
-Field { name: "refusal", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Why it did not sign (behind, fenced, already signed another root), in words." },
+Field { name: "root", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The root that this node recomputed; differs from the request's if the nodes disagree." },
+Field { name: "refusal", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Free-text reason for not signing: the node is behind, is fenced, or has signed a different root." },
 ] };
 /// `StandingRequest`.
 pub static STANDING_REQUEST: Message = Message {
@@ -1270,9 +1270,9 @@ Field { name: "ledger", number: 1, kind: Kind::String, label: Label::Single, cho
 /// `StandingResponse`.
 pub static STANDING_RESPONSE: Message = Message {
 name: "StandingResponse", doc: "", fields: &[
-Field { name: "writes", number: 1, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether the node that answers leads and takes new entries." },
+Field { name: "writes", number: 1, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether the responder is the leader and accepts new entries." },
 Field { name: "applied_index", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Index of the last Raft entry that it has applied." },
-Field { name: "reason", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Why it leads and takes no new entries, in words." },
+Field { name: "reason", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Free-text reason why the leader does not accept new entries." },
 ] };
 /// `IntroduceRequest`.
 pub static INTRODUCE_REQUEST: Message = Message {
@@ -1284,8 +1284,8 @@ pub static INTRODUCE_RESPONSE: Message = Message {
 name: "IntroduceResponse", doc: "", fields: &[
 Field { name: "node", number: 1, kind: Kind::Message(&NODE_ADDRESS), label: Label::Single, choice: None, doc: "" },
 Field { name: "member", number: 2, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether it belongs to a cluster." },
-Field { name: "leader", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The leader's address for other nodes; empty while it knows none." },
-Field { name: "cosigner_key", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Public keys of its cosignatures and of its receipts." },
+Field { name: "leader", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The leader's peer address; empty while no leader is known." },
+Field { name: "cosigner_key", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Public keys for its cosignatures and receipts." },
 Field { name: "receipt_key", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
 Field { name: "storage_key_fingerprint", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "A one-way hash of its storage key; empty from earlier releases." },
 ] };
@@ -1308,7 +1308,7 @@ Field { name: "storage_key_fingerprint", number: 3, kind: Kind::String, label: L
 pub static JOIN_RESPONSE: Message = Message {
 name: "JoinResponse", doc: "", fields: &[
 Field { name: "voter", number: 1, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether the node is a voter now." },
-Field { name: "reason", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Why it is none yet, in words." },
+Field { name: "reason", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Free-text reason why the node is not a voter yet." },
 ] };
 /// `Dialing`.
 pub static DIALING: Enumeration = Enumeration {
@@ -1320,7 +1320,7 @@ Value { name: "fails", number: 3 },
 ] };
 /// `Peer.Append`.
 pub static PEER_APPEND: Method = Method {
-service: "Peer", name: "Append", path: "/assent.v1.Peer/Append", doc: "AppendEntries as a stream: requests are pipelined, answers come in the order of the requests.",
+service: "Peer", name: "Append", path: "/assent.v1.Peer/Append", doc: "AppendEntries as a stream: requests are pipelined, and responses arrive in request order.",
 input: &RAFT_MESSAGE, output: &RAFT_MESSAGE, streams_in: true, streams_out: true };
 /// `Peer.Call`.
 pub static PEER_CALL: Method = Method {
@@ -1332,19 +1332,19 @@ service: "Peer", name: "Snapshot", path: "/assent.v1.Peer/Snapshot", doc: "One s
 input: &SNAPSHOT_CHUNK, output: &RAFT_MESSAGE, streams_in: true, streams_out: false };
 /// `Peer.Cosign`.
 pub static PEER_COSIGN: Method = Method {
-service: "Peer", name: "Cosign", path: "/assent.v1.Peer/Cosign", doc: "Asks a node to co-sign a checkpoint that it has recomputed from its own store.",
+service: "Peer", name: "Cosign", path: "/assent.v1.Peer/Cosign", doc: "Requests a node's cosignature on a checkpoint, which the node recomputes from its own store.",
 input: &COSIGN_REQUEST, output: &COSIGN_RESPONSE, streams_in: false, streams_out: false };
 /// `Peer.Standing`.
 pub static PEER_STANDING: Method = Method {
-service: "Peer", name: "Standing", path: "/assent.v1.Peer/Standing", doc: "Asks the leader whether the ledger was compared with its anchors since its nodes started.",
+service: "Peer", name: "Standing", path: "/assent.v1.Peer/Standing", doc: "Queries the leader whether the ledger was compared with its archive since its nodes started.",
 input: &STANDING_REQUEST, output: &STANDING_RESPONSE, streams_in: false, streams_out: false };
 /// `Peer.Introduce`.
 pub static PEER_INTRODUCE: Method = Method {
-service: "Peer", name: "Introduce", path: "/assent.v1.Peer/Introduce", doc: "Asks a node of which only the address is known who it is, and whether it belongs to a cluster.",
+service: "Peer", name: "Introduce", path: "/assent.v1.Peer/Introduce", doc: "Returns the identity of the node at an address, and whether it belongs to a cluster.",
 input: &INTRODUCE_REQUEST, output: &INTRODUCE_RESPONSE, streams_in: false, streams_out: false };
 /// `Peer.Join`.
 pub static PEER_JOIN: Method = Method {
-service: "Peer", name: "Join", path: "/assent.v1.Peer/Join", doc: "Asks the leader for a place in its cluster, again and again until the node that asks is a voter.",
+service: "Peer", name: "Join", path: "/assent.v1.Peer/Join", doc: "Requests membership from the leader. The joining node repeats the call until it is a voter.",
 input: &JOIN_REQUEST, output: &JOIN_RESPONSE, streams_in: false, streams_out: false };
 /// `Peer`.
 pub static PEER: Service = Service {
@@ -1356,7 +1356,7 @@ Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single,
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "run_id", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "mode", number: 4, kind: Kind::Enumeration(&RUN_MODE), label: Label::Single, choice: None, doc: "" },
-Field { name: "justification", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Why, in words; becomes a payload of the entry." },
+Field { name: "justification", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text reason, stored as a payload of the entry." },
 ] };
 /// `ReleaseQuarantineRequest`.
 pub static RELEASE_QUARANTINE_REQUEST: Message = Message {
@@ -1364,14 +1364,14 @@ name: "ReleaseQuarantineRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "run_id", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "justification", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Why, in words; becomes a payload of the entry." },
+Field { name: "justification", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text reason, stored as a payload of the entry." },
 ] };
 /// `AttachTaintRequest`.
 pub static ATTACH_TAINT_REQUEST: Message = Message {
 name: "AttachTaintRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "run_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted; only with tenant-wide credentials of agents." },
+Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted subject; only with tenant-wide agent credentials." },
 Field { name: "labels", number: 4, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "At least one." },
 ] };
 /// `RecordStepRequest`.
@@ -1379,16 +1379,16 @@ pub static RECORD_STEP_REQUEST: Message = Message {
 name: "RecordStepRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "run_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "From kernel version 12 on, a run that does not exist is opened, and empty means the principal's implicit run." },
-Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted; only with tenant-wide credentials." },
+Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted subject; only with tenant-wide credentials." },
 Field { name: "kind", number: 4, kind: Kind::Enumeration(&STEP_KIND), label: Label::Single, choice: None, doc: "" },
-Field { name: "source", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "What made it, such as a model or a collection: a name." },
-Field { name: "labels", number: 6, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Labels that it brings into the run." },
-Field { name: "content_type", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty: application/json." },
-Field { name: "content", number: 8, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "What came of it, byte for byte; becomes a payload of the entry." },
+Field { name: "source", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "The name of the step's source, such as a model or a collection." },
+Field { name: "labels", number: 6, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Taint labels that the step adds to the run." },
+Field { name: "content_type", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to application/json." },
+Field { name: "content", number: 8, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The step's exact output, stored as a payload of the entry." },
 ] };
 /// `RunMode`.
 pub static RUN_MODE: Enumeration = Enumeration {
-name: "RunMode", doc: "What a run may still do.", values: &[
+name: "RunMode", doc: "The mode of a run, which limits the calls that it may make.", values: &[
 Value { name: "unspecified", number: 0 },
 Value { name: "normal", number: 1 },
 Value { name: "restricted", number: 2 },
@@ -1396,7 +1396,7 @@ Value { name: "quarantined", number: 3 },
 ] };
 /// `StepKind`.
 pub static STEP_KIND: Enumeration = Enumeration {
-name: "StepKind", doc: "What a step was.", values: &[
+name: "StepKind", doc: "The kind of a step.", values: &[
 Value { name: "unspecified", number: 0 },
 Value { name: "retrieval", number: 1 },
 Value { name: "model-output", number: 2 },
@@ -1404,55 +1404,55 @@ Value { name: "final-output", number: 3 },
 ] };
 /// `Runs.SetMode`.
 pub static RUNS_SET_MODE: Method = Method {
-service: "Runs", name: "SetMode", path: "/assent.v1.Runs/SetMode", doc: "Makes a run do less, or lets a restricted one go on; a quarantined one is let go by `Release` only. The tenant's admin.",
+service: "Runs", name: "SetMode", path: "/assent.v1.Runs/SetMode", doc: "Restricts a run or lifts its restriction; only `Release` ends a quarantine. Role: tenant admin.",
 input: &SET_RUN_MODE_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Runs.Release`.
 pub static RUNS_RELEASE: Method = Method {
-service: "Runs", name: "Release", path: "/assent.v1.Runs/Release", doc: "Lets a quarantined run go on. An approver or the tenant's admin, who neither acts in the run nor answers for who does.",
+service: "Runs", name: "Release", path: "/assent.v1.Runs/Release", doc: "Releases a run from quarantine. Role: an approver or tenant admin who neither acts in the run nor owns its agent.",
 input: &RELEASE_QUARANTINE_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Runs.AttachTaint`.
 pub static RUNS_ATTACH_TAINT: Method = Method {
-service: "Runs", name: "AttachTaint", path: "/assent.v1.Runs/AttachTaint", doc: "Attaches taint to an open run, where data of known origin enters it. Its agent or the tenant's admin; nothing takes taint away.",
+service: "Runs", name: "AttachTaint", path: "/assent.v1.Runs/AttachTaint", doc: "Attaches taint to an open run when data of known origin enters it. Taint cannot be removed. Role: the run's agent or a tenant admin.",
 input: &ATTACH_TAINT_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Runs.RecordStep`.
 pub static RUNS_RECORD_STEP: Method = Method {
-service: "Runs", name: "RecordStep", path: "/assent.v1.Runs/RecordStep", doc: "Records what an open run did besides calls, so that it can be replayed. Its agent.",
+service: "Runs", name: "RecordStep", path: "/assent.v1.Runs/RecordStep", doc: "Records a step of an open run other than a call, so that the run can be replayed. Role: the run's agent.",
 input: &RECORD_STEP_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Runs`.
 pub static RUNS: Service = Service {
-name: "Runs", doc: "A run's mode, its taint, and the steps in it that are no calls.", methods: &[&RUNS_SET_MODE, &RUNS_RELEASE, &RUNS_ATTACH_TAINT, &RUNS_RECORD_STEP] };
+name: "Runs", doc: "A run's mode, its taint, and its steps other than calls.", methods: &[&RUNS_SET_MODE, &RUNS_RELEASE, &RUNS_ATTACH_TAINT, &RUNS_RECORD_STEP] };
 /// `ReportSignalRequest`.
 pub static REPORT_SIGNAL_REQUEST: Message = Message {
 name: "ReportSignalRequest", doc: "", fields: &[
 Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "scope", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "What it is about: tenant, subject or run." },
+Field { name: "scope", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The signals' scope: tenant, subject or run." },
 Field { name: "name", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The subject or the run; empty for the tenant." },
-Field { name: "risk_milli", number: 4, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "How risky it is, 0 to 1000 thousandths." },
-Field { name: "queue_depth", number: 5, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "How much waits to be done." },
-Field { name: "budget_use_milli", number: 6, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "How much of a budget is used, in thousandths; more than 1000 when it was exceeded." },
-Field { name: "valid_seconds", number: 7, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "For how long this holds, in seconds; at most a day." },
+Field { name: "risk_milli", number: 4, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "Risk in thousandths, 0 to 1000." },
+Field { name: "queue_depth", number: 5, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "The amount of queued work." },
+Field { name: "budget_use_milli", number: 6, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "Budget usage in thousandths; above 1000 if the budget was exceeded." },
+Field { name: "valid_seconds", number: 7, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "Validity in seconds; at most one day." },
 ] };
 /// `Signals.Report`.
 pub static SIGNALS_REPORT: Method = Method {
-service: "Signals", name: "Report", path: "/assent.v1.Signals/Report", doc: "Reports signals for a time. A reporter, and never about itself or an agent of its own; what a report does not name stays as it was.",
+service: "Signals", name: "Report", path: "/assent.v1.Signals/Report", doc: "Reports signals for a limited time; omitted signals keep their values. Role: reporter, never about itself or an agent that it owns.",
 input: &REPORT_SIGNAL_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Signals`.
 pub static SIGNALS: Service = Service {
-name: "Signals", doc: "Signals: what a run, a subject or the whole tenant is like just now; the bundle's orchestration rules say what follows.", methods: &[&SIGNALS_REPORT] };
+name: "Signals", doc: "Signals describe the current condition of a run, a subject or a tenant. The bundle's orchestration rules determine their effect.", methods: &[&SIGNALS_REPORT] };
 /// `ListRequest`.
 pub static LIST_REQUEST: Message = Message {
 name: "ListRequest", doc: "", fields: &[
-Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty: the caller's own." },
-Field { name: "after", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Only names after this one: the last of the page before." },
-Field { name: "limit", number: 3, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "0: 100; at most 1000." },
-Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Only of this subject: of runs, approvals and leases." },
-Field { name: "status", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "Only in this state: modes of runs, statuses of approvals." },
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the caller's tenant." },
+Field { name: "after", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Only names after this one, usually the last name of the previous page." },
+Field { name: "limit", number: 3, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "Page size, at most 1000; defaults to 100." },
+Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Filters runs, approvals and leases by subject." },
+Field { name: "status", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "Filters runs by mode and approvals by status." },
 ] };
 /// `RunsResponse`.
 pub static RUNS_RESPONSE: Message = Message {
 name: "RunsResponse", doc: "", fields: &[
 Field { name: "runs", number: 1, kind: Kind::Message(&RUN_INFO), label: Label::Repeated, choice: None, doc: "" },
-Field { name: "next_after", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Where the next page begins; empty when this is the last." },
+Field { name: "next_after", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The start of the next page; empty on the last page." },
 ] };
 /// `RunInfo`.
 pub static RUN_INFO: Message = Message {
@@ -1460,13 +1460,13 @@ name: "RunInfo", doc: "", fields: &[
 Field { name: "run_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "subject", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "mode", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "normal, restricted, quarantined, closed" },
-Field { name: "implicit", number: 4, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Opened because a call named none." },
+Field { name: "implicit", number: 4, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The run was opened automatically because a call named no run." },
 Field { name: "opened", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "counters", number: 6, kind: Kind::Message(&COUNTER), label: Label::Repeated, choice: None, doc: "" },
 Field { name: "taint", number: 7, kind: Kind::Message(&TAINT_COUNT), label: Label::Repeated, choice: None, doc: "" },
 Field { name: "open_intents", number: 8, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "Executions that were started and not completed." },
-Field { name: "generation", number: 9, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "How many runs, messages or delegations lie between a person and this run." },
-Field { name: "shadow_mode", number: 10, kind: Kind::String, label: Label::Single, choice: None, doc: "The mode that it would be in if everything were enforced." },
+Field { name: "generation", number: 9, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "The number of runs, messages or delegations between a person and this run." },
+Field { name: "shadow_mode", number: 10, kind: Kind::String, label: Label::Single, choice: None, doc: "The mode that the run would have if every verdict were enforced." },
 Field { name: "shadow_strikes", number: 11, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "Denials that observe mode did not enforce." },
 ] };
 /// `Counter`.
@@ -1504,21 +1504,21 @@ Field { name: "next_after", number: 2, kind: Kind::String, label: Label::Single,
 pub static APPROVAL_INFO: Message = Message {
 name: "ApprovalInfo", doc: "", fields: &[
 Field { name: "approval_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "status", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "pending, and what it can come to." },
-Field { name: "decision_id", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The decision that waits for it." },
+Field { name: "status", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "pending, or the status that the approval ended with." },
+Field { name: "decision_id", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The decision that is waiting for this approval." },
 Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "on_behalf_of", number: 5, kind: Kind::String, label: Label::Repeated, choice: None, doc: "" },
 Field { name: "run_id", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "environment", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "tool", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "roles", number: 9, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Roles of which each must be held by one of those who agree; none: any approver." },
-Field { name: "required", number: 10, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "How many have to agree." },
-Field { name: "fields", number: 11, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Arguments that an approver may change; none: any." },
+Field { name: "roles", number: 9, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Roles that must each be held by one of the approvers; empty for any approver." },
+Field { name: "required", number: 10, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "The number of approvers who must agree." },
+Field { name: "fields", number: 11, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Arguments that an approver may change; empty for any." },
 Field { name: "expires", number: 12, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "agreed", number: 13, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Who has agreed so far." },
+Field { name: "agreed", number: 13, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The approvers who have agreed so far." },
 Field { name: "conditions", number: 14, kind: Kind::String, label: Label::Repeated, choice: None, doc: "" },
-Field { name: "inputs", number: 15, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "While it waits: the arguments that are to run. For approvers, admins and auditors." },
-Field { name: "successor", number: 16, kind: Kind::String, label: Label::Single, choice: None, doc: "The approval that the call waits for instead, since the policy has changed." },
+Field { name: "inputs", number: 15, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "While pending: the arguments to be approved. Only for approvers, admins and auditors." },
+Field { name: "successor", number: 16, kind: Kind::String, label: Label::Single, choice: None, doc: "The approval that replaced this one after a policy change." },
 ] };
 /// `LeasesResponse`.
 pub static LEASES_RESPONSE: Message = Message {
@@ -1538,7 +1538,7 @@ Field { name: "actions", number: 6, kind: Kind::String, label: Label::Repeated, 
 Field { name: "calls_left", number: 7, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
 Field { name: "expires", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "revoked", number: 9, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
-Field { name: "parent", number: 10, kind: Kind::String, label: Label::Single, choice: None, doc: "The lease that it was passed on from." },
+Field { name: "parent", number: 10, kind: Kind::String, label: Label::Single, choice: None, doc: "The lease that this one was delegated from." },
 ] };
 /// `IntentsResponse`.
 pub static INTENTS_RESPONSE: Message = Message {
@@ -1556,7 +1556,7 @@ Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, ch
 Field { name: "environment", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "tool", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "status", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "waiting: not redeemed; redeemed: running, or no outcome was reported; void: outstanding when the ledger was restored, so it can no longer be redeemed." },
-Field { name: "expires", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Until when it can be redeemed." },
+Field { name: "expires", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "The deadline for redeeming the decision." },
 Field { name: "redeemer", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "The credential that redeemed it." },
 ] };
 /// `PrincipalsResponse`.
@@ -1604,7 +1604,7 @@ pub static SIGNAL_VALUE: Message = Message {
 name: "SignalValue", doc: "", fields: &[
 Field { name: "signal", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "risk_milli, queue_depth, budget_use_milli" },
 Field { name: "number", number: 2, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
-Field { name: "expires", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "From when on it says nothing any more." },
+Field { name: "expires", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "When the value expires." },
 ] };
 /// `TenantsResponse`.
 pub static TENANTS_RESPONSE: Message = Message {
@@ -1639,35 +1639,35 @@ Field { name: "revoked", number: 5, kind: Kind::Bool, label: Label::Single, choi
 ] };
 /// `State.Runs`.
 pub static STATE_RUNS: Method = Method {
-service: "State", name: "Runs", path: "/assent.v1.State/Runs", doc: "Runs with their modes, counters and taint.",
+service: "State", name: "Runs", path: "/assent.v1.State/Runs", doc: "Lists runs with their modes, counters and taint.",
 input: &LIST_REQUEST, output: &RUNS_RESPONSE, streams_in: false, streams_out: false };
 /// `State.ActiveBundles`.
 pub static STATE_ACTIVE_BUNDLES: Method = Method {
-service: "State", name: "ActiveBundles", path: "/assent.v1.State/ActiveBundles", doc: "Which bundle decides in which environment.",
+service: "State", name: "ActiveBundles", path: "/assent.v1.State/ActiveBundles", doc: "Lists the active bundle of each environment.",
 input: &LIST_REQUEST, output: &ACTIVE_BUNDLES_RESPONSE, streams_in: false, streams_out: false };
 /// `State.Approvals`.
 pub static STATE_APPROVALS: Method = Method {
-service: "State", name: "Approvals", path: "/assent.v1.State/Approvals", doc: "Approvals that were asked for; pending ones with status `pending`.",
+service: "State", name: "Approvals", path: "/assent.v1.State/Approvals", doc: "Lists requested approvals; filter by status `pending` for the open ones.",
 input: &LIST_REQUEST, output: &APPROVALS_RESPONSE, streams_in: false, streams_out: false };
 /// `State.Leases`.
 pub static STATE_LEASES: Method = Method {
-service: "State", name: "Leases", path: "/assent.v1.State/Leases", doc: "Capabilities that were granted or passed on for a time.",
+service: "State", name: "Leases", path: "/assent.v1.State/Leases", doc: "Lists granted and delegated leases.",
 input: &LIST_REQUEST, output: &LEASES_RESPONSE, streams_in: false, streams_out: false };
 /// `State.Intents`.
 pub static STATE_INTENTS: Method = Method {
-service: "State", name: "Intents", path: "/assent.v1.State/Intents", doc: "Decisions that wait to be redeemed, and executions without an outcome. Their status is `waiting`, `redeemed` or `void`.",
+service: "State", name: "Intents", path: "/assent.v1.State/Intents", doc: "Lists unredeemed decisions and executions without an outcome. Their status is `waiting`, `redeemed` or `void`.",
 input: &LIST_REQUEST, output: &INTENTS_RESPONSE, streams_in: false, streams_out: false };
 /// `State.Principals`.
 pub static STATE_PRINCIPALS: Method = Method {
-service: "State", name: "Principals", path: "/assent.v1.State/Principals", doc: "Principals, and whether they are disabled.",
+service: "State", name: "Principals", path: "/assent.v1.State/Principals", doc: "Lists principals and whether they are disabled.",
 input: &LIST_REQUEST, output: &PRINCIPALS_RESPONSE, streams_in: false, streams_out: false };
 /// `State.KillSwitches`.
 pub static STATE_KILL_SWITCHES: Method = Method {
-service: "State", name: "KillSwitches", path: "/assent.v1.State/KillSwitches", doc: "Kill switches that were ever set.",
+service: "State", name: "KillSwitches", path: "/assent.v1.State/KillSwitches", doc: "Lists every kill switch that was ever set.",
 input: &LIST_REQUEST, output: &KILL_SWITCHES_RESPONSE, streams_in: false, streams_out: false };
 /// `State.Signals`.
 pub static STATE_SIGNALS: Method = Method {
-service: "State", name: "Signals", path: "/assent.v1.State/Signals", doc: "Signals that were reported and still hold.",
+service: "State", name: "Signals", path: "/assent.v1.State/Signals", doc: "Lists reported signals that have not expired.",
 input: &LIST_REQUEST, output: &SIGNALS_RESPONSE, streams_in: false, streams_out: false };
 /// `State.Tenants`.
 pub static STATE_TENANTS: Method = Method {
@@ -1679,6 +1679,6 @@ service: "State", name: "Credentials", path: "/assent.v1.State/Credentials", doc
 input: &LIST_REQUEST, output: &CREDENTIALS_RESPONSE, streams_in: false, streams_out: false };
 /// `State`.
 pub static STATE: Service = Service {
-name: "State", doc: "Lists of what holds now, in the order of names, in pages. A tenant's callers see their own; auditors and operators of the ledger any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS, &STATE_TENANTS, &STATE_CREDENTIALS] };
+name: "State", doc: "Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors and operators see any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS, &STATE_TENANTS, &STATE_CREDENTIALS] };
 /// Every service.
 pub static SERVICES: &[&Service] = &[&ADMIN, &APPROVALS, &ARCHIVE, &CAPABILITIES, &CLUSTER, &CONTROL, &LEDGER, &EXECUTION, &MEMORY, &MESSAGES, &PEER, &RUNS, &SIGNALS, &STATE];

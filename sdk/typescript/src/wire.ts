@@ -2,18 +2,18 @@
 
 /** The paths that the SDK calls. */
 export interface Calls {
-  /** Approvals that were asked for; pending ones with status `pending`. */
+  /** Lists requested approvals; filter by status `pending` for the open ones. */
   "/v1/approvals": {
     request: { tenant?: string; after?: string; limit?: number; subject?: string; status?: string };
     answer: ApprovalsResponse;
   };
-  /** A person's answer. What was approved is decided anew; the agent that retries under the same request id hears of it. */
+  /** Records an approver's vote. An approved call is re-evaluated; the agent gets the result by retrying with the same request id. */
   "/v1/approvals/{approval_id}/resolve": { request: ResolveApprovalRequest; answer: RulingResponse };
-  /** What a call would come to now: nothing is recorded, and no token comes of it. Any node answers, as of its own size. */
+  /** Evaluates a call as a dry run: nothing is recorded and no token is issued. Any node responds from the state that it has applied. */
   "/v1/check": { request: EvaluateRequest; answer: CheckResponse };
-  /** Reports what came of an execution. */
+  /** Reports the outcome of an execution. */
   "/v1/complete": { request: CompleteRequest; answer: RulingResponse };
-  /** Entries in order; a tenant's callers see their own and the system's, auditors of the ledger all. */
+  /** Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors see all. */
   "/v1/entries": {
     request: {
       from_seq?: number;
@@ -29,21 +29,21 @@ export interface Calls {
     };
     answer: EntriesPage;
   };
-  /** Decides one action; answers after the decision is durable on a quorum. */
+  /** Evaluates one call and responds after the decision is durable on a quorum. */
   "/v1/evaluate": { request: EvaluateRequest; answer: EvaluateResponse };
-  /** The genesis and every endorsement and retirement, each signed by the root key. The cost does not depend on the ledger's size. */
+  /** Returns the genesis and every endorsement and retirement, each signed by the root key. The cost is independent of the ledger's size. */
   "/v1/keyring": { request: { min_size?: number }; answer: KeyringResponse };
-  /** Asks to run what was allowed; of all that ask, at most one may. Act only when the verdict is allow. */
+  /** Claims an allowed decision. If several executors try, at most one succeeds. Run the call only if the verdict is allow. */
   "/v1/redeem": { request: RedeemRequest; answer: RulingResponse };
 }
 
-/** What went wrong, what to do, and what became of the write. */
+/** An error, with advice and the outcome of the write. */
 export interface Problem {
-  /** A stable name in capitals; the responses list them by status. */
+  /** A stable upper-case error code; each response lists the codes for its status. */
   code: string;
-  /** What is wrong and what to do, in words. */
+  /** A human-readable description of the error and how to fix it. */
   message: string;
-  /** How long to wait before trying again; 0 says nothing. */
+  /** How long to wait before retrying; 0 if unspecified. */
   retry_after_ms: number;
   write: "refused" | "not-accepted" | "outcome-unknown";
 }
@@ -53,165 +53,165 @@ export interface ApprovalsResponse {
   next_after?: string;
 }
 
-/** What something else than an evaluation came to: a redemption, a capability, an approval, a message, an access to memory. */
+/** The result of a request other than an evaluation: a redemption, a capability request, an approval, a message or a memory access. */
 export interface RulingResponse {
   codes: Array<ReasonCode>;
-  /** What else the caller needs to know, such as the id of a lease. */
+  /** Additional results, such as the id of a lease. */
   details: Array<Detail>;
-  /** Event id of the ruling's entry; empty for what is only recorded. */
+  /** Event id of the ruling's entry; empty if the request is recorded without a verdict. */
   event_id?: string;
-  /** Canonical JSON (docs/formats/receipts.md); empty for what is only recorded. */
+  /** Canonical JSON (docs/formats/receipts.md); empty if the request is recorded without a verdict. */
   receipt?: string;
-  /** The bytes of `receipt` in base64, instead of it. */
+  /** Alternative to `receipt`: its bytes in base64. */
   receipt_base64?: string;
-  /** True when the request id was known and this repeats the first answer. */
+  /** True if the request id was already known and this repeats the first response. */
   replayed: boolean;
   request_id?: string;
   seq: number;
-  /** What a read of memory gives out. */
+  /** The value that a memory read returns. */
   value?: unknown;
-  /** The bytes of `value` in base64, instead of it. */
+  /** Alternative to `value`: its bytes in base64. */
   value_base64?: string;
-  /** Unspecified for what is only recorded. */
+  /** Unspecified if the request is recorded without a verdict. */
   verdict?: "deny" | "escalate" | "compute" | "allow";
 }
 
 export interface ResolveApprovalRequest {
   action?: "approve" | "deny" | "modify" | "request-more-info";
-  /** Under which conditions, each `name:value`. */
+  /** Conditions of the approval, each as `name:value`. */
   conditions?: Array<string>;
-  /** With `modify`: the arguments that are to run instead, all of them. */
+  /** With `modify`: the complete replacement arguments. */
   inputs?: unknown;
-  /** The bytes of `inputs` in base64, instead of it. */
+  /** Alternative to `inputs`: its bytes in base64. */
   inputs_base64?: string;
-  /** Why, in words; becomes a payload of the entry. */
+  /** Free-text reason, stored as a payload of the entry. */
   justification?: string;
-  /** The bytes of `justification` in base64, instead of it. */
+  /** Alternative to `justification`: its bytes in base64. */
   justification_base64?: string;
   request_id?: string;
   /** With `deny`: a message that the agent reads in the `detail` of its denial, at most 1,000 bytes. It becomes a payload of the entry. The agent never reads the justification. Needs kernel version 12. */
   tell_agent?: string;
 }
 
-/** What a call would come to. */
+/** The result of a dry run. */
 export interface CheckResponse {
-  /** The bundle that decided; empty when it did not come to that. */
+  /** The deciding bundle; empty if evaluation stopped before a bundle was selected. */
   bundle_hash?: string;
-  /** No call of this tool by this subject would be allowed now, whatever its arguments are. */
+  /** True if this subject would currently be denied every call of this tool, regardless of the arguments. */
   closed: boolean;
   codes: Array<ReasonCode>;
-  /** Of a denied call, in few words what to change: which argument, which rule. */
+  /** For a denied call, a short explanation that names the argument or rule. */
   detail?: string;
-  /** What would be enforced; differs from the verdict in observe mode only. */
+  /** The verdict that would be enforced; differs from the policy's verdict only in observe mode. */
   effective?: "deny" | "escalate" | "compute" | "allow";
-  /** The first rules that mattered, and how many there are. */
+  /** The first rules that determined the verdict, and their total number. */
   rules: Array<string>;
   rules_total: number;
-  /** The size of the ledger that this is an answer of. */
+  /** The ledger size at which the call was evaluated. */
   size: number;
   verdict?: "deny" | "escalate" | "compute" | "allow";
 }
 
 export interface EvaluateRequest {
   agent?: Agent;
-  /** Empty: application/json. */
+  /** Defaults to application/json. */
   content_type?: string;
-  /** What else the caller says. None of it is trusted: it may only tighten. */
+  /** Additional context from the caller. It is not trusted, so it can only make the decision stricter. */
   context?: CallContext;
   environment?: string;
   /** The tool's arguments: the caller's exact bytes. */
   inputs?: unknown;
-  /** The bytes of `inputs` in base64, instead of it. */
+  /** Alternative to `inputs`: its bytes in base64. */
   inputs_base64?: string;
-  /** Also redeems what is allowed, in the same step. Kernel version 6. */
+  /** Also redeems an allowed decision in the same step. Needs kernel version 6. */
   redeem?: Redemption;
-  /** UUIDv7, lower case; the same id with the same content is answered with the first decision. */
+  /** Lower-case UUIDv7 that makes the request idempotent: a retry with the same id and content returns the first decision. */
   request_id?: string;
-  /** Empty: the principal's implicit run. */
+  /** Defaults to the principal's implicit run. */
   run_id?: string;
-  /** Asserted subject; only for tenant-wide credentials, recorded as not attested. */
+  /** Asserted subject; only with tenant-wide credentials, and recorded as not attested. */
   subject?: string;
-  /** Asks for a signed token for this executor, such as a gateway's name. */
+  /** Requests a signed token for this executor, such as a gateway's name. */
   token_audience?: string;
   tool?: string;
   trace_id?: string;
 }
 
 export interface CompleteRequest {
-  /** Empty: application/json. */
+  /** Defaults to application/json. */
   content_type?: string;
   decision_id?: string;
   duration_ms?: number;
   /** Obligations that were fulfilled. */
   fulfilled?: Array<FulfilledObligation>;
-  /** What the tool returned, exactly; empty when there is nothing. */
+  /** The tool's exact output; empty if there is none. */
   output?: unknown;
-  /** The bytes of `output` in base64, instead of it. */
+  /** Alternative to `output`: its bytes in base64. */
   output_base64?: string;
-  /** The same as it may be shown; absent when nothing was redacted. */
+  /** The output after redaction; absent if nothing was redacted. */
   redacted?: unknown;
-  /** The bytes of `redacted` in base64, instead of it. */
+  /** Alternative to `redacted`: its bytes in base64. */
   redacted_base64?: string;
   request_id?: string;
   /** Position of the decision. */
   seq?: number;
   status?: "success" | "failure" | "unknown" | "not-observed";
-  /** Labels of the output, besides those that the tool always has. */
+  /** Taint labels of the output, in addition to those that the tool declares. */
   taint?: Array<TaintLabel>;
-  /** What it used; absent: what was set aside counts as used. */
+  /** Actual usage; if absent, the reserved amount is charged. */
   usage?: Usage;
 }
 
 /** Entries in order, at most 1000. */
 export interface EntriesPage {
   entries: Array<EntryRecord>;
-  /** Where the next page begins; absent when this is the last. */
+  /** The start of the next page; absent on the last page. */
   next_from_seq?: number;
 }
 
 export interface EvaluateResponse {
   codes: Array<ReasonCode>;
   decision_id?: string;
-  /** Of a denied call, in few words what to change: which argument, which rule. For the model; it is nowhere on the record. */
+  /** For a denied call, a short explanation for the model that names the argument or rule. It is not recorded. */
   detail?: string;
   /** Canonical JSON (docs/formats/receipts.md). */
   receipt?: string;
-  /** The bytes of `receipt` in base64, instead of it. */
+  /** Alternative to `receipt`: its bytes in base64. */
   receipt_base64?: string;
-  /** What came of the redemption that was asked for; absent when nothing may run. */
+  /** The result of the requested redemption; absent if no call may run. */
   redemption?: RulingResponse;
-  /** True when the id was known and this repeats the first decision. */
+  /** True if the request id was already known and this repeats the first decision. */
   replayed: boolean;
   request_id?: string;
   /** The salt under which the request's hash is committed in the leaf; 32 bytes. */
   request_salt?: string;
   run_id?: string;
   seq: number;
-  /** Under which terms the call may run. */
+  /** The terms under which the call may run. */
   terms?: DecisionTerms;
-  /** The token that was asked for (docs/formats/tokens.md); empty when nothing may run, or when it runs already. */
+  /** The requested token (docs/formats/tokens.md); empty if no call may run or the decision is already redeemed. */
   token?: string;
   verdict?: "deny" | "escalate" | "compute" | "allow";
 }
 
 export interface KeyringResponse {
-  /** In the order of the ledger. */
+  /** In ledger order. */
   changes: Array<KeyChange>;
   /** The body of the ledger's first entry, as canonical JSON. */
   genesis?: string;
-  /** The bytes of `genesis` in base64, instead of it. */
+  /** Alternative to `genesis`: its bytes in base64. */
   genesis_base64?: string;
   /** The response includes every change among this many entries. */
   size: number;
 }
 
 export interface RedeemRequest {
-  /** Which executor it is; needed when the decision names one. */
+  /** The executor's name; required if the decision names an audience. */
   audience?: string;
-  /** What is about to run, as it was evaluated: environment, subject, tool, content_type, inputs, context.on_behalf_of. */
+  /** The call that is about to run, as it was evaluated: environment, subject, tool, content_type, inputs, context.on_behalf_of. */
   call?: EvaluateRequest;
   decision_id?: string;
-  /** Digest of what is about to run (docs/formats/entry.md); or `call`, from which the node computes it. */
+  /** Digest of the call that is about to run (docs/formats/entry.md). Alternatively set `call`, and the node computes it. */
   request_hash?: string;
   request_id?: string;
   /** The salt that came with the decision; 32 bytes. */
@@ -221,30 +221,30 @@ export interface RedeemRequest {
 }
 
 export interface ApprovalInfo {
-  /** Who has agreed so far. */
+  /** The approvers who have agreed so far. */
   agreed: Array<string>;
   approval_id?: string;
   conditions: Array<string>;
-  /** The decision that waits for it. */
+  /** The decision that is waiting for this approval. */
   decision_id?: string;
   environment?: string;
   expires?: string;
-  /** Arguments that an approver may change; none: any. */
+  /** Arguments that an approver may change; empty for any. */
   fields: Array<string>;
-  /** While it waits: the arguments that are to run. For approvers, admins and auditors. */
+  /** While pending: the arguments to be approved. Only for approvers, admins and auditors. */
   inputs?: unknown;
-  /** The bytes of `inputs` in base64, instead of it. */
+  /** Alternative to `inputs`: its bytes in base64. */
   inputs_base64?: string;
   on_behalf_of: Array<string>;
-  /** How many have to agree. */
+  /** The number of approvers who must agree. */
   required: number;
-  /** Roles of which each must be held by one of those who agree; none: any approver. */
+  /** Roles that must each be held by one of the approvers; empty for any approver. */
   roles: Array<string>;
   run_id?: string;
-  /** pending, and what it can come to. */
+  /** pending, or the status that the approval ended with. */
   status?: string;
   subject?: string;
-  /** The approval that the call waits for instead, since the policy has changed. */
+  /** The approval that replaced this one after a policy change. */
   successor?: string;
   tool?: string;
 }
@@ -266,44 +266,44 @@ export interface Agent {
   version?: string;
 }
 
-/** The envelope around a call; everything is optional. */
+/** The context of a call. All fields are optional. */
 export interface CallContext {
-  /** An approval that the caller holds for this very call. */
+  /** An approval that the caller has for this exact call. */
   approval_id?: string;
-  /** What the caller may still spend. */
+  /** The caller's remaining budgets. */
   budgets?: CallerBudgets;
-  /** What the caller believes the tool and its policy to be; a mismatch denies. */
+  /** The caller's claims about the tool and its policy; a mismatch denies the call. */
   claimed?: ClaimedTool;
-  /** Digests of what the agent consists of. */
+  /** Digests of the agent's components. */
   claims?: Array<Claim>;
-  /** The agent enforces in its own process. */
+  /** The agent enforces the decision in its own process. */
   cooperative?: boolean;
-  /** Obligations that the enforcement point can fulfil; absent when it does not say. */
+  /** Obligations that the enforcement point can fulfil; absent if unspecified. */
   fulfils?: Obligations;
-  /** On whose behalf, from the nearest to the origin; each step must be a recorded delegation. */
+  /** The delegation chain, from the nearest subject to the original one; each step must be a recorded delegation. */
   on_behalf_of?: Array<string>;
-  /** What the caller believes its risk to be, in thousandths; counts only when it is higher than what is known. */
+  /** The caller's own risk score, in thousandths; used only if it is higher than the known risk. */
   orm_risk_score_milli?: number;
-  /** The decision in whose execution this call is made. */
+  /** The decision whose execution makes this call. */
   parent_decision?: string;
   /** Absolute directories that all name the directory against which the enforcement point resolves relative paths: at most 4, of at most 1,024 bytes each. Cannot be combined with token_audience. Kernel version 12. */
   path_roots?: Array<string>;
   /** Labels of the sources, such as user_input. */
   source_labels?: Array<string>;
   span_id?: string;
-  /** Labels of the data in the arguments. */
+  /** Taint labels of the data in the arguments. */
   taint?: Array<TaintLabel>;
-  /** The same effect twice is denied. */
+  /** Idempotency key of the effect; a second call with the same effect is denied. */
   tool_idempotency_key?: string;
-  /** What the call will use; a tool's declared cost is the least. */
+  /** The call's expected usage; the tool's declared cost is the minimum. */
   usage?: Usage;
 }
 
-/** A redemption that comes with its evaluation. */
+/** A redemption that is submitted with its evaluation. */
 export interface Redemption {
-  /** Which executor it is; needed when the decision names one. */
+  /** The executor's name; required if the decision names an audience. */
   audience?: string;
-  /** A UUIDv7 of its own, which only the executing process knows: whoever repeats it is told again that it may run. */
+  /** A separate UUIDv7 that only the executing process may know: any caller that repeats it is also told to run the call. */
   request_id?: string;
 }
 
@@ -313,19 +313,19 @@ export interface FulfilledObligation {
   proof?: string;
 }
 
-/** Where data came from. */
+/** The provenance of data. */
 export interface TaintLabel {
-  /** How sure the labeller is, 0 to 1000 thousandths; absent: 1000. */
+  /** The labeller's confidence in thousandths, 0 to 1000; defaults to 1000. */
   confidence_milli?: number;
-  /** Which one, such as a host or a collection; never text of the data itself. */
+  /** The specific source, such as a host or a collection; never the data itself. */
   origin?: string;
-  /** The decision, message or memory entry that it came with. */
+  /** The decision, message or memory entry that the label came from. */
   propagated_from?: string;
   /** web, rag, email, retrieved-doc, model-generated, user-provided, tool-output */
   source?: string;
 }
 
-/** What something uses. */
+/** Resource usage. */
 export interface Usage {
   /** Millionths of a US dollar. */
   cost_micro_usd?: number;
@@ -333,51 +333,51 @@ export interface Usage {
 }
 
 export interface EntryRecord {
-  /** The leaf's bytes, verbatim; empty where the caller may only see the hash. */
+  /** The leaf's bytes, verbatim; empty if the caller may see only the hash. */
   leaf?: string;
-  /** The bytes of `leaf` in base64, instead of it. */
+  /** Alternative to `leaf`: its bytes in base64. */
   leaf_base64?: string;
   leaf_hash?: string;
   seq: number;
 }
 
-/** Under which terms a decided call may run. */
+/** The terms under which a decided call may run. */
 export interface DecisionTerms {
-  /** The approval that it waits for. */
+  /** The approval that the call is waiting for. */
   approval_id?: string;
-  /** The only executor that can redeem it. */
+  /** The only executor that can redeem the decision. */
   audience?: string;
-  /** What an approver tied it to. */
+  /** Conditions that an approver attached. */
   constraints: Array<Detail>;
-  /** What is enforced; differs from the verdict in observe mode only. */
+  /** The enforced verdict; differs from the policy's verdict only in observe mode. */
   effective?: "deny" | "escalate" | "compute" | "allow";
-  /** What the enforcement point has to do besides. */
+  /** Additional actions that the enforcement point must perform. */
   obligations: Array<Obligation>;
   /** The decision is recorded without being enforced. */
   observe: boolean;
-  /** The arguments that are to run in the call's place. */
+  /** The arguments to use instead, if the policy replaced the call. */
   replacement_inputs?: unknown;
-  /** The bytes of `replacement_inputs` in base64, instead of it. */
+  /** Alternative to `replacement_inputs`: its bytes in base64. */
   replacement_inputs_base64?: string;
-  /** The tool that is to run in the call's place, when it is another one. */
+  /** The tool to run instead, if the policy replaced it. */
   replacement_tool?: string;
-  /** Until when the decision can be redeemed; empty when it cannot. */
+  /** The deadline for redeeming the decision; empty if it cannot be redeemed. */
   token_expires?: string;
-  /** Hash of the declaration of the tool that may run, as request hashes need it; empty when the tool is not known. */
+  /** Hash of the declaration of the tool that may run, needed for request hashes; empty if the tool is unknown. */
   tool_schema_hash?: string;
 }
 
 /** The body of one entry about a key, as canonical JSON. Exactly one field is set. */
 export interface KeyChange {
   endorsement?: string;
-  /** The bytes of `endorsement` in base64, instead of it. */
+  /** Alternative to `endorsement`: its bytes in base64. */
   endorsement_base64?: string;
   retirement?: string;
-  /** The bytes of `retirement` in base64, instead of it. */
+  /** Alternative to `retirement`: its bytes in base64. */
   retirement_base64?: string;
 }
 
-/** What remains of a caller's own budgets; what is absent is not limited. */
+/** The remainder of a caller's own budgets; an absent budget is unlimited. */
 export interface CallerBudgets {
   /** Millionths of a US dollar. */
   cost_micro_usd_remaining?: number;
@@ -385,7 +385,7 @@ export interface CallerBudgets {
   tool_calls_remaining?: number;
 }
 
-/** What the caller believes; what is empty is not claimed. */
+/** The caller's claims about a tool; empty fields claim nothing. */
 export interface ClaimedTool {
   category?: string;
   /** Hash of the active bundle. */
@@ -397,22 +397,22 @@ export interface ClaimedTool {
   tool_schema_hash?: string;
 }
 
-/** A digest of something that the agent consists of. */
+/** The digest of one of the agent's components. */
 export interface Claim {
   digest?: string;
   /** Such as image_digest or config_hash. */
   name?: string;
 }
 
-/** Types of obligations. */
+/** Obligation types. */
 export interface Obligations {
   types?: Array<string>;
 }
 
-/** Something that an enforcement point has to do besides. */
+/** An additional action that an enforcement point must perform. */
 export interface Obligation {
   kind?: string;
   params: Array<Detail>;
-  /** The call must not run without it. */
+  /** The call must not run unless the obligation is fulfilled. */
   required: boolean;
 }

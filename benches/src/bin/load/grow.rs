@@ -32,7 +32,7 @@ pub async fn run(folder: &Path, binaries: Binaries, options: &Options, entries: 
         eprintln!("{size} entries, {rate:.0} decisions/s, {memory} MiB");
     }
     let log = std::fs::read_to_string(large.node(0)?.log()).unwrap_or_default();
-    let snapshot = log.lines().rfind(|line| line.contains("snapshot made")).unwrap_or("none");
+    let snapshot = log.lines().rfind(|line| line.contains("snapshot created")).unwrap_or("none");
     let busy = restarts(&mut large, Some(PHASE), options).await?;
     tokio::time::sleep(TOKENS_EXPIRE).await;
     let quiet = restarts(&mut large, None, options).await?;

@@ -105,7 +105,7 @@ pub(super) async fn foreign_reads(world: &mut World) {
             [("another's", &borealis, neighbour), ("nobody's", &borealis, plain), ("a tenant's", &acme, own)]
         {
             let answer = ask!(LedgerClient.payload, channel, auth, asked);
-            refused(case, answer, Code::PermissionDenied, "FORBIDDEN", &["whoever wrote them"]);
+            refused(case, answer, Code::PermissionDenied, "FORBIDDEN", &["the payload's author"]);
         }
         let foreign = v1::PayloadRequest { commitment: commitment(), tenant: "borealis".into(), ..Default::default() };
         let answer = ask!(LedgerClient.payload, channel, &acme, foreign);

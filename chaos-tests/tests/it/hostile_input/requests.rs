@@ -14,7 +14,7 @@ pub(super) async fn requests_at_the_door(world: &mut World) {
         cases.push((format!("id {wrong:?}"), id(wrong), Code::InvalidArgument, "MALFORMED", "request_id "));
     }
     let failed = Code::FailedPrecondition;
-    cases.push(("an old id".into(), id(&id_at(-25 * 3600)), failed, "REQUEST_ID_TOO_OLD", "draw a new id"));
+    cases.push(("an old id".into(), id(&id_at(-25 * 3600)), failed, "REQUEST_ID_TOO_OLD", "generate a new id"));
     cases.push(("a future id".into(), id(&id_at(600)), failed, "REQUEST_ID_IN_FUTURE", "clock"));
     let reused = v1::EvaluateRequest { inputs: b"{}".to_vec().into(), ..used };
     cases.push(("a reused id".into(), reused, Code::AlreadyExists, "REQUEST_ID_REUSED", "another request"));

@@ -62,7 +62,7 @@ impl Ledger {
             EntryView::parse(leaf).map_err(|e| HarnessError::new(format!("entry {}: {e}", self.leaves.len())))?;
         let seq = self.leaves.len() as u64;
         if view.seq.0 != seq {
-            return Err(HarnessError::new(format!("the entry at position {seq} says that it is entry {}", view.seq)));
+            return Err(HarnessError::new(format!("the entry at position {seq} claims to be entry {}", view.seq)));
         }
         if view.kind == DECISION_KIND {
             let body = view.body_value().map_err(|e| HarnessError::new(format!("entry {seq}: {e}")))?;
@@ -99,7 +99,7 @@ impl Ledger {
             let there = usize::try_from(seq).ok().and_then(|at| self.leaves.get(at));
             if there != Some(&receipt.leaf) {
                 checked.lost += 1;
-                checked.note(|| format!("the ledger has another leaf at {seq} than the receipt of it"));
+                checked.note(|| format!("the ledger's leaf at {seq} differs from the leaf in its receipt"));
             }
             if !taken.insert(seq) {
                 checked.doubled += 1;
@@ -133,7 +133,8 @@ impl Ledger {
         let foreign: u64 = others.map(|(_, seqs)| seqs.len() as u64).sum();
         if foreign != before {
             checked.foreign = foreign.abs_diff(before);
-            checked.note(|| format!("{foreign} decisions are of other requests, {before} were there before"));
+            checked
+                .note(|| format!("{foreign} decisions belong to other requests, but {before} existed before the run"));
         }
         checked
     }
@@ -148,7 +149,7 @@ impl Ledger {
 /// quorum signed it. Gives the ledger and the checkpoint's size.
 pub async fn read_ledger(client: &Client) -> Result<(Ledger, u64)> {
     let deadline = Deadline::after(EXPORT_MAX);
-    let trust = client.trust().cloned().ok_or_else(|| HarnessError::new("the client pins no root key"))?;
+    let trust = client.trust().cloned().ok_or_else(|| HarnessError::new("the client has no pinned root key"))?;
     let note = client.checkpoint(deadline).await?.note;
     let checkpoint = trust.checkpoint(client, &note).await?.verified;
     let mut ledger = Ledger::default();
@@ -160,10 +161,10 @@ pub async fn read_ledger(client: &Client) -> Result<(Ledger, u64)> {
     match ledger.root(size) {
         Some(root) if root == *checkpoint.root() => Ok((ledger, size)),
         Some(root) => Err(HarnessError::new(format!(
-            "the leaves make root {root} at size {size}, signed is {}",
+            "the leaves hash to root {root} at size {size}, but the signed root is {}",
             checkpoint.root()
         ))),
-        None => Err(HarnessError::new(format!("the node gave fewer entries than the checkpoint's {size}"))),
+        None => Err(HarnessError::new(format!("the node returned fewer entries than the checkpoint's {size}"))),
     }
 }
 

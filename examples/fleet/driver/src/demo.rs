@@ -50,15 +50,15 @@ pub async fn run(options: &Options, binaries: Binaries, screen: Arc<Screen>) -> 
     let begun = Instant::now();
     let fleet = Fleet::read(&options.fleet)?;
     let workload = Arc::new(Workload::read(&fleet.workload_file(), options.calls, 0)?);
-    screen.line("Assent: a decision ledger for fleets of AI agents. This demonstration runs three nodes, sends the");
+    screen.line("Assent: a decision ledger for fleets of AI agents. This demo starts three nodes, sends them");
     screen.line(&format!(
-        "{} recorded tool calls of three agent fleets through them, kills the leader on the way,",
+        "{} recorded tool calls from three agent fleets, kills the leader partway through,",
         workload.len()
     ));
     screen.line(
-        "and then looks for anything lost, doubled or forged. A small desk with people and memory follows: its record",
+        "and checks for lost, duplicated or forged entries. It then runs a claims desk with approvals and memory,",
     );
-    screen.line("is decided again, asked under a stricter bundle, and decided once more after something was erased.");
+    screen.line("replays its record, tries a stricter policy on it, and replays it again after erasing a payload.");
     let mut demo = start(options, binaries, screen, fleet, workload).await?;
     demo.settle().await?;
     let outcome = demo.drive().await?;
@@ -110,7 +110,8 @@ impl Demo {
     }
 
     async fn settle(&mut self) -> Result<()> {
-        self.screen.step("The fleet: tenants, agents, credentials and policy bundles, each an entry on the ledger");
+        self.screen
+            .step("Registering the fleet: tenants, agents, credentials and policy bundles, each as a ledger entry");
         self.fleet.settle(&self.cluster).await?;
         self.screen.note(&self.fleet.describe());
         Ok(())
@@ -123,7 +124,7 @@ impl Demo {
     /// Drives the workload while the leader is killed and brought back.
     async fn drive(&mut self) -> Result<Outcome> {
         self.screen.step(&format!(
-            "Driving {} calls; the leader is killed at 40 % and comes back at 70 %",
+            "Sending {} calls; the leader is killed at 40 % and restarted at 70 %",
             self.workload.len()
         ));
         let clients: BTreeMap<String, Client> = self.fleet.clients(&self.cluster)?;
@@ -141,7 +142,7 @@ impl Demo {
         let both = async { tokio::try_join!(driving, breaking) };
         let (outcome, failover) = tokio::select! {
             done = both => done?,
-            () = self.screen.show(progress, total, &names) => return Err(HarnessError::new("the progress line ended")),
+            () = self.screen.show(progress, total, &names) => return Err(HarnessError::new("the progress display stopped")),
         };
         self.report(&outcome, &failover);
         Ok(outcome)
@@ -153,21 +154,18 @@ impl Demo {
         let millis = |per_mille| outcome.latency.percentile(per_mille).as_secs_f64() * 1e3;
         let (p50, p99) = (millis(500), millis(990));
         let verdicts: Vec<String> = outcome.verdicts.iter().map(|(verdict, n)| format!("{n} {verdict}")).collect();
-        self.screen.note(&format!("all answered in {seconds:.1} s: {}", verdicts.join(", ")));
+        self.screen.note(&format!("all decided in {seconds:.1} s: {}", verdicts.join(", ")));
         let summary = &mut self.summary;
         summary
             .figure("decisions", format!("{} in {seconds:.1} s ({})", outcome.acknowledged.len(), verdicts.join(", ")));
         summary.figure(
             "throughput",
-            format!("{rate:.0} decisions/s, failover included, {} to a request", self.options.batch),
+            format!("{rate:.0} decisions/s, including failover, {} per request", self.options.batch),
         );
-        summary.figure("latency", format!("p50 {p50:.1} ms, p99 {p99:.1} ms, longest {:.0} ms", millis(1000)));
+        summary.figure("latency", format!("p50 {p50:.1} ms, p99 {p99:.1} ms, max {:.0} ms", millis(1000)));
         summary.figure(
             "retries",
-            format!(
-                "{} decided before and answered again, {} sent again by the driver",
-                outcome.replayed, outcome.sent_again
-            ),
+            format!("{} returned an earlier decision, {} resent by the driver", outcome.replayed, outcome.sent_again),
         );
         let value = format!(
             "{:.2} s after the SIGKILL of {}, by {}",
@@ -180,7 +178,7 @@ impl Demo {
             self.screen.note(&format!("not as expected: {difference}"));
         }
         let value = format!(
-            "{} of {} as the scenarios' authors expect",
+            "{} of {} match the expected verdict",
             self.workload.len() as u64 - outcome.different,
             self.workload.len()
         );
@@ -189,7 +187,7 @@ impl Demo {
 
     /// Waits until the three nodes are bit for bit the same.
     async fn converge(&mut self, outcome: &Outcome) -> Result<()> {
-        self.screen.step("Do the three nodes have the same ledger and the same state, bit for bit?");
+        self.screen.step("Checking that the three nodes have identical ledgers and state");
         let least = outcome.acknowledged.iter().map(|a| a.seq + 1).max().unwrap_or(0);
         let begun = Instant::now();
         let infos = self.cluster.wait_converged(least).await?;
@@ -213,7 +211,9 @@ impl Demo {
 
     /// Seals what is there, and waits until a quorum has cosigned it and it lies in write-once storage.
     async fn seal(&mut self) -> Result<()> {
-        self.screen.step("Sealing what is there; a majority cosigns it, then it is anchored in write-once storage");
+        self.screen.step(
+            "Sealing the ledger: a majority cosigns the checkpoint, which is then anchored in write-once storage",
+        );
         let anchored = self.seal_now().await?;
         let spans = assent_testkit::forge::spans(&self.cluster.worm_dir())?.len();
         self.screen.note(&format!("{spans} spans, {anchored} entries cosigned and anchored"));
@@ -238,27 +238,29 @@ impl Demo {
 
     /// Every receipt that a client got, against the final, verified ledger.
     async fn check_receipts(&mut self, outcome: &Outcome) -> Result<()> {
-        self.screen.step("Every receipt that a client got, against the ledger under its cosigned checkpoint");
+        self.screen.step("Checking every client receipt against the ledger and its cosigned checkpoint");
         let (ledger, size) = check::read_ledger(&self.cluster.client()?).await?;
         let checked = ledger.check(&self.workload, &outcome.acknowledged, 0);
         self.screen.note(&format!("{} entries read, root recomputed and verified at size {size}", checked.entries));
         self.screen.note(&format!(
-            "{} receipts, {} decisions on the ledger: {} lost, {} doubled, {} foreign",
+            "{} receipts, {} decisions on the ledger: {} lost, {} duplicated, {} foreign",
             checked.receipts, checked.decisions, checked.lost, checked.doubled, checked.foreign
         ));
         if let Some(first) = &checked.first {
-            self.screen.note(&format!("wrong: {first}"));
+            self.screen.note(&format!("mismatch: {first}"));
         }
         let complete = checked.receipts == self.workload.len() as u64 && checked.decisions == checked.receipts;
-        let value =
-            format!("{} held against the ledger: {} lost, {} doubled", checked.receipts, checked.lost, checked.doubled);
+        let value = format!(
+            "{} checked against the ledger: {} lost, {} duplicated",
+            checked.receipts, checked.lost, checked.doubled
+        );
         self.summary.check("receipts", value, checked.is_ok() && complete);
         Ok(())
     }
 
     fn finish(self, begun: Instant) -> Result<()> {
         let Demo { screen, mut summary, .. } = self;
-        summary.figure("whole run", format!("{:.0} s", begun.elapsed().as_secs_f64()));
+        summary.figure("total time", format!("{:.0} s", begun.elapsed().as_secs_f64()));
         screen.line("\nSummary");
         for line in summary.text().lines() {
             screen.line(line);

@@ -188,7 +188,7 @@ impl Story<'_> {
 
     fn made(&self, step: &Step) -> Result<&Made> {
         let made = step.of.as_ref().and_then(|of| self.calls.get(of));
-        made.ok_or_else(|| HarnessError::new("the step is about a call that was not made"))
+        made.ok_or_else(|| HarnessError::new("the step refers to a call that was not made"))
     }
 
     async fn step(&mut self, step: &Step) -> Result<()> {
@@ -256,7 +256,7 @@ impl Story<'_> {
             Some("approve") => v1::ApprovalAction::Approve,
             Some("deny") => v1::ApprovalAction::Deny,
             Some("modify") => v1::ApprovalAction::Modify,
-            _ => return Err(HarnessError::new("the answer is none of approve, deny and modify")),
+            _ => return Err(HarnessError::new("the vote must be approve, deny or modify")),
         };
         let request = v1::ResolveApprovalRequest {
             approval_id: self.made(step)?.approval.clone(),
@@ -325,7 +325,7 @@ impl Story<'_> {
         let answer = self.client(&step.token_name)?.memory_read(request, deadline()).await?;
         let allowed = answer.verdict() == v1::Verdict::Allow;
         if allowed && self.kept.get(&place(step)).is_none_or(|kept| answer.value != kept.as_slice()) {
-            self.differs(format!("{} {}: another value than was kept", step.story, step.step));
+            self.differs(format!("{} {}: the value differs from the one that was stored", step.story, step.step));
         }
         Ok(answer)
     }

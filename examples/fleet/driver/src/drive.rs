@@ -237,7 +237,7 @@ impl Keeper {
 
     fn keep_one(&mut self, position: usize, decision: &Decision) -> Result<()> {
         let Some(receipt) = &decision.receipt else {
-            return Err(HarnessError::new("a decision came without a verified receipt"));
+            return Err(HarnessError::new("a decision has no verified receipt"));
         };
         let written = self.receipts.write_all(&decision.response.receipt).and_then(|()| self.receipts.write_all(b"\n"));
         written.map_err(|e| HarnessError::at(&self.path, e))?;

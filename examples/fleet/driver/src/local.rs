@@ -38,7 +38,7 @@ pub async fn up(dir: &Path, fleet: &Path, binaries: Binaries, screen: &Arc<Scree
     let mut cluster = if dir.join("cluster.json").exists() {
         resume(dir, binaries).await?
     } else if dir.join("keys").exists() {
-        let text = "holds a cluster that was never finished; remove it: assent-fleet-demo down --wipe";
+        let text = "contains a partly created cluster; remove it: assent-fleet-demo down --wipe";
         return Err(HarnessError::at(dir, text));
     } else {
         let shown = screen.clone();
@@ -82,7 +82,7 @@ fn describe(cluster: &mut Cluster, fleet: &Fleet, screen: &Screen) -> Result<()>
     let workload = Workload::read(&fleet.workload_file(), 1, 0)?;
     if let Some((_, call)) = workload.get(0) {
         let token = token_file(cluster, &call.token_name);
-        screen.line(&format!("\nAsk for a decision as an agent of {}:", call.tenant));
+        screen.line(&format!("\nRequest a decision as an agent of {}:", call.tenant));
         screen.line(&format!("  assent --token-file {} evaluate \\", token.display()));
         screen.line(&format!(
             "    --subject {} --environment {} --tool {} \\",
@@ -90,8 +90,8 @@ fn describe(cluster: &mut Cluster, fleet: &Fleet, screen: &Screen) -> Result<()>
         ));
         screen.line(&format!("    --inputs '{}'", call.inputs.get().replace('\'', "'\\''")));
     }
-    screen.line("\nDrive the recorded fleet through it: assent-fleet-demo drive");
-    screen.line("Stop it, data is kept: make down");
+    screen.line("\nSend the recorded workload: assent-fleet-demo drive");
+    screen.line("Stop the cluster and keep its data: make down");
     Ok(())
 }
 
@@ -104,7 +104,7 @@ pub async fn down(dir: &Path, wipe: bool, screen: &Screen) -> Result<()> {
         if !gone {
             process::signal(pid, "KILL")?;
             if !ended_within(pid, &config, GRACE).await {
-                return Err(HarnessError::new(format!("{name} (process {pid}) does not end")));
+                return Err(HarnessError::new(format!("{name} (process {pid}) did not exit")));
             }
         }
         let how = if gone { "stopped" } else { "killed: it did not stop in time" };
@@ -158,7 +158,7 @@ pub async fn drive(dir: &Path, fleet: &Path, calls: usize, binaries: Binaries, s
     let fleet = Fleet::read(fleet)?;
     let mut cluster = Cluster::open(spec(dir), binaries)?;
     if cluster.running().is_empty() {
-        return Err(HarnessError::at(dir, "no node runs; start the cluster first: make up"));
+        return Err(HarnessError::at(dir, "no node is running; start the cluster first: make up"));
     }
     fleet.settle(&cluster).await?;
     let clients = fleet.clients(&cluster)?;
@@ -172,7 +172,7 @@ pub async fn drive(dir: &Path, fleet: &Path, calls: usize, binaries: Binaries, s
     let names: BTreeMap<_, _> = cluster.nodes().iter().map(|node| (node.id, node.name.clone())).collect();
     let outcome = tokio::select! {
         outcome = drive::drive(workload.clone(), &clients, &options, &sender) => outcome?,
-        () = screen.show(progress, workload.len(), &names) => return Err(HarnessError::new("the progress line ended")),
+        () = screen.show(progress, workload.len(), &names) => return Err(HarnessError::new("the progress display stopped")),
     };
     let rate = outcome.acknowledged.len() as f64 / outcome.elapsed.as_secs_f64();
     let millis = |per_mille| outcome.latency.percentile(per_mille).as_secs_f64() * 1e3;

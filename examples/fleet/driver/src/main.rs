@@ -18,36 +18,36 @@ const EXIT_INTERRUPTED: u8 = 130;
 /// Longest wait for anything in the demonstration.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Drives a recorded fleet of agents through a three-node cluster, breaks it, and checks the record.
+/// Sends a recorded agent workload to a three-node cluster, injects failures, and verifies the ledger.
 #[derive(Debug, Parser)]
 #[command(name = "assent-fleet-demo", version)]
 struct Cli {
     #[command(subcommand)]
     command: Option<Command>,
-    /// The fleet's folder, with fleet.json and workload.jsonl [default: the one of this checkout]
+    /// The directory with fleet.json and workload.jsonl [default: the one in this checkout]
     #[arg(long, global = true, value_name = "DIR")]
     fleet: Option<PathBuf>,
 }
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// The whole demonstration, in a scratch folder (this is the default)
+    /// Run the whole demo in a temporary directory (the default command)
     Demo(DemoArgs),
-    /// Starts a cluster that goes on after this command
+    /// Start a cluster that keeps running in the background
     Up(LocalArgs),
-    /// Stops the cluster of `up`
+    /// Stop the cluster that `up` started
     Down {
         #[command(flatten)]
         local: LocalArgs,
-        /// Delete its data, too
+        /// Also delete its data
         #[arg(long)]
         wipe: bool,
     },
-    /// Drives the recorded calls through the cluster of `up`
+    /// Send the recorded calls to the cluster that `up` started
     Drive {
         #[command(flatten)]
         local: LocalArgs,
-        /// How many calls [default: as many as are recorded]
+        /// Number of calls [default: all recorded calls]
         #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
         calls: usize,
     },
@@ -55,19 +55,19 @@ enum Command {
 
 #[derive(Debug, Args)]
 struct DemoArgs {
-    /// The folder to use; it must be empty or not there, and is kept [default: a scratch folder]
+    /// The working directory; it must be empty or not exist, and is kept [default: a temporary directory]
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
-    /// How many calls [default: as many as are recorded]
+    /// Number of calls [default: all recorded calls]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     calls: usize,
-    /// Workers for each credential
+    /// Workers per credential
     #[arg(long, value_name = "N", default_value_t = 4)]
     lanes: usize,
-    /// Calls in one request
+    /// Calls per request
     #[arg(long, value_name = "N", default_value_t = 4)]
     batch: usize,
-    /// Keep the scratch folder
+    /// Keep the temporary directory
     #[arg(long)]
     keep: bool,
 }
@@ -80,7 +80,7 @@ impl Default for DemoArgs {
 
 #[derive(Debug, Args)]
 struct LocalArgs {
-    /// The cluster's folder
+    /// The cluster's directory
     #[arg(long, value_name = "DIR", default_value = ".assent/cluster")]
     dir: PathBuf,
 }
@@ -96,7 +96,7 @@ fn main() -> ExitCode {
         tokio::select! {
             done = run(cli) => done.map_or_else(|error| fail(&error), |()| ExitCode::SUCCESS),
             name = interrupted() => {
-                eprintln!("\nassent-fleet-demo: {name}; every process that was started is stopped");
+                eprintln!("\nassent-fleet-demo: {name}; all child processes were stopped");
                 ExitCode::from(EXIT_INTERRUPTED)
             }
         }
@@ -145,13 +145,13 @@ async fn run_demo(args: DemoArgs, fleet: PathBuf, screen: Arc<Screen>) -> Result
         Some(_) => None,
         None => {
             let made = tempfile::Builder::new().prefix("assent-demo-").tempdir();
-            Some(made.map_err(|e| HarnessError::new(format!("cannot make a scratch folder: {e}")))?)
+            Some(made.map_err(|e| HarnessError::new(format!("cannot create a temporary directory: {e}")))?)
         }
     };
     let dir = match (&args.dir, &scratch) {
         (Some(dir), _) => named(dir)?,
         (None, Some(scratch)) => named(scratch.path())?,
-        (None, None) => return Err(HarnessError::new("no folder")),
+        (None, None) => return Err(HarnessError::new("no directory")),
     };
     let options = demo::Options {
         dir: dir.clone(),
@@ -165,7 +165,7 @@ async fn run_demo(args: DemoArgs, fleet: PathBuf, screen: Arc<Screen>) -> Result
     match scratch {
         Some(scratch) if args.keep || result.is_err() => {
             let kept = scratch.keep();
-            screen.line(&format!("\nEverything is kept in {}", kept.display()));
+            screen.line(&format!("\nAll files are kept in {}", kept.display()));
         }
         _ => {}
     }
@@ -177,7 +177,7 @@ fn named(dir: &Path) -> Result<PathBuf> {
     let wrap = |e: std::io::Error| HarnessError::at(dir, e);
     std::fs::create_dir_all(dir).map_err(wrap)?;
     if std::fs::read_dir(dir).map_err(wrap)?.next().is_some() {
-        return Err(HarnessError::at(dir, "not empty; name another folder for the demonstration"));
+        return Err(HarnessError::at(dir, "not empty; specify another directory for the demo"));
     }
     dir.canonicalize().map_err(wrap)
 }

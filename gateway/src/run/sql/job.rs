@@ -66,7 +66,7 @@ impl Job {
     /// The message for a result that exceeds a limit.
     pub fn too_much(&self) -> String {
         let (rows, bytes) = (self.rows, self.output_bytes);
-        format!("the result has more than the {rows} rows or {bytes} bytes that are configured; ask for less")
+        format!("the result exceeds the configured limit of {rows} rows or {bytes} bytes; request less data")
     }
 
     /// The message for an error that occurred while the statement ran. `code` classifies the error without quoting data.

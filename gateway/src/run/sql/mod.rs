@@ -58,7 +58,7 @@ impl Database {
             (None, Some(path), idle) => {
                 Postgres::new(setup, path, idle.map_or(IDLE_DEFAULT, Duration::from_secs)).map(Database::Postgres)
             }
-            _ => Err(invalid("give either sqlite or postgres")),
+            _ => Err(invalid("set either sqlite or postgres")),
         }
     }
 
@@ -86,10 +86,12 @@ impl Sql {
             return Err(invalid("the statement changes data, but this tool may only read"));
         }
         if statement.is_none() && !only_reads {
-            return Err(invalid("only_reads = false needs a statement: one that a call brings may only read"));
+            return Err(invalid("only_reads = false needs a configured statement: a caller's statement may only read"));
         }
         if statement.is_none() && !settings.parameters.is_empty() {
-            return Err(invalid("parameters needs a statement: a call that brings one also brings its values"));
+            return Err(invalid(
+                "parameters needs a configured statement: a caller that supplies a statement also supplies its values",
+            ));
         }
         let connections = settings.connections.unwrap_or(CONNECTIONS_DEFAULT);
         if !(1..=CONNECTIONS_MAX).contains(&connections) {
@@ -114,7 +116,9 @@ impl Sql {
         }
         let mut sql = Sql::new(&Setup { only_reads: Some(true), ..*setup }, &settings.find)?;
         let Some(statement) = &mut sql.statement else {
-            return Err(invalid("find needs a statement: a caller's own could give rows any id and classification"));
+            return Err(invalid(
+                "find needs a configured statement: a caller's statement could give rows any id and classification",
+            ));
         };
         match (sql.database.dialect(), settings.fts_syntax) {
             (Dialect::Sqlite, false) => statement.text = fts::with_plain_words(&statement.text),

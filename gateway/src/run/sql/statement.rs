@@ -44,12 +44,12 @@ impl Statement {
         let nesting = all.windows(2).filter(|pair| !pair.iter().any(|token| token.is(&[","])));
         if dialect == Dialect::Sqlite && nesting.count() >= SQLITE_TOKENS_MAX {
             return Err(format!(
-                "the statement has more than {SQLITE_TOKENS_MAX} tokens apart from lists; simplify it"
+                "the statement has more than {SQLITE_TOKENS_MAX} tokens, not counting lists; simplify it"
             ));
         }
         let mut statements = all.split(|token| token.is(&[";"])).filter(|tokens| !tokens.is_empty());
         let (Some(tokens @ [first, ..]), None) = (statements.next(), statements.next()) else {
-            return Err("give exactly one statement".to_owned());
+            return Err("send exactly one statement".to_owned());
         };
         let (main, with_writes) = if first.is(&["with"]) { after_with(tokens) } else { (Some(first), false) };
         let (main, kind) = match main {

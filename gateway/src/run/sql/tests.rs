@@ -142,8 +142,8 @@ async fn faults_of_the_configuration_are_found_before_a_call() {
     let fixture = Fixture::new("create table t (id)");
     for (only_reads, settings, expected) in [
         (Some(true), json!({"statement": "delete from t"}), "may only read"),
-        (Some(false), json!({}), "needs a statement"),
-        (None, json!({"parameters": ["id"]}), "needs a statement"),
+        (Some(false), json!({}), "needs a configured statement"),
+        (None, json!({"parameters": ["id"]}), "needs a configured statement"),
         (None, json!({"idle_seconds": 1}), "postgres only"),
         (None, json!({"connections": 0}), "between"),
         (None, json!({"postgres": "db.url"}), "either"),

@@ -118,7 +118,7 @@ mcp.slow = { url = "http://UPSTREAM/mcp", environment = "prod", seconds = 2 }"#;
     assert_eq!(rig.call("five", "{}").await["status"], "failed");
     for how in ["hang", "hang-stream"] {
         let call = rig.request("/mcp/slow", say(1, &json!({"how": how}).to_string())).header("mcp-session-id", "s");
-        assert!(call.send().await.unwrap().text().await.unwrap().contains("no answer within 2 s"), "{how}");
+        assert!(call.send().await.unwrap().text().await.unwrap().contains("did not respond within 2 s"), "{how}");
     }
     let child = rig.read("child").trim().parse().unwrap();
     eventually("the program's child is gone", async || !runs(child, &["sleep"])).await;

@@ -22,7 +22,7 @@ async fn a_bad_request_is_a_4xx_in_json() {
             "/v1/call",
             json!({"tool": "http", "token": token, "idempotency_key": "k"}).to_string(),
             400,
-            "no effect beside token",
+            "no effect with a token",
         ),
         ("/v1/call", json!({"tool": "http", "token": token, "run_id": "run-2"}).to_string(), 400, "run-1"),
         ("/v1/data/allow", "{".to_owned(), 400, "cannot be read"),

@@ -58,6 +58,8 @@ async fn new_and_changed_lists_of_tools_are_recorded() {
     }
     assert!(rig.payloads(&rig.last("assent.run.step").await).await.contains("now with a description"));
     assert!(
-        rig.read("gateway.log").lines().any(|line| line.contains("differently than before") && line.contains("say"))
+        rig.read("gateway.log")
+            .lines()
+            .any(|line| line.contains("declarations of these tools have changed") && line.contains("say"))
     );
 }

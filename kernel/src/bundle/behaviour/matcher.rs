@@ -194,8 +194,8 @@ impl Matcher {
                 .and_then(|node| count(node, "argument_longer_than", u64::from(u32::MAX), d)),
         };
         if matcher == Matcher::default() {
-            let message = "a step that asks nothing is taken by every call";
-            d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "say what the call is");
+            let message = "a step without conditions matches every call";
+            d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "specify which calls it matches");
             return None;
         }
         Some(matcher)

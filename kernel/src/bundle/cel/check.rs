@@ -22,7 +22,7 @@ impl Type {
             Type::Null => "null",
             Type::Bool => "a boolean",
             Type::Number => "a number",
-            Type::Text => "a text",
+            Type::Text => "a string",
             Type::List | Type::Texts => "a list",
             Type::Map => "an object",
         }
@@ -51,7 +51,7 @@ fn expect(expr: &Expr, found: Type, wanted: Type) -> Result<(), Fault> {
     if found.fits(wanted) {
         return Ok(());
     }
-    let message = format!("this must be {}, it is {}", wanted.name(), found.name());
+    let message = format!("this must be {}, but it is {}", wanted.name(), found.name());
     Err(Fault::new(expr.at, message, "compare values of the same type"))
 }
 
@@ -131,7 +131,7 @@ fn type_of_function(expr: &Expr, bound: &mut Vec<Type>) -> Result<Type, Fault> {
             let found = type_of(inner, bound)?;
             if matches!(found, Type::Null | Type::Bool | Type::Number) {
                 let message = format!("{} has no size", found.name());
-                return Err(Fault::new(inner.at, message, "texts, lists and objects have"));
+                return Err(Fault::new(inner.at, message, "size applies to strings, lists and objects"));
             }
             Ok(Type::Number)
         }
@@ -160,7 +160,7 @@ fn type_of_index(on: &Expr, index: &Expr, bound: &mut Vec<Type>) -> Result<Type,
         Type::Any => {}
         other => {
             let message = format!("{} has no elements", other.name());
-            return Err(Fault::new(on.at, message, "lists and objects have"));
+            return Err(Fault::new(on.at, message, "only lists and objects have elements"));
         }
     }
     Ok(if container == Type::Texts { Type::Text } else { Type::Any })
@@ -172,8 +172,12 @@ fn check_compare(expr: &Expr, compare: Compare, left: Type, right: Type) -> Resu
     let ordered = |found: Type| matches!(found, Type::Any | Type::Number | Type::Text);
     let comparable = equality || (ordered(left) && ordered(right));
     if !fits || !comparable {
-        let message = format!("{} and {} are not compared like this", left.name(), right.name());
-        return Err(Fault::new(expr.at, message, "compare values of the same type; order is for numbers and texts"));
+        let message = format!("{} and {} cannot be compared with this operator", left.name(), right.name());
+        return Err(Fault::new(
+            expr.at,
+            message,
+            "compare values of the same type; only numbers and strings are ordered",
+        ));
     }
     Ok(())
 }

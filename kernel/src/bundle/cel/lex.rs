@@ -59,7 +59,7 @@ fn sign(chars: &[char], at: &mut usize) -> Result<Token, Fault> {
         SIGNS.iter().find(|sign| sign.chars().count() <= rest.len() && sign.chars().zip(rest).all(|(a, b)| a == *b));
     let Some(sign) = found else {
         let shown: String = rest.iter().take(1).collect();
-        return Err(Fault::new(*at, format!("`{shown}` means nothing in a condition"), "quote texts with \" or '"));
+        return Err(Fault::new(*at, format!("unexpected `{shown}` in the condition"), "quote strings with \" or '"));
     };
     *at += sign.len();
     Ok(Token::Sign(sign))
@@ -74,7 +74,7 @@ fn number(chars: &[char], at: &mut usize) -> Result<Token, Fault> {
         written.push_str(&take_while(chars, at, char::is_ascii_digit));
     }
     if chars.get(*at).is_some_and(|c| c.is_ascii_alphanumeric() || *c == '_') {
-        return Err(Fault::new(start, "this is no decimal number", "write it as 12 or 12.5"));
+        return Err(Fault::new(start, "this is not a decimal number", "write it as 12 or 12.5"));
     }
     let number = Number::parse(&written);
     number.map(Token::Number).map_err(|error| Fault::new(start, error.to_string(), "write it as 12 or 12.5"))
@@ -88,7 +88,7 @@ fn text(chars: &[char], at: &mut usize, raw: bool) -> Result<Token, Fault> {
     let mut out = String::new();
     loop {
         let Some(c) = chars.get(*at).copied() else {
-            return Err(Fault::new(start, "this text has no end", "close it with the quotation mark it began with"));
+            return Err(Fault::new(start, "unterminated string", "close it with a matching quotation mark"));
         };
         *at += 1;
         if Some(c) == quote {
@@ -115,6 +115,6 @@ fn escape(chars: &[char], at: &mut usize) -> Result<char, Fault> {
         }
         _ => None,
     };
-    let hint = "use \\\\ \\\" \\' \\/ \\n \\r \\t or \\u with four digits, or put r before the text";
-    escaped.ok_or_else(|| Fault::new(start, "no such escape", hint))
+    let hint = "use \\\\ \\\" \\' \\/ \\n \\r \\t or \\u with four digits, or prefix the string with r";
+    escaped.ok_or_else(|| Fault::new(start, "invalid escape sequence", hint))
 }

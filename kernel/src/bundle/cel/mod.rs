@@ -168,7 +168,7 @@ impl Cel {
     pub(super) fn read(node: &Node, patterns: &mut Patterns, d: &mut Diagnostics) -> Option<Cel> {
         let source = text(node, "condition", d)?;
         let parsed = if source.len() > CONDITION_BYTES_MAX {
-            Err(Fault::new(0, format!("keep a condition to {CONDITION_BYTES_MAX} bytes"), "split the rule"))
+            Err(Fault::new(0, format!("a condition may have at most {CONDITION_BYTES_MAX} bytes"), "split the rule"))
         } else {
             parse::parse(source, patterns).and_then(|root| check::check(&root).map(|()| root))
         };

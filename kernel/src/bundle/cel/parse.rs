@@ -49,7 +49,7 @@ impl Parser<'_> {
     fn unexpected(&self, wanted: &str) -> Fault {
         let found = match self.peek() {
             Token::Name(name) => format!("`{name}`"),
-            Token::Text(_) => "a text".to_owned(),
+            Token::Text(_) => "a string".to_owned(),
             Token::Number(number) => format!("`{number}`"),
             Token::Sign(sign) => format!("`{sign}`"),
             Token::End => "the end".to_owned(),
@@ -64,7 +64,7 @@ impl Parser<'_> {
     fn node(&mut self, at: usize, kind: Kind) -> Result<Expr, Fault> {
         self.nodes += 1;
         if self.nodes > NODES_MAX {
-            return Err(Fault::new(at, format!("keep a condition to {NODES_MAX} terms"), "split the rule"));
+            return Err(Fault::new(at, format!("a condition may have at most {NODES_MAX} terms"), "split the rule"));
         }
         Ok(Expr { at, kind })
     }
@@ -72,7 +72,11 @@ impl Parser<'_> {
     fn expression(&mut self) -> Result<Expr, Fault> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
-            return Err(Fault::new(self.at(), format!("nest a condition at most {DEPTH_MAX} deep"), "split the rule"));
+            return Err(Fault::new(
+                self.at(),
+                format!("a condition may be nested at most {DEPTH_MAX} levels deep"),
+                "split the rule",
+            ));
         }
         let at = self.at();
         let condition = self.or()?;
@@ -152,7 +156,11 @@ impl Parser<'_> {
             let at = self.at();
             if matches!(self.peek(), Token::Sign("/" | "%")) {
                 let hint = "compare with a product instead, as in args.a < 2 * args.b";
-                return Err(Fault::new(at, "conditions do not divide: the quotient need not be exact", hint));
+                return Err(Fault::new(
+                    at,
+                    "conditions do not support division, because the quotient may be inexact",
+                    hint,
+                ));
             }
             if !self.take("*") {
                 return Ok(left);
@@ -170,7 +178,11 @@ impl Parser<'_> {
         }
         self.depth += 1;
         if self.depth > DEPTH_MAX {
-            return Err(Fault::new(at, format!("nest a condition at most {DEPTH_MAX} deep"), "split the rule"));
+            return Err(Fault::new(
+                at,
+                format!("a condition may be nested at most {DEPTH_MAX} levels deep"),
+                "split the rule",
+            ));
         }
         let inner = Box::new(self.unary()?);
         self.depth -= 1;
@@ -228,7 +240,7 @@ impl Parser<'_> {
             "exists_one" | "existsOne" => self.quantified(Quantifier::ExistsOne, on)?,
             other => {
                 let hint = "use size, lowerAscii, startsWith, endsWith, contains, matches, all, exists or exists_one";
-                return Err(Fault::new(at, format!("conditions have no function `{other}`"), hint));
+                return Err(Fault::new(at, format!("unknown function `{other}` in the condition"), hint));
             }
         };
         self.expect(")")?;
@@ -239,7 +251,7 @@ impl Parser<'_> {
         let at = self.at();
         let name = self.name()?;
         if resolve(&name, None).is_some() || self.bound.contains(&name) {
-            return Err(Fault::new(at, format!("`{name}` has a meaning already"), "name the variable otherwise"));
+            return Err(Fault::new(at, format!("`{name}` is already defined"), "rename the variable"));
         }
         self.expect(",")?;
         self.bound.push(name);
@@ -287,39 +299,42 @@ impl Parser<'_> {
     }
 
     fn named(&mut self, at: usize, name: &str) -> Result<Expr, Fault> {
-        let kind =
-            match name {
-                "true" => Kind::Bool(true),
-                "false" => Kind::Bool(false),
-                "null" => Kind::Null,
-                "size" if self.take("(") => {
-                    let inner = self.expression()?;
-                    self.expect(")")?;
-                    Kind::Size(Box::new(inner))
-                }
-                "has" if self.take("(") => {
-                    let inner = self.member()?;
-                    self.expect(")")?;
-                    let Kind::Member(on, member) = inner.kind else {
-                        return Err(Fault::new(at, "has asks about a member", "write it as has(args.name)"));
-                    };
-                    Kind::Has(on, member)
-                }
-                "run" | "context" => {
-                    self.expect(".")?;
-                    let member_at = self.at();
-                    let member = self.name()?;
-                    Kind::Name(resolve(name, Some(&member)).ok_or_else(|| {
+        let kind = match name {
+            "true" => Kind::Bool(true),
+            "false" => Kind::Bool(false),
+            "null" => Kind::Null,
+            "size" if self.take("(") => {
+                let inner = self.expression()?;
+                self.expect(")")?;
+                Kind::Size(Box::new(inner))
+            }
+            "has" if self.take("(") => {
+                let inner = self.member()?;
+                self.expect(")")?;
+                let Kind::Member(on, member) = inner.kind else {
+                    return Err(Fault::new(at, "the argument of has must be a member", "write it as has(args.name)"));
+                };
+                Kind::Has(on, member)
+            }
+            "run" | "context" => {
+                self.expect(".")?;
+                let member_at = self.at();
+                let member = self.name()?;
+                Kind::Name(
+                    resolve(name, Some(&member)).ok_or_else(|| {
                         Fault::new(member_at, format!("`{name}` has no `{member}`"), known_members(name))
-                    })?)
-                }
-                name => match self.bound.iter().position(|bound| bound == name) {
+                    })?,
+                )
+            }
+            name => {
+                match self.bound.iter().position(|bound| bound == name) {
                     Some(place) => Kind::Name(Name::Bound(u32::try_from(place).unwrap_or(u32::MAX))),
                     None => Kind::Name(resolve(name, None).ok_or_else(|| {
-                        Fault::new(at, format!("`{name}` has no meaning in a condition"), known_names())
+                        Fault::new(at, format!("unknown name `{name}` in the condition"), known_names())
                     })?),
-                },
-            };
+                }
+            }
+        };
         self.node(at, kind)
     }
 }

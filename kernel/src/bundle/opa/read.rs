@@ -25,7 +25,7 @@ pub(super) fn read(members: Members, verified: bool, meaning: Meaning) -> Result
                 None => Ok(()),
                 Some((first, _)) => Err(refuse(
                     BundleErrorKind::Duplicate,
-                    format!("both {first} and {path} are there, keep one"),
+                    format!("the archive has both {first} and {path}; keep one"),
                     None,
                 )),
             },
@@ -42,17 +42,17 @@ pub(super) fn read(members: Members, verified: bool, meaning: Meaning) -> Result
             },
             "patch.json" if folder.is_empty() => Err(refuse(
                 BundleErrorKind::Unavailable,
-                "this is a delta bundle: what a decision rests on would depend on what was there before",
-                Some("offer the whole bundle, as `opa build` makes it without a delta"),
+                "delta bundles are not supported, because decisions would depend on earlier bundles",
+                Some("offer a complete bundle, as built by `opa build`"),
             )),
             name if name.ends_with(".wasm") => Err(refuse(
                 BundleErrorKind::Unavailable,
-                format!("{path} is compiled policy, which nobody could read in a review"),
+                format!("{path} is a compiled policy, which cannot be reviewed"),
                 Some("build the bundle with the target rego"),
             )),
             _ => Err(refuse(
                 BundleErrorKind::UnknownName,
-                format!("{path} has no meaning in a bundle"),
+                format!("{path} is not a supported bundle file"),
                 Some("pack .manifest, data.json, data.yaml, *.rego and assent.yaml only"),
             )),
         };
@@ -75,15 +75,16 @@ fn invalid(path: &str, what: &str) -> BundleError {
 
 /// The manifest's revision. What would change how the modules are read is refused.
 fn manifest(content: &[u8]) -> Result<Option<String>, BundleError> {
-    let object = value::parse_object(content).map_err(|error| invalid(".manifest", &format!("is no JSON: {error}")))?;
+    let object =
+        value::parse_object(content).map_err(|error| invalid(".manifest", &format!("is not valid JSON: {error}")))?;
     let zero = |value: &Value| value.as_number().is_none_or(|number| number.text() != "1");
     let per_file = match object.get("file_rego_versions") {
         Some(Value::Object(versions)) => versions.iter().any(|(_, version)| zero(version)),
         other => other.is_some(),
     };
     if object.get("rego_version").is_some_and(zero) || per_file {
-        let hint = Some("write the modules in Rego v1 and build them so");
-        return Err(refuse(BundleErrorKind::Unavailable, ".manifest asks for another Rego than version 1", hint));
+        let hint = Some("write and build the modules as Rego v1");
+        return Err(refuse(BundleErrorKind::Unavailable, ".manifest requires a Rego version other than 1", hint));
     }
     if object.get("wasm").is_some_and(|wasm| *wasm != Value::Array(Vec::new())) {
         let hint = Some("build the bundle with the target rego");
@@ -95,17 +96,17 @@ fn manifest(content: &[u8]) -> Result<Option<String>, BundleError> {
         Some(_) => false,
     };
     match object.get("revision") {
-        _ if !roots => Err(invalid(".manifest", "has roots that are no list of texts")),
+        _ if !roots => Err(invalid(".manifest", "has roots that are not a list of strings")),
         None => Ok(None),
         Some(Value::String(revision)) => Ok(Some(revision.clone())),
-        Some(_) => Err(invalid(".manifest", "has a revision that is no text")),
+        Some(_) => Err(invalid(".manifest", "has a revision that is not a string")),
     }
 }
 
 /// One data file as a value.
 pub(super) fn data_file(file: &str, content: &[u8], meaning: Meaning) -> Result<Value, String> {
     if file == "data.json" || file == ".manifest" {
-        let data = value::parse(meaning.unmarked_bytes(content)).map_err(|error| format!("is no JSON: {error}"));
+        let data = value::parse(meaning.unmarked_bytes(content)).map_err(|error| format!("is not valid JSON: {error}"));
         return data.map(|data| meaning.value(&data));
     }
     let mut d = Diagnostics::of(meaning);
@@ -113,8 +114,8 @@ pub(super) fn data_file(file: &str, content: &[u8], meaning: Meaning) -> Result<
     match (value, d.errors.first()) {
         (Some(value), None) => Ok(value),
         (_, error) => Err(error.map_or_else(
-            || "is no data".to_owned(),
-            |error| format!("is wrong in line {}, column {}: {}", error.line, error.column, error.message),
+            || "contains no data".to_owned(),
+            |error| format!("has an error at line {}, column {}: {}", error.line, error.column, error.message),
         )),
     }
 }
@@ -123,7 +124,7 @@ pub(super) fn data_file(file: &str, content: &[u8], meaning: Meaning) -> Result<
 fn merge(data: &mut Option<Object>, folder: &str, value: Value) -> Result<(), String> {
     let steps: Vec<&str> = folder.split('/').filter(|step| !step.is_empty()).collect();
     if steps.len() > PATH_DEPTH_MAX {
-        return Err(format!("lies more than {PATH_DEPTH_MAX} folders deep"));
+        return Err(format!("is nested more than {PATH_DEPTH_MAX} directories deep"));
     }
     let nested = steps
         .iter()
@@ -131,7 +132,7 @@ fn merge(data: &mut Option<Object>, folder: &str, value: Value) -> Result<(), St
         .try_fold(value, |inner, step| Object::new(vec![((*step).to_owned(), inner)]).map(Value::Object));
     let Ok(Value::Object(nested)) = nested else { return Err("must be a mapping".to_owned()) };
     let before = data.take().unwrap_or_default();
-    *data = Some(union(&before, &nested).map_err(|name| format!("gives `{name}`, which another file gives too"))?);
+    *data = Some(union(&before, &nested).map_err(|name| format!("defines `{name}`, which another file also defines"))?);
     Ok(())
 }
 

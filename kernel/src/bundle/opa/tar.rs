@@ -16,16 +16,16 @@ pub(super) fn members(archive: &[u8], meaning: Meaning) -> Result<Members, Bundl
     let mut renamed: Option<String> = None;
     loop {
         let Some((header, after)) = rest.split_at_checked(BLOCK) else {
-            return Err(broken("the archive ends without its end mark"));
+            return Err(broken("the archive has no end marker"));
         };
         if header.iter().all(|byte| *byte == 0) {
             let empty = after.iter().all(|byte| *byte == 0);
-            return if empty { Ok(members) } else { Err(broken("something follows the archive's end mark")) };
+            return if empty { Ok(members) } else { Err(broken("the archive has data after its end marker")) };
         }
         let mut entry = Entry::read(header)?;
         let padded = entry.size.checked_next_multiple_of(BLOCK).unwrap_or(usize::MAX);
         let Some((padded, after)) = after.split_at_checked(padded) else {
-            return Err(broken(&format!("the member `{}` is cut off", entry.name)));
+            return Err(broken(&format!("the member `{}` is truncated", entry.name)));
         };
         let content = padded.get(..entry.size).unwrap_or_default();
         rest = after;
@@ -39,10 +39,10 @@ pub(super) fn members(archive: &[u8], meaning: Meaning) -> Result<Members, Bundl
             b'0' | 0 => {
                 let path = path(&entry.name)?;
                 if members.len() >= MEMBERS_MAX {
-                    return Err(too_large(&format!("keep an archive to {MEMBERS_MAX} members")));
+                    return Err(too_large(&format!("an archive may have at most {MEMBERS_MAX} members")));
                 }
                 if members.insert(path, content.to_vec()).is_some() {
-                    let message = format!("the member `{}` is there twice", entry.name);
+                    let message = format!("the member `{}` appears twice", entry.name);
                     return Err(refuse(BundleErrorKind::Duplicate, message, None));
                 }
             }
@@ -50,7 +50,7 @@ pub(super) fn members(archive: &[u8], meaning: Meaning) -> Result<Members, Bundl
             // Extended headers: times and owners do not matter, another name or size would.
             b'x' | b'g' if !renames(content) => {}
             _ => {
-                let message = format!("the member `{}` is neither a file nor a folder", entry.name);
+                let message = format!("the member `{}` is neither a file nor a directory", entry.name);
                 let hint = "pack plain files with names of at most 100 bytes, no links";
                 return Err(refuse(BundleErrorKind::Unavailable, message, Some(hint)));
             }
@@ -60,18 +60,18 @@ pub(super) fn members(archive: &[u8], meaning: Meaning) -> Result<Members, Bundl
 
 fn inflate(archive: &[u8]) -> Result<Vec<u8>, BundleError> {
     if archive.len() > SOURCE_BYTES_MAX {
-        return Err(too_large(&format!("the archive has {} bytes, keep it to {SOURCE_BYTES_MAX}", archive.len())));
+        return Err(too_large(&format!("the archive has {} bytes; the limit is {SOURCE_BYTES_MAX}", archive.len())));
     }
     let limit = u64::try_from(UNPACKED_BYTES_MAX).unwrap_or(u64::MAX);
     let mut decoder = flate2::bufread::GzDecoder::new(archive);
     let mut out = Vec::new();
     let read = (&mut decoder).take(limit.saturating_add(1)).read_to_end(&mut out);
-    read.map_err(|_| broken("the archive is not what gzip packed, or is damaged"))?;
+    read.map_err(|_| broken("the archive is not in gzip format, or is damaged"))?;
     if out.len() > UNPACKED_BYTES_MAX {
         return Err(too_large(&format!("the archive unpacks to more than {UNPACKED_BYTES_MAX} bytes")));
     }
     if !decoder.into_inner().is_empty() {
-        return Err(broken("something follows the archive's gzip stream"));
+        return Err(broken("the archive has data after its gzip stream"));
     }
     Ok(out)
 }
@@ -98,7 +98,7 @@ impl Entry {
         let name: Vec<&str> = name.into_iter().flatten().filter(|part| !part.is_empty()).collect();
         let size = octal(field(124, 136)).and_then(|size| usize::try_from(size).ok());
         let Some(size) = size.filter(|size| *size <= UNPACKED_BYTES_MAX) else {
-            return Err(broken("a member of the archive has no size, or too large a one"));
+            return Err(broken("a member of the archive has a missing or excessive size"));
         };
         Ok(Entry { name: name.join("/"), size, kind })
     }
@@ -128,7 +128,7 @@ fn path(name: &str) -> Result<String, BundleError> {
     };
     if path.len() > PATH_BYTES_MAX || !path.split('/').all(plain) {
         let message = format!("the archive has a member with the path `{}`", name.escape_debug());
-        return Err(refuse(BundleErrorKind::InvalidValue, message, Some("pack with paths inside of the bundle")));
+        return Err(refuse(BundleErrorKind::InvalidValue, message, Some("use paths inside the bundle")));
     }
     Ok(path.to_owned())
 }

@@ -95,7 +95,9 @@ impl Patterns {
         if source.len() > PATTERN_BYTES_MAX || self.tried >= self.most {
             let most = self.most;
             return Err((
-                format!("keep a pattern to {PATTERN_BYTES_MAX} bytes, and to {most} different patterns"),
+                format!(
+                    "a pattern may have at most {PATTERN_BYTES_MAX} bytes, and there may be at most {most} distinct patterns"
+                ),
                 None,
             ));
         }

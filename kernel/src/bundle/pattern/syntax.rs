@@ -23,7 +23,7 @@ pub(in crate::bundle) enum PatternError {
     #[error("the pattern compiles to more than {0} bytes")]
     TooLarge(usize),
     /// Reading its classes takes too long.
-    #[error("the pattern has too many or too wide classes of characters")]
+    #[error("the pattern has too many or too large character classes")]
     TooWide,
 }
 
@@ -33,9 +33,7 @@ impl PatternError {
         match self {
             PatternError::Syntax(_) => "look-around and back-references do not exist in linear time",
             PatternError::TooLarge(_) => "use smaller repetition counts",
-            PatternError::TooWide => {
-                "ignore case (`(?i)`) outside of classes such as [\\w-] only, and use fewer classes"
-            }
+            PatternError::TooWide => "use `(?i)` only outside classes such as [\\w-], and use fewer classes",
         }
     }
 }

@@ -26,12 +26,12 @@ const ALLOWED: &[&str] = &[
 
 /// Families of built-ins that reach outside of the evaluation, with what to use instead.
 const OUTSIDE: &[(&str, &str)] = &[
-    ("http.", "a decision reaches no network: bring what it needs in the arguments or in the bundle's data"),
-    ("net.", "a decision reaches no network: compare the text, or match it with regex.match"),
-    ("time.", "a decision has no clock: use input.time_ns, the stamp of the decision"),
-    ("rand.", "a decision has no randomness: derive what you need from the input"),
-    ("uuid.", "a decision has no randomness: derive what you need from the input"),
-    ("opa.", "a decision does not depend on the machine that makes it"),
+    ("http.", "policies have no network access: pass the data in the arguments or in the bundle's data"),
+    ("net.", "policies have no network access: compare the string, or match it with regex.match"),
+    ("time.", "policies cannot read a clock: use input.time_ns, the decision's timestamp"),
+    ("rand.", "policies have no source of randomness: derive what you need from the input"),
+    ("uuid.", "policies have no source of randomness: derive what you need from the input"),
+    ("opa.", "a decision must not depend on the machine that evaluates it"),
     ("io.", "decode what you need before the call; the policy sees the arguments only"),
     ("crypto.", "keys and signatures are checked by the ledger, not by policies"),
 ];
@@ -82,7 +82,7 @@ pub(super) fn standing(path: &str) -> Standing {
         return Standing::Refused((*hint).to_owned());
     }
     if SINGLE.contains(&path) || FAMILIES.iter().any(|family| path.starts_with(family)) {
-        return Standing::Refused("docs/policy/rego.md lists the built-ins that are there".to_owned());
+        return Standing::Refused("docs/policy/rego.md lists the available built-ins".to_owned());
     }
     Standing::Other
 }

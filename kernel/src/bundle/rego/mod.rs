@@ -88,7 +88,7 @@ impl RegoPolicy {
             None => Rego::new_object(),
             Some(Some(data)) => data,
             Some(None) => {
-                let message = "a number in the data cannot be held exactly, write it as an integer or as a text";
+                let message = "a number in the data cannot be represented exactly; write it as an integer or a string";
                 errors.push(RegoError::new("data", 1, 1, message.to_owned()));
                 Rego::new_object()
             }
@@ -151,15 +151,15 @@ fn check_shape(entry: &str, modules: &[(&str, &str)], errors: &mut Collected) {
     };
     let path = entry.strip_prefix("data.").unwrap_or_default();
     if entry.len() > ENTRYPOINT_BYTES_MAX || !path.split('.').all(plain) {
-        let message = format!("the entry point `{entry}` is no path of a rule, write it as {ENTRYPOINT}");
+        let message = format!("the entry point `{entry}` is not a rule path; write it as {ENTRYPOINT}");
         errors.push(RegoError::new("rego", 1, 1, message));
     }
     if modules.is_empty() || modules.len() > MODULES_MAX {
-        let message = format!("a policy has 1 to {MODULES_MAX} modules, this one has {}", modules.len());
+        let message = format!("a policy must have 1 to {MODULES_MAX} modules, but this one has {}", modules.len());
         errors.push(RegoError::new("rego", 1, 1, message));
     }
     if modules.iter().map(|(_, source)| source.len()).sum::<usize>() > SOURCES_BYTES_MAX {
-        let message = format!("keep the modules together to {SOURCES_BYTES_MAX} bytes");
+        let message = format!("the modules may have at most {SOURCES_BYTES_MAX} bytes in total");
         errors.push(RegoError::new("rego", 1, 1, message));
     }
     for (position, (file, _)) in modules.iter().enumerate() {
@@ -196,12 +196,12 @@ fn program(
     }
     refuse_dynamic_lookups(&program)?;
     if let Some(rule) = meter::recursive_rule(&program) {
-        return Err(place(format!("the rule `{rule}` calls itself, at once or through others")));
+        return Err(place(format!("the rule `{rule}` calls itself, directly or indirectly")));
     }
     program.check_rule_data_conflicts(data).map_err(|error| place(error.to_string()))?;
     let patterns = matching::Written::compile(meter::written_patterns(&program), meaning);
     let (program, stops) =
-        meter::instrument(program).ok_or_else(|| place("the policy is too long, split it or shorten it".to_owned()))?;
+        meter::instrument(program).ok_or_else(|| place("the policy is too long; split or shorten it".to_owned()))?;
     Ok((program, stops, patterns))
 }
 
@@ -209,7 +209,7 @@ fn program(
 fn refuse_dynamic_lookups(program: &Program) -> Result<(), RegoError> {
     for (pc, instruction) in program.instructions.iter().enumerate() {
         let what = match instruction {
-            Instruction::VirtualDataDocumentLookup { .. } => "a reference to rules by a name that is not fixed",
+            Instruction::VirtualDataDocumentLookup { .. } => "a dynamic reference to rules",
             Instruction::HostAwait { .. } => "a call to the host",
             _ => continue,
         };

@@ -10,16 +10,21 @@ use super::{Collected, RegoError};
 /// Reports what is wrong with one module's text.
 pub(super) fn scan(file: &str, source: &str, errors: &mut Collected) {
     if file.is_empty() || file.len() > FILE_BYTES_MAX || file.chars().any(char::is_control) {
-        errors.push(RegoError::new("rego", 1, 1, format!("name the module with 1 to {FILE_BYTES_MAX} plain bytes")));
+        errors.push(RegoError::new(
+            "rego",
+            1,
+            1,
+            format!("the module's name must have 1 to {FILE_BYTES_MAX} plain bytes"),
+        ));
     }
     if source.len() > MODULE_BYTES_MAX {
-        let message = format!("the module has {} bytes, keep it to {MODULE_BYTES_MAX}", source.len());
+        let message = format!("the module has {} bytes; the limit is {MODULE_BYTES_MAX}", source.len());
         errors.push(RegoError::new(file, 1, 1, message));
         return;
     }
     let long = source.lines().zip(1u32..).find(|(line, _)| line.chars().count() > COLUMNS_MAX);
     if let Some((_, line)) = long {
-        errors.push(RegoError::new(file, line, 1, format!("keep lines to {COLUMNS_MAX} characters")));
+        errors.push(RegoError::new(file, line, 1, format!("a line may have at most {COLUMNS_MAX} characters")));
         return;
     }
     Scanner { chars: source.chars().collect(), at: 0, line: 1, column: 1, file, errors, depth: 0, weight: 0 }.run();
@@ -72,8 +77,8 @@ impl Scanner<'_> {
         self.weight = self.weight.saturating_add(if c.is_whitespace() { 0 } else { token });
         let fits = self.depth <= NESTING_MAX && self.weight <= WEIGHT_MAX;
         if !fits {
-            let message = "brackets and braces are nested too deep, or too much lies in nested ones";
-            let hint = Some(format!("nest at most {NESTING_MAX} deep, and move large tables into the data"));
+            let message = "brackets and braces are nested too deeply, or their nested content is too large";
+            let hint = Some(format!("nest at most {NESTING_MAX} levels deep, and move large tables into the data"));
             let error = RegoError::new(self.file, self.line, self.column, message.to_owned());
             self.errors.push(RegoError { hint, ..error });
         }
@@ -151,7 +156,7 @@ impl Scanner<'_> {
             self.next();
         }
         if convert::number_text(&text).is_none() {
-            let message = format!("the number {text} cannot be held exactly, or is not written as JSON does");
+            let message = format!("the number {text} cannot be represented exactly, or is not in JSON syntax");
             let hint = Some("use an integer, or a decimal of at most 15 digits".to_owned());
             self.errors.push(RegoError { hint, ..RegoError::new(self.file, line, column, message) });
         }

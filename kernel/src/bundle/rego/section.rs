@@ -69,7 +69,7 @@ fn read_module<'n>(node: &'n Node, d: &mut Diagnostics) -> Option<(&'n str, &'n 
     let source = fields.required("source", d).and_then(|node| match &node.kind {
         NodeKind::Scalar { text, .. } => Some(text.as_str()),
         _ => {
-            wrong_type(node, "source", "a text", d);
+            wrong_type(node, "source", "a string", d);
             None
         }
     });
@@ -78,7 +78,7 @@ fn read_module<'n>(node: &'n Node, d: &mut Diagnostics) -> Option<(&'n str, &'n 
 
 fn read_data(node: &Node, files: Option<Object>, d: &mut Diagnostics) -> Option<Object> {
     if files.is_some() {
-        let message = "the data is given twice: here and in the bundle's data file";
+        let message = "the data is defined twice: here and in the bundle's data file";
         d.error_hint(node.at, BundleErrorKind::Duplicate, message, "keep one of them");
     }
     match literal(node, "data", d)? {

@@ -85,11 +85,11 @@ const ANNOTATIONS: [&str; 15] = [
 ];
 /// What would have to know how other parts of the schema went.
 const UNBOUNDED: [(&str, &str); 5] = [
-    ("unevaluatedProperties", "write additionalProperties beside the properties that it is about"),
-    ("unevaluatedItems", "write items beside the prefixItems that it is about"),
-    ("dependencies", "write dependentRequired or dependentSchemas"),
-    ("$dynamicRef", "write $ref to a place within this schema"),
-    ("$recursiveRef", "write $ref to a place within this schema"),
+    ("unevaluatedProperties", "use additionalProperties in the same schema as the properties"),
+    ("unevaluatedItems", "use items in the same schema as prefixItems"),
+    ("dependencies", "use dependentRequired or dependentSchemas"),
+    ("$dynamicRef", "use $ref with a location in this schema"),
+    ("$recursiveRef", "use $ref with a location in this schema"),
 ];
 
 /// How often each part of a schema may be read, on average: as itself, and for references to it and to what it lies in.
@@ -128,8 +128,8 @@ impl Schema {
         }
         let schema = Schema { root, definitions };
         if let Some((place, node)) = schema.endless().and_then(|position| reader.references.get(position)) {
-            let message = format!("`$ref` to `{place}` leads back to itself without going into the value");
-            d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "no value could be checked by it");
+            let message = format!("`$ref` to `{place}` refers to itself without descending into the value");
+            d.error_hint(node.at, BundleErrorKind::InvalidValue, message, "validation would never terminate");
             return None;
         }
         Some(schema)
@@ -199,8 +199,8 @@ impl<'n> Reader<'_, 'n> {
         let is_first = d.meaning == Meaning::First;
         self.left = self.left.checked_sub(1)?;
         if self.left == 0 {
-            let message = "the references of this schema lead into the same parts too often";
-            d.error_hint(node.at, BundleErrorKind::TooLarge, message, "put what is shared under $defs");
+            let message = "the references of this schema expand the same parts too often";
+            d.error_hint(node.at, BundleErrorKind::TooLarge, message, "move shared parts under $defs");
             return None;
         }
         let NodeKind::Map(members) = &node.kind else {
@@ -233,7 +233,7 @@ impl<'n> Reader<'_, 'n> {
         if let Some(name) = schema.required.iter().find(|name| !schema.properties.contains_key(*name))
             && !schema.is_open
         {
-            let message = format!("`{name}` is required and not among the properties");
+            let message = format!("`{name}` is required but is not among the properties");
             d.error_hint(node.at, BundleErrorKind::UnknownName, message, "declare it under properties");
         }
         Some(schema)
@@ -270,7 +270,7 @@ impl<'n> Reader<'_, 'n> {
             "items" => schema.items = self.subschema(node, d).map(Box::new),
             "uniqueItems" => schema.unique = boolean(node, "uniqueItems", d).unwrap_or(false),
             _ => {
-                text(node, "this text", d);
+                text(node, "this string", d);
             }
         }
     }
@@ -386,13 +386,13 @@ impl<'n> Reader<'_, 'n> {
                 Some(position)
             }
             Some(_) => {
-                let message = format!("keep a schema to {DEFINITIONS_MAX} places that `$ref` leads to");
+                let message = format!("a schema may have at most {DEFINITIONS_MAX} `$ref` targets");
                 d.error(node.at, BundleErrorKind::TooLarge, message);
                 None
             }
             None => {
-                let message = format!("`$ref` leads to `{place}`, which is not in this schema");
-                let hint = "write the place within it, such as #/$defs/address; nothing is fetched";
+                let message = format!("`$ref` points to `{place}`, which is not in this schema");
+                let hint = "use a location in this schema, such as #/$defs/address; remote references are not fetched";
                 d.error_hint(node.at, BundleErrorKind::UnknownName, message, hint);
                 None
             }
@@ -444,7 +444,7 @@ fn names<T: FromIterator<Box<str>>>(node: &Node, what: &str, d: &mut Diagnostics
 fn mapping<'n>(node: &'n Node, what: &str, d: &mut Diagnostics) -> &'n [(Key, Node)] {
     match &node.kind {
         NodeKind::Map(members) if members.len() > INPUTS_MAX => {
-            d.error(node.at, BundleErrorKind::TooLarge, format!("keep an object to {INPUTS_MAX} properties"));
+            d.error(node.at, BundleErrorKind::TooLarge, format!("an object may have at most {INPUTS_MAX} properties"));
             &[]
         }
         NodeKind::Map(members) => members,
@@ -458,7 +458,7 @@ fn mapping<'n>(node: &'n Node, what: &str, d: &mut Diagnostics) -> &'n [(Key, No
 fn unknown(key: &Key, known: &[&str], d: &mut Diagnostics) {
     let all = || "only keywords that can be checked in linear time without references are accepted".to_owned();
     let hint = nearest_hint(&key.text, known.iter().copied()).unwrap_or_else(all);
-    let message = format!("`{}` is no keyword of a tool's schema here", key.text);
+    let message = format!("`{}` is not a supported keyword in a tool's schema", key.text);
     d.error_hint(key.at, BundleErrorKind::UnknownKey, message, &hint);
 }
 
@@ -466,18 +466,18 @@ fn unknown(key: &Key, known: &[&str], d: &mut Diagnostics) {
 fn other(key: &Key, d: &mut Diagnostics) {
     let name = key.text.as_str();
     if let Some((_, hint)) = UNBOUNDED.iter().find(|(known, _)| *known == name) {
-        let message = format!("`{name}` depends on how the rest of the schema went, which is not bounded");
+        let message = format!("`{name}` depends on the results of the rest of the schema, so its cost is unbounded");
         d.error_hint(key.at, BundleErrorKind::Unavailable, message, hint);
         return;
     }
     let known = FIRST_KEYWORDS.into_iter().chain(KEYWORDS);
     match nearest_hint(name, known) {
         Some(hint) => {
-            let message = format!("`{name}` is no keyword of JSON Schema");
+            let message = format!("`{name}` is not a JSON Schema keyword");
             d.error_hint(key.at, BundleErrorKind::UnknownKey, message, &hint);
         }
         None => {
-            let message = format!("`{name}` is no keyword of JSON Schema, so it restricts nothing");
+            let message = format!("`{name}` is not a JSON Schema keyword, so it restricts nothing");
             d.lint(key.at, LintKind::IgnoredKeyword, message);
         }
     }

@@ -27,12 +27,14 @@ type Piece = (Stored, Option<Part>);
 pub async fn page(node: &Node, request: &v1::LinksRequest, caller: &Caller) -> Result<v1::LinksResponse, ApiError> {
     let tenant = tenant_of(&request.tenant, caller)?;
     if !reads_all(caller) {
-        return Err(ApiError::forbidden("a tenant's part of the archive is for its admins and auditors"));
+        return Err(ApiError::forbidden("only a tenant's admins and auditors may read its part of the archive"));
     }
     let archive = lineage::archive(node).await.map_err(unusable)?;
     let s3 = archive.storage().await.map_err(unusable)?.s3();
     let s3 = s3.ok_or_else(|| {
-        ApiError::conflict("only S3 gives out parts of objects; `assent export` reads from the nodes")
+        ApiError::conflict(
+            "only S3 storage supports links to byte ranges; `assent export` reads from the nodes instead",
+        )
     })?;
     let id = |tenant| opaque_id(node.store(), tenant).map_err(ApiError::not_found);
     let system = TenantId::system();
@@ -69,7 +71,7 @@ async fn pieces(node: &Node, archive: &AnchorTarget, row: &SealRow, ids: [Hash; 
         let found = name.parse::<SpanObject>().ok().and_then(|name| objects.get(&name));
         if found.is_some_and(|object| object.version.as_deref() != Some(version)) {
             return Err(ApiError::conflict(format!(
-                "{name} of span {span} is not the version that the ledger has recorded"
+                "{name} of span {span} is not the version that the ledger recorded"
             )));
         }
     }

@@ -105,15 +105,15 @@ fn created(bytes: &[u8], origin: &Origin, members: usize) -> Result<LedgerCreate
     }
     if !KERNEL_VERSIONS.contains(&created.kernel_version) {
         let what = format_args!("names kernel version {}", created.kernel_version);
-        return wrong(what, format_args!("signed for one of {KERNEL_VERSIONS:?}, which this node knows"));
+        return wrong(what, format_args!("signed for one of {KERNEL_VERSIONS:?}, which this node supports"));
     }
     if usize::try_from(created.quorum).is_ok_and(|quorum| quorum > members) {
         let right = format_args!("signed for at most the number of members, {members}");
-        return wrong(format_args!("asks for a quorum of {}", created.quorum), right);
+        return wrong(format_args!("requires a quorum of {}", created.quorum), right);
     }
     if verify_genesis(&created.root_key, &created).is_err() {
         let what = format_args!("is not signed by the root key {} that it names", created.root_key);
-        return wrong(what, format_args!("what `assent keys genesis` wrote, unchanged"));
+        return wrong(what, format_args!("the unmodified output of `assent keys genesis`"));
     }
     Ok(created)
 }
@@ -130,11 +130,15 @@ fn members(infos: &[MemberInfo]) -> Result<BTreeMap<u64, Member>, ApiError> {
         let (id, one) = member(&field, info)?;
         for address in [&one.peer_address, &one.client_address] {
             if !addresses.insert(address.clone()) {
-                return Err(wrong(&field, format_args!("repeats the address {address}"), "reachable at its own"));
+                return Err(wrong(
+                    &field,
+                    format_args!("repeats the address {address}"),
+                    "a node with a unique address",
+                ));
             }
         }
         if members.insert(id.0, one).is_some() {
-            return Err(wrong(&field, format_args!("repeats node id {id}"), "a node of its own"));
+            return Err(wrong(&field, format_args!("repeats node id {id}"), "a node with a unique id"));
         }
     }
     Ok(members)
@@ -153,7 +157,7 @@ pub fn member(field: &str, info: &MemberInfo) -> Result<(NodeId, Member), ApiErr
 
 /// A node's id.
 pub fn node_id(field: &str, text: &str) -> Result<NodeId, ApiError> {
-    let right = "16 lower-case hexadecimal digits, as `assentd init` printed them";
+    let right = "16 lower-case hexadecimal digits, as printed by `assentd init`";
     text.parse().map_err(|_| wrong(field, format_args!("is {}", shown(text)), right))
 }
 
@@ -167,7 +171,7 @@ pub fn voters(texts: &[String]) -> Result<BTreeSet<u64>, ApiError> {
     for (i, text) in texts.iter().enumerate() {
         let field = format!("voters[{i}]");
         if !voters.insert(node_id(&field, text)?.0) {
-            return Err(wrong(&field, format_args!("repeats {text}"), "another node"));
+            return Err(wrong(&field, format_args!("repeats {text}"), "a different node"));
         }
     }
     Ok(voters)

@@ -7,26 +7,31 @@ use super::routes::{AnswerShape, Route, Verb};
 
 /// Codes of the node's own, and of the refusals that do not mean 409: status, its response's name, when it comes, codes.
 const STATUSES: &[(u16, &str, &str, &[&str])] = &[
+    (400, "Malformed", "The request is malformed; the message names the field and the expected value.", &["MALFORMED"]),
+    (401, "Unauthenticated", "The token is missing or not registered.", &["UNAUTHENTICATED", "CREDENTIAL_NOT_VALID"]),
     (
-        400,
-        "Malformed",
-        "The request has not the right shape; the message names the field and what it must be.",
-        &["MALFORMED"],
+        403,
+        "Forbidden",
+        "The caller's role or tenant does not permit the request.",
+        &["FORBIDDEN", "ROLE_NOT_PERMITTED", "OTHER_TENANT"],
     ),
-    (401, "Unauthenticated", "No token, or none that is registered.", &["UNAUTHENTICATED", "CREDENTIAL_NOT_VALID"]),
-    (403, "Forbidden", "The caller's role or tenant may not.", &["FORBIDDEN", "ROLE_NOT_PERMITTED", "OTHER_TENANT"]),
-    (404, "NotFound", "There is no such thing, or no such path.", &["NOT_FOUND", "NO_SUCH_PATH"]),
-    (405, "OtherMethod", "The path takes another method; `allow` names it.", &["METHOD_NOT_ALLOWED"]),
+    (404, "NotFound", "The resource or path does not exist.", &["NOT_FOUND", "NO_SUCH_PATH"]),
+    (
+        405,
+        "OtherMethod",
+        "The path does not support this method; the `allow` header lists the supported one.",
+        &["METHOD_NOT_ALLOWED"],
+    ),
     (408, "TooSlow", "The body did not arrive in time.", &["BODY_TOO_SLOW"]),
-    (409, "Refused", "The present state does not admit it.", &["CONFLICT"]),
-    (413, "TooLarge", "The body is longer than it may be.", &["TOO_LARGE"]),
-    (415, "OtherMediaType", "The body comes with another media type.", &["UNSUPPORTED_MEDIA_TYPE"]),
-    (429, "Overloaded", "The node has as much work as it takes.", &["OVERLOADED", "TOO_MANY_REQUESTS"]),
-    (500, "Broken", "Something within the node is broken.", &["INTERNAL"]),
+    (409, "Refused", "The request conflicts with the current state.", &["CONFLICT"]),
+    (413, "TooLarge", "The body exceeds the size limit.", &["TOO_LARGE"]),
+    (415, "OtherMediaType", "The body has an unsupported media type.", &["UNSUPPORTED_MEDIA_TYPE"]),
+    (429, "Overloaded", "The node is overloaded.", &["OVERLOADED", "TOO_MANY_REQUESTS"]),
+    (500, "Broken", "The node had an internal error.", &["INTERNAL"]),
     (
         503,
         "Unavailable",
-        "Not now, or not here; `write` says whether it may have been recorded.",
+        "The node is unavailable; `write` reports whether the request may have been recorded.",
         &[
             "NO_LEADER",
             "NOT_BOOTSTRAPPED",
@@ -65,7 +70,7 @@ pub fn responses() -> Map<String, Value> {
         ((*name).to_owned(), response(&format!("{when} Codes: {}.", codes.join(", "))))
     });
     let mut all: Map<String, Value> = written.collect();
-    let about = "Anything else. Codes may be added; a code that is not known says what its status and `write` say.";
+    let about = "Any other error. New codes may be added; handle an unknown code by its status and `write`.";
     all.insert("Problem".to_owned(), response(about));
     all
 }
@@ -73,7 +78,7 @@ pub fn responses() -> Map<String, Value> {
 fn response(about: &str) -> Value {
     json!({
         "description": about,
-        "headers": {"Retry-After": {"description": "Seconds to wait before trying again.", "schema": {"type": "integer"}}},
+        "headers": {"Retry-After": {"description": "Seconds to wait before retrying.", "schema": {"type": "integer"}}},
         "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Problem"}}}})
 }
 

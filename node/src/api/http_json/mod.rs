@@ -147,7 +147,7 @@ fn found(method: &Method, path: &str) -> Result<MatchedPath, Refused> {
     here.dedup_by_key(|route| route.verb);
     match here.as_slice() {
         [] => {
-            let message = format!("there is nothing at this path; GET {OPENAPI_PATH} describes what there is");
+            let message = format!("no such path; GET {OPENAPI_PATH} describes the API");
             Err(Refused::at_door(StatusCode::NOT_FOUND, "NO_SUCH_PATH", message))
         }
         [one] if one.verb == Verb::Get => Err(other_method("GET")),
@@ -157,7 +157,7 @@ fn found(method: &Method, path: &str) -> Result<MatchedPath, Refused> {
 }
 
 fn other_method(allowed: &'static str) -> Refused {
-    let message = format!("this path takes {allowed} only");
+    let message = format!("this path supports only {allowed}");
     let problem = Problem::at_door(StatusCode::METHOD_NOT_ALLOWED, "METHOD_NOT_ALLOWED", message);
     let mut response = problem.into_response();
     response.headers_mut().insert(header::ALLOW, HeaderValue::from_static(allowed));
@@ -191,7 +191,7 @@ impl Gateway {
     /// The message of a request with a body.
     async fn body_of(&self, route: &Route, request: Request) -> Result<(Vec<u8>, OwnedSemaphorePermit), Refused> {
         if request.uri().query().is_some_and(|query| !query.is_empty()) {
-            let message = "this path takes its fields in the body, not in a query";
+            let message = "this path expects its fields in the body, not in the query";
             return Err(Refused::at_door(StatusCode::BAD_REQUEST, "MALFORMED", message));
         }
         let path = request.uri().path().to_owned();
@@ -210,7 +210,7 @@ impl Gateway {
         let length = request.headers().get(header::CONTENT_LENGTH);
         let length = length.and_then(|value| value.to_str().ok()?.parse::<usize>().ok()).unwrap_or(max);
         let too_large = || {
-            let message = format!("the body is longer than {max} bytes; send less at once");
+            let message = format!("the body is longer than {max} bytes; send a smaller request");
             Refused::at_door(StatusCode::PAYLOAD_TOO_LARGE, "TOO_LARGE", message)
         };
         if length > max {
@@ -224,7 +224,7 @@ impl Gateway {
             Ok(Ok(body)) => Ok((body, room)),
             Ok(Err(error)) if is_length(&error) => Err(too_large()),
             Ok(Err(_)) => {
-                Err(Refused::at_door(StatusCode::BAD_REQUEST, "MALFORMED", "the body broke off; send it again"))
+                Err(Refused::at_door(StatusCode::BAD_REQUEST, "MALFORMED", "the body is incomplete; send it again"))
             }
             Err(_) => {
                 let message = "the body did not arrive in time; send it again";
@@ -264,7 +264,8 @@ fn token(headers: &HeaderMap) -> Result<Option<String>, Refused> {
     match text {
         Some(text) => Ok(Some(text.to_owned())),
         None => {
-            let message = "`authorization` must stand once, as `Bearer `, then 64 lower-case hexadecimal characters";
+            let message =
+                "`authorization` must appear once, as `Bearer ` followed by 64 lower-case hexadecimal characters";
             Err(crate::outcome::ApiError::unauthenticated(message).into())
         }
     }
@@ -279,14 +280,14 @@ fn must_be(right: &str, headers: &HeaderMap) -> Result<(), Refused> {
     if essence.trim() == right && plain && values.next().is_none() {
         return Ok(());
     }
-    let message = format!("the body must come with `content-type: {right}`");
+    let message = format!("the request must have `content-type: {right}`");
     Err(Refused::at_door(StatusCode::UNSUPPORTED_MEDIA_TYPE, "UNSUPPORTED_MEDIA_TYPE", message))
 }
 
 /// A message of a service as JSON.
 fn written(kind: &'static Message, message: &[u8]) -> Result<String, Refused> {
     let text = write::message(kind, message);
-    text.ok_or_else(|| tonic::Status::internal("the answer cannot be written as JSON").into())
+    text.ok_or_else(|| tonic::Status::internal("the response cannot be encoded as JSON").into())
 }
 
 /// The number that stands last under a field; zero when none does.

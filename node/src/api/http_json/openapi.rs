@@ -10,13 +10,14 @@ use super::shape::{self, BASE64_SUFFIX, Shape};
 use super::streams::PAGE_MAX;
 use super::{OPENAPI_PATH, codes};
 
-const ABOUT: &str = "Decisions of agents' actions on a replicated, tamper-evident ledger. Every method of the gRPC services has its path \
-    here, with the same meaning: the same credentials, checks, errors and receipts. Any node answers; followers pass commands on to the \
-    leader.\n\nConnections need a client certificate of the cluster's authority, and `authorization: Bearer <token>`. Bodies are JSON in \
-    UTF-8; unknown fields, duplicate keys, nulls and wrong types are refused. Content that is recorded (`inputs`, …) is taken as the exact \
-    text of the field's value, or in base64 under the field's name with `_base64`. In answers, numbers, truth values and lists always \
-    stand; other fields stand when they are not empty.\n\nAn error says in `write` what became of the write: `refused` (nothing was recorded), \
-    `not-accepted` (nothing was recorded, try again) or `outcome-unknown` (retry with the same request id only).";
+const ABOUT: &str = "Authorization decisions for AI agents, recorded on a replicated, tamper-evident ledger. Every gRPC method has an equivalent path \
+     here, with the same credentials, checks, errors and receipts. Any node accepts requests; followers forward commands to the \
+     leader.\n\nConnections need a client certificate from the cluster's certificate authority (CA), and `authorization: Bearer <token>`. \
+     Bodies are JSON in UTF-8; unknown fields, duplicate keys, nulls and wrong types are rejected. Recorded content (`inputs`, …) is taken \
+     as the exact text of the field's value, or as base64 from the field of the same name with the suffix `_base64`. In responses, \
+     numbers, booleans and lists are always present; other fields are omitted when empty.\n\nIn an error, `write` reports the outcome of \
+     the write: `refused` (nothing was recorded), `not-accepted` (nothing was recorded, try again) or `outcome-unknown` (retry with the \
+     same request id only).";
 
 /// The document as JSON text.
 pub fn document() -> String {
@@ -50,7 +51,7 @@ pub fn document() -> String {
             "schemas": components,
             "responses": codes::responses(),
             "securitySchemes": {
-                "certificate": {"type": "mutualTLS", "description": "A client certificate of the cluster's authority."},
+                "certificate": {"type": "mutualTLS", "description": "A client certificate from the cluster's certificate authority (CA)."},
                 "token": {"type": "http", "scheme": "bearer", "description": "64 lower-case hexadecimal characters."}}},
     });
     format!("{document:#}\n")
@@ -91,12 +92,12 @@ fn operation(route: &Route) -> Value {
 fn answer(answer: AnswerShape, method: &Method) -> Value {
     let schema = reference(method.output.name);
     match answer {
-        AnswerShape::One => json!({"description": "Done.", "content": {"application/json": {"schema": schema}}}),
-        AnswerShape::Lines => json!({"description": "One line for each line of the body.",
+        AnswerShape::One => json!({"description": "Success.", "content": {"application/json": {"schema": schema}}}),
+        AnswerShape::Lines => json!({"description": "One response line per request line.",
             "content": {"application/x-ndjson": {"schema": schema}}}),
         AnswerShape::Entries => json!({
-            "description": "A page; or, with `follow=true` or `accept: text/event-stream`, events named `entry` whose id is the entry's \
-                seq and whose data is the entry; `last-event-id` goes on behind it.",
+            "description": "A page of entries. With `follow=true` or `accept: text/event-stream`, a stream of `entry` events whose id is the entry's \
+                 seq and whose data is the entry; `last-event-id` resumes after that seq.",
             "content": {"application/json": {"schema": reference("EntriesPage")}, "text/event-stream": {"schema": {"type": "string"}}}}),
     }
 }
@@ -156,7 +157,7 @@ fn object(message: &'static Message, asked: bool, answered: bool, in_path: &[Str
         properties.insert(field.name.to_owned(), repeated(field));
         let bytes = matches!(field.kind, Kind::Bytes) && field.label != Label::Repeated;
         if bytes && shape::of(field) != Shape::Hex {
-            let about = format!("The bytes of `{}` in base64, instead of it.", field.name);
+            let about = format!("Alternative to `{}`: its bytes in base64.", field.name);
             let schema = json!({"type": "string", "contentEncoding": "base64", "description": about});
             properties.insert(format!("{}{BASE64_SUFFIX}", field.name), schema);
         }
@@ -228,13 +229,13 @@ fn names(of: &Enumeration) -> Vec<&'static str> {
 fn problem() -> Value {
     json!({
         "type": "object",
-        "description": "What went wrong, what to do, and what became of the write.",
+        "description": "An error, with advice and the outcome of the write.",
         "required": ["code", "message", "write", "retry_after_ms"],
         "properties": {
-            "code": {"type": "string", "description": "A stable name in capitals; the responses list them by status."},
-            "message": {"type": "string", "description": "What is wrong and what to do, in words."},
+            "code": {"type": "string", "description": "A stable upper-case error code; each response lists the codes for its status."},
+            "message": {"type": "string", "description": "A human-readable description of the error and how to fix it."},
             "write": {"type": "string", "enum": ["refused", "not-accepted", "outcome-unknown"]},
-            "retry_after_ms": {"type": "integer", "minimum": 0, "description": "How long to wait before trying again; 0 says nothing."}}
+            "retry_after_ms": {"type": "integer", "minimum": 0, "description": "How long to wait before retrying; 0 if unspecified."}}
     })
 }
 
@@ -245,7 +246,7 @@ fn entries_page() -> Value {
         "required": ["entries"],
         "properties": {
             "entries": {"type": "array", "items": reference("EntryRecord")},
-            "next_from_seq": {"type": "integer", "minimum": 0, "description": "Where the next page begins; absent when this is the last."}}
+            "next_from_seq": {"type": "integer", "minimum": 0, "description": "The start of the next page; absent on the last page."}}
     })
 }
 

@@ -54,7 +54,7 @@ pub fn items<'a>(at: &str, value: &'a RawValue) -> Result<Vec<&'a RawValue>, Api
 pub fn string(at: &str, value: &RawValue, right: &str) -> Result<String, ApiError> {
     let text = serde_json::from_str(value.get());
     text.map_err(|_| match sort(value) {
-        "a string" => wrong(at, "has an escape that is no character", right),
+        "a string" => wrong(at, "has an invalid Unicode escape", right),
         other => wrong(at, format_args!("is {other}"), right),
     })
 }
@@ -64,8 +64,8 @@ pub fn number(at: &str, value: &RawValue, max: u64) -> Result<u64, ApiError> {
     let digits = value.get().bytes().all(|b| b.is_ascii_digit());
     let number = value.get().parse().ok().filter(|number| digits && *number <= max);
     number.ok_or_else(|| {
-        let what = if sort(value) == "a number" { "is out of range or not whole" } else { sort_is(value) };
-        wrong(at, what, format_args!("a whole number from 0 to {max}, without fraction and exponent"))
+        let what = if sort(value) == "a number" { "is out of range or not an integer" } else { sort_is(value) };
+        wrong(at, what, format_args!("an integer from 0 to {max}, without a fraction or exponent"))
     })
 }
 
@@ -87,7 +87,7 @@ fn sort_is(value: &RawValue) -> &'static str {
         Some(b'{') => "is an object",
         Some(b'[') => "is a list",
         Some(b'"') => "is a string",
-        Some(b't' | b'f') => "is true or false",
+        Some(b't' | b'f') => "is a boolean",
         Some(b'n') => "is null",
         _ => "is a number",
     }

@@ -22,7 +22,7 @@ pub fn message(
         let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
         let name = decoded("the query", name, true)?;
         if seen.contains(&name) {
-            return Err(wrong(&name, "stands twice", "given once"));
+            return Err(wrong(&name, "appears twice", "given once"));
         }
         put(kind, &name, &decoded(&name, value, true)?, &mut out)?;
         seen.push(name);
@@ -34,14 +34,17 @@ fn put(kind: &'static Message, name: &str, value: &str, out: &mut Vec<u8>) -> Re
     let Some(field) = kind.field(name) else {
         let names: Vec<&str> = kind.fields.iter().map(|field| field.name).collect();
         let shown: String = name.chars().filter(|c| !c.is_control()).take(80).collect();
-        return Err(ApiError::malformed(format!("the query has {shown:?}; it may have: {}", names.join(", "))));
+        return Err(ApiError::malformed(format!(
+            "the query has the unknown parameter {shown:?}; supported parameters: {}",
+            names.join(", ")
+        )));
     };
     match field.kind {
         Kind::String => wire::put_bytes(out, field.number, value.as_bytes()),
         Kind::Bool => match value {
             "true" => wire::put_number(out, field.number, 1),
             "false" => {}
-            _ => return Err(wrong(name, "is neither", "true or false")),
+            _ => return Err(wrong(name, "is not a boolean", "true or false")),
         },
         Kind::Uint32 => wire::put_number(out, field.number, number(name, value, u64::from(u32::MAX))?),
         Kind::Uint64 => wire::put_number(out, field.number, number(name, value, u64::MAX)?),
@@ -49,7 +52,7 @@ fn put(kind: &'static Message, name: &str, value: &str, out: &mut Vec<u8>) -> Re
             wire::put_number(out, field.number, u64::from(read::value_of(of, name, value)?));
         }
         Kind::Bytes => wire::put_bytes(out, field.number, &bytes(field, name, value)?),
-        Kind::Message(_) => return Err(wrong(name, "is an object", "left out of the query")),
+        Kind::Message(_) => return Err(wrong(name, "is an object", "omitted from the query")),
     }
     Ok(())
 }
@@ -64,12 +67,12 @@ fn bytes(field: &'static Field, name: &str, value: &str) -> Result<Vec<u8>, ApiE
 fn number(name: &str, value: &str, max: u64) -> Result<u64, ApiError> {
     let digits = !value.is_empty() && value.bytes().all(|b| b.is_ascii_digit());
     let number = value.parse().ok().filter(|number| digits && *number <= max);
-    number.ok_or_else(|| wrong(name, "is no number in range", format_args!("a whole number from 0 to {max}")))
+    number.ok_or_else(|| wrong(name, "is not a number in range", format_args!("an integer from 0 to {max}")))
 }
 
 /// Text without its percent signs; in a query, plus signs stand for spaces.
 fn decoded(at: &str, text: &str, query: bool) -> Result<String, ApiError> {
-    let right = "UTF-8 in which a percent sign comes before two hexadecimal digits";
+    let right = "UTF-8 in which each percent sign is followed by two hexadecimal digits";
     let mut out = Vec::with_capacity(text.len());
     let mut bytes = text.bytes();
     while let Some(byte) = bytes.next() {
@@ -77,7 +80,7 @@ fn decoded(at: &str, text: &str, query: bool) -> Result<String, ApiError> {
             b'%' => {
                 let digit = |b: Option<u8>| b.and_then(|b| char::from(b).to_digit(16));
                 let (Some(high), Some(low)) = (digit(bytes.next()), digit(bytes.next())) else {
-                    return Err(wrong(at, "does not decode", right));
+                    return Err(wrong(at, "cannot be decoded", right));
                 };
                 out.extend(u8::try_from(high * 16 + low));
             }
@@ -85,7 +88,7 @@ fn decoded(at: &str, text: &str, query: bool) -> Result<String, ApiError> {
             other => out.push(other),
         }
     }
-    String::from_utf8(out).map_err(|_| wrong(at, "does not decode", right))
+    String::from_utf8(out).map_err(|_| wrong(at, "cannot be decoded", right))
 }
 
 #[cfg(test)]
@@ -113,14 +116,14 @@ mod tests {
         for (query, what) in [
             ("nope=1", "the query has \"nope\""),
             ("limit=1&limit=1", "limit stands twice"),
-            ("limit=", "limit is no number"),
-            ("limit=-1", "limit is no number"),
-            ("limit=+1", "limit is no number"),
+            ("limit=", "limit is not a number"),
+            ("limit=-1", "limit is not a number"),
+            ("limit=+1", "limit is not a number"),
             ("follow=yes", "follow is neither"),
-            ("tenant=%", "tenant does not decode"),
-            ("tenant=%f", "tenant does not decode"),
-            ("tenant=%ff", "tenant does not decode"),
-            ("%zz=1", "the query does not decode"),
+            ("tenant=%", "tenant cannot be decoded"),
+            ("tenant=%f", "tenant cannot be decoded"),
+            ("tenant=%ff", "tenant cannot be decoded"),
+            ("%zz=1", "the query cannot be decoded"),
         ] {
             let error = message(&ENTRIES_REQUEST, &[], Some(query)).unwrap_err();
             assert_eq!(error.code, "MALFORMED", "{query}");

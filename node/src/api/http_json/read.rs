@@ -29,7 +29,7 @@ fn object(
     for (name, value) in parse::members(at, value)? {
         let at = format!("{prefix}{name}");
         if given.contains(&name.as_str()) {
-            return Err(wrong(&at, "stands in the path", "left out of the body"));
+            return Err(wrong(&at, "is already in the path", "omitted from the body"));
         }
         let (field, base64) = match (kind.field(&name), shape::in_base64(kind, &name)) {
             (Some(field), _) => (field, false),
@@ -39,7 +39,7 @@ fn object(
         once(field, &at, &seen)?;
         seen.push(field);
         if value.get() == "null" {
-            return Err(wrong(&at, "is null", "left out when it has no value"));
+            return Err(wrong(&at, "is null", "omitted when it has no value"));
         }
         match (base64, field.label) {
             (true, _) => wire::put_bytes(out, field.number, &base64_of(&at, value)?),
@@ -58,10 +58,14 @@ fn object(
 fn once(field: &'static Field, at: &str, seen: &[&'static Field]) -> Result<(), ApiError> {
     for earlier in seen {
         if earlier.number == field.number {
-            return Err(wrong(at, "stands twice", "given once"));
+            return Err(wrong(at, "appears twice", "given once"));
         }
         if field.choice.is_some() && earlier.choice == field.choice {
-            return Err(wrong(at, format_args!("stands beside {}", earlier.name), "the only one of the two"));
+            return Err(wrong(
+                at,
+                format_args!("conflicts with {}", earlier.name),
+                "the only one of the two that is set",
+            ));
         }
     }
     Ok(())
@@ -70,8 +74,8 @@ fn once(field: &'static Field, at: &str, seen: &[&'static Field]) -> Result<(), 
 fn unknown(kind: &'static Message, at: &str) -> ApiError {
     let mut names: Vec<&str> = kind.fields.iter().map(|field| field.name).collect();
     names.sort_unstable();
-    let right = if names.is_empty() { "left out: nothing is known here".to_owned() } else { names.join(", ") };
-    wrong(&shortened(at), "is not known", format_args!("one of: {right}"))
+    let right = if names.is_empty() { "none (this object has no fields)".to_owned() } else { names.join(", ") };
+    wrong(&shortened(at), "is unknown", format_args!("one of: {right}"))
 }
 
 /// A name as it is repeated to its sender.
@@ -112,19 +116,19 @@ fn single(field: &'static Field, at: &str, value: &RawValue, out: &mut Vec<u8>) 
 pub fn hex_of(at: &str, text: &str) -> Result<Vec<u8>, ApiError> {
     let lower = !text.bytes().any(|b| b.is_ascii_uppercase());
     let bytes = hex::decode(text).ok().filter(|_| lower);
-    bytes.ok_or_else(|| wrong(at, "does not decode", "lower-case hexadecimal, two digits a byte"))
+    bytes.ok_or_else(|| wrong(at, "cannot be decoded", "lower-case hexadecimal, two digits per byte"))
 }
 
 fn base64_of(at: &str, value: &RawValue) -> Result<Vec<u8>, ApiError> {
-    let right = "base64 of the standard alphabet, with padding";
+    let right = "standard base64 with padding";
     let text = parse::string(at, value, right)?;
-    STANDARD.decode(text).map_err(|_| wrong(at, "does not decode", right))
+    STANDARD.decode(text).map_err(|_| wrong(at, "cannot be decoded", right))
 }
 
 /// The number of a value's name; the unspecified one has none.
 pub fn value_of(of: &'static Enumeration, at: &str, name: &str) -> Result<u32, ApiError> {
     let found = of.values.iter().find(|value| value.number > 0 && value.name == name);
-    found.map(|value| value.number).ok_or_else(|| wrong(at, "is not known", names(of)))
+    found.map(|value| value.number).ok_or_else(|| wrong(at, "is unknown", names(of)))
 }
 
 fn names(of: &'static Enumeration) -> String {
@@ -180,12 +184,12 @@ mod tests {
             (r#"{"inputs":{},"inputs_base64":""}"#, "inputs_base64 stands twice"),
             (r#"{"tool":null}"#, "tool is null"),
             (r#"{"tool":7}"#, "tool is a number"),
-            (r#"{"tool":"\ud800"}"#, "tool has an escape"),
+            (r#"{"tool":"\ud800"}"#, "tool has an invalid Unicode escape"),
             (r#"{"agent":"me"}"#, "agent is a string"),
             (r#"{"agent":{"name":["n"]}}"#, "agent.name is a list"),
-            (r#"{"agent":{"nam":"n"}}"#, "agent.nam is not known"),
-            (r#"{"inputs_base64":"%"}"#, "inputs_base64 does not decode"),
-            (r#"{"in_path":1}"#, "in_path stands in the path"),
+            (r#"{"agent":{"nam":"n"}}"#, "agent.nam is unknown"),
+            (r#"{"inputs_base64":"%"}"#, "inputs_base64 cannot be decoded"),
+            (r#"{"in_path":1}"#, "in_path is already in the path"),
         ] {
             let error = read(&EVALUATE_REQUEST, text).unwrap_err();
             assert_eq!(error.code, "MALFORMED", "{text}");
@@ -199,7 +203,7 @@ mod tests {
         assert!(many.message.starts_with("requests[1].tool is an object"), "{}", many.message);
         for text in ["0", "0A", "xx"] {
             let error = read(&REGISTER_CREDENTIAL_REQUEST, &format!("{{\"token_hash\":\"{text}\"}}")).unwrap_err();
-            assert!(error.message.starts_with("token_hash does not decode"), "{}", error.message);
+            assert!(error.message.starts_with("token_hash cannot be decoded"), "{}", error.message);
         }
     }
 }

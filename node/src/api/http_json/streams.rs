@@ -87,7 +87,7 @@ async fn page(mut records: Streaming<Bytes>, asked: u64) -> Result<Response, Ref
 fn last_event(headers: &HeaderMap) -> Result<Option<u64>, Refused> {
     let Some(value) = headers.get("last-event-id") else { return Ok(None) };
     let seq = value.to_str().ok().and_then(|text| text.parse().ok());
-    seq.map(Some).ok_or_else(|| wrong("last-event-id", "is no number", "the id of the last event").into())
+    seq.map(Some).ok_or_else(|| wrong("last-event-id", "is not a number", "the id of the last event").into())
 }
 
 fn events(records: Streaming<Bytes>) -> Response {
@@ -161,8 +161,9 @@ async fn read_lines(
 ) -> Result<(), Problem> {
     let mut waiting: Vec<u8> = Vec::new();
     while let Some(part) = body.next().await {
-        let broken =
-            |_| Problem::at_door(StatusCode::BAD_REQUEST, "MALFORMED", "the body broke off; send the rest again");
+        let broken = |_| {
+            Problem::at_door(StatusCode::BAD_REQUEST, "MALFORMED", "the body is incomplete; resend the remaining lines")
+        };
         waiting.extend_from_slice(&part.map_err(broken)?);
         while let Some(end) = waiting.iter().position(|byte| *byte == b'\n') {
             let rest = waiting.split_off(end + 1);

@@ -28,7 +28,7 @@ impl Db {
         }
         tracing::error!(damage, "the database is corrupt; replace this node");
         if let Err(error) = files::write_durably(&self.path.join(MARK), format!("{damage}\n").as_bytes(), 0o600) {
-            tracing::error!(%error, "the corruption could not be recorded, and a restart forgets it");
+            tracing::error!(%error, "could not record the corruption, so it will not be remembered after a restart");
         }
         for family in Family::all().filter_map(|family| self.handle(family).ok()) {
             // If this fails, the next start disables them.

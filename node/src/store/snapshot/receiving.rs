@@ -166,7 +166,7 @@ impl Receiving {
     fn append(&self, file: &SnapshotFile, piece: &SnapshotChunk) -> Result<(), SnapshotError> {
         let held = self.held(file)?;
         let Some(known) = held.checked_sub(piece.offset) else {
-            return Err(SnapshotError::Malformed(format!("{} goes on at {held}, not {}", file.name, piece.offset)));
+            return Err(SnapshotError::Malformed(format!("{} resumes at {held}, not {}", file.name, piece.offset)));
         };
         let new = usize::try_from(known).ok().and_then(|known| piece.data.get(known..)).unwrap_or_default();
         if new.is_empty() {
@@ -253,7 +253,7 @@ fn remove_file(path: &Path) -> Result<(), SnapshotError> {
 fn check_names(header: &SnapshotHeader) -> Result<(), SnapshotError> {
     let mut names = BTreeSet::new();
     match header.files.iter().find(|file| !disk::is_free_name(&file.name) || !names.insert(&file.name)) {
-        Some(file) => Err(SnapshotError::Malformed(format!("two files are called {}", file.name))),
+        Some(file) => Err(SnapshotError::Malformed(format!("two files are named {}", file.name))),
         None => Ok(()),
     }
 }

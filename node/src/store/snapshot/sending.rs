@@ -82,7 +82,7 @@ fn send_file(
         }
         hasher.update(&data);
         if sender.blocking_send(chunk(number, offset, data)).is_err() {
-            return Err(io::Error::other("the receiver went away"));
+            return Err(io::Error::other("the receiver disconnected"));
         }
         offset += read as u64;
     }

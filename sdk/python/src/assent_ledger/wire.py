@@ -58,7 +58,7 @@ class Detail(TypedDict, total=False):
 
 
 class RulingResponse(TypedDict, total=False):
-    """What something else than an evaluation came to: a redemption, a capability, an approval, a message, an access to memory."""
+    """The result of a request other than an evaluation: a redemption, a capability request, an approval, a message or a memory access."""
 
     codes: Required[list[ReasonCode]]
     details: Required[list[Detail]]
@@ -80,7 +80,7 @@ class Agent(TypedDict, total=False):
 
 
 class CallerBudgets(TypedDict, total=False):
-    """What remains of a caller's own budgets; what is absent is not limited."""
+    """The remainder of a caller's own budgets; an absent budget is unlimited."""
 
     cost_micro_usd_remaining: int
     tokens_remaining: int
@@ -88,7 +88,7 @@ class CallerBudgets(TypedDict, total=False):
 
 
 class ClaimedTool(TypedDict, total=False):
-    """What the caller believes; what is empty is not claimed."""
+    """The caller's claims about a tool; empty fields claim nothing."""
 
     category: str
     policy_bundle_hash: str
@@ -98,20 +98,20 @@ class ClaimedTool(TypedDict, total=False):
 
 
 class Claim(TypedDict, total=False):
-    """A digest of something that the agent consists of."""
+    """The digest of one of the agent's components."""
 
     digest: str
     name: str
 
 
 class Obligations(TypedDict, total=False):
-    """Types of obligations."""
+    """Obligation types."""
 
     types: list[str]
 
 
 class TaintLabel(TypedDict, total=False):
-    """Where data came from."""
+    """The provenance of data."""
 
     confidence_milli: int
     origin: str
@@ -120,14 +120,14 @@ class TaintLabel(TypedDict, total=False):
 
 
 class Usage(TypedDict, total=False):
-    """What something uses."""
+    """Resource usage."""
 
     cost_micro_usd: int
     tokens: int
 
 
 class CallContext(TypedDict, total=False):
-    """The envelope around a call; everything is optional."""
+    """The context of a call. All fields are optional."""
 
     approval_id: str
     budgets: CallerBudgets
@@ -147,7 +147,7 @@ class CallContext(TypedDict, total=False):
 
 
 class Redemption(TypedDict, total=False):
-    """A redemption that comes with its evaluation."""
+    """A redemption that is submitted with its evaluation."""
 
     audience: str
     request_id: str
@@ -170,7 +170,7 @@ class EvaluateRequest(TypedDict, total=False):
 
 
 class Obligation(TypedDict, total=False):
-    """Something that an enforcement point has to do besides."""
+    """An additional action that an enforcement point must perform."""
 
     kind: str
     params: Required[list[Detail]]
@@ -178,7 +178,7 @@ class Obligation(TypedDict, total=False):
 
 
 class DecisionTerms(TypedDict, total=False):
-    """Under which terms a decided call may run."""
+    """The terms under which a decided call may run."""
 
     approval_id: str
     audience: str
@@ -211,7 +211,7 @@ class EvaluateResponse(TypedDict, total=False):
 
 
 class CheckResponse(TypedDict, total=False):
-    """What a call would come to."""
+    """The result of a dry run."""
 
     bundle_hash: str
     closed: Required[bool]
@@ -263,7 +263,7 @@ class OpenRunRequest(TypedDict, total=False):
 
 
 class CommandResponse(TypedDict, total=False):
-    """Answer to a command that is not an evaluation."""
+    """The response to a command other than an evaluation."""
 
     entries: Required[int]
     first_seq: Required[int]
@@ -282,7 +282,7 @@ class AttachTaintRequest(TypedDict, total=False):
 
 
 class Problem(TypedDict, total=False):
-    """What went wrong, what to do, and what became of the write."""
+    """An error, with advice and the outcome of the write."""
 
     code: Required[str]
     message: Required[str]

@@ -16,11 +16,11 @@ const OUTSIDE: &str = "outside";
 impl Demo {
     /// Keeps a checkpoint outside, stops the nodes, verifies, forges and verifies again.
     pub(super) async fn audit(&mut self, outcome: &Outcome) -> Result<()> {
-        self.screen.step("An auditor keeps the newest checkpoint elsewhere; then the nodes are stopped");
+        self.screen.step("An auditor saves the newest checkpoint separately; then the nodes are stopped");
         let size = self.keep_checkpoint().await?;
         self.cluster.wait_anchored(size).await?;
         self.cluster.stop_all().await?;
-        self.screen.note(&format!("checkpoint of size {size} kept in {OUTSIDE}/checkpoint; no node runs any more"));
+        self.screen.note(&format!("checkpoint of size {size} saved in {OUTSIDE}/checkpoint; all nodes are stopped"));
 
         self.screen
             .step("Offline verification of the anchored data, with the root key, the checkpoint and all receipts");
@@ -78,7 +78,7 @@ impl Demo {
 
     /// The newest span gone from another copy.
     async fn cut(&mut self, outside: &[&str], size: u64) -> Result<()> {
-        self.screen.step("Somebody cuts the tail: the newest span is gone from another copy");
+        self.screen.step("An attacker truncates the ledger: the newest span is deleted from another copy");
         let copy = self.cluster.dir().join("cut");
         forge::copy(&self.cluster.worm_dir(), &copy)?;
         // What was sealed after the checkpoint was kept proves nothing about it: the cut goes to below its size.
@@ -88,7 +88,7 @@ impl Demo {
         }
         self.screen.note(&format!("entries from {} on are deleted", cut.start));
         let alone = self.verify("cut", &[]).await?;
-        self.screen.note("the copy alone cannot tell; the checkpoint that was kept outside can:");
+        self.screen.note("the copy alone looks valid, but the saved checkpoint reveals the truncation:");
         let report = self.verify("cut", outside).await?;
         let named = report.names("tail-cut", cut.start.0) && alone.exit_code == 0;
         self.summary.check("tail cut", format!("cut at entry {}: {}", cut.start, report.headline), named);

@@ -46,12 +46,12 @@ pub async fn run(
     let other = progress.wait_for(|p| p.signer.is_some_and(|signer| signer != id));
     let signer = match timeout(patience, other).await {
         Ok(Ok(progress)) => progress.signer,
-        Ok(Err(_)) => return Err(HarnessError::new("the drive ended before another node led")),
+        Ok(Err(_)) => return Err(HarnessError::new("the workload ended before another node became the leader")),
         Err(_) => {
             let logs: Vec<String> = cluster.nodes().iter().map(|node| node.log().display().to_string()).collect();
             let seconds = patience.as_secs();
             return Err(HarnessError::new(format!(
-                "no decision within {seconds} s of the leader's death; see {}",
+                "no decision within {seconds} s of killing the leader; see {}",
                 logs.join(", ")
             )));
         }
@@ -63,11 +63,11 @@ pub async fn run(
     reached(&mut progress, total * RETURN_PERCENT / 100).await?;
     cluster.start(leader)?;
     let pid = cluster.pid(leader)?.unwrap_or(0);
-    screen.note(&format!("{} done: {killed} is started again (process {pid})", progress.borrow().done));
+    screen.note(&format!("{} done: restarted {killed} (process {pid})", progress.borrow().done));
     Ok(Failover { killed, next, took })
 }
 
 async fn reached(progress: &mut watch::Receiver<Progress>, done: u64) -> Result<()> {
-    let ended = |_| HarnessError::new("the drive ended before its time");
+    let ended = |_| HarnessError::new("the workload ended early");
     progress.wait_for(|p| p.done >= done).await.map(drop).map_err(ended)
 }

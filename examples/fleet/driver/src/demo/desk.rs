@@ -47,10 +47,10 @@ impl Demo {
         let payout = self.play().await?;
         let tenant = "dunmore";
         self.export(tenant).await?;
-        self.screen.step("The record decided again, offline: every command of the desk, from the anchored spans");
+        self.screen.step("Offline replay: every command of the desk is re-evaluated from the anchored spans");
         let again = self.replay(tenant).await?;
         let value = format!(
-            "{} commands decided again, {} calls among them: {} differences, {} not replayable",
+            "{} commands replayed, including {} calls: {} differences, {} not replayable",
             again.commands, again.decisions, again.contradictions, again.not_replayable
         );
         self.summary.check("replay", value, again.agrees());
@@ -60,19 +60,19 @@ impl Demo {
 
     /// Puts the desk on the ledger and plays its steps; gives the entry of a payout that was allowed at once.
     async fn play(&mut self) -> Result<u64> {
-        self.screen.step("The claims desk: people answer, executors redeem and report, agents remember");
+        self.screen.step("The claims desk: approvers vote, executors redeem and report, agents use memory");
         let fleet = Fleet::read(&self.desk())?;
         fleet.settle(&self.cluster).await?;
         let played = desk::play(desk::read(&self.desk().join("claims.jsonl"))?, &fleet.clients(&self.cluster)?).await?;
         let acts: Vec<String> = played.acts.iter().map(|(act, n)| format!("{n} {act:?}").to_lowercase()).collect();
         let verdicts: Vec<String> = played.verdicts.iter().map(|(verdict, n)| format!("{n} {verdict}")).collect();
         self.screen.note(&format!("{} steps: {}", played.steps(), acts.join(", ")));
-        self.screen.note(&format!("the calls, as they were decided first: {}", verdicts.join(", ")));
+        self.screen.note(&format!("original verdicts: {}", verdicts.join(", ")));
         for difference in &played.differences {
             self.screen.note(&format!("not as expected: {difference}"));
         }
         let value = format!(
-            "{} of {} steps as the stories' author expects ({})",
+            "{} of {} steps match the expected result ({})",
             played.steps() - played.different,
             played.steps(),
             verdicts.join(", ")
@@ -117,8 +117,7 @@ impl Demo {
 
     /// Which of the desk's calls come out differently under the stricter bundle, and by which rule.
     async fn what_if(&mut self, tenant: &str) -> Result<()> {
-        self.screen
-            .step("What if? The same calls under a stricter bundle, each on what the record had come to before it");
+        self.screen.step("What if? The same calls under a stricter bundle, each against the state recorded before it");
         let (payloads, bundle) = (format!("{EXPORT}/payloads"), self.desk().join("stricter.yaml"));
         // Beside the cluster, so that the command line that is shown can be typed again.
         let copied = self.cluster.dir().join("stricter.yaml");
@@ -145,7 +144,7 @@ impl Demo {
         let rows = expected.flips.into_iter().map(|row| ((row.recorded, row.now, row.by), row.calls));
         let same = asked.flips == rows.collect::<BTreeMap<_, _>>() && asked.flipped == expected.total;
         let value = format!(
-            "{} calls asked again, {} come out differently by {} rules, as the second reading of the bundles says",
+            "{} calls re-evaluated, {} verdicts changed by {} rules, checked against an independent evaluator",
             asked.asked,
             asked.flipped,
             asked.flips.keys().map(|(_, _, by)| by).collect::<std::collections::BTreeSet<_>>().len()
@@ -156,7 +155,7 @@ impl Demo {
 
     /// Erases what an agent sent, and looks at what of the record is left.
     async fn erase(&mut self, tenant: &str, seq: u64) -> Result<()> {
-        self.screen.step("A customer asks to be forgotten: the arguments of one payout are erased");
+        self.screen.step("A customer requests erasure: the arguments of one payout are erased");
         let commitment = self.input_of(seq)?.to_string();
         let seq_text = seq.to_string();
         let args = [

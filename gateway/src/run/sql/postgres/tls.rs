@@ -79,7 +79,7 @@ impl Tls {
         let identity = match (path("sslcert"), path("sslkey")) {
             (Some(certificate), Some(key)) => Some((certificate, key)),
             (None, None) => None,
-            _ => return Err("give both sslcert and sslkey, or neither"),
+            _ => return Err("set both sslcert and sslkey, or neither"),
         };
         let is_direct = match option("sslnegotiation") {
             None | Some("postgres") => false,
