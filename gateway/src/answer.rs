@@ -14,14 +14,14 @@ const EXCERPT_CHARS: usize = 2_000;
 
 /// The result of a call.
 #[derive(Debug)]
-pub enum Answer {
-    /// It ran, with this output.
+pub enum CallResult {
+    /// The call ran and returned this output.
     Done(Box<RawValue>),
-    /// It was permitted, and has no successful result.
+    /// The call was permitted but did not succeed.
     Failed(Failure),
-    /// It did not run.
+    /// The call did not run.
     Rejected(Rejection),
-    /// It ran, but its outcome is not on the record, so the result is withheld.
+    /// The call ran, but its outcome could not be recorded, so the result is withheld.
     Unrecorded(String),
 }
 
@@ -36,17 +36,17 @@ struct Body<'a> {
     output: Option<&'a RawValue>,
 }
 
-impl Answer {
+impl CallResult {
     /// The HTTP status, and the value of `status`.
     pub const fn status(&self) -> (StatusCode, &'static str) {
         match self {
-            Answer::Done(_) => (StatusCode::OK, "done"),
-            Answer::Failed(failure) => (StatusCode::OK, if failure.may_have_run { "unknown" } else { "failed" }),
-            Answer::Rejected(Rejection::Denied(_)) => (StatusCode::FORBIDDEN, "denied"),
-            Answer::Rejected(Rejection::Waits { .. }) => (StatusCode::FORBIDDEN, "waits"),
-            Answer::Rejected(Rejection::Refused(_)) => (StatusCode::BAD_REQUEST, "refused"),
-            Answer::Rejected(Rejection::Undecided(_)) => (StatusCode::SERVICE_UNAVAILABLE, "unasked"),
-            Answer::Unrecorded(_) => (StatusCode::BAD_GATEWAY, "unrecorded"),
+            CallResult::Done(_) => (StatusCode::OK, "done"),
+            CallResult::Failed(failure) => (StatusCode::OK, if failure.may_have_run { "unknown" } else { "failed" }),
+            CallResult::Rejected(Rejection::Denied(_)) => (StatusCode::FORBIDDEN, "denied"),
+            CallResult::Rejected(Rejection::Waits { .. }) => (StatusCode::FORBIDDEN, "waits"),
+            CallResult::Rejected(Rejection::Refused(_)) => (StatusCode::BAD_REQUEST, "refused"),
+            CallResult::Rejected(Rejection::Undecided(_)) => (StatusCode::SERVICE_UNAVAILABLE, "unasked"),
+            CallResult::Unrecorded(_) => (StatusCode::BAD_GATEWAY, "unrecorded"),
         }
     }
 
@@ -54,14 +54,14 @@ impl Answer {
     pub fn to_json(&self) -> String {
         let mut body = Body { status: self.status().1, ..Body::default() };
         match self {
-            Answer::Done(output) => body.output = Some(output),
-            Answer::Failed(failure) => {
+            CallResult::Done(output) => body.output = Some(output),
+            CallResult::Failed(failure) => {
                 (body.message, body.output) = (Some(with_excerpt(failure)), failure.output.as_deref())
             }
-            Answer::Rejected(rejection) => body.message = Some(rejection.to_string()),
-            Answer::Unrecorded(message) => body.message = Some(message.clone()),
+            CallResult::Rejected(rejection) => body.message = Some(rejection.to_string()),
+            CallResult::Unrecorded(message) => body.message = Some(message.clone()),
         }
-        if let Answer::Rejected(Rejection::Waits { approval_id, .. }) = self {
+        if let CallResult::Rejected(Rejection::Waits { approval_id, .. }) = self {
             body.approval_id = Some(approval_id);
         }
         serde_json::to_string(&body).unwrap_or_default()
@@ -79,7 +79,7 @@ fn with_excerpt(failure: &Failure) -> String {
     }
 }
 
-impl IntoResponse for Answer {
+impl IntoResponse for CallResult {
     fn into_response(self) -> Response {
         json_response(self.status().0, self.to_json())
     }
@@ -92,5 +92,5 @@ pub fn json_response(status: StatusCode, body: String) -> Response {
 
 /// The response to a request that the gateway does not accept.
 pub fn refused(status: StatusCode, message: &str) -> Response {
-    json_response(status, Answer::Rejected(Rejection::Refused(message.to_owned())).to_json())
+    json_response(status, CallResult::Rejected(Rejection::Refused(message.to_owned())).to_json())
 }

@@ -26,6 +26,17 @@ pub enum Argument {
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Arguments(pub BTreeMap<String, Argument>);
 
+/// The reason why a call's arguments cannot be parsed.
+#[derive(Debug, thiserror::Error)]
+pub enum ArgumentsError {
+    /// The text is not JSON, or has a duplicate member.
+    #[error("the arguments cannot be read: {0}")]
+    Ambiguous(#[from] json::Ambiguity),
+    /// The text is not an object of supported values.
+    #[error("the arguments cannot be read: {0}")]
+    Unsupported(#[from] serde_json::Error),
+}
+
 impl Argument {
     fn parse(value: &RawValue) -> Result<Argument, serde_json::Error> {
         let text = value.get();
@@ -66,10 +77,10 @@ impl Argument {
 
 impl Arguments {
     /// Parses a JSON object without duplicate members.
-    pub fn parse(text: &str) -> Result<Arguments, String> {
+    pub fn parse(text: &str) -> Result<Arguments, ArgumentsError> {
         // This also bounds the depth of the recursion below.
-        json::check_duplicates(text).map_err(|error| format!("the arguments cannot be read: {error}"))?;
-        Arguments::of_object(text).map_err(|error| format!("the arguments cannot be read: {error}"))
+        json::check_duplicates(text)?;
+        Ok(Arguments::of_object(text)?)
     }
 
     fn of_object(text: &str) -> Result<Arguments, serde_json::Error> {

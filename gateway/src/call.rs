@@ -11,7 +11,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::answer::Answer;
+use crate::answer::CallResult;
 use crate::error::Failure;
 use crate::gateway::Gateway;
 use crate::request::{self, BadRequest};
@@ -55,12 +55,12 @@ pub async fn handle(
         gateway.enforcer.call(&scope, request, token.as_deref(), &gateway.capacity.aborted).await
     }));
     let crashed = || {
-        Answer::Failed(Failure::unknown(
+        CallResult::Failed(Failure::unknown(
             "The gateway had an internal error; the ledger lists the open intents. Tell the user.",
         ))
     };
     let answer = running.await.unwrap_or_else(|_| crashed());
-    if !matches!(answer, Answer::Done(_) | Answer::Rejected(Rejection::Denied(_) | Rejection::Waits { .. })) {
+    if !matches!(answer, CallResult::Done(_) | CallResult::Rejected(Rejection::Denied(_) | Rejection::Waits { .. })) {
         call::describe(|span| span.fail(answer.status().1));
     }
     Ok(answer.into_response())

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use assent_ledger::token::TokenError;
 use assent_requests::{NamedCall, call_hash};
 use assent_sdk::guard::{
     CallRequest, Connection, Guard, Ledger, Outcome, Permit, Reader, Rejection, Scope, policy_name,
@@ -15,13 +16,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use tokio_util::sync::CancellationToken;
 
-use crate::answer::Answer;
-use crate::arguments::Arguments;
+use crate::answer::CallResult;
+use crate::arguments::{Arguments, ArgumentsError};
 use crate::error::Failure;
 use crate::run::invocation::{Firewall, RunResult, raw};
 use crate::run::tool::Tool;
 use crate::secrets::Secrets;
-use crate::tokens::{TokenKeys, Unusable};
+use crate::tokens::{TokenCheckError, TokenKeys};
 use crate::traced;
 
 /// The gateway's ledger, whose decisions are added to the call's trace.
@@ -55,6 +56,43 @@ struct FailureRecord {
     output: Box<RawValue>,
 }
 
+/// The reason why a permitted call cannot be started.
+#[derive(Debug, thiserror::Error)]
+enum DispatchError {
+    #[error("this gateway has no tool {0}")]
+    UnknownTool(String),
+    #[error(transparent)]
+    Arguments(#[from] ArgumentsError),
+}
+
+/// The reason why a call with a token is rejected before it is redeemed.
+#[derive(Debug, thiserror::Error)]
+enum TokenCallError {
+    #[error("a call with a token is never rewritten, and its argument {name} must be written as {normal:?}")]
+    NotNormalized { name: String, normal: String },
+    #[error(
+        "idempotency_key has no effect with a token; send the key when you request the token, because the ledger checks it in the decision"
+    )]
+    IdempotencyKey,
+    #[error(transparent)]
+    Invalid(TokenError),
+    #[error("the token is for another call")]
+    OtherCall,
+}
+
+impl From<TokenCallError> for Rejection {
+    fn from(error: TokenCallError) -> Rejection {
+        match error {
+            TokenCallError::NotNormalized { .. } | TokenCallError::IdempotencyKey => {
+                Rejection::refused(&error.to_string())
+            }
+            TokenCallError::Invalid(_) | TokenCallError::OtherCall => {
+                Rejection::Denied(format!("This call did not run: {error}."))
+            }
+        }
+    }
+}
+
 impl Enforcer {
     /// An enforcer that redeems as the executor `name`.
     pub fn new(name: String, ledger: ReloadingClient, tools: BTreeMap<String, Tool>, secrets: Secrets) -> Enforcer {
@@ -81,23 +119,27 @@ impl Enforcer {
         request: CallRequest,
         token: Option<&str>,
         aborted: &CancellationToken,
-    ) -> Answer {
+    ) -> CallResult {
         let permit = match self.permit(scope, request, token).await {
             Ok(permit) => permit,
-            Err(rejection) => return Answer::Rejected(rejection),
+            Err(rejection) => return CallResult::Rejected(rejection),
         };
         call::stage("run");
-        // The policy may have replaced the call with one of another tool.
-        let tool = self.tools.get(&permit.tool).ok_or_else(|| format!("this gateway has no tool {}", permit.tool));
-        let (result, labels) = match tool.and_then(|tool| Ok((tool, Arguments::parse(&permit.arguments)?))) {
+        let (result, labels) = match self.permitted_call(&permit) {
             Ok((tool, arguments)) => {
                 let invocation = tool.invocation(arguments, self.firewall(scope, &permit));
                 (tool.run(&invocation, aborted.cancelled()).await, invocation.labels())
             }
-            Err(cause) => (Err(cause.into()), Vec::new()),
+            Err(error) => (Err(Failure::not_done(error.to_string())), Vec::new()),
         };
         call::stage("record");
         self.complete(&permit, result, labels).await
+    }
+
+    /// The tool and arguments of a permit, which differ from the request's if the policy replaced the call.
+    fn permitted_call(&self, permit: &Permit) -> Result<(&Tool, Arguments), DispatchError> {
+        let tool = self.tools.get(&permit.tool).ok_or_else(|| DispatchError::UnknownTool(permit.tool.clone()))?;
+        Ok((tool, Arguments::parse(&permit.arguments)?))
     }
 
     async fn permit(&self, scope: &Scope, mut request: CallRequest, token: Option<&str>) -> Result<Permit, Rejection> {
@@ -114,9 +156,7 @@ impl Enforcer {
         };
         call::stage("decide");
         match (token, normalized) {
-            (Some(_), Some((name, normal))) => Err(Rejection::refused(&format!(
-                "a call with a token is never rewritten, and its argument {name} must be written as {normal:?}"
-            ))),
+            (Some(_), Some((name, normal))) => Err(TokenCallError::NotNormalized { name, normal }.into()),
             (Some(token), None) => self.permit_by_token(scope, &request, token).await,
             (None, normalized) => {
                 if let Some((name, normal)) = normalized {
@@ -131,14 +171,12 @@ impl Enforcer {
 
     async fn permit_by_token(&self, scope: &Scope, request: &CallRequest, token: &str) -> Result<Permit, Rejection> {
         if !request.idempotency_key.is_empty() {
-            let advice = "send the key when you request the token, because the ledger checks it in the decision";
-            return Err(Rejection::refused(&format!("idempotency_key has no effect with a token; {advice}")));
+            return Err(TokenCallError::IdempotencyKey.into());
         }
-        let denied = |cause: &dyn core::fmt::Display| Rejection::Denied(format!("This call did not run: {cause}."));
         let token = match self.keys.verify(&self.client(), token, &self.name).await {
             Ok(token) => token,
-            Err(Unusable::Ledger(error)) => return Err(error.into()),
-            Err(Unusable::Token(error)) => return Err(denied(&error)),
+            Err(TokenCheckError::Ledger(error)) => return Err(error.into()),
+            Err(TokenCheckError::Token(error)) => return Err(TokenCallError::Invalid(error).into()),
         };
         let named = NamedCall {
             tenant: &token.tenant,
@@ -148,7 +186,7 @@ impl Enforcer {
             arguments: request.arguments.as_bytes(),
         };
         if call_hash(&named, &token.salt) != Some(token.call) {
-            return Err(denied(&"the token is for another call"));
+            return Err(TokenCallError::OtherCall.into());
         }
         // The token's hash reads numbers as floats, so the request keeps the default reader, which refuses any other.
         self.guard.permit_by_token(scope, request, token).await
@@ -166,7 +204,7 @@ impl Enforcer {
     }
 
     /// Removes secrets from a result and records it. The agent gets only what comes back from the guard.
-    async fn complete(&self, permit: &Permit, result: RunResult, labels: Vec<v1::TaintLabel>) -> Answer {
+    async fn complete(&self, permit: &Permit, result: RunResult, labels: Vec<v1::TaintLabel>) -> CallResult {
         let (status, has_output, text) = match result {
             Ok(output) => (v1::Completion::Success, true, output.get().to_owned()),
             Err(Failure { may_have_run, message, output }) => {
@@ -182,16 +220,16 @@ impl Enforcer {
                 Ok(shown) => shown,
                 Err(error) => {
                     tracing::warn!(tool = permit.tool, cause = error.0, "could not record an outcome");
-                    return Answer::Unrecorded(error.to_string());
+                    return CallResult::Unrecorded(error.to_string());
                 }
             };
         if status == v1::Completion::Success {
-            return Answer::Done(RawValue::from_string(shown).unwrap_or_default());
+            return CallResult::Done(RawValue::from_string(shown).unwrap_or_default());
         }
         let record =
             Some(&shown).filter(|_| has_output).and_then(|shown| serde_json::from_str::<FailureRecord>(shown).ok());
         let (message, output) = record.map_or((shown, None), |record| (record.message, Some(record.output)));
-        Answer::Failed(Failure { may_have_run: status == v1::Completion::Unknown, message, output })
+        CallResult::Failed(Failure { may_have_run: status == v1::Completion::Unknown, message, output })
     }
 }
 

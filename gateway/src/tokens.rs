@@ -20,20 +20,20 @@ pub struct TokenKeys {
     known: Mutex<(BTreeMap<String, PublicKey>, Option<Instant>)>,
 }
 
-/// Why a token does not count.
+/// The reason why a token could not be verified.
 #[derive(Debug, thiserror::Error)]
-pub enum Unusable {
-    /// It is not good.
+pub enum TokenCheckError {
+    /// The token is invalid.
     #[error(transparent)]
     Token(#[from] TokenError),
-    /// The keys cannot be had.
+    /// The signing keys could not be fetched.
     #[error(transparent)]
     Ledger(#[from] ClientError),
 }
 
 impl TokenKeys {
     /// Verifies a token for `audience`.
-    pub async fn verify(&self, client: &Client, text: &str, audience: &str) -> Result<Token, Unusable> {
+    pub async fn verify(&self, client: &Client, text: &str, audience: &str) -> Result<Token, TokenCheckError> {
         let mut known = self.known.lock().await;
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let verify = |keys: &BTreeMap<String, PublicKey>| {

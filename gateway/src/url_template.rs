@@ -178,7 +178,7 @@ mod tests {
 
     fn fill(template: &str, arguments: &str) -> Result<String, String> {
         let secret = |_: &str| Ok("T0/k:y&".to_owned());
-        UrlTemplate::parse(template)?.fill(&Arguments::parse(arguments)?, false, secret).map(String::from)
+        UrlTemplate::parse(template)?.fill(&Arguments::parse(arguments).unwrap(), false, secret).map(String::from)
     }
 
     #[test]

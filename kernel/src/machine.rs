@@ -36,7 +36,7 @@ use crate::limits::FIRST_VERSION;
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
 use crate::state::StateRead;
-use decider::{Chain, Deciding};
+use decider::{BatchDecider, Chain};
 
 /// One ledger's state machine. It holds what every command needs: heads, the tree's frontier, and the digests of the state. The
 /// state's records are the caller's.
@@ -120,7 +120,8 @@ impl Machine {
     /// write, before it applies the next batch or answers anybody.
     pub fn apply(&mut self, base: &impl StateRead, batch: &Batch, at: &LogPosition) -> AppliedBatch {
         let chain = |tenant: &TenantId| self.tenants.get(tenant).map(Tenant::chain);
-        let decided = Deciding::new(&self.origin, self.head.size, &chain, base).batch(batch, &read::read(batch), at);
+        let decided =
+            BatchDecider::new(&self.origin, self.head.size, &chain, base).batch(batch, &read::read(batch), at);
         self.record(decided, assent_ledger::payload::portable)
     }
 

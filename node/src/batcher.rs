@@ -1,5 +1,5 @@
-//! Gathers commands into Raft entries. A batch waits while earlier ones are under way: under load batches grow by themselves, on an idle
-//! node a command goes out at once, and no timer adds latency.
+//! Batches commands into Raft entries. A batch waits while earlier ones are in flight, so batches grow under load, an idle node proposes
+//! a command immediately, and no timer adds latency.
 
 mod fair;
 mod queue;
@@ -26,26 +26,48 @@ use crate::room::Room;
 use crate::seal::gate::WriteGate;
 use crate::seal::recent::RecentSpans;
 use crate::store::Store;
-use queue::{Entrance, Exit, Proposal};
+use queue::{Proposal, QueueReceiver, QueueSender};
 
-/// Raft entries under way at once while full batches wait: then replicating, deciding and recording each have one.
+/// Limit on Raft entries in flight while full batches wait, so that replicating, deciding and recording each have one.
 const BATCHES_IN_FLIGHT_MAX: usize = 4;
 
-/// What a command came to, on the leader, once it was durable on a quorum.
+/// A command's result on the leader, once it is durable on a quorum.
 #[derive(Clone)]
-pub struct Settled {
-    /// The machine's answer.
+pub struct CommandResult {
+    /// The state machine's result.
     pub answer: CommandAnswer,
-    /// Everything that was applied with it.
+    /// The applied batch that contains the command.
     pub batch: Arc<AppliedBatch>,
-    /// Signs receipts of the batch, once for all.
+    /// Signs the batch's receipts with one signature.
     pub receipts: Arc<ReceiptBatch>,
 }
 
-/// The way in for commands.
+/// Former name of [`CommandResult`].
+pub type Settled = CommandResult;
+
+/// A failure after a command was queued, which leaves its outcome unknown.
+#[derive(Debug, thiserror::Error)]
+enum ProposalError<'a> {
+    #[error("the node stopped while the command was in flight")]
+    Stopped,
+    #[error("the command was committed but not applied on this node")]
+    NotApplied,
+    #[error("the leader changed while the command was in flight")]
+    LeaderChanged,
+    #[error("consensus: {0}")]
+    Consensus(&'a RaftError<TypeConfig, ClientWriteError<TypeConfig>>),
+}
+
+impl From<ProposalError<'_>> for ApiError {
+    fn from(error: ProposalError<'_>) -> Self {
+        ApiError::unknown(error.to_string())
+    }
+}
+
+/// The handle through which commands are submitted.
 #[derive(Clone)]
 pub struct Batcher {
-    entrance: Entrance,
+    sender: QueueSender,
     proposer: Arc<Proposer>,
     room: Option<Arc<Room>>,
     gate: Option<WriteGate>,
@@ -71,10 +93,10 @@ impl Proposer {
 impl Batcher {
     /// Starts gathering. Ends when every handle is dropped and what was queued is settled.
     pub fn start(raft: RaftHandle, signer: ReceiptSigner, limits: &Limits) -> Self {
-        let (entrance, exit) = queue::queue(limits);
+        let (sender, receiver) = queue::queue(limits);
         let proposer = Arc::<Proposer>::default();
-        tokio::spawn(gather(raft, signer, proposer.clone(), exit));
-        Batcher { entrance, proposer, room: None, gate: None }
+        tokio::spawn(gather(raft, signer, proposer.clone(), receiver));
+        Batcher { sender, proposer, room: None, gate: None }
     }
 
     /// The spans whose entries came this way.
@@ -82,39 +104,49 @@ impl Batcher {
         &self.proposer.spans
     }
 
-    /// The same way in, whose batches are compact once every member of this store's ledger can read that.
+    /// Uses the compact batch encoding once every member of this store's ledger can read it.
     pub fn for_store(self, store: &Arc<Store>) -> Self {
         self.proposer.store.get_or_init(|| Arc::downgrade(store));
         self
     }
 
-    /// The same way in, closed while there is no room on the disk.
-    pub fn while_there_is(self, room: Arc<Room>) -> Self {
+    /// Rejects commands while disk space is low.
+    pub fn with_disk_guard(self, room: Arc<Room>) -> Self {
         Batcher { room: Some(room), ..self }
     }
 
-    /// The same way in, which takes commands only while the gate is open.
-    pub fn behind(self, gate: WriteGate) -> Self {
+    /// Accepts commands only while the gate is open.
+    pub fn with_write_gate(self, gate: WriteGate) -> Self {
         Batcher { gate: Some(gate), ..self }
     }
 
-    /// The same way in past the gate, for the command that records an operator's override of it.
+    /// Former name of [`Batcher::with_disk_guard`].
+    pub fn while_there_is(self, room: Arc<Room>) -> Self {
+        self.with_disk_guard(room)
+    }
+
+    /// Former name of [`Batcher::with_write_gate`].
+    pub fn behind(self, gate: WriteGate) -> Self {
+        self.with_write_gate(gate)
+    }
+
+    /// A handle that bypasses the gate, for the command that records an operator's override.
     pub fn past_gate(&self) -> Self {
         Batcher { gate: None, ..self.clone() }
     }
 
     /// Proposes a command and waits until it is committed and applied here.
-    pub async fn submit(&self, command: Command) -> Result<Settled, ApiError> {
+    pub async fn submit(&self, command: Command) -> Result<CommandResult, ApiError> {
         let waiting = self.queue(&command, ())?;
         drop(command);
         waiting.await
     }
 
     /// Queues a command behind the others of its tenant, and keeps `held` until it is settled.
-    pub fn queue(&self, command: &Command, held: impl Send + 'static) -> Result<Waiting, ApiError> {
+    pub fn queue(&self, command: &Command, held: impl Send + 'static) -> Result<PendingResult, ApiError> {
         self.admit()?;
         let (reply, waiting) = Reply::new(held);
-        self.entrance.enter(command, reply).map(|()| waiting)
+        self.sender.enter(command, reply).map(|()| waiting)
     }
 
     /// The same for two commands in one Raft entry, the second right behind the first.
@@ -122,10 +154,10 @@ impl Batcher {
         &self,
         [first, second]: [&Command; 2],
         held: [impl Send + 'static; 2],
-    ) -> Result<[Waiting; 2], ApiError> {
+    ) -> Result<[PendingResult; 2], ApiError> {
         self.admit()?;
         let [(reply, waiting), (then_reply, then_waiting)] = held.map(Reply::new);
-        self.entrance.enter_both((first, reply), (second, then_reply)).map(|()| [waiting, then_waiting])
+        self.sender.enter_both((first, reply), (second, then_reply)).map(|()| [waiting, then_waiting])
     }
 
     fn admit(&self) -> Result<(), ApiError> {
@@ -136,45 +168,48 @@ impl Batcher {
 
 /// The way back to a command's caller.
 pub struct Reply {
-    caller: oneshot::Sender<Result<Settled, ApiError>>,
+    caller: oneshot::Sender<Result<CommandResult, ApiError>>,
     held: Box<dyn Send>,
 }
 
 impl Reply {
     /// `held` is dropped when the command is settled, whether or not its caller still waits.
-    fn new(held: impl Send + 'static) -> (Reply, Waiting) {
+    fn new(held: impl Send + 'static) -> (Reply, PendingResult) {
         let (caller, settled) = oneshot::channel();
-        (Reply { caller, held: Box::new(held) }, Waiting(settled))
+        (Reply { caller, held: Box::new(held) }, PendingResult(settled))
     }
 
-    fn send(self, settled: Result<Settled, ApiError>) {
+    fn send(self, settled: Result<CommandResult, ApiError>) {
         drop(self.held);
         // A caller that went away is not told; its request id is.
         let _ = self.caller.send(settled);
     }
 }
 
-/// A command that was queued; what it comes to.
-pub struct Waiting(oneshot::Receiver<Result<Settled, ApiError>>);
+/// Future of a queued command's result.
+pub struct PendingResult(oneshot::Receiver<Result<CommandResult, ApiError>>);
 
-impl Future for Waiting {
-    type Output = Result<Settled, ApiError>;
+/// Former name of [`PendingResult`].
+pub type Waiting = PendingResult;
+
+impl Future for PendingResult {
+    type Output = Result<CommandResult, ApiError>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        let stopped = || Err(ApiError::unknown("the node stopped while the command was in flight"));
+        let stopped = || Err(ProposalError::Stopped.into());
         Pin::new(&mut self.0).poll(context).map(|settled| settled.unwrap_or_else(|_| stopped()))
     }
 }
 
 /// One task for all batches. What arrives while enough of them are under way goes into the next one.
-async fn gather(raft: RaftHandle, signer: ReceiptSigner, proposer: Arc<Proposer>, mut exit: Exit) {
+async fn gather(raft: RaftHandle, signer: ReceiptSigner, proposer: Arc<Proposer>, mut receiver: QueueReceiver) {
     let (mut in_flight, mut last) = (FuturesUnordered::new(), 0);
     loop {
         let count = in_flight.len();
         tokio::select! {
             biased;
             Some(()) = in_flight.next() => {}
-            batch = exit.batch_of(worth_an_entry(count, last)), if count < BATCHES_IN_FLIGHT_MAX => match batch {
+            batch = receiver.batch_of(min_batch_len(count, last)), if count < BATCHES_IN_FLIGHT_MAX => match batch {
                 Some(batch) => {
                     last = batch.iter().flat_map(Proposal::commands).count();
                     in_flight.push(propose(&raft, &signer, &proposer, batch));
@@ -185,9 +220,9 @@ async fn gather(raft: RaftHandle, signer: ReceiptSigner, proposer: Arc<Proposer>
     }
 }
 
-/// How many commands the next batch waits for, unless it is full sooner. Each entry costs every node a message and an fsync, so that a
-/// second one goes out only if it is as large as the one under way.
-const fn worth_an_entry(in_flight: usize, last: usize) -> usize {
+/// The number of commands that the next batch waits for, unless it fills up first. Each entry costs every node a message and an fsync,
+/// so a second one is proposed only if it is as large as the one in flight.
+const fn min_batch_len(in_flight: usize, last: usize) -> usize {
     match in_flight {
         0 => 1,
         1 => last,
@@ -225,7 +260,7 @@ async fn propose(raft: &RaftHandle, signer: &ReceiptSigner, proposer: &Proposer,
     proposer.spans.take_in(&batch);
     let receipts = Arc::new(signer.batch(&batch));
     for (answer, reply) in batch.answers.iter().zip(replies) {
-        let settled = Settled { answer: answer.clone(), batch: batch.clone(), receipts: receipts.clone() };
+        let settled = CommandResult { answer: answer.clone(), batch: batch.clone(), receipts: receipts.clone() };
         reply.send(Ok(settled));
     }
 }
@@ -235,9 +270,7 @@ fn applied(answer: BatchAnswer) -> Result<Arc<AppliedBatch>, ApiError> {
     match answer {
         BatchAnswer::Applied(batch) => Ok(batch),
         BatchAnswer::TooLarge => Err(ApiError::overloaded()),
-        BatchAnswer::NotApplied | BatchAnswer::Nothing => {
-            Err(ApiError::unknown("the command was committed but not applied on this node"))
-        }
+        BatchAnswer::NotApplied | BatchAnswer::Nothing => Err(ProposalError::NotApplied.into()),
     }
 }
 
@@ -246,9 +279,7 @@ fn api_error(error: &RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> Api
         // Rejected before it was appended: nothing happened.
         RaftError::APIError(ClientWriteError::ForwardToLeader(_)) => ApiError::no_leader(),
         // Discarded here while another leader's log was taken over; an earlier copy may yet be committed by that leader.
-        RaftError::APIError(ClientWriteError::LogEntryDiscarded(_)) => {
-            ApiError::unknown("the leader changed while the command was in flight")
-        }
-        other => ApiError::unknown(format!("consensus: {other}")),
+        RaftError::APIError(ClientWriteError::LogEntryDiscarded(_)) => ProposalError::LeaderChanged.into(),
+        other => ProposalError::Consensus(other).into(),
     }
 }

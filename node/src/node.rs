@@ -177,7 +177,7 @@ impl Node {
         }
         let receipts = ReceiptSigner::new(BatchSigner::new(config.origin.clone(), identity.id, identity.receipt));
         let batcher = Batcher::start(raft.clone(), receipts.clone(), &config.limits).for_store(&store);
-        let batcher = batcher.behind(gate.clone()).while_there_is(room.clone());
+        let batcher = batcher.with_write_gate(gate.clone()).with_disk_guard(room.clone());
         let cosigner = Cosigner::load(
             config.origin.clone(),
             identity.id,

@@ -11,7 +11,7 @@ use assent_ledger::hash::leaf_hash;
 use assent_ledger::ids::{NodeId, Seq};
 use assent_ledger::json::Value;
 use assent_ledger::receipt::Receipt;
-use assent_node::batcher::Settled;
+use assent_node::batcher::CommandResult;
 
 use super::commands::{origin, receipt_key};
 use super::sim_cluster::SimNode;
@@ -59,7 +59,7 @@ impl Oracle {
     }
 
     /// A decision was acknowledged by `node`; its receipt is verified here, as a client would.
-    pub fn acknowledged(&self, node: u64, command: &Command, settled: &Settled) {
+    pub fn acknowledged(&self, node: u64, command: &Command, settled: &CommandResult) {
         let checked = check_answer(node, settled);
         let mut memory = self.0.lock().unwrap();
         match checked {
@@ -116,7 +116,7 @@ impl Oracle {
 }
 
 /// What a client holds after an answer.
-fn check_answer(node: u64, settled: &Settled) -> Result<Acknowledged, String> {
+fn check_answer(node: u64, settled: &CommandResult) -> Result<Acknowledged, String> {
     let CommandAnswer::Decided { seq, replayed, .. } = settled.answer else {
         return Err(format!("a call was answered with {:?}", settled.answer));
     };

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use assent_kernel::command::Command;
 use assent_ledger::ids::NodeId;
 use assent_ledger::receipt::BatchSigner;
-use assent_node::batcher::{Batcher, Settled};
+use assent_node::batcher::{Batcher, CommandResult};
 use assent_node::config::{Limits, RaftTiming};
 use assent_node::outcome::ApiError;
 use assent_node::raft::log_store::RaftLogStore;
@@ -58,7 +58,7 @@ pub struct SimNode {
 
 impl SimNode {
     /// Proposes a command here; fails when another node leads.
-    pub async fn submit(&self, command: Command) -> Result<Settled, ApiError> {
+    pub async fn submit(&self, command: Command) -> Result<CommandResult, ApiError> {
         self.batcher.submit(command).await
     }
 }

@@ -8,7 +8,7 @@ use assent_sdk::guard::Rejection;
 use assent_telemetry::{TRACEPARENT, TraceContext};
 use tonic::{Request, Response, Status};
 
-use crate::answer::Answer;
+use crate::answer::CallResult;
 use crate::gateway::Gateway;
 use crate::traced;
 use proxied::{Leniency, ProxiedRequest};
@@ -61,7 +61,7 @@ impl v3::authorization_server::Authorization for Authorizer {
 }
 
 fn denied(rejection: Rejection) -> CheckResponse {
-    let (message, answer) = (rejection.to_string(), Answer::Rejected(rejection));
+    let (message, answer) = (rejection.to_string(), CallResult::Rejected(rejection));
     let header = HeaderValue { key: "content-type".to_owned(), value: "application/json".to_owned() };
     let response = DeniedHttpResponse {
         status: Some(HttpStatus { code: i32::from(answer.status().0.as_u16()) }),

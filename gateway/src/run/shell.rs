@@ -220,7 +220,7 @@ mod tests {
 
     fn filled(command: &[&str], arguments: serde_json::Value) -> Result<Vec<String>, String> {
         let templates: Vec<Template> = command.iter().map(|word| Template::parse(word, is_identifier)).collect();
-        words(&templates, &Arguments::parse(&arguments.to_string())?)
+        words(&templates, &Arguments::parse(&arguments.to_string()).unwrap())
     }
 
     #[test]

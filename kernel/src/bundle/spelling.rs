@@ -24,11 +24,11 @@ use fold::fold;
 use search::Search;
 pub(crate) use search::SpellingError;
 
-/// A node of a graph: a place in the arguments.
-pub(super) type Place = usize;
+/// The index of a graph node, which represents a location in the arguments.
+pub(super) type NodeIndex = usize;
 
-/// The place of the arguments themselves.
-pub(super) const ROOT: Place = 0;
+/// The node of the arguments object itself.
+pub(super) const ROOT: NodeIndex = 0;
 
 /// The names that a part of a policy uses.
 #[derive(Debug, Clone, Default)]
@@ -41,7 +41,7 @@ pub(super) struct Spellings {
 #[derive(Debug, Clone)]
 struct Edge {
     step: Step,
-    to: Place,
+    to: NodeIndex,
     /// Positions in [`Spellings::scopes`].
     scopes: Box<[usize]>,
 }
@@ -50,7 +50,7 @@ struct Edge {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Step {
     /// The same value is at this place too (`$ref`).
-    Alias(Place),
+    Alias(NodeIndex),
     AnyElement,
     AnyMember,
     /// A member, or the element whose index is `name`.
@@ -79,7 +79,7 @@ impl Scope {
 /// A graph under construction. Names are for every tool until a scope is set.
 pub(super) struct SpellingsBuilder {
     places: usize,
-    edges: BTreeMap<(Place, Step), (Place, Vec<usize>)>,
+    edges: BTreeMap<(NodeIndex, Step), (NodeIndex, Vec<usize>)>,
     scopes: BTreeMap<Scope, usize>,
     scope: usize,
 }
@@ -90,28 +90,28 @@ impl SpellingsBuilder {
     }
 
     /// A new place that no edge leads to yet.
-    pub(super) const fn place(&mut self) -> Place {
+    pub(super) const fn place(&mut self) -> NodeIndex {
         self.places += 1;
         self.places - 1
     }
 
     /// Adds a name, and returns the place of its value.
-    pub(super) fn member(&mut self, from: Place, name: &str) -> Place {
+    pub(super) fn member(&mut self, from: NodeIndex, name: &str) -> NodeIndex {
         self.step(from, Step::Member { folded: fold(name).into(), name: name.into() })
     }
 
     /// The place of all members' values.
-    pub(super) fn any_member(&mut self, from: Place) -> Place {
+    pub(super) fn any_member(&mut self, from: NodeIndex) -> NodeIndex {
         self.step(from, Step::AnyMember)
     }
 
     /// The place of all elements.
-    pub(super) fn any_element(&mut self, from: Place) -> Place {
+    pub(super) fn any_element(&mut self, from: NodeIndex) -> NodeIndex {
         self.step(from, Step::AnyElement)
     }
 
     /// Makes the names at `to` apply at `from` as well.
-    pub(super) fn alias(&mut self, from: Place, to: Place) {
+    pub(super) fn alias(&mut self, from: NodeIndex, to: NodeIndex) {
         self.edges.insert((from, Step::Alias(to)), (to, Vec::new()));
     }
 
@@ -120,7 +120,7 @@ impl SpellingsBuilder {
         steps.iter().take(INPUT_DEPTH_MAX + 1).fold(ROOT, |from, name| self.member(from, name.as_ref()));
     }
 
-    fn step(&mut self, from: Place, step: Step) -> Place {
+    fn step(&mut self, from: NodeIndex, step: Step) -> NodeIndex {
         let (to, scopes) = self.edges.entry((from, step)).or_insert_with(|| {
             self.places += 1;
             (self.places - 1, Vec::new())

@@ -69,7 +69,7 @@ pub(super) fn actor<'a, S: StateRead>(
     if let Some(code) = killed(ctx.state, tenant, [subject], None) {
         return Err(code.into());
     }
-    let asked = runs::RunAsk { tenant, run_id: act.run_id, trace_id: act.trace_id };
+    let asked = runs::RunSelector { tenant, run_id: act.run_id, trace_id: act.trace_id };
     let run_id = runs::of_call(ctx, asked, subject, events).map_err(|(code, run_id)| Stop::Denied(code, run_id))?;
     let mut run = runs::record(ctx, asked, subject, &run_id);
     let across = subjects::of_subject(ctx.state, tenant, subject);

@@ -11,15 +11,15 @@ use crate::stamp::Purpose;
 use crate::state::StateRead;
 use crate::state::keys::{RunMode, RunRecord, SubjectStateRecord};
 
-/// Where it happens.
-pub(super) struct Place<'a> {
-    /// The bundle that decides.
+/// The bundle, run and subject against which behaviour rules and strikes are evaluated.
+pub(super) struct ConductScope<'a> {
+    /// The deciding bundle.
     pub(super) bundle: &'a CompiledBundle,
-    /// The run as it is before.
+    /// The run before the act.
     pub(super) run: &'a RunRecord,
-    /// What holds for all runs of its subject.
+    /// The state that all runs of the subject share.
     pub(super) of_subject: &'a SubjectStateRecord,
-    /// Whether tenant or bundle only observe.
+    /// Whether the tenant or the bundle is in observe mode.
     pub(super) observe: bool,
 }
 
@@ -39,15 +39,15 @@ impl Conduct {
     }
 }
 
-impl<'a> Place<'a> {
-    /// The place of an act of this subject's run under this bundle.
+impl<'a> ConductScope<'a> {
+    /// The scope of an act in this run under this bundle.
     pub(super) fn of<S: StateRead>(
         ctx: &Context<'_, S>,
         bundle: &'a CompiledBundle,
         (run, of_subject): (&'a RunRecord, &'a SubjectStateRecord),
-    ) -> Place<'a> {
+    ) -> ConductScope<'a> {
         let observe = bundle.observes() || settings(ctx.state, &ctx.command.caller.tenant).observe;
-        Place { bundle, run, of_subject, observe }
+        ConductScope { bundle, run, of_subject, observe }
     }
 
     /// Takes what happens into those rules that it can be a step of. A quarantined run takes no steps.

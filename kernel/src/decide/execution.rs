@@ -27,8 +27,10 @@ pub(super) fn execution<S: StateRead>(ctx: &Context<'_, S>, asked: &ExecutionCom
         return Err(Refusal::TenantUnknown);
     }
     Ok(vec![match asked {
-        ExecutionCommand::Redeem(redeem) => redeemed(ctx, tenant, &Asked::of(redeem), None),
-        ExecutionCommand::RedeemEnded { redeem, ended } => redeemed(ctx, tenant, &Asked::of(redeem), Some(*ended)),
+        ExecutionCommand::Redeem(redeem) => redeemed(ctx, tenant, &RedemptionRequest::of(redeem), None),
+        ExecutionCommand::RedeemEnded { redeem, ended } => {
+            redeemed(ctx, tenant, &RedemptionRequest::of(redeem), Some(*ended))
+        }
         ExecutionCommand::RedeemEvaluated { evaluated, audience, .. } => {
             redeemed(ctx, tenant, &just_allowed(ctx, tenant, *evaluated, audience.as_ref())?, None)
         }
@@ -39,18 +41,18 @@ pub(super) fn execution<S: StateRead>(ctx: &Context<'_, S>, asked: &ExecutionCom
     }])
 }
 
-/// What an executor is about to run.
-struct Asked {
+/// An executor's claim on a decision.
+struct RedemptionRequest {
     decision_id: String,
     seq: Seq,
     audience: Option<String>,
-    /// Commitment of the call that it shows; nothing when it runs what was decided, whatever that is.
+    /// Commitment to the call that the executor presents; `None` if it runs the decided call unseen.
     shown: Option<Hash>,
 }
 
-impl Asked {
-    fn of(redeem: &Redeem) -> Asked {
-        Asked {
+impl RedemptionRequest {
+    fn of(redeem: &Redeem) -> RedemptionRequest {
+        RedemptionRequest {
             decision_id: redeem.decision_id.clone(),
             seq: redeem.seq,
             audience: redeem.audience.clone(),
@@ -59,13 +61,13 @@ impl Asked {
     }
 }
 
-/// What was allowed under another request id. Where nothing was, the decision says why, and there is nothing more to record.
+/// The redemption of the decision that the request `evaluated` produced. If that allowed no call, nothing more is recorded.
 fn just_allowed<S: StateRead>(
     ctx: &Context<'_, S>,
     tenant: &TenantId,
     evaluated: RequestId,
     audience: Option<&String>,
-) -> Result<Asked, Refusal> {
+) -> Result<RedemptionRequest, Refusal> {
     if Rules::of(version_in_force(ctx.state)).forgotten_calls_are_gone && !may_be_known(ctx.state, evaluated) {
         return Err(Refusal::NothingAllowed);
     }
@@ -74,10 +76,15 @@ fn just_allowed<S: StateRead>(
     let row = approvals::current(ctx.state, tenant, row.clone(), ctx.now);
     let seq = row.last_seq();
     let decided = row.decided.filter(|decided| decided.terms.token_expires.is_some()).ok_or(Refusal::NothingAllowed)?;
-    Ok(Asked { decision_id: decided.decision_id, seq, audience: audience.cloned(), shown: None })
+    Ok(RedemptionRequest { decision_id: decided.decision_id, seq, audience: audience.cloned(), shown: None })
 }
 
-fn redeemed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, asked: &Asked, ended: Option<Ended>) -> Event {
+fn redeemed<S: StateRead>(
+    ctx: &Context<'_, S>,
+    tenant: &TenantId,
+    asked: &RedemptionRequest,
+    ended: Option<Ended>,
+) -> Event {
     let found = outstanding(ctx, tenant, asked.seq, &asked.decision_id);
     let refused = match &found {
         Some(found) => not_redeemable(ctx, asked, found),
@@ -100,7 +107,11 @@ fn redeemed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, asked: &Asked
 }
 
 /// Why a decision cannot be redeemed; the first reason found.
-fn not_redeemable<S: StateRead>(ctx: &Context<'_, S>, asked: &Asked, found: &OutstandingRecord) -> Option<ReasonCode> {
+fn not_redeemable<S: StateRead>(
+    ctx: &Context<'_, S>,
+    asked: &RedemptionRequest,
+    found: &OutstandingRecord,
+) -> Option<ReasonCode> {
     let caller = &ctx.command.caller;
     if caller.subject.as_ref().is_some_and(|own| *own != found.subject) {
         return Some(ReasonCode::SubjectMismatch);

@@ -10,7 +10,7 @@ use std::borrow::Cow;
 use assent_ledger::ids::Time;
 
 use super::call::CallRequest;
-use super::conduct::{Conduct, Place};
+use super::conduct::{Conduct, ConductScope};
 use super::context::Context;
 use super::control::killed;
 use super::evaluate::{identity, taint};
@@ -359,7 +359,7 @@ fn conduct<S: StateRead>(
         _ => None,
     };
     let Some(bundle) = bundle else { return (Conduct::default(), false) };
-    let place = Place::of(ctx, &bundle, (&asker.run, &asker.of_subject));
+    let place = ConductScope::of(ctx, &bundle, (&asker.run, &asker.of_subject));
     let happening = Happening {
         what: What::Request { class: &terms.class, actions: &terms.actions },
         taint: asker.run.taint.sources().collect(),

@@ -71,7 +71,7 @@ fn run_of_step<S: StateRead>(
     let (tenant, subject) = runs::owner(ctx, asked.asserted_subject())?;
     principals::require_enabled(ctx, tenant, subject)?;
     let run_id = Some(asked.run_id()).filter(|run_id| !run_id.is_empty());
-    match runs::of_call(ctx, runs::RunAsk { tenant, run_id, trace_id: None }, subject, events) {
+    match runs::of_call(ctx, runs::RunSelector { tenant, run_id, trace_id: None }, subject, events) {
         Ok(run_id) => Ok((subject.to_owned(), run_id)),
         // The run does not exist, so the only obstacle is a tenant that requires opened runs.
         Err(_) => Err(Refusal::RunUnknown),

@@ -74,9 +74,9 @@ pub(super) fn owner<'a, S: StateRead>(
     }
 }
 
-/// In which run something is to happen.
+/// The fields of a request that identify its run.
 #[derive(Clone, Copy)]
-pub(super) struct RunAsk<'a> {
+pub(super) struct RunSelector<'a> {
     /// The tenant.
     pub(super) tenant: &'a TenantId,
     /// The run; `None` for the subject's implicit run.
@@ -85,17 +85,21 @@ pub(super) struct RunAsk<'a> {
     pub(super) trace_id: Option<&'a str>,
 }
 
-impl<'a> From<&CallRequest<'a>> for RunAsk<'a> {
-    fn from(asked: &CallRequest<'a>) -> RunAsk<'a> {
+impl<'a> From<&CallRequest<'a>> for RunSelector<'a> {
+    fn from(asked: &CallRequest<'a>) -> RunSelector<'a> {
         let CallRequest { caller, evaluate, .. } = asked;
-        RunAsk { tenant: &caller.tenant, run_id: evaluate.run_id.as_deref(), trace_id: evaluate.trace_id.as_deref() }
+        RunSelector {
+            tenant: &caller.tenant,
+            run_id: evaluate.run_id.as_deref(),
+            trace_id: evaluate.trace_id.as_deref(),
+        }
     }
 }
 
 /// The run that a call belongs to, opened if need be; events are appended in the order in which they happen.
 pub(super) fn of_call<'a, S: StateRead>(
     ctx: &Context<'_, S>,
-    asked: impl Into<RunAsk<'a>>,
+    asked: impl Into<RunSelector<'a>>,
     subject: &str,
     events: &mut Vec<Event>,
 ) -> Result<String, (ReasonCode, Option<String>)> {
@@ -131,7 +135,7 @@ pub(super) fn stored<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, run_
 pub(super) fn before<'r, 'a, S: StateRead>(
     ctx: &Context<'_, S>,
     stored: Option<&'r Record>,
-    asked: impl Into<RunAsk<'a>>,
+    asked: impl Into<RunSelector<'a>>,
     subject: &str,
 ) -> Cow<'r, RunRecord> {
     match stored {
@@ -143,7 +147,7 @@ pub(super) fn before<'r, 'a, S: StateRead>(
 /// A run of one's own as it is before the call; one that the call opens is empty.
 pub(super) fn record<'a, S: StateRead>(
     ctx: &Context<'_, S>,
-    asked: impl Into<RunAsk<'a>>,
+    asked: impl Into<RunSelector<'a>>,
     subject: &str,
     run_id: &str,
 ) -> RunRecord {
@@ -151,7 +155,12 @@ pub(super) fn record<'a, S: StateRead>(
     before(ctx, stored(ctx, asked.tenant, run_id).as_deref(), asked, subject).into_owned()
 }
 
-fn implicit<S: StateRead>(ctx: &Context<'_, S>, asked: RunAsk<'_>, subject: &str, events: &mut Vec<Event>) -> String {
+fn implicit<S: StateRead>(
+    ctx: &Context<'_, S>,
+    asked: RunSelector<'_>,
+    subject: &str,
+    events: &mut Vec<Event>,
+) -> String {
     let tenant = asked.tenant;
     let known = ctx.state.get(&StateKey::ImplicitRun(tenant.clone(), subject.to_owned()));
     if let Some(Record::ImplicitRun(known)) = known.as_deref() {
@@ -167,7 +176,7 @@ fn implicit<S: StateRead>(ctx: &Context<'_, S>, asked: RunAsk<'_>, subject: &str
     run_id
 }
 
-fn opened(asked: RunAsk<'_>, subject: &str, run_id: &str, implicit: bool) -> Event {
+fn opened(asked: RunSelector<'_>, subject: &str, run_id: &str, implicit: bool) -> Event {
     let body = RunOpened { subject: subject.to_owned(), implicit, parent: None };
     let event = Event::new(asked.tenant.clone(), Some(subject.to_owned()), body);
     Event { run_id: Some(run_id.to_owned()), trace_id: asked.trace_id.map(str::to_owned), ..event }

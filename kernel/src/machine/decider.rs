@@ -11,7 +11,7 @@ use assent_ledger::limits::SPAN_ENTRIES_MAX;
 use assent_ledger::seal::SpanSealed;
 
 use super::draft::Draft;
-use super::read::{ReadBatch, Reading};
+use super::read::{ParsedCommand, ReadBatch};
 use super::{CommandAnswer, LogPosition, guard};
 use crate::command::{Batch, Command, CommandBody, ControlCommand};
 use crate::decide::{self, Decision, SealIntent};
@@ -57,15 +57,15 @@ impl Decider {
     /// Decides a committed batch. `base` is the state as the batch before left it, recorded or not.
     pub fn decide(&mut self, base: &dyn StateRead, read: &ReadBatch, at: &LogPosition) -> DecidedBatch {
         let chain = |tenant: &TenantId| self.tenants.get(tenant).copied();
-        let decided = Deciding::new(&self.origin, self.size, &chain, base).batch(&read.batch, &read.readings, at);
+        let decided = BatchDecider::new(&self.origin, self.size, &chain, base).batch(&read.batch, &read.readings, at);
         self.size.0 += decided.drafts.len() as u64;
         self.tenants.extend(decided.tenants.clone());
         decided
     }
 }
 
-/// A batch while it is decided.
-pub(super) struct Deciding<'a> {
+/// The working state for deciding one batch.
+pub(super) struct BatchDecider<'a> {
     pub(super) origin: &'a Origin,
     /// Size of the ledger before the batch.
     start: TreeSize,
@@ -75,20 +75,20 @@ pub(super) struct Deciding<'a> {
     pub(super) decided: DecidedBatch,
 }
 
-impl<'a> Deciding<'a> {
+impl<'a> BatchDecider<'a> {
     pub(super) fn new(
         origin: &'a Origin,
         start: TreeSize,
         chain: &'a dyn Fn(&TenantId) -> Option<Chain>,
         base: &'a dyn StateRead,
     ) -> Self {
-        Deciding { origin, start, chain, overlay: Overlay::new(base), decided: DecidedBatch::default() }
+        BatchDecider { origin, start, chain, overlay: Overlay::new(base), decided: DecidedBatch::default() }
     }
 
     pub(super) fn batch(
         mut self,
         batch: &Batch,
-        readings: &[Result<Reading, Refusal>],
+        readings: &[Result<ParsedCommand, Refusal>],
         at: &LogPosition,
     ) -> DecidedBatch {
         self.decided.drafts.reserve(batch.commands.len());
@@ -116,7 +116,7 @@ impl<'a> Deciding<'a> {
     fn step(
         &mut self,
         command: &Command,
-        reading: &Result<Reading, Refusal>,
+        reading: &Result<ParsedCommand, Refusal>,
         at: &LogPosition,
     ) -> Result<CommandAnswer, Refusal> {
         self.check_room(command)?;

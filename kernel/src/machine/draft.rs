@@ -10,8 +10,8 @@ use assent_ledger::map::opaque_tenant_id;
 use assent_ledger::payload::commit;
 
 use super::CommandAnswer;
-use super::decider::{Chain, Deciding};
-use super::read::Reading;
+use super::decider::{BatchDecider, Chain};
+use super::read::ParsedCommand;
 use crate::command::{Command, CommandBody};
 use crate::decide;
 use crate::event::{Event, EventBody, PayloadIntent, Ruling};
@@ -68,12 +68,12 @@ impl Draft {
     }
 }
 
-impl Deciding<'_> {
+impl BatchDecider<'_> {
     /// Drafts a command's events and makes them so. On an error the caller undoes both.
     pub(super) fn draft(
         &mut self,
         command: &Command,
-        reading: &Reading,
+        reading: &ParsedCommand,
         events: Vec<Event>,
     ) -> Result<CommandAnswer, Refusal> {
         let now = decide::now(&self.overlay, command);
@@ -106,7 +106,7 @@ impl Deciding<'_> {
 
     fn entry(
         &mut self,
-        (command, reading): (&Command, &Reading),
+        (command, reading): (&Command, &ParsedCommand),
         time: Time,
         event: Event,
         outcome: &mut Outcome,

@@ -18,7 +18,7 @@ const KEPT_INPUTS_BYTES_MAX: usize = 4 << 10;
 /// A batch that is ready to be decided.
 pub struct ReadBatch {
     pub(super) batch: Batch,
-    pub(super) readings: Vec<Result<Reading, Refusal>>,
+    pub(super) readings: Vec<Result<ParsedCommand, Refusal>>,
 }
 
 impl ReadBatch {
@@ -33,43 +33,43 @@ impl ReadBatch {
     }
 }
 
-/// What is known of a command whose shape is right.
-pub(super) struct Reading {
-    /// As of [`Command::content_hash`].
+/// The results of parsing and hashing a well-formed command.
+pub(super) struct ParsedCommand {
+    /// See [`Command::content_hash`].
     pub(super) content: Hash,
-    pub(super) call: Option<CallReading>,
+    pub(super) call: Option<ParsedCall>,
 }
 
-/// What is known of a call's arguments.
-pub(super) struct CallReading {
+/// The results of parsing and hashing a call's arguments.
+pub(super) struct ParsedCall {
     pub(super) arguments: Option<Object>,
     pub(super) digest: CallDigest,
-    /// Holds when the arguments are the first payload of their command.
+    /// Valid if the arguments are their command's first payload.
     pub(super) commitment: Hash,
 }
 
-/// One reading for each command, or why its shape is refused.
-pub(super) fn read(batch: &Batch) -> Vec<Result<Reading, Refusal>> {
+/// Parses each command; a malformed one yields its refusal.
+pub(super) fn read(batch: &Batch) -> Vec<Result<ParsedCommand, Refusal>> {
     let mut scratch = Writer::new();
-    batch.commands.iter().map(|command| Reading::of(command, &mut scratch)).collect()
+    batch.commands.iter().map(|command| ParsedCommand::of(command, &mut scratch)).collect()
 }
 
-impl Reading {
-    fn of(command: &Command, scratch: &mut Writer) -> Result<Reading, Refusal> {
+impl ParsedCommand {
+    fn of(command: &Command, scratch: &mut Writer) -> Result<ParsedCommand, Refusal> {
         command.check()?;
         let call = evaluate(command).map(|Evaluate { tool, inputs, .. }| {
             let arguments = parse_object(inputs).ok();
-            CallReading {
+            ParsedCall {
                 digest: digest_of_inputs(tool, inputs, arguments.as_ref()),
                 arguments: arguments.filter(|_| inputs.len() <= KEPT_INPUTS_BYTES_MAX),
                 commitment: commit(&command.stamp.derive(Purpose::Salt, 0), inputs),
             }
         });
-        Ok(Reading { content: command.content_hash_in(scratch), call })
+        Ok(ParsedCommand { content: command.content_hash_in(scratch), call })
     }
 
-    /// The reading of the command's call, if the event decides that very call. An approver may have changed the arguments.
-    pub(super) fn call_of(&self, command: &Command, event: &Event) -> Option<&CallReading> {
+    /// The parsed call, if the event decides exactly that call. An approver may have changed the arguments.
+    pub(super) fn call_of(&self, command: &Command, event: &Event) -> Option<&ParsedCall> {
         let (EventBody::Decision(body), asked) = (&event.body, evaluate(command)?) else { return None };
         let input = event.payloads.first().filter(|payload| payload.role == INPUT_ROLE)?;
         self.call.as_ref().filter(|_| body.tool == asked.tool && input.bytes == asked.inputs)

@@ -16,7 +16,7 @@ use super::commands::{CommandParts, ServiceResult, command_service};
 use super::forward::admin;
 use super::under_way::RequestKey;
 use super::{Api, errors};
-use crate::batcher::Settled;
+use crate::batcher::CommandResult;
 use crate::outcome::ApiError;
 
 impl Api {
@@ -55,7 +55,7 @@ plain_commands_of!(Admin, command_service, {
     /// Serves `Admin`.
     AdminService: Admin by admin, command -> CommandResponse {
         async fn offer_bundle(&self, request: Request<v1::OfferBundleRequest>) -> ServiceResult<OfferBundleResponse> {
-            let answer = |api: &Api, settled: &Settled| {
+            let answer = |api: &Api, settled: &CommandResult| {
                 let command = api.recorded(settled)?;
                 let bundle_hash = api.offered(Seq(command.first_seq))?.0.to_vec().into();
                 Ok(OfferBundleResponse { command: Some(command), bundle_hash })

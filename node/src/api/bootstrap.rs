@@ -14,7 +14,7 @@ use tonic::metadata::MetadataMap;
 
 use super::convert::cluster::Bootstrap;
 use super::errors::{self, CallError};
-use super::place::Place;
+use super::route::Route;
 use super::under_way::RequestKey;
 use super::{Api, convert, forward};
 use crate::cluster::own_member;
@@ -60,13 +60,13 @@ impl Api {
         request: &BootstrapRequest,
         checked: &Bootstrap,
     ) -> Result<CommandResponse, CallError> {
-        match self.place().await? {
-            Place::Here => {
+        match self.route().await? {
+            Route::Here => {
                 let command = checked.command(self.node.stamp());
                 let (_, settled) = self.submit(command).await?;
                 Ok(self.recorded(&settled)?)
             }
-            Place::Leader(address) => {
+            Route::Leader(address) => {
                 let mut client = self.forwarder.cluster(&address)?;
                 let request = forward::onward(request.clone(), metadata)?;
                 Ok(self.forwarder.answer(client.bootstrap(request)).await?.into_inner())

@@ -13,9 +13,9 @@ use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
 use super::errors::{self, CallError};
-use super::place::Place;
+use super::route::Route;
 use super::{Api, auth, convert, forward};
-use crate::batcher::Settled;
+use crate::batcher::CommandResult;
 use crate::outcome::ApiError;
 
 /// A request's id and what it asks for, or why this node cannot tell.
@@ -30,19 +30,19 @@ impl Api {
         &self,
         request: Request<Q>,
         make: impl FnOnce(&Api, Q, &Caller) -> CommandParts,
-        answer: impl FnOnce(&Api, &Settled) -> Result<A, ApiError>,
+        answer: impl FnOnce(&Api, &CommandResult) -> Result<A, ApiError>,
         at_leader: impl FnOnce(Channel, Request<Q>) -> F,
     ) -> Result<A, CallError>
     where
         F: Future<Output = ServiceResult<A>>,
     {
         let (metadata, _, request) = request.into_parts();
-        match self.place().await? {
-            Place::Here => {
+        match self.route().await? {
+            Route::Here => {
                 let settled = self.command_here(&metadata, request, make).await?;
                 Ok(answer(self, &settled)?)
             }
-            Place::Leader(address) => {
+            Route::Leader(address) => {
                 auth::token_hash_of(&metadata)?;
                 let channel = self.forwarder.channel(&address)?;
                 let call = at_leader(channel, forward::onward(request, &metadata)?);
@@ -56,7 +56,7 @@ impl Api {
         metadata: &MetadataMap,
         request: Q,
         make: impl FnOnce(&Api, Q, &Caller) -> CommandParts,
-    ) -> Result<Settled, ApiError> {
+    ) -> Result<CommandResult, ApiError> {
         let caller = self.caller(metadata).await?;
         let (request_id, body) = make(self, request, &caller)?;
         let command = convert::admitted(Command { request_id, stamp: self.node.stamp(), caller, body })?;
@@ -98,7 +98,7 @@ impl Api {
             id = asked.0.to_string();
             Ok(asked)
         };
-        let answer = |api: &Api, settled: &Settled| api.ruling("", settled);
+        let answer = |api: &Api, settled: &CommandResult| api.ruling("", settled);
         let done = self.command_as(request, make, answer, at_leader).await;
         let with_id = |mut ruling: RulingResponse| {
             if ruling.request_id.is_empty() {

@@ -1,4 +1,4 @@
-//! Evaluations: one, many at once, or as they come; decided here or at the leader.
+//! Single, batched and streamed evaluations, decided on this node or forwarded to the leader.
 
 use assent_kernel::command::{Caller, Command};
 use assent_kernel::machine::CommandAnswer;
@@ -17,28 +17,28 @@ use tonic::Status;
 use tonic::metadata::MetadataMap;
 
 use super::errors::CallError;
-use super::place::Place;
+use super::route::Route;
 use super::server::LEDGER_MESSAGE_BYTES_MAX;
-use super::settle::Queued;
+use super::settle::QueuedCommand;
 use super::{Api, auth, convert, errors, forward, traced};
 use crate::outcome::ApiError;
 
-/// Most bytes of the answers to one `EvaluateMany`, with room for a thousand failures.
-const ANSWERS_BYTES_MAX: usize = LEDGER_MESSAGE_BYTES_MAX - (1 << 20);
-/// Evaluations of one stream under way at once; more wait on the caller's side.
-const STREAM_UNDER_WAY_MAX: usize = 256;
+/// Size limit of the results of one `EvaluateMany`; the rest of the message is reserved for a thousand failures.
+const RESULTS_BYTES_MAX: usize = LEDGER_MESSAGE_BYTES_MAX - (1 << 20);
+/// Limit on concurrent evaluations per stream; further requests are held back by flow control.
+const STREAM_IN_FLIGHT_MAX: usize = 256;
 
 /// What the span of a decision in a stream is called.
 const STREAMED: &str = "assent.v1.Ledger/EvaluateStream";
 
-/// An evaluation under way, and what its caller wants besides the decision.
-struct Asked {
-    evaluation: Queued,
-    redemption: Option<(v1::Redemption, Queued)>,
-    /// For whom a token is to be made; empty: for nobody.
+/// A queued evaluation, with the redemption and token that its caller also requested.
+struct PendingEvaluation {
+    evaluation: QueuedCommand,
+    redemption: Option<(v1::Redemption, QueuedCommand)>,
+    /// The audience of the requested token; empty if none was requested.
     token_audience: String,
-    /// The request without the trace that this node has put in.
-    untraced: Option<traced::Untraced>,
+    /// The request without the trace id that this node added.
+    untraced: Option<traced::UntracedRequest>,
 }
 
 impl Api {
@@ -48,13 +48,13 @@ impl Api {
         metadata: &MetadataMap,
         request: EvaluateRequest,
     ) -> Result<EvaluateResponse, CallError> {
-        match self.place().await? {
-            Place::Here => {
+        match self.route().await? {
+            Route::Here => {
                 let caller = self.caller(metadata).await?;
                 let queued = self.queue_evaluation(request, caller)?;
-                Ok(self.decided(queued).await?)
+                Ok(self.await_with_trace_retry(queued).await?)
             }
-            Place::Leader(address) => {
+            Route::Leader(address) => {
                 auth::token_hash_of(metadata)?;
                 let mut client = self.forwarder.ledger(&address)?;
                 let request = forward::onward(request, metadata)?;
@@ -69,11 +69,11 @@ impl Api {
         metadata: &MetadataMap,
         request: EvaluateManyRequest,
     ) -> Result<EvaluateManyResponse, CallError> {
-        let place = self.place().await?;
+        let route = self.route().await?;
         check_count(request.requests.len(), self.node.config().limits.many_requests_max)?;
-        let caller = match place {
-            Place::Here => self.caller(metadata).await?,
-            Place::Leader(address) => {
+        let caller = match route {
+            Route::Here => self.caller(metadata).await?,
+            Route::Leader(address) => {
                 auth::token_hash_of(metadata)?;
                 let mut client = self.forwarder.ledger(&address)?;
                 let request = forward::onward(request, metadata)?;
@@ -88,12 +88,12 @@ impl Api {
         let mut results = Vec::with_capacity(queued.len());
         for (id, queued) in queued {
             let decided = match queued {
-                Ok(queued) => self.decided(queued).await,
+                Ok(queued) => self.await_with_trace_retry(queued).await,
                 Err(error) => Err(error),
             };
             results.push(self.result(&id, decided.map_err(CallError::from)));
         }
-        Ok(EvaluateManyResponse { results: fitting(results, ANSWERS_BYTES_MAX) })
+        Ok(EvaluateManyResponse { results: limit_response_size(results, RESULTS_BYTES_MAX) })
     }
 
     /// Decides actions as they come, answers in their order, and ends with the caller's stream. When this node stops or the credential is
@@ -129,29 +129,30 @@ impl Api {
                     Ok(api.result(&id, decided))
                 }
             })
-            .buffered(STREAM_UNDER_WAY_MAX)
+            .buffered(STREAM_IN_FLIGHT_MAX)
             .chain(failure)
     }
 
-    /// Queues an evaluation, with its redemption right behind it if one is asked for: both are committed, or neither.
-    fn queue_evaluation(&self, mut request: EvaluateRequest, caller: Caller) -> Result<Asked, ApiError> {
+    /// Adds this node's trace id to an evaluation that has none, and queues it.
+    fn queue_evaluation(&self, mut request: EvaluateRequest, caller: Caller) -> Result<PendingEvaluation, ApiError> {
         let untraced = traced::name(&mut request, &caller);
-        Ok(Asked { untraced, ..self.queue_as_it_is(request, caller)? })
+        Ok(PendingEvaluation { untraced, ..self.enqueue(request, caller)? })
     }
 
-    fn queue_as_it_is(&self, mut request: EvaluateRequest, caller: Caller) -> Result<Asked, ApiError> {
+    /// Queues an evaluation, directly followed by its redemption if one is requested: both are committed, or neither.
+    fn enqueue(&self, mut request: EvaluateRequest, caller: Caller) -> Result<PendingEvaluation, ApiError> {
         let token_audience = request.token_audience.clone();
         let Some(redeem) = request.redeem.take() else {
             let evaluation = self.queue(&self.evaluation(request, caller)?)?;
-            return Ok(Asked { evaluation, redemption: None, token_audience, untraced: None });
+            return Ok(PendingEvaluation { evaluation, redemption: None, token_audience, untraced: None });
         };
         let (evaluated, subject) = (request.request_id.clone(), request.subject.clone());
-        let asked = RedeemEvaluated { evaluated, subject, redeem: redeem.clone() };
-        let redemption = convert::command(asked, caller.clone(), self.node.stamp())?;
+        let command = RedeemEvaluated { evaluated, subject, redeem: redeem.clone() };
+        let redemption = convert::command(command, caller.clone(), self.node.stamp())?;
         rules::admits(self.node.store().view().as_ref(), &redemption.body).map_err(|e| errors::refused(&e))?;
         let evaluation = self.evaluation(request, caller)?;
         let [evaluation, redemption] = self.queue_both(&evaluation, &redemption)?;
-        Ok(Asked { evaluation, redemption: Some((redeem, redemption)), token_audience, untraced: None })
+        Ok(PendingEvaluation { evaluation, redemption: Some((redeem, redemption)), token_audience, untraced: None })
     }
 
     /// The command of an evaluation, if the kernel version in force accepts it.
@@ -165,23 +166,25 @@ impl Api {
         Ok(command)
     }
 
-    async fn decided(&self, mut asked: Asked) -> Result<EvaluateResponse, ApiError> {
-        let untraced = asked.untraced.take();
-        match (self.answered(asked).await, untraced) {
+    /// Waits for the response. A retry in a new trace looks like a reused request id, so it is resubmitted with the first attempt's trace id.
+    async fn await_with_trace_retry(&self, mut pending: PendingEvaluation) -> Result<EvaluateResponse, ApiError> {
+        let untraced = pending.untraced.take();
+        match (self.await_response(pending).await, untraced) {
             (Err(error), Some(untraced)) if error.code == Refusal::RequestIdReused.name() => {
                 let (request, caller) = self.in_first_trace(untraced).ok_or(error)?;
-                self.answered(self.queue_as_it_is(request, caller)?).await
+                self.await_response(self.enqueue(request, caller)?).await
             }
-            (answered, _) => answered,
+            (response, _) => response,
         }
     }
 
-    async fn answered(&self, asked: Asked) -> Result<EvaluateResponse, ApiError> {
-        let (id, settled) = self.settled(asked.evaluation).await?;
+    /// Waits for the evaluation and its redemption, and builds the response.
+    async fn await_response(&self, pending: PendingEvaluation) -> Result<EvaluateResponse, ApiError> {
+        let (id, settled) = self.settled(pending.evaluation).await?;
         let mut response = self.decision(id, &settled)?;
         let mut redeemed_by = None;
-        if let Some((redeem, queued)) = asked.redemption {
-            // The decision is on the record by now, whatever has become of the redemption.
+        if let Some((redeem, queued)) = pending.redemption {
+            // The decision is already recorded, regardless of the outcome of the redemption.
             let settled = self.settled(queued).await.map_err(errors::after_commit)?.1;
             if !matches!(settled.answer, CommandAnswer::Refused(Refusal::NothingAllowed)) {
                 let ruling = self.ruling(&redeem.request_id, &settled).map_err(errors::after_commit)?;
@@ -189,8 +192,8 @@ impl Api {
                 response.redemption = Some(ruling);
             }
         }
-        if !asked.token_audience.is_empty() {
-            let token = self.token(&response, &asked.token_audience, redeemed_by.as_deref());
+        if !pending.token_audience.is_empty() {
+            let token = self.token(&response, &pending.token_audience, redeemed_by.as_deref());
             response.token = token.map_err(errors::after_commit)?.unwrap_or_default();
         }
         Ok(response)
@@ -209,8 +212,8 @@ impl Api {
     }
 }
 
-/// The answers that can be sent in one message. For the others it is said that they are to be asked for again: they were decided all the same.
-fn fitting(mut results: Vec<EvaluateResult>, max: usize) -> Vec<EvaluateResult> {
+/// Replaces the decisions that do not fit in one message with failures. They are recorded, so a retry returns them.
+fn limit_response_size(mut results: Vec<EvaluateResult>, max: usize) -> Vec<EvaluateResult> {
     let mut bytes = 0;
     for result in &mut results {
         let length = result.encoded_len();
@@ -249,7 +252,7 @@ mod tests {
             EvaluateResult { result: Some(Outcome::Decision(decision)) }
         };
         let results = vec![decided("a", 400), decided("b", 900), decided("c", 100)];
-        let fit = fitting(results, 1_000);
+        let fit = limit_response_size(results, 1_000);
         let is_failure = |result: &EvaluateResult| match &result.result {
             Some(Outcome::Failure(failure)) => {
                 assert_eq!((failure.request_id.as_str(), failure.write()), ("b", Write::OutcomeUnknown));

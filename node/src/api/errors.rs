@@ -1,6 +1,8 @@
 //! What a call can end in besides the table of errors: refusals by the kernel, failures after a commit, answers of the leader.
 
 use assent_kernel::refusal::Refusal;
+use assent_ledger::entry::EntryError;
+use assent_ledger::ids::{IdError, Seq};
 use assent_proto::v1::{Failure, Write};
 use axum::http::HeaderValue;
 use tonic::metadata::MetadataMap;
@@ -50,6 +52,29 @@ pub fn storage(error: impl std::fmt::Display) -> ApiError {
 pub fn with_message(mut error: ApiError, message: impl Into<String>) -> ApiError {
     error.message = message.into();
     error
+}
+
+/// An inconsistency that prevents building the response to a committed command.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ResponseError {
+    #[error("an evaluation produced no decision")]
+    MissingDecision,
+    #[error("a command other than a call produced a decision")]
+    UnexpectedDecision,
+    #[error("entry {0} is not in its batch")]
+    NotInBatch(Seq),
+    #[error("entry {0} is missing")]
+    MissingEntry(Seq),
+    #[error("entry {0}: {1}")]
+    MalformedEntry(Seq, EntryError),
+    #[error(transparent)]
+    MalformedTenant(IdError),
+}
+
+impl From<ResponseError> for ApiError {
+    fn from(error: ResponseError) -> Self {
+        ApiError::internal(error.to_string())
+    }
 }
 
 /// Why a call failed: for this node's own reasons, or for the leader's.

@@ -18,7 +18,7 @@ use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
 use super::errors::{self, CallError};
-use super::place::Place;
+use super::route::Route;
 use super::{Api, auth, convert, forward, must_be_operator};
 use crate::outcome::ApiError;
 use crate::raft::types::{Member, StoredMembership, TypeConfig};
@@ -149,12 +149,12 @@ impl Api {
     where
         F: Future<Output = Result<Response<MembershipResponse>, Status>>,
     {
-        match self.place().await? {
-            Place::Here => {
+        match self.route().await? {
+            Route::Here => {
                 must_be_operator(&self.caller(metadata).await?)?;
                 Ok(Change::Here(request))
             }
-            Place::Leader(address) => {
+            Route::Leader(address) => {
                 auth::token_hash_of(metadata)?;
                 let client = self.forwarder.cluster(&address)?;
                 let answer = self.forwarder.answer(call(client, forward::onward(request, metadata)?)).await?;

@@ -14,7 +14,7 @@ use prometheus_client::registry::Registry;
 use super::Api;
 use super::observed::Observed;
 use super::process::Process;
-use crate::batcher::Settled;
+use crate::batcher::CommandResult;
 use crate::store::Store;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -97,7 +97,7 @@ impl Metrics {
     }
 
     /// A command was committed and applied.
-    pub fn committed(&self, settled: &Settled, took: Duration) {
+    pub fn committed(&self, settled: &CommandResult, took: Duration) {
         self.commit_seconds.observe(took.as_secs_f64());
         let size = settled.batch.head.head.size.0;
         if self.counted_size.fetch_max(size, Ordering::Relaxed) < size {

@@ -33,11 +33,11 @@ pub mod messages;
 pub mod metrics;
 mod observed;
 mod payloads;
-pub mod place;
 mod process;
 pub mod proofs;
 mod recovery;
 pub mod resume;
+pub mod route;
 pub mod runs;
 mod scans;
 pub mod server;
@@ -48,6 +48,11 @@ pub mod status;
 mod tokens;
 mod traced;
 pub mod under_way;
+
+/// Former path of [`route`].
+pub mod place {
+    pub use super::route::Route as Place;
+}
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -64,7 +69,7 @@ use errors::CallError;
 use forward::Forwarder;
 use metrics::Metrics;
 use scans::Slots;
-use under_way::UnderWay;
+use under_way::InFlightRequests;
 
 /// How long a node that may be behind waits for a credential that it does not know yet: a few heartbeats.
 const CREDENTIAL_CATCH_UP: Duration = Duration::from_millis(300);
@@ -74,7 +79,7 @@ pub struct Api {
     node: Arc<Node>,
     forwarder: Forwarder,
     metrics: Arc<Metrics>,
-    under_way: UnderWay,
+    under_way: InFlightRequests,
     scan_slots: Slots,
     archive_slots: Slots,
 }
@@ -85,7 +90,7 @@ impl Api {
         let forwarder = Forwarder::new(tls, node.config().limits.request_timeout());
         let metrics = Arc::new(Metrics::new(node.raft_log().sync_seconds().clone()).of(node.store()));
         let (scan_slots, archive_slots) = (Slots::default(), Slots::default());
-        Arc::new(Api { node, forwarder, metrics, under_way: UnderWay::default(), scan_slots, archive_slots })
+        Arc::new(Api { node, forwarder, metrics, under_way: InFlightRequests::default(), scan_slots, archive_slots })
     }
 
     /// The node behind the services.

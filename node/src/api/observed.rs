@@ -10,7 +10,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::{Metric, Registry};
 
 use super::archive::storage_check;
-use super::under_way::UnderWay;
+use super::under_way::InFlightRequests;
 use crate::node::Node;
 use crate::sickness::Cause;
 
@@ -135,7 +135,7 @@ impl Observed {
     }
 
     /// Reads what has changed.
-    pub fn observe(&self, node: &Node, under_way: &UnderWay) {
+    pub fn observe(&self, node: &Node, under_way: &InFlightRequests) {
         let progress = node.store().progress().borrow().clone();
         self.entries.set(progress.size.0);
         self.sealed.set(progress.sealed.0);

@@ -11,7 +11,7 @@ use assent_requests::Ask;
 use tonic::metadata::MetadataMap;
 
 use super::errors::{self, CallError};
-use super::place::Place;
+use super::route::Route;
 use super::{Api, convert, forward};
 use crate::outcome::ApiError;
 
@@ -25,9 +25,9 @@ impl Api {
         metadata: &MetadataMap,
         request: RecoverOperatorRequest,
     ) -> Result<CommandResponse, CallError> {
-        match self.place().await? {
-            Place::Here => Ok(self.recover_here(request).await?),
-            Place::Leader(address) => {
+        match self.route().await? {
+            Route::Here => Ok(self.recover_here(request).await?),
+            Route::Leader(address) => {
                 let mut client = forward::control(self.forwarder.channel(&address)?);
                 let request = forward::onward(request, metadata)?;
                 Ok(self.forwarder.answer(client.recover_operator(request)).await?.into_inner())

@@ -8,7 +8,7 @@ use assent_requests::field;
 use tonic::metadata::MetadataMap;
 
 use super::errors::{self, CallError};
-use super::place::Place;
+use super::route::Route;
 use super::under_way::RequestKey;
 use super::{Api, auth, convert, forward, must_be_operator};
 use crate::outcome::ApiError;
@@ -23,13 +23,13 @@ impl Api {
         metadata: &MetadataMap,
         request: ResumeRequest,
     ) -> Result<CommandResponse, CallError> {
-        match self.place().await? {
-            Place::Here => {
+        match self.route().await? {
+            Route::Here => {
                 let caller = self.caller(metadata).await?;
                 must_be_operator(&caller)?;
                 Ok(self.resume_here(caller, &request).await?)
             }
-            Place::Leader(address) => {
+            Route::Leader(address) => {
                 auth::token_hash_of(metadata)?;
                 let mut client = self.forwarder.cluster(&address)?;
                 let request = forward::onward(request, metadata)?;

@@ -1,4 +1,4 @@
-//! From a command to its answer: queued with the batcher, waited for, answered with what was committed and nothing else.
+//! Queues commands with the batcher, waits for their results, and builds responses from committed data only.
 
 use std::time::Instant;
 
@@ -16,39 +16,44 @@ use assent_proto::v1::{CommandResponse, EvaluateResponse, RulingResponse};
 use assent_telemetry::call;
 use tokio::time;
 
+use super::errors::ResponseError;
 use super::under_way::RequestKey;
 use super::{Api, convert, errors, traced};
-use crate::batcher::{Settled, Waiting};
+use crate::batcher::{CommandResult, PendingResult};
 use crate::outcome::ApiError;
 
-/// A command that stands in the batcher's queue.
-pub struct Queued {
+/// A command in the batcher's queue.
+pub struct QueuedCommand {
     id: RequestId,
     since: Instant,
-    settled: Waiting,
+    settled: PendingResult,
 }
 
+/// Former name of [`QueuedCommand`].
+pub type Queued = QueuedCommand;
+
 impl Api {
-    /// Puts a command into the batcher's queue, at once: a tenant's commands queued one after the other are proposed in that order.
+    /// Queues a command immediately, so that a tenant's commands are proposed in the order of the calls.
     ///
-    /// What is queued goes on when the caller goes away; its mark as under way stays until it is settled.
-    pub(super) fn queue(&self, command: &Command) -> Result<Queued, ApiError> {
+    /// A queued command proceeds even if its caller disconnects, and stays marked as in flight until it has a result.
+    pub(super) fn queue(&self, command: &Command) -> Result<QueuedCommand, ApiError> {
         self.node.admits_as_endorsed(&command.body)?;
         let settled = self.node.batcher().queue(command, self.under_way.enter(RequestKey::of(command)))?;
-        Ok(Queued { id: command.request_id, since: Instant::now(), settled })
+        Ok(QueuedCommand { id: command.request_id, since: Instant::now(), settled })
     }
 
-    /// Puts two commands into the queue that are committed together, the second right behind the first.
-    pub(super) fn queue_both(&self, first: &Command, second: &Command) -> Result<[Queued; 2], ApiError> {
+    /// Queues two commands that are committed together, the second directly after the first.
+    pub(super) fn queue_both(&self, first: &Command, second: &Command) -> Result<[QueuedCommand; 2], ApiError> {
         self.node.admits_as_endorsed(&second.body)?;
         let marks = [first, second].map(|command| self.under_way.enter(RequestKey::of(command)));
         let [one, other] = self.node.batcher().queue_both([first, second], marks)?;
-        let queued = |command: &Command, settled| Queued { id: command.request_id, since: Instant::now(), settled };
+        let queued =
+            |command: &Command, settled| QueuedCommand { id: command.request_id, since: Instant::now(), settled };
         Ok([queued(first, one), queued(second, other)])
     }
 
-    /// Waits until a queued command is settled.
-    pub(super) async fn settled(&self, queued: Queued) -> Result<(RequestId, Settled), ApiError> {
+    /// Waits for a queued command's result.
+    pub(super) async fn settled(&self, queued: QueuedCommand) -> Result<(RequestId, CommandResult), ApiError> {
         let left = self.request_timeout().saturating_sub(queued.since.elapsed());
         let settled = match time::timeout(left, queued.settled).await {
             // Once a command was with the batcher, a fence says nothing against its having been committed.
@@ -66,14 +71,14 @@ impl Api {
     }
 
     /// Queues a command and waits for it.
-    pub(super) async fn submit(&self, command: Command) -> Result<(RequestId, Settled), ApiError> {
+    pub(super) async fn submit(&self, command: Command) -> Result<(RequestId, CommandResult), ApiError> {
         let queued = self.queue(&command)?;
         drop(command);
         self.settled(queued).await
     }
 
     /// The answer to an evaluation.
-    pub(super) fn decision(&self, id: RequestId, settled: &Settled) -> Result<EvaluateResponse, ApiError> {
+    pub(super) fn decision(&self, id: RequestId, settled: &CommandResult) -> Result<EvaluateResponse, ApiError> {
         match &settled.answer {
             CommandAnswer::Decided { seq, verdict, terms, replayed, .. } => {
                 let receipt = self.receipt(*seq, settled, *replayed).map_err(errors::after_commit)?;
@@ -96,13 +101,13 @@ impl Api {
             }
             CommandAnswer::Refused(refusal) => Err(errors::refused(refusal)),
             CommandAnswer::Recorded { .. } | CommandAnswer::Ruled { .. } => {
-                Err(errors::after_commit(ApiError::internal("an evaluation made no decision")))
+                Err(errors::after_commit(ResponseError::MissingDecision.into()))
             }
         }
     }
 
     /// The answer to what an agent or a person asks for besides calls.
-    pub(super) fn ruling(&self, request_id: &str, settled: &Settled) -> Result<RulingResponse, ApiError> {
+    pub(super) fn ruling(&self, request_id: &str, settled: &CommandResult) -> Result<RulingResponse, ApiError> {
         let request_id = request_id.to_owned();
         match &settled.answer {
             CommandAnswer::Ruled { seq, event_id, verdict, codes, details, replayed } => Ok(RulingResponse {
@@ -150,25 +155,25 @@ impl Api {
     }
 
     /// The answer to any other command.
-    pub(super) fn recorded(&self, settled: &Settled) -> Result<CommandResponse, ApiError> {
+    pub(super) fn recorded(&self, settled: &CommandResult) -> Result<CommandResponse, ApiError> {
         match &settled.answer {
             CommandAnswer::Recorded { first_seq, count, replayed } => {
                 Ok(CommandResponse { first_seq: first_seq.0, entries: *count, replayed: *replayed })
             }
             CommandAnswer::Refused(refusal) => Err(errors::refused(refusal)),
             CommandAnswer::Decided { .. } | CommandAnswer::Ruled { .. } => {
-                Err(errors::after_commit(ApiError::internal("a command was decided as a call")))
+                Err(errors::after_commit(ResponseError::UnexpectedDecision.into()))
             }
         }
     }
 
     /// The receipt of an entry: of its batch when it was committed with it, of its own when it was committed earlier.
-    fn receipt(&self, seq: Seq, settled: &Settled, replayed: bool) -> Result<Vec<u8>, ApiError> {
+    fn receipt(&self, seq: Seq, settled: &CommandResult, replayed: bool) -> Result<Vec<u8>, ApiError> {
         if replayed {
             return self.receipt_of_stored(seq);
         }
         let entry = settled.batch.entry(seq);
-        let (entry, _) = entry.ok_or_else(|| ApiError::internal(format!("entry {seq} is not in its batch")))?;
+        let (entry, _) = entry.ok_or(ResponseError::NotInBatch(seq))?;
         settled.receipts.receipt(seq, &entry.leaf)
     }
 
@@ -178,8 +183,8 @@ impl Api {
             return Ok(Vec::new());
         }
         let leaf = self.node.store().entry(seq).map_err(errors::storage)?.unwrap_or_default();
-        let entry = EntryView::parse(&leaf).map_err(|e| ApiError::internal(format!("entry {seq}: {e}")))?;
-        let tenant = TenantId::new(entry.tenant).map_err(|e| ApiError::internal(e.to_string()))?;
+        let entry = EntryView::parse(&leaf).map_err(|error| ResponseError::MalformedEntry(seq, error))?;
+        let tenant = TenantId::new(entry.tenant).map_err(ResponseError::MalformedTenant)?;
         let Some(payload) = entry.payloads().find(|payload| payload.role == REPLACEMENT_ROLE) else {
             return Ok(Vec::new());
         };
@@ -190,13 +195,13 @@ impl Api {
     /// The receipt of an entry that was committed earlier.
     pub(super) fn receipt_of_stored(&self, seq: Seq) -> Result<Vec<u8>, ApiError> {
         let leaf = self.node.store().entry(seq).map_err(errors::storage)?;
-        let leaf = leaf.ok_or_else(|| ApiError::internal(format!("entry {seq} is missing")))?;
+        let leaf = leaf.ok_or(ResponseError::MissingEntry(seq))?;
         self.node.receipts().single(seq, &leaf)
     }
 }
 
 /// The entry that an answer is about, when the command made it: a repeated answer is about an earlier one, which the store has.
-fn made_now(settled: &Settled, seq: Seq, replayed: bool) -> Option<(&AppliedEntry, &EventBody)> {
+fn made_now(settled: &CommandResult, seq: Seq, replayed: bool) -> Option<(&AppliedEntry, &EventBody)> {
     settled.batch.entry(seq).filter(|_| !replayed)
 }
 

@@ -12,7 +12,7 @@ use openraft::errors::RaftError;
 use tonic::metadata::MetadataMap;
 
 use super::errors::{self, CallError};
-use super::place::Place;
+use super::route::Route;
 use super::under_way::RequestKey;
 use super::{Api, auth, convert, forward};
 use crate::outcome::ApiError;
@@ -27,12 +27,12 @@ impl Api {
         metadata: &MetadataMap,
         request: StatusRequest,
     ) -> Result<StatusResponse, CallError> {
-        match self.place().await? {
-            Place::Here => {
+        match self.route().await? {
+            Route::Here => {
                 let caller = self.caller(metadata).await?;
                 Ok(self.status_here(caller, request).await?)
             }
-            Place::Leader(address) => {
+            Route::Leader(address) => {
                 auth::token_hash_of(metadata)?;
                 let mut client = self.forwarder.ledger(&address)?;
                 let request = forward::onward(request, metadata)?;

@@ -13,7 +13,7 @@ use axum::response::Response;
 use super::errors::CODE_KEY;
 use super::under_way::RequestKey;
 use super::{Api, convert};
-use crate::batcher::Settled;
+use crate::batcher::CommandResult;
 
 /// Serves a request of HTTP/JSON. Which service it asks is known further in, where [`service`] serves it again.
 pub async fn http_json(State(tracer): State<Tracer>, request: Request, next: Next) -> Response {
@@ -50,7 +50,7 @@ fn answered(span: &mut Span, path: &str, response: &Response) {
 }
 
 /// Says in the call's span what was decided, as far as everybody may know it.
-pub fn decided(settled: &Settled) {
+pub fn decided(settled: &CommandResult) {
     let CommandAnswer::Decided { seq, decision_id, run_id, verdict, codes, .. } = &settled.answer else { return };
     call::describe(|span| {
         span.set(names::DECISION_ID, decision_id.clone());
@@ -70,11 +70,11 @@ pub fn decided(settled: &Settled) {
     });
 }
 
-/// An evaluation as its caller sent it, without a trace of its own.
-pub type Untraced = Box<(EvaluateRequest, Caller)>;
+/// An evaluation as its caller sent it, before this node added a trace id.
+pub type UntracedRequest = Box<(EvaluateRequest, Caller)>;
 
 /// Puts the id of the call's trace into a request that names none, and gives the request as it was.
-pub fn name(request: &mut EvaluateRequest, caller: &Caller) -> Option<Untraced> {
+pub fn name(request: &mut EvaluateRequest, caller: &Caller) -> Option<UntracedRequest> {
     let context = call::context().filter(|_| request.trace_id.is_empty())?;
     let untraced = Box::new((request.clone(), caller.clone()));
     request.trace_id = context.trace_id();
@@ -84,7 +84,7 @@ pub fn name(request: &mut EvaluateRequest, caller: &Caller) -> Option<Untraced> 
 impl Api {
     /// The same evaluation in the trace in which its request id was first used. Who repeats a request may do so in another trace, and to the kernel
     /// that would be another request.
-    pub(super) fn in_first_trace(&self, untraced: Untraced) -> Option<(EvaluateRequest, Caller)> {
+    pub(super) fn in_first_trace(&self, untraced: UntracedRequest) -> Option<(EvaluateRequest, Caller)> {
         let (request, caller) = *untraced;
         let plain = EvaluateRequest { redeem: None, token_audience: String::new(), ..request.clone() };
         let command = convert::command(plain, caller.clone(), self.node.stamp()).ok()?;

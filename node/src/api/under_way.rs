@@ -1,4 +1,4 @@
-//! Which requests this node has under way, so that `Status` can say PENDING instead of UNKNOWN.
+//! This node's in-flight requests, so that `Status` can report PENDING instead of UNKNOWN.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -24,47 +24,52 @@ impl RequestKey {
     }
 }
 
-/// The requests under way; as many as the batcher's queue and its batches hold.
+/// The set of in-flight requests; bounded by the batcher's queue and batches.
 #[derive(Clone, Default)]
-pub struct UnderWay {
-    // The same request may be under way several times.
+pub struct InFlightRequests {
+    // The same request may be in flight several times.
     counts: Arc<Mutex<BTreeMap<RequestKey, usize>>>,
 }
 
-impl UnderWay {
+impl InFlightRequests {
     fn counts(&self) -> MutexGuard<'_, BTreeMap<RequestKey, usize>> {
         self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Marks a request until the mark is dropped.
-    pub fn enter(&self, key: RequestKey) -> Mark {
+    /// Marks a request as in flight until the guard is dropped.
+    pub fn enter(&self, key: RequestKey) -> InFlightGuard {
         *self.counts().entry(key.clone()).or_default() += 1;
-        Mark { set: self.clone(), key }
+        InFlightGuard { set: self.clone(), key }
     }
 
-    /// Whether a request is under way.
+    /// Whether a request is in flight.
     pub fn contains(&self, key: &RequestKey) -> bool {
         self.counts().contains_key(key)
     }
 
-    /// How many different requests are under way.
+    /// The number of distinct in-flight requests.
     pub fn len(&self) -> usize {
         self.counts().len()
     }
 
-    /// Whether none is.
+    /// Whether no request is in flight.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 }
 
-/// Keeps a request marked as under way.
-pub struct Mark {
-    set: UnderWay,
+/// Guard that keeps a request marked as in flight.
+pub struct InFlightGuard {
+    set: InFlightRequests,
     key: RequestKey,
 }
 
-impl Drop for Mark {
+/// Former name of [`InFlightRequests`].
+pub type UnderWay = InFlightRequests;
+/// Former name of [`InFlightGuard`].
+pub type Mark = InFlightGuard;
+
+impl Drop for InFlightGuard {
     fn drop(&mut self) {
         let mut counts = self.set.counts();
         if let Some(count) = counts.get_mut(&self.key) {
@@ -82,7 +87,7 @@ mod tests {
 
     #[test]
     fn a_request_is_under_way_until_its_last_mark_goes() {
-        let set = UnderWay::default();
+        let set = InFlightRequests::default();
         let key = RequestKey {
             tenant: TenantId::new("acme").unwrap(),
             principal: "subject:a".to_owned(),

@@ -64,31 +64,31 @@ fn lock(queue: &Mutex<Queue>) -> MutexGuard<'_, Queue> {
     queue.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The callers' end.
+/// The end of the queue at which callers add commands.
 #[derive(Clone)]
-pub struct Entrance {
+pub struct QueueSender {
     queue: Arc<Mutex<Queue>>,
     bell: mpsc::Sender<()>,
 }
 
-/// The end at which batches are taken.
-pub struct Exit {
+/// The end of the queue from which batches are taken.
+pub struct QueueReceiver {
     queue: Arc<Mutex<Queue>>,
     bell: mpsc::Receiver<()>,
     batch_max: Size,
 }
 
 /// An empty queue.
-pub fn queue(limits: &Limits) -> (Entrance, Exit) {
+pub fn queue(limits: &Limits) -> (QueueSender, QueueReceiver) {
     // The smallest queue has room for two commands that belong together.
     let room = Size { commands: limits.queue_commands_max.max(2), bytes: limits.queue_bytes_max };
     let queue = Arc::new(Mutex::new(Queue { proposals: FairQueue::new(room), wait: Duration::ZERO }));
     let (ring, bell) = mpsc::channel(1);
     let batch_max = Size { commands: limits.batch_commands_max, bytes: limits.batch_bytes_max };
-    (Entrance { queue: queue.clone(), bell: ring }, Exit { queue, bell, batch_max })
+    (QueueSender { queue: queue.clone(), bell: ring }, QueueReceiver { queue, bell, batch_max })
 }
 
-impl Entrance {
+impl QueueSender {
     /// Queues a command, or refuses it at once: memory stays bounded, and the caller knows that nothing happened.
     pub fn enter(&self, command: &Command, reply: Reply) -> Result<(), ApiError> {
         self.queue(&command.caller.tenant, encode(command)?, reply, None)
@@ -137,9 +137,9 @@ fn encode(command: &Command) -> Result<Vec<u8>, ApiError> {
     }
 }
 
-impl Exit {
+impl QueueReceiver {
     /// Waits until so many commands are queued, or more than one batch takes. Takes what is queued by then, up to the limits; `None` when
-    /// every entrance is gone and nothing is left.
+    /// every sender is dropped and nothing is left.
     ///
     /// A command that alone is longer than a batch should be makes a batch of its own, which is within what replicas read.
     pub async fn batch_of(&mut self, least: usize) -> Option<Vec<Proposal>> {
@@ -199,7 +199,7 @@ mod tests {
         }
     }
 
-    fn enter(entrance: &Entrance, command: &Command) -> Result<(), ApiError> {
+    fn enter(entrance: &QueueSender, command: &Command) -> Result<(), ApiError> {
         entrance.enter(command, Reply::new(()).0)
     }
 

@@ -27,7 +27,8 @@ const FINGERPRINTS_MAX: usize = 2_000_000;
 /// Most requests of the newest minute that a start reads. With more, each call of that minute asks the database instead.
 const RECALLED_MAX: u64 = 65_536;
 
-pub(super) struct Ahead {
+/// The decider's view of the state: the database, overlaid with the changes of decided batches that may not be written yet.
+pub(super) struct DeciderState {
     generation: View,
     backlog: Arc<Backlog>,
     /// Absent records too: most of what a decision asks for is not there.
@@ -48,11 +49,19 @@ struct Minute {
     is_whole: bool,
 }
 
-impl Ahead {
+impl DeciderState {
     pub(super) fn new(generation: View, backlog: Arc<Backlog>) -> Self {
         let (records, outstanding, minutes, hasher) = Default::default();
-        let mut ahead =
-            Ahead { generation, backlog, records, outstanding, minutes, fingerprints: 0, hasher, is_blind: false };
+        let mut ahead = DeciderState {
+            generation,
+            backlog,
+            records,
+            outstanding,
+            minutes,
+            fingerprints: 0,
+            hasher,
+            is_blind: false,
+        };
         if let Some((minute, fingerprints)) = ahead.newest_minute() {
             ahead.fingerprints = fingerprints.len();
             ahead.minutes.insert(minute, Minute { fingerprints, is_whole: true });
@@ -133,7 +142,7 @@ impl Ahead {
     }
 }
 
-impl StateRead for Ahead {
+impl StateRead for DeciderState {
     fn get(&self, key: &StateKey) -> Option<Arc<Record>> {
         match key {
             StateKey::Request(minute, ..) => return self.request(*minute, key),
@@ -196,7 +205,7 @@ mod tests {
             put(&db, &[7, 8].map(|minute| (StateKey::RequestBucket(minute), bucket())));
             put(&db, &[(StateKey::RequestWindow, window)]);
             let generation = Arc::new(Generation::new(String::new(), db, Default::default()));
-            let mut ahead = Ahead::new(generation.clone(), Arc::default());
+            let mut ahead = DeciderState::new(generation.clone(), Arc::default());
             [7, 8].into_iter().for_each(|minute| ahead.note_request(minute, &request(minute, 3).0));
             for (key, record) in &earlier {
                 assert_eq!(ahead.get(key).as_deref(), Some(record));

@@ -18,11 +18,11 @@ use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::ids::NodeId;
 use openraft::EntryPayload;
 
-use super::ahead::Ahead;
+use super::ahead::DeciderState;
 use super::backlog::Backlog;
 use super::commit::{self, CommitError};
 use super::generation::Generation;
-use super::load::Loaded;
+use super::load::LoadedState;
 use super::{Store, View};
 use crate::cipher;
 use crate::raft::types::{BatchAnswer, Entry, LogId, StoredMembership};
@@ -34,15 +34,15 @@ pub(super) const ROOM_PAUSE: Duration = Duration::from_millis(500);
 /// What deciding owns.
 pub(super) struct SerialStage {
     decider: Decider,
-    state: Ahead,
+    state: DeciderState,
     voters: Vec<NodeId>,
 }
 
 impl SerialStage {
     /// Goes on where a generation ends.
-    pub(super) fn new(loaded: &Loaded, generation: View, backlog: Arc<Backlog>) -> Self {
+    pub(super) fn new(loaded: &LoadedState, generation: View, backlog: Arc<Backlog>) -> Self {
         let voters = loaded.membership.voter_ids().map(NodeId).collect();
-        SerialStage { decider: loaded.machine.decider(), state: Ahead::new(generation, backlog), voters }
+        SerialStage { decider: loaded.machine.decider(), state: DeciderState::new(generation, backlog), voters }
     }
 
     fn decide(&mut self, batch: &ReadBatch, log_id: &LogId) -> DecidedBatch {
@@ -59,8 +59,8 @@ impl SerialStage {
     }
 }
 
-/// A Raft entry that waits to be decided.
-pub(super) enum Read {
+/// A parsed Raft entry that is ready to be decided.
+pub(super) enum ParsedEntry {
     Blank,
     Membership(StoredMembership),
     Batch(ReadBatch),
@@ -68,13 +68,13 @@ pub(super) enum Read {
     Unreadable(CodecError),
 }
 
-/// A Raft entry that waits to be recorded.
-pub(super) enum Decided {
+/// A decided Raft entry that is ready to be recorded.
+pub(super) enum DecidedEntry {
     Blank,
     Membership(StoredMembership),
     Batch(ReadBatch, DecidedBatch),
     TooLarge,
-    PassedOver,
+    Skipped,
 }
 
 impl Store {
@@ -85,82 +85,85 @@ impl Store {
     }
 
     /// The first stage. It looks at no state.
-    pub(super) fn read(&self, entry: Entry) -> Read {
+    pub(super) fn read(&self, entry: Entry) -> ParsedEntry {
         let bytes = match entry.payload {
-            EntryPayload::Blank => return Read::Blank,
+            EntryPayload::Blank => return ParsedEntry::Blank,
             EntryPayload::Membership(members) => {
-                return Read::Membership(StoredMembership::new(Some(entry.log_id), members));
+                return ParsedEntry::Membership(StoredMembership::new(Some(entry.log_id), members));
             }
             EntryPayload::Normal(batch) => batch.bytes,
         };
         self.bytes_since_snapshot.fetch_add(bytes.len() as u64, Ordering::Relaxed);
         if let Some(excess) = Batch::excess(&bytes) {
-            return Read::TooLarge(excess);
+            return ParsedEntry::TooLarge(excess);
         }
-        self.reading
-            .on(|| or_stop(|| Batch::decode(&bytes).map(ReadBatch::new).map_or_else(Read::Unreadable, Read::Batch)))
+        self.reading.on(|| {
+            abort_on_panic(|| {
+                Batch::decode(&bytes).map(ReadBatch::new).map_or_else(ParsedEntry::Unreadable, ParsedEntry::Batch)
+            })
+        })
     }
 
     /// The second stage. The caller has its result recorded, or marked as decided in the backlog, before the next entry is decided.
     ///
-    /// Once an entry could not be read, it and all that follow are passed over: openraft takes them for applied, so that it goes on to
-    /// replicate and to vote, while the store's position stays before them. The next start goes on from that position; the log is purged
-    /// only behind a snapshot, which cannot reach beyond it.
-    pub(super) fn decide(&self, log_id: LogId, read: Read) -> Decided {
+    /// Once an entry could not be read, it and all later entries are skipped: openraft considers them applied, so it keeps
+    /// replicating and voting, while the store's position stays before them. The next start resumes from that position; the log is purged
+    /// only up to a snapshot, which cannot be later than that position.
+    pub(super) fn decide(&self, log_id: LogId, read: ParsedEntry) -> DecidedEntry {
         let decide = || {
             let mut stage = self.serial_stage();
             if self.outdated.is_up() {
                 self.outdated.pass_over();
-                return Decided::PassedOver;
+                return DecidedEntry::Skipped;
             }
             match read {
-                Read::Blank => Decided::Blank,
-                Read::Membership(membership) => {
+                ParsedEntry::Blank => DecidedEntry::Blank,
+                ParsedEntry::Membership(membership) => {
                     stage.voters = membership.voter_ids().map(NodeId).collect();
-                    Decided::Membership(membership)
+                    DecidedEntry::Membership(membership)
                 }
-                Read::Batch(batch) => {
+                ParsedEntry::Batch(batch) => {
                     let decided = stage.decide(&batch, &log_id);
-                    Decided::Batch(batch, decided)
+                    DecidedEntry::Batch(batch, decided)
                 }
-                Read::TooLarge(excess) => {
+                ParsedEntry::TooLarge(excess) => {
                     // A rule of the record: every replica, of whatever release, passes over this batch and has the same ledger after it.
                     tracing::error!(%log_id, %excess, "a committed batch exceeds the size limit: every replica skips it");
-                    Decided::TooLarge
+                    DecidedEntry::TooLarge
                 }
-                Read::Unreadable(error) => {
+                ParsedEntry::Unreadable(error) => {
                     self.backlog.wait_for_decided();
                     self.outdated.raise(log_id.index, &error);
-                    Decided::PassedOver
+                    DecidedEntry::Skipped
                 }
             }
         };
-        self.deciding.on(|| or_stop(decide))
+        self.deciding.on(|| abort_on_panic(decide))
     }
 
     /// The third stage. After an error the caller applies nothing more.
-    pub(super) fn record(&self, log_id: LogId, decided: Decided) -> io::Result<BatchAnswer> {
-        let recorded = self.recording.on(|| or_stop(|| self.write(log_id, decided)));
+    pub(super) fn record(&self, log_id: LogId, decided: DecidedEntry) -> io::Result<BatchAnswer> {
+        let recorded = self.recording.on(|| abort_on_panic(|| self.write(log_id, decided)));
         self.flush_in_time();
         recorded.inspect_err(|error| tracing::error!(%error, "a committed entry cannot be applied; stopping"))
     }
 
-    fn write(&self, log_id: LogId, decided: Decided) -> io::Result<BatchAnswer> {
+    fn write(&self, log_id: LogId, decided: DecidedEntry) -> io::Result<BatchAnswer> {
         let mut loaded = self.applier();
         let generation = self.view();
-        let position = |members| when_there_is_room(|| commit::commit_position(&generation, &log_id, members));
+        let position = |members| retry_while_disk_full(|| commit::commit_position(&generation, &log_id, members));
         let answer = match decided {
-            Decided::PassedOver => return Ok(BatchAnswer::NotApplied),
-            Decided::Blank => position(None).map(|()| BatchAnswer::Nothing)?,
-            Decided::TooLarge => position(None).map(|()| BatchAnswer::TooLarge)?,
-            Decided::Membership(membership) => {
+            DecidedEntry::Skipped => return Ok(BatchAnswer::NotApplied),
+            DecidedEntry::Blank => position(None).map(|()| BatchAnswer::Nothing)?,
+            DecidedEntry::TooLarge => position(None).map(|()| BatchAnswer::TooLarge)?,
+            DecidedEntry::Membership(membership) => {
                 position(Some(&membership))?;
                 loaded.membership = membership;
                 BatchAnswer::Nothing
             }
-            Decided::Batch(read, decided) => {
+            DecidedEntry::Batch(read, decided) => {
                 let applied = loaded.machine.record(decided, cipher::encrypt);
-                when_there_is_room(|| commit::commit(&generation, &self.storage_key, &applied, &log_id))?;
+                retry_while_disk_full(|| commit::commit(&generation, &self.storage_key, &applied, &log_id))?;
                 if !applied.erased.is_empty() {
                     self.erased_index.store(log_id.index, Ordering::Relaxed);
                 }
@@ -200,17 +203,17 @@ impl Store {
     }
 }
 
-/// A panic ends the process: the state may be half changed in memory, and what is on disk is whole.
-fn or_stop<T>(stage: impl FnOnce() -> T) -> T {
+/// Aborts the process on a panic: the state in memory may be half updated, while the state on disk is consistent.
+fn abort_on_panic<T>(stage: impl FnOnce() -> T) -> T {
     catch_unwind(AssertUnwindSafe(stage)).unwrap_or_else(|_| {
         tracing::error!("a panic while applying a committed entry; stopping");
         std::process::abort()
     })
 }
 
-/// Writes what an entry came to, again and again while the disk is full. The entry is in the Raft log, and nobody is answered before it is
-/// written: a crash while this waits leaves it to be applied at the next start.
-fn when_there_is_room(write: impl Fn() -> Result<(), CommitError>) -> io::Result<()> {
+/// Writes an entry's result, retrying while the disk is full. The entry is in the Raft log and no caller gets a response before the write,
+/// so after a crash the next start applies it.
+fn retry_while_disk_full(write: impl Fn() -> Result<(), CommitError>) -> io::Result<()> {
     let mut told = false;
     loop {
         match write() {

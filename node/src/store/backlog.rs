@@ -16,17 +16,17 @@ struct Counts {
     left: u64,
 }
 
-/// Keeps an entry in the backlog until it is dropped.
-pub(super) struct Unwritten(Arc<Backlog>);
+/// Guard that keeps an entry in the backlog until it is dropped.
+pub(super) struct BacklogGuard(Arc<Backlog>);
 
 impl Backlog {
     fn counts(&self) -> MutexGuard<'_, Counts> {
         self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn enter(self: &Arc<Self>) -> Unwritten {
+    pub(super) fn enter(self: &Arc<Self>) -> BacklogGuard {
         self.counts().entered += 1;
-        Unwritten(self.clone())
+        BacklogGuard(self.clone())
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -57,14 +57,14 @@ impl Backlog {
     }
 }
 
-impl Unwritten {
+impl BacklogGuard {
     /// Say so before the next entry is decided.
     pub(super) fn decided(&self) {
         self.0.counts().decided += 1;
     }
 }
 
-impl Drop for Unwritten {
+impl Drop for BacklogGuard {
     fn drop(&mut self) {
         self.0.counts().left += 1;
         self.0.shrunk.notify_all();

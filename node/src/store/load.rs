@@ -18,8 +18,8 @@ const VERSION: u8 = 1;
 /// The same position in a database whose payloads share rows. An older program would not find them, and must refuse to start.
 const SHARED_PAYLOADS_VERSION: u8 = 2;
 
-/// What a database holds, ready to go on.
-pub struct Loaded {
+/// The state loaded from a database, from which applying resumes.
+pub struct LoadedState {
     /// The state machine.
     pub machine: Machine,
     /// The last Raft entry that it has applied.
@@ -62,7 +62,10 @@ pub(super) fn malformed(what: &'static str) -> impl FnOnce(CodecError) -> LoadEr
     move |source| LoadError::Malformed { what, source }
 }
 
-impl Loaded {
+/// Former name of [`LoadedState`].
+pub type Loaded = LoadedState;
+
+impl LoadedState {
     /// What a snapshot of this covers.
     pub fn snapshot_meta(&self) -> SnapshotMeta {
         SnapshotMeta { last_log_id: self.last_applied, last_membership: self.membership.clone() }
@@ -70,7 +73,7 @@ impl Loaded {
 }
 
 /// Reads everything that the machine keeps in memory: heads, frontier, and the state's digests.
-pub fn load(db: &Db) -> Result<Loaded, LoadError> {
+pub fn load(db: &Db) -> Result<LoadedState, LoadError> {
     let invalid = CodecError::Invalid { what: "the origin" };
     let origin = db.get(Column::Meta, meta::ORIGIN)?.and_then(|b| String::from_utf8(b).ok());
     let origin = origin.and_then(|o| Origin::new(o).ok()).ok_or(invalid).map_err(malformed("origin"))?;
@@ -82,7 +85,7 @@ pub fn load(db: &Db) -> Result<Loaded, LoadError> {
             restore(db, origin, head)?
         }
     };
-    Ok(Loaded { machine, last_applied: last_applied(db)?, membership: membership(db)? })
+    Ok(LoadedState { machine, last_applied: last_applied(db)?, membership: membership(db)? })
 }
 
 /// A later kernel version may keep rows that this program would pass over without noticing.

@@ -50,7 +50,7 @@ use columns::{Column, meta};
 use compiled::CompiledBundles;
 use db::{Db, DbError};
 use generation::Generation;
-use load::{LoadError, Loaded};
+use load::{LoadError, LoadedState};
 use secrets::StorageKey;
 use snapshot::{SnapshotError, SnapshotFolder, SnapshotStore};
 
@@ -113,7 +113,7 @@ pub struct Store {
     bytes_since_snapshot: AtomicU64,
     erased_index: AtomicU64,
     /// What recording owns: the machine as of the last written entry.
-    applier: Mutex<Loaded>,
+    applier: Mutex<LoadedState>,
     progress: watch::Sender<Progress>,
     fence: Arc<Fence>,
     outdated: Outdated,
@@ -238,14 +238,14 @@ impl Store {
         self.serial_stage.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn applier(&self) -> MutexGuard<'_, Loaded> {
+    fn applier(&self) -> MutexGuard<'_, LoadedState> {
         // A panic while applying ends the process (see `apply`), so a poisoned lock is never seen by anyone who goes on.
         let wait = || self.applier.lock().unwrap_or_else(PoisonError::into_inner);
         // A snapshot holds it while it links the tables.
         self.applier.try_lock().unwrap_or_else(|_| crate::runtime::aside(wait))
     }
 
-    fn announce(&self, loaded: &Loaded) {
+    fn announce(&self, loaded: &LoadedState) {
         let view = self.view();
         self.bundles.set_version(version_in_force(view.as_ref()));
         let ledger = view.progress().unwrap_or_default();
@@ -318,7 +318,7 @@ impl Store {
     }
 
     /// Makes a generation of a snapshot's files and checks that it comes to what the snapshot's header says.
-    fn open_received(&self, folder: &SnapshotFolder, name: &str) -> Result<(Generation, Loaded), SnapshotError> {
+    fn open_received(&self, folder: &SnapshotFolder, name: &str) -> Result<(Generation, LoadedState), SnapshotError> {
         let path = self.root.join(name);
         folder.install_into(&path)?;
         let db = Db::open(&path, false)?.with_key(&self.storage_key);

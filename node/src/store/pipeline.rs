@@ -10,46 +10,51 @@ use openraft::EntryPayload;
 use tokio::sync::mpsc;
 
 use super::Store;
-use super::apply::{Decided, Read};
-use super::backlog::Unwritten;
+use super::apply::{DecidedEntry, ParsedEntry};
+use super::backlog::BacklogGuard;
 use crate::raft::types::{BatchAnswer, Entry, LogId};
 use crate::runtime::aside;
 
-/// Fewer commands are applied where they arrive: waking other threads would take longer.
-const HANDED_OVER_FROM: usize = 16;
+/// Smaller batches are applied on the calling thread, because waking other threads would take longer.
+const PIPELINED_COMMANDS_MIN: usize = 16;
 /// Longest batch that is applied on the runtime's own thread.
 const BRIEF_BYTES_MAX: usize = 16 << 10;
 
-/// Hears what an entry came to, once it is written.
-pub(super) type Answer = Box<dyn FnOnce(BatchAnswer) + Send>;
+/// Callback that receives a Raft entry's result after it is written.
+pub(super) type OnApplied = Box<dyn FnOnce(BatchAnswer) + Send>;
+
+/// The error of submitting an entry after the stage threads have exited.
+#[derive(Debug, thiserror::Error)]
+#[error("the apply threads have exited")]
+struct PipelineStopped;
 
 /// An entry on its way through the stages.
 struct Job<T> {
     work: T,
     at: LogId,
-    answer: Answer,
-    unwritten: Unwritten,
+    on_applied: OnApplied,
+    unwritten: BacklogGuard,
 }
 
 impl<T> Job<T> {
     fn through<U>(self, stage: impl FnOnce(T, LogId) -> U) -> Job<U> {
-        Job { work: stage(self.work, self.at), at: self.at, answer: self.answer, unwritten: self.unwritten }
+        Job { work: stage(self.work, self.at), at: self.at, on_applied: self.on_applied, unwritten: self.unwritten }
     }
 }
 
 /// Starts its threads with the first large batch. Dropping it waits for the backlog.
 #[derive(Default)]
-pub(super) struct Pipeline(Option<Running>);
+pub(super) struct Pipeline(Option<StageThreads>);
 
-type Running = (mpsc::Sender<Job<Entry>>, [JoinHandle<()>; 3]);
+/// The first stage's input channel, and the threads of the three stages.
+type StageThreads = (mpsc::Sender<Job<Entry>>, [JoinHandle<()>; 3]);
 
 impl Pipeline {
     /// Applies an entry behind all earlier ones. Waits while each stage is at work and has its next entry.
-    pub(super) async fn apply(&mut self, store: &Arc<Store>, entry: Entry, answer: Answer) -> io::Result<()> {
-        let is_large =
-            matches!(&entry.payload, EntryPayload::Normal(batch) if Batch::count(&batch.bytes) >= HANDED_OVER_FROM);
+    pub(super) async fn apply(&mut self, store: &Arc<Store>, entry: Entry, on_applied: OnApplied) -> io::Result<()> {
+        let is_large = matches!(&entry.payload, EntryPayload::Normal(batch) if Batch::count(&batch.bytes) >= PIPELINED_COMMANDS_MIN);
         if !is_large && store.backlog.is_empty() {
-            apply_here(store, entry).map(answer)?;
+            apply_here(store, entry).map(on_applied)?;
             // A follower that catches up has thousands of these in a row.
             tokio::task::yield_now().await;
             return Ok(());
@@ -58,8 +63,8 @@ impl Pipeline {
             Some(running) => running,
             none => none.insert(start(store)?),
         };
-        let room = jobs.reserve().await.map_err(|_| io::Error::other("the apply threads have exited"))?;
-        room.send(Job { at: entry.log_id, work: entry, answer, unwritten: store.backlog.enter() });
+        let room = jobs.reserve().await.map_err(|_| io::Error::other(PipelineStopped))?;
+        room.send(Job { at: entry.log_id, work: entry, on_applied, unwritten: store.backlog.enter() });
         Ok(())
     }
 }
@@ -71,14 +76,14 @@ fn apply_here(store: &Store, entry: Entry) -> io::Result<BatchAnswer> {
     }
     let (at, read) = (entry.log_id, store.read(entry));
     let is_call = |command: &Command| matches!(command.body, CommandBody::Evaluate(_) | CommandBody::Execution(_));
-    let is_brief = matches!(&read, Read::Batch(batch) if batch.commands().iter().all(is_call));
+    let is_brief = matches!(&read, ParsedEntry::Batch(batch) if batch.commands().iter().all(is_call));
     let rest = || store.record(at, store.decide(at, read));
     if is_brief { rest() } else { aside(rest) }
 }
 
-fn start(store: &Arc<Store>) -> io::Result<Running> {
+fn start(store: &Arc<Store>) -> io::Result<StageThreads> {
     let (sender, mut committed) = mpsc::channel::<Job<Entry>>(1);
-    let ((to_decider, read), (to_recorder, decided)) = (sync_channel(0), sync_channel::<Job<Decided>>(1));
+    let ((to_decider, read), (to_recorder, decided)) = (sync_channel(0), sync_channel::<Job<DecidedEntry>>(1));
     // A stage ends when the one before it does, and a panic in one ends the process: no job is left in between.
     let reader = spawn("reader", store, move |store| {
         let jobs = std::iter::from_fn(|| committed.blocking_recv());
@@ -91,11 +96,11 @@ fn start(store: &Arc<Store>) -> io::Result<Running> {
         let _ = jobs.inspect(|job| job.unwritten.decided()).try_for_each(|job| to_recorder.send(job).map_err(drop));
     })?;
     let recorder = spawn("recorder", store, move |store| {
-        for Job { work, at, answer, unwritten } in decided {
+        for Job { work, at, on_applied, unwritten } in decided {
             // openraft takes the entry for applied already, and cannot be told otherwise.
             let Ok(recorded) = store.record(at, work) else { std::process::abort() };
             drop(unwritten);
-            answer(recorded);
+            on_applied(recorded);
         }
     })?;
     Ok((sender, [reader, decider, recorder]))

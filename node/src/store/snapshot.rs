@@ -99,7 +99,7 @@ fn contradiction(what: &'static str, got: impl ToString, expected: impl ToString
 }
 
 /// What a snapshot's header says, without the files, of a database that this machine has just brought to where it is.
-pub fn describe(loaded: &mut load::Loaded) -> SnapshotHeader {
+pub fn describe(loaded: &mut load::LoadedState) -> SnapshotHeader {
     SnapshotHeader {
         meta: loaded.snapshot_meta(),
         size: loaded.machine.size().0,
@@ -110,7 +110,7 @@ pub fn describe(loaded: &mut load::Loaded) -> SnapshotHeader {
 }
 
 /// Reads a received database and compares what it comes to with what its header says.
-pub fn check(header: &SnapshotHeader, db: &Db) -> Result<load::Loaded, SnapshotError> {
+pub fn check(header: &SnapshotHeader, db: &Db) -> Result<load::LoadedState, SnapshotError> {
     let mut loaded = load::load(db)?;
     let found = describe(&mut loaded);
     if found.meta != header.meta {

@@ -1,7 +1,7 @@
 //! The member names that a condition reads, as far as its source spells them out.
 
 use super::{Cel, Expr, Kind, Name};
-use crate::bundle::spelling::{Place, ROOT, SpellingsBuilder};
+use crate::bundle::spelling::{NodeIndex, ROOT, SpellingsBuilder};
 
 impl Cel {
     /// Adds the names in `args.a`, `args["a"]`, `has(args.a)` and `"a" in args`, at any depth and through the variables of comprehensions.
@@ -11,7 +11,7 @@ impl Cel {
 }
 
 /// Adds the names in an expression, and returns the place of its value if that is a part of the arguments. `bound` has the places of the variables.
-fn visit(expr: &Expr, bound: &mut Vec<Option<Place>>, builder: &mut SpellingsBuilder) -> Option<Place> {
+fn visit(expr: &Expr, bound: &mut Vec<Option<NodeIndex>>, builder: &mut SpellingsBuilder) -> Option<NodeIndex> {
     match &expr.kind {
         Kind::Name(Name::Args) => Some(ROOT),
         Kind::Name(Name::Bound(depth)) => *bound.get(usize::try_from(*depth).ok()?)?,

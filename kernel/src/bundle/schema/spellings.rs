@@ -1,13 +1,13 @@
 //! The member names that a schema uses.
 
 use super::{Schema, Subschema};
-use crate::bundle::spelling::{Place, ROOT, SpellingsBuilder};
+use crate::bundle::spelling::{NodeIndex, ROOT, SpellingsBuilder};
 
 impl Schema {
     /// Adds every name at its place in the arguments, whichever branch of the schema uses it.
     pub(in crate::bundle) fn add_spellings(&self, builder: &mut SpellingsBuilder) {
-        let definitions: Vec<Place> = self.definitions.iter().map(|_| builder.place()).collect();
-        let mut open: Vec<(&Subschema, Place)> = self.definitions.iter().zip(definitions.iter().copied()).collect();
+        let definitions: Vec<NodeIndex> = self.definitions.iter().map(|_| builder.place()).collect();
+        let mut open: Vec<(&Subschema, NodeIndex)> = self.definitions.iter().zip(definitions.iter().copied()).collect();
         open.push((&self.root, ROOT));
         while let Some((schema, at)) = open.pop() {
             open.extend(schema.properties.iter().map(|(name, schema)| (schema, builder.member(at, name))));

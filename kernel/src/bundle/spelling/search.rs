@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Edge, Place, ROOT, Spellings, Step, fold};
+use super::{Edge, NodeIndex, ROOT, Spellings, Step, fold};
 use crate::bundle::tool::Tool;
 use crate::bundle::work::Work;
 use crate::refusal::beginning;
@@ -43,7 +43,7 @@ impl SpellingError {
 }
 
 /// A place in the graph at a position of [`Search::graphs`].
-type Cursor = (usize, Place);
+type Cursor = (usize, NodeIndex);
 
 /// One search through several graphs, each of which exempts its spellings from the others.
 pub(super) struct Search<'a> {

@@ -37,8 +37,8 @@ pub(super) struct CheckedCall<'a> {
     pub(super) rules: Rules,
 }
 
-/// What is to run in a call's place.
-pub(super) struct Replaced {
+/// The call that runs instead of the requested one.
+pub(super) struct ReplacementCall {
     pub(super) evaluate: Evaluate,
     pub(super) schema: Option<Hash>,
 }
@@ -57,7 +57,7 @@ pub(super) struct Judgement {
     pub(super) mode_change: Option<(RunMode, ModeTrigger, Option<Behaviour>)>,
     /// What the call adds to contracts across steps, as a payload.
     pub(super) accumulate: Option<Vec<u8>>,
-    pub(super) replacement: Option<Replaced>,
+    pub(super) replacement: Option<ReplacementCall>,
     /// Whether a budget was asked.
     pub(super) budget_asked: bool,
     /// Whether the call is charged to something that was not counted in its run before.

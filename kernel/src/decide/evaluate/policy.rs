@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
 
-use super::judgement::{ActingSubject, CheckedCall, Replaced};
+use super::judgement::{ActingSubject, CheckedCall, ReplacementCall};
 use super::{called, orchestration, run_mode};
 use crate::accumulator::Scope;
 use crate::bundle::limits::{OBLIGATIONS_MAX, SHADOW_MAX};
@@ -26,12 +26,12 @@ use crate::state::keys::{RunMode, RunRecord};
 use crate::value::Object;
 use crate::verdict::Verdict;
 
-/// What an evaluation is told about the call's surroundings.
-struct Surroundings<'a, S: StateRead> {
+/// The state and context that policy evaluation can read for one call.
+struct EvaluationContext<'a, S: StateRead> {
     state: &'a S,
     scope: Scope<'a>,
     mode: RunMode,
-    /// On what the call rests besides standing capabilities.
+    /// The lease or delegated authority that covers the call, other than a standing capability.
     cover: Cover,
     asked: &'a CallRequest<'a>,
     run: &'a RunRecord,
@@ -39,13 +39,13 @@ struct Surroundings<'a, S: StateRead> {
     /// The risk that was reported, in thousandths.
     risk_milli: u32,
     adjusted: &'a Adjustment,
-    /// Whether the call takes the place of the one that was asked for.
+    /// Whether the call replaces the requested one.
     replacing: bool,
     /// The arguments as they are written.
     written: Cow<'a, Object>,
 }
 
-impl<S: StateRead> Facts for Surroundings<'_, S> {
+impl<S: StateRead> Facts for EvaluationContext<'_, S> {
     fn situation(&self) -> Situation<'_> {
         let context = &self.asked.evaluate.context;
         let counters = &self.run.counters;
@@ -90,14 +90,14 @@ pub(super) fn vote<S: StateRead>(
     called: &CheckedCall<'_>,
     cover: Cover,
     observe: bool,
-) -> (Outcome, Option<Replaced>, Option<String>) {
+) -> (Outcome, Option<ReplacementCall>, Option<String>) {
     let CheckedCall { subject, run_id, run, mode, .. } = *called;
     let cover_of = |tool: &Tool, args: &Object| covered(ctx, asked, called, run_id, (tool, args));
     let lease = cover.lease.clone();
     let scope =
         Scope { tenant: &asked.caller.tenant, environment: &asked.evaluate.environment, run_id, subject, now: ctx.now };
     let (risk_milli, adjusted) = (called.reported.risk_milli.unwrap_or_default(), called.adjustment);
-    let mut facts = Surroundings {
+    let mut facts = EvaluationContext {
         state: ctx.state,
         scope,
         mode,
@@ -136,7 +136,7 @@ pub(super) fn undeclared<S: StateRead>(
     let ActingSubject { subject, run_id, run, .. } = *who;
     let scope =
         Scope { tenant: &asked.caller.tenant, environment: &asked.evaluate.environment, run_id, subject, now: ctx.now };
-    let facts = Surroundings {
+    let facts = EvaluationContext {
         state: ctx.state,
         scope,
         mode: run.mode,
@@ -180,10 +180,10 @@ pub(super) fn covered<S: StateRead>(
 fn second_pass<S: StateRead>(
     asked: &CallRequest<'_>,
     called: &CheckedCall<'_>,
-    facts: &mut Surroundings<'_, S>,
+    facts: &mut EvaluationContext<'_, S>,
     replacement: &Replacement,
     cover_of: impl Fn(&Tool, &Object) -> Result<Cover, ReasonCode>,
-) -> Result<(Outcome, Replaced), ReasonCode> {
+) -> Result<(Outcome, ReplacementCall), ReasonCode> {
     let bundle: &CompiledBundle = called.bundle;
     let name = replacement.tool.as_deref().unwrap_or(&asked.evaluate.tool);
     let tool = called::tool(bundle, name)?;
@@ -210,11 +210,11 @@ fn second_pass<S: StateRead>(
     facts.written = Cow::Owned(arguments.written.as_ref().clone());
     let call = Call { subject: called.subject, tool, args };
     let second = called.layers.evaluate(bundle, &call, &*facts, called.work);
-    Ok((second, Replaced { evaluate, schema: Some(tool.schema_hash()) }))
+    Ok((second, ReplacementCall { evaluate, schema: Some(tool.schema_hash()) }))
 }
 
 /// What takes the call's place may be another tool, with a switch of its own.
-fn kill_switch<S: StateRead>(facts: &Surroundings<'_, S>, tool: &str) -> Result<(), ReasonCode> {
+fn kill_switch<S: StateRead>(facts: &EvaluationContext<'_, S>, tool: &str) -> Result<(), ReasonCode> {
     killed(facts.state, facts.scope.tenant, [], Some(tool)).map_or(Ok(()), Err)
 }
 

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::bundle::{CompiledBundle, Happening, What};
 use crate::decide::acting::Actor;
-use crate::decide::conduct::{Conduct, Place};
+use crate::decide::conduct::{Conduct, ConductScope};
 use crate::decide::context::Context;
 use crate::decide::control::{is_erased, settings};
 use crate::rules::{Rules, version_in_force};
@@ -75,8 +75,8 @@ impl<'c, 'a, S: StateRead> Checks<'c, 'a, S> {
         self.place(bundle).change(self.ctx, conduct, strike, (&self.actor.run_id, before))
     }
 
-    fn place<'p>(&'p self, bundle: &'p CompiledBundle) -> Place<'p> {
-        Place::of(self.ctx, bundle, (&self.actor.run, &self.actor.of_subject))
+    fn place<'p>(&'p self, bundle: &'p CompiledBundle) -> ConductScope<'p> {
+        ConductScope::of(self.ctx, bundle, (&self.actor.run, &self.actor.of_subject))
     }
 
     /// Denies by policy, or takes note of it where policy is only observed.

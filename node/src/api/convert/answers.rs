@@ -7,6 +7,7 @@ use assent_kernel::state::keys::{DecidedRecord, RequestRecord};
 use assent_kernel::verdict::Verdict as KernelVerdict;
 use assent_proto::v1::{EvaluateResponse, ReasonCode, Verdict};
 
+use crate::api::errors::ResponseError;
 use crate::outcome::ApiError;
 
 /// A committed decision as it is answered.
@@ -19,7 +20,7 @@ pub fn response(
     let CommandAnswer::Decided { seq, decision_id, run_id, verdict: decided, codes, request_salt, terms, replayed } =
         answer
     else {
-        return Err(ApiError::internal("an evaluation made no decision"));
+        return Err(ResponseError::MissingDecision.into());
     };
     Ok(EvaluateResponse {
         request_id: id.to_string(),
