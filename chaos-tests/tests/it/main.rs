@@ -8,6 +8,7 @@ mod diverged_node_is_fenced;
 mod erased_text;
 mod every_command;
 mod evidence;
+mod feed;
 mod fenced_node_never_leads;
 mod full_disk;
 mod health_tells_the_truth;

@@ -27,6 +27,7 @@ mod evaluate;
 mod evidence;
 mod execution;
 mod export;
+mod feed;
 mod files;
 mod identity;
 #[cfg(feature = "policy")]
@@ -179,6 +180,8 @@ enum Command {
     Witness(witness::Witness),
     /// Copies the ledger's entries, hashes and checkpoint into a folder; goes on where it stopped
     Export(export::ExportArgs),
+    /// Deliver entries to a SIEM as OCSF events: standard output, a file, OTLP logs or Splunk HEC
+    Feed(feed::FeedArgs),
     /// Puts entries, what they commit to and all that proves them into a signed folder, with a page that people read
     Evidence(evidence::EvidenceArgs),
     /// Checks a live deployment: calls its gateway, looks for ways around the ledger, and writes a signed report
@@ -245,6 +248,7 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Checkpoint(args) => seals::checkpoint(&context, args).await,
         Command::Conformance(args) => return conformance::run(&context, args).await,
         Command::Export(args) => export::run(&context, args).await,
+        Command::Feed(args) => feed::run(&context, args).await,
         Command::Evidence(args) => evidence::run(&context, args).await,
         #[cfg(feature = "policy")]
         Command::Attack(args) => return attack::run(&context, args).await,

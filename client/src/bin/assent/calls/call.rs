@@ -194,7 +194,7 @@ impl Call {
 }
 
 /// A reason code's name, or its number if this build does not know it.
-fn code_name(number: u16) -> String {
+pub fn code_name(number: u16) -> String {
     #[cfg(feature = "policy")]
     if let Some(code) = assent_kernel::reason::ReasonCode::from_number(number) {
         return code.name().to_owned();

@@ -13,7 +13,7 @@ use clap::{Args, Subcommand};
 
 use crate::context::Context;
 use crate::output::{CliError, warn};
-pub use call::{Call, Outcome, verdict_text};
+pub use call::{Call, Outcome, code_name, verdict_text};
 pub use detail::with_results;
 use filter::Filter;
 pub use filter::{Selection, moment};

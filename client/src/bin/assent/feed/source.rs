@@ -1,0 +1,183 @@
+//! Reads the ledger for a feed, one page at a time. No stream stays open while the receiver is slow.
+
+use assent_ledger::entry::{EntryView, PayloadView};
+use assent_ledger::hash::leaf_hash;
+use assent_ledger::ids::Time;
+use assent_ledger::payload::commit;
+use assent_sdk::{Client, ClientError, v1};
+
+use super::failure::{Failure, Outage, Peer};
+use super::limits::PAGE_ENTRIES;
+use super::ocsf::Content;
+use super::position::{Cursor, Mark, Position, Scope, Start};
+use crate::context::Context;
+use crate::output::CliError;
+
+/// The tenant of the ledger's own entries.
+const SYSTEM: &str = "-";
+
+/// A connection to the ledger.
+pub struct Source<'a> {
+    context: &'a Context,
+    client: Client,
+    origin: String,
+    /// The ledger's size when the connection was made.
+    pub size: u64,
+}
+
+/// The entries after a position.
+pub struct Page {
+    pub records: Vec<v1::EntryRecord>,
+    /// Whether the ledger had no further entries.
+    pub is_last: bool,
+}
+
+impl<'a> Source<'a> {
+    /// Connects with the current content of the credential files.
+    pub async fn connect(context: &'a Context, scope: &Scope) -> Result<Source<'a>, Failure> {
+        let client = scope.tenant.as_ref().map_or_else(|| context.client(), |tenant| context.reader(tenant));
+        let client = client.map_err(|error| match error {
+            CliError::Usage(message) => Outage::misconfiguration(Peer::Ledger, message),
+            error => Outage::misconfiguration(Peer::Ledger, error.to_string()),
+        })?;
+        let info = client.cluster_info(context.deadline()).await?;
+        Ok(Source { context, client, origin: info.origin, size: info.size })
+    }
+
+    /// The position of a new feed. A mistyped tenant or start would otherwise make a feed that stays silent.
+    pub async fn new_position(&self, scope: &Scope, start: Start) -> Result<Position, Failure> {
+        if start.seq > self.size {
+            let message =
+                format!("--from {} is past the end of the ledger, which has {} entries", start.seq, self.size);
+            return Err(CliError::Usage(message).into());
+        }
+        if let Some(tenant) = &scope.tenant
+            && self.first(v1::EntriesRequest { tenant: tenant.clone(), ..Default::default() }).await?.is_none()
+        {
+            return Err(CliError::Usage(format!("the ledger has no tenant {tenant}")).into());
+        }
+        Ok(Position { origin: self.origin.clone(), scope: scope.clone(), start, cursor: Cursor::default() })
+    }
+
+    /// The next entries. The last entry that was read is read again, to check that the ledger still has the same history.
+    pub async fn page(&self, position: &Position) -> Result<Page, Failure> {
+        if position.origin != self.origin {
+            return Err(fatal(format!(
+                "the stored position belongs to the ledger {}, but the nodes serve {}; use another --state directory",
+                position.origin, self.origin
+            )));
+        }
+        let (last, start) = (position.cursor.last_entry.as_ref(), position.start);
+        let request = v1::EntriesRequest {
+            tenant: position.scope.tenant.clone().unwrap_or_default(),
+            from_seq: last.map_or(start.seq, |last| last.seq),
+            from_time: start.time.filter(|_| last.is_none()).map(|time| time.to_string()).unwrap_or_default(),
+            limit: PAGE_ENTRIES,
+            ..Default::default()
+        };
+        let mut records = self.list(request).await?;
+        let is_last = (records.len() as u64) < PAGE_ENTRIES;
+        if let Some(last) = last {
+            match records.first() {
+                Some(first) if leaf_hash(&first.leaf).to_string() == last.leaf_hash => records.remove(0),
+                Some(first) if first.seq > last.seq && position.scope.tenant.is_none() => return Err(gap(last.seq)),
+                Some(_) => return Err(self.history_changed(last).await?),
+                None => return Err(self.behind_or_restored(last).await?),
+            };
+        }
+        Ok(Page { records, is_last })
+    }
+
+    /// Times never decrease along a ledger, so a newer entry at or before the position of `last` proves another history.
+    async fn behind_or_restored(&self, last: &Mark) -> Result<Failure, Failure> {
+        if self.first(system_entries_after(last)).await?.is_some_and(|newer| newer.seq <= last.seq) {
+            return self.history_changed(last).await;
+        }
+        let message = format!(
+            "the node does not have entry {}, which the feed has read: it is behind, or the ledger was restored from an older copy",
+            last.seq
+        );
+        Ok(Outage::transient(Peer::Ledger, message).into())
+    }
+
+    async fn history_changed(&self, last: &Mark) -> Result<Failure, Failure> {
+        let restores = v1::EntriesRequest { r#type: "assent.ledger.restored".to_owned(), ..system_entries_after(last) };
+        let start = match self.first(restores).await?.filter(|restore| restore.seq <= last.seq) {
+            Some(restore) => format!("--from {}", restore.seq),
+            None => format!("--since {}", last.time),
+        };
+        Ok(fatal(format!(
+            "the ledger no longer has entry {} as the feed read it (HISTORY_CHANGED): it was restored from an older copy, or \
+             created again; keep the receiver's events as a record of the lost entries, and start a feed with a new --state \
+             directory and {start}",
+            last.seq
+        )))
+    }
+
+    /// The content of one of an entry's payloads, checked against its commitment.
+    pub async fn content(&self, entry: &EntryView<'_>, payload: &PayloadView<'_>) -> Result<Content, Failure> {
+        if let Some(bytes) = self.payload(entry, payload).await? {
+            return Ok(Content::Bytes(bytes));
+        }
+        // After a failover, a node that is behind lacks the payload too. It was erased only if the node has the entry.
+        let (tenant, from_seq) = (entry.tenant.to_owned(), entry.seq.0);
+        if self.first(v1::EntriesRequest { tenant, from_seq, ..Default::default() }).await?.is_none() {
+            return Err(Outage::transient(Peer::Ledger, format!("the node does not have entry {from_seq} yet")).into());
+        }
+        Ok(self.payload(entry, payload).await?.map_or(Content::Erased, Content::Bytes))
+    }
+
+    /// `None` only if the node does not have the payload: a refused credential must not look like an erasure.
+    async fn payload(&self, entry: &EntryView<'_>, payload: &PayloadView<'_>) -> Result<Option<Vec<u8>>, Failure> {
+        let request = v1::PayloadRequest {
+            commitment: payload.commitment.as_bytes().to_vec().into(),
+            tenant: entry.tenant.to_owned(),
+            seq: entry.seq.0,
+            ..Default::default()
+        };
+        let response = match self.client.payload(request, self.context.deadline()).await {
+            Err(ClientError::Refused { code, .. }) if code == "NOT_FOUND" => return Ok(None),
+            response => response?,
+        };
+        let salt = <[u8; 32]>::try_from(response.salt.as_ref());
+        if !salt.is_ok_and(|salt| commit(&salt, &response.content) == payload.commitment) {
+            return Err(fatal(format!("the node returned a payload that entry {} does not commit to", entry.seq)));
+        }
+        Ok(Some(response.content.to_vec()))
+    }
+
+    async fn first(&self, request: v1::EntriesRequest) -> Result<Option<v1::EntryRecord>, Failure> {
+        Ok(self.list(v1::EntriesRequest { limit: 1, ..request }).await?.pop())
+    }
+
+    async fn list(&self, request: v1::EntriesRequest) -> Result<Vec<v1::EntryRecord>, Failure> {
+        let deadline = self.context.deadline();
+        let mut entries = self.client.entries(request, deadline).await?;
+        let mut records = Vec::new();
+        // A node can stop sending without closing the stream.
+        let patience = self.context.deadline().remaining().saturating_mul(2);
+        let stalled = |_| Outage::transient(Peer::Ledger, "the node stopped sending entries".to_owned());
+        while let Some(record) = tokio::time::timeout(patience, entries.next()).await.map_err(stalled)?? {
+            records.push(record);
+        }
+        Ok(records)
+    }
+}
+
+fn system_entries_after(last: &Mark) -> v1::EntriesRequest {
+    let from_time = Time(last.time.0.saturating_add(1)).to_string();
+    v1::EntriesRequest { tenant: SYSTEM.to_owned(), from_time, ..Default::default() }
+}
+
+/// The failure for a listing that omits entries near `seq`.
+pub fn gap(seq: u64) -> Failure {
+    fatal(format!(
+        "the node's listing has a gap at entry {seq}; --all-tenants needs an auditor credential of the whole ledger, and a \
+         tenant's credential needs --tenant"
+    ))
+}
+
+/// A failure that stops the feed.
+pub fn fatal(message: String) -> Failure {
+    Failure::Fatal(CliError::Failed(message))
+}
