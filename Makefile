@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup build programs release packages image demo test test-kernel test-programs test-s3 chaos kube-test up down lint bench bench-kernel
+.PHONY: help setup build programs release packages image demo test test-kernel test-programs test-s3 test-siem chaos kube-test up down lint bench bench-kernel
 
 # A toolchain that rustup installed a moment ago is found without a new shell.
 export PATH := $(PATH):$(HOME)/.cargo/bin
@@ -73,6 +73,10 @@ test: ## Run all tests
 
 test-s3: setup test-programs ## Anchor to MinIO, Ceph and others on this machine, which it installs; needs Go
 	@$(STEP) "real storage" tests/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)"
+
+test-siem: setup test-programs ## Check the SIEM feed against OCSF's schema and an OpenTelemetry Collector; needs Go
+	@ASSENT_FEED_SAMPLES="$(CARGO_TARGET_DIR)/feed-samples.jsonl" $(STEP) "sample events" cargo test --workspace $(FEATURES) --bin assent feed::
+	@$(STEP) "schema and collector" tests/siem/check.sh "$(CARGO_TARGET_DIR)/siem" "$(BIN)" "$(CARGO_TARGET_DIR)/feed-samples.jsonl"
 
 chaos: setup test-programs ## Run 60 seeds of random faults against real clusters, and print totals
 	@ASSENT_SEEDS="$${ASSENT_SEEDS:-60}" $(STEP) "nemesis" cargo test --workspace $(FEATURES) --test it nemesis:: -- --nocapture

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Builds an OpenTelemetry Collector into a cache folder, once for each version, and prints where it is.
+# The optional argument is a directory with another collector.yaml.
 set -euo pipefail
 
 version=0.165.0
-here=$(cd "$(dirname "$0")" && pwd)
-cache=${XDG_CACHE_HOME:-$HOME/.cache}/assent-otelcol/$version
+here=$(cd "${1:-$(dirname "$0")}" && pwd)
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/assent-otelcol/$version-${here##*/}
 go=$(command -v go || echo /usr/local/go/bin/go)
 
 if ! [[ -x $cache/otelcol ]]; then
