@@ -56,7 +56,7 @@ mod tests {
         assert_eq!((connections_max(1024, None).unwrap(), connections_max(1 << 20, None).unwrap()), (64, 4096));
         assert_eq!(connections_max(1024, Some(64)).unwrap(), 64);
         let message = connections_max(1024, Some(65)).unwrap_err().to_string();
-        assert!(message.contains("limits.connections_max") && message.contains("room for 64"), "{message}");
+        assert!(message.contains("limits.connections_max") && message.contains("allows only 64"), "{message}");
     }
 
     #[test]

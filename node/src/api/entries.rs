@@ -350,7 +350,8 @@ mod tests {
         assert!(asked(EntriesRequest { verdict: 9, ..none() }).starts_with("verdict is unknown"));
         assert!(asked(EntriesRequest { tool: "x".repeat(999), ..none() }).starts_with("tool has 999 bytes"));
         assert!(
-            asked(EntriesRequest { from_time: "yesterday".to_owned(), ..none() }).starts_with("from_time does not")
+            asked(EntriesRequest { from_time: "yesterday".to_owned(), ..none() })
+                .starts_with("from_time cannot be parsed")
         );
         let time = "2026-01-02T03:04:05.000006Z".to_owned();
         let query = Query::new(EntriesRequest { until_time: time, verdict: 1, ..none() }, &acme).unwrap();

@@ -63,12 +63,12 @@ fn a_check_looks_at_everything_that_the_configuration_names() {
     assert!(said(CONFIG.to_owned()).contains("the node's certificate expired on 2025-12-16 00:00 UTC"));
     write_files(folder, 2095);
     for (wrong, right, words) in [
-        ("127.0.0.1:3", "127.0.0.1:2", "listen.http: port 2 is listen.peer's already"),
+        ("127.0.0.1:3", "127.0.0.1:2", "listen.http: port 2 is already used by listen.peer"),
         ("127.0.0.1:1", "0.0.0.0:1", "advertise.client is missing"),
         ("127.0.0.1:1", "n1.example:1", "not valid for n1.example, which clients use to reach this node"),
         ("storage.key", "log.key", "keys.storage: this is the log key"),
         ("n.key", "log.key", "tls.key"),
-        ("\"worm\"", "\"ca.pem\"", "anchor.directory: ./ca.pem is no folder"),
+        ("\"worm\"", "\"ca.pem\"", "anchor.directory: ./ca.pem is not a directory"),
     ] {
         let said = said(CONFIG.replace(wrong, right));
         assert!(said.contains(words) || said.contains(&words.replace("./", "")), "{words}: {said}");

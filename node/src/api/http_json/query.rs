@@ -114,12 +114,12 @@ mod tests {
     #[test]
     fn everything_else_is_refused_by_name() {
         for (query, what) in [
-            ("nope=1", "the query has \"nope\""),
-            ("limit=1&limit=1", "limit stands twice"),
+            ("nope=1", "the query has the unknown parameter \"nope\""),
+            ("limit=1&limit=1", "limit appears twice"),
             ("limit=", "limit is not a number"),
             ("limit=-1", "limit is not a number"),
             ("limit=+1", "limit is not a number"),
-            ("follow=yes", "follow is neither"),
+            ("follow=yes", "follow is not a boolean"),
             ("tenant=%", "tenant cannot be decoded"),
             ("tenant=%f", "tenant cannot be decoded"),
             ("tenant=%ff", "tenant cannot be decoded"),
@@ -130,6 +130,6 @@ mod tests {
             assert!(error.message.starts_with(what), "{query}: {}", error.message);
         }
         let error = message(&PAYLOAD_REQUEST, &[("commitment", "00")], Some("commitment=00")).unwrap_err();
-        assert!(error.message.starts_with("commitment stands twice"), "{}", error.message);
+        assert!(error.message.starts_with("commitment appears twice"), "{}", error.message);
     }
 }

@@ -54,7 +54,7 @@ fn object(
     Ok(())
 }
 
-/// Refuses a field that stands twice, in whatever form, and a second one of a choice.
+/// Refuses a field that appears twice, in whatever form, and a second one of a choice.
 fn once(field: &'static Field, at: &str, seen: &[&'static Field]) -> Result<(), ApiError> {
     for earlier in seen {
         if earlier.number == field.number {
@@ -179,9 +179,9 @@ mod tests {
             ("{\"tool\":\"\u{1}\"}", "the body is not JSON"),
             ("[]", "the body is a list"),
             ("null", "the body is null"),
-            (r#"{"tol":"x"}"#, "tol is not known; it must be one of: agent"),
-            (r#"{"tool":"x","tool":"x"}"#, "tool stands twice"),
-            (r#"{"inputs":{},"inputs_base64":""}"#, "inputs_base64 stands twice"),
+            (r#"{"tol":"x"}"#, "tol is unknown; it must be one of: agent"),
+            (r#"{"tool":"x","tool":"x"}"#, "tool appears twice"),
+            (r#"{"inputs":{},"inputs_base64":""}"#, "inputs_base64 appears twice"),
             (r#"{"tool":null}"#, "tool is null"),
             (r#"{"tool":7}"#, "tool is a number"),
             (r#"{"tool":"\ud800"}"#, "tool has an invalid Unicode escape"),
