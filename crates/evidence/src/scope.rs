@@ -75,7 +75,7 @@ impl Selector {
         self.since.is_some_and(|since| record.time < since)
     }
 
-    fn is_late(&self, record: &Record) -> bool {
+    pub(crate) fn is_late(&self, record: &Record) -> bool {
         self.until.is_some_and(|until| record.time >= until)
     }
 

@@ -3,7 +3,7 @@
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::witness::{self, AttestationKind};
 
-use super::html::{Facts, block, time, value};
+use super::html::{Facts, block, escape, time};
 use crate::statement::Statement;
 
 const TERMS: &str = "<h2>How to read this page</h2>
@@ -27,9 +27,11 @@ pub fn html(statement: &Statement, checkpoint: &Checkpoint) -> String {
 }
 
 fn preparer(statement: &Statement) -> String {
+    // Not shaded, because shading marks values from the ledger.
+    let quoted = |text: &str| format!("<q><bdi>{}</bdi></q>", escape(text));
     let mut facts = Facts::default();
-    facts.add("Purpose", value(&statement.reason)).add("Prepared at", time(statement.made));
-    facts.add("Prepared with", value(&statement.program));
+    facts.add("Purpose", quoted(&statement.reason)).add("Prepared at", time(statement.made));
+    facts.add("Prepared with", quoted(&statement.program));
     format!(
         "<h2>Statements by the preparer (not proven)</h2>\n<div class=\"box claim\">\n<p>The person who prepared this evidence chose what \
          to include and stated the following. The ledger does not confirm it.</p>\n{}</div>\n",

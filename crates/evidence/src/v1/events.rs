@@ -1,9 +1,11 @@
 //! Describes an entry for a reader who does not know the ledger: one sentence and the facts behind it.
 
+use std::collections::BTreeMap;
+
 use assent_ledger::ids::Time;
 use assent_ledger::json::Value;
 
-use super::html::{Facts, time, value, values};
+use super::html::{Facts, entry_link, time, value, values};
 use super::reasons;
 use crate::record::{Record, items, kind};
 
@@ -16,12 +18,15 @@ const PLAIN: &str = "plain";
 /// A style class and a sentence in HTML.
 pub type Headline = (&'static str, String);
 
+/// The positions of the timeline's decisions by event id.
+pub type Decisions<'a> = BTreeMap<&'a str, u64>;
+
 /// Returns an entry's headline and adds its details to `facts`.
-pub fn describe(record: &Record, facts: &mut Facts) -> Headline {
+pub fn describe(record: &Record, decisions: &Decisions<'_>, facts: &mut Facts) -> Headline {
     match record.kind.as_str() {
-        kind::DECISION => decision(record, facts),
-        "dare.tool.request" => redemption(record, facts),
-        "dare.tool.response" => outcome(record, facts),
+        kind::DECISION => decision(record, decisions, facts),
+        "dare.tool.request" => redemption(record, decisions, facts),
+        "dare.tool.response" => outcome(record, decisions, facts),
         "assent.approval.requested" => approval_request(record, facts),
         "dare.hitl.decision" => vote(record, facts),
         "assent.approval.expired" => (BAD, format!("Approval request {} expired.", field(record, "approval"))),
@@ -84,11 +89,16 @@ fn optional(text: &str) -> String {
     if text.is_empty() { String::new() } else { value(text) }
 }
 
+/// A decision by its entry number if it is on the page, otherwise by its id.
+fn reference(id: &str, decisions: &Decisions<'_>) -> String {
+    decisions.get(id).map_or_else(|| optional(id), |seq| format!("See {}", entry_link(*seq)))
+}
+
 fn strings(list: Option<&Value>) -> String {
     values(items(list).iter().filter_map(Value::as_str))
 }
 
-fn decision(record: &Record, facts: &mut Facts) -> Headline {
+fn decision(record: &Record, decisions: &Decisions<'_>, facts: &mut Facts) -> Headline {
     facts.add("Reason", reasons::html(record)).add("Deciding rule", rules(record));
     if let Some(bundle) = record.hash("bundle") {
         let link = format!("<a href=\"#policy-{bundle}\">{}</a>", value(short_version(&bundle.to_string())));
@@ -111,7 +121,7 @@ fn decision(record: &Record, facts: &mut Facts) -> Headline {
         .add("Claimed identity", field(record, "asked_subject"))
         .add("Approval ID", optional(record.effect_text("approval")))
         .add("Approval ID", optional(record.effect_text("approved_by")))
-        .add("Replaces decision", optional(record.effect_text("replaces")))
+        .add("Earlier decision", reference(record.effect_text("replaces"), decisions))
         .add("Decision ID", value(&record.event_id));
 
     let (caller, tool) = (caller(record), field(record, "tool"));
@@ -152,7 +162,7 @@ fn call(record: &Record) -> String {
     }
 }
 
-fn redemption(record: &Record, facts: &mut Facts) -> Headline {
+fn redemption(record: &Record, decisions: &Decisions<'_>, facts: &mut Facts) -> Headline {
     let (executor, call) = (field(record, "redeemer"), call(record));
     let headline = if record.text("verdict") == "allow" {
         (PLAIN, format!("Executor {executor} was cleared to carry out {call}."))
@@ -160,11 +170,11 @@ fn redemption(record: &Record, facts: &mut Facts) -> Headline {
         facts.add("Reason", reasons::html(record));
         (BAD, format!("Executor {executor} asked to carry out {call} and was refused."))
     };
-    facts.add("Decision ID", field(record, "decision_id"));
+    facts.add("Decision", reference(record.text("decision_id"), decisions));
     headline
 }
 
-fn outcome(record: &Record, facts: &mut Facts) -> Headline {
+fn outcome(record: &Record, decisions: &Decisions<'_>, facts: &mut Facts) -> Headline {
     let (class, result) = match record.text("status") {
         "success" => (GOOD, "succeeded".to_owned()),
         "failure" => (BAD, "failed".to_owned()),
@@ -181,7 +191,7 @@ fn outcome(record: &Record, facts: &mut Facts) -> Headline {
     };
     facts
         .add("Unmet obligations", strings(record.body.get("missing")))
-        .add("Decision ID", field(record, "decision_id"));
+        .add("Decision", reference(record.text("decision_id"), decisions));
     headline
 }
 
@@ -202,7 +212,9 @@ fn approval_request(record: &Record, facts: &mut Facts) -> Headline {
 
 fn vote(record: &Record, facts: &mut Facts) -> Headline {
     let (approver, counted) = (field(record, "approver"), record.flag("counted"));
+    let has_conditions = !items(record.body.get("conditions")).is_empty();
     let headline = match (record.text("action"), counted) {
+        ("approve", true) if has_conditions => (PEOPLE, "approved, with conditions."),
         ("approve", true) => (PEOPLE, "approved."),
         ("modify", true) => (PEOPLE, "approved a changed request."),
         ("deny", true) => (BAD, "refused approval."),

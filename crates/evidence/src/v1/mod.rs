@@ -17,6 +17,7 @@ use std::collections::BTreeSet;
 use assent_ledger::evidence::PAYLOADS;
 use assent_ledger::hash::Hash;
 
+use self::events::Decisions;
 use self::html::{Facts, block, escape, time, value};
 use self::payloads::{Payloads, Presence};
 use crate::error::EvidenceError;
@@ -48,7 +49,9 @@ pub fn render(proven: &Proven, statement: &Statement) -> Result<Page, EvidenceEr
     if scope.timeline.is_empty() {
         page.html.push_str("<p>The ledger recorded nothing for this tenant in this period.</p>\n");
     }
-    page.html.extend(scope.timeline.iter().map(|record| entry(record, selector, &payloads)));
+    let decisions = scope.timeline.iter().filter(|record| record.kind == kind::DECISION);
+    let decisions: Decisions<'_> = decisions.map(|record| (record.event_id.as_str(), record.seq)).collect();
+    page.html.extend(scope.timeline.iter().map(|record| entry(record, selector, &decisions, &payloads)));
     page.html.push_str(&policies(&scope, &payloads));
     page.html.push_str(&closing::html(statement, &proven.checkpoint));
     Ok(page)
@@ -77,13 +80,14 @@ fn head(proven: &Proven, statement: &Statement) -> String {
     )
 }
 
-fn entry(record: &Record, selector: &Selector, payloads: &Payloads<'_>) -> String {
+fn entry(record: &Record, selector: &Selector, decisions: &Decisions<'_>, payloads: &Payloads<'_>) -> String {
     let mut facts = Facts::default();
-    let (class, sentence) = events::describe(record, &mut facts);
+    let (class, sentence) = events::describe(record, decisions, &mut facts);
     let run = record.run.as_ref().filter(|run| !matches!(&selector.subject, Subject::Run(id) if id == *run));
+    let late = if selector.is_late(record) { " (after the period)" } else { "" };
     let leaf = String::from_utf8_lossy(&record.leaf);
     format!(
-        "<article class=\"{class}\" id=\"entry-{seq}\">\n<header>\n<p class=\"when\">Entry {seq} &middot; {}{}</p>\n<h3>{sentence}</h3>\n\
+        "<article class=\"{class}\" id=\"entry-{seq}\">\n<header>\n<p class=\"when\">Entry {seq} &middot; {}{late}{}</p>\n<h3>{sentence}</h3>\n\
          {}</header>\n{}<details><summary>The entry as recorded</summary>\n{}</details>\n</article>\n",
         time(record.time),
         run.map(|run| format!(" &middot; run {}", value(run))).unwrap_or_default(),

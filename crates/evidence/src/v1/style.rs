@@ -23,13 +23,13 @@ mark { background: #fff3c4; color: inherit; border: 1px solid #7a5200; border-ra
   font-size: .85em; white-space: nowrap; direction: ltr; unicode-bidi: isolate }
 dl { display: grid; grid-template-columns: 10.5rem minmax(0, 1fr); gap: .15rem 1rem; margin: .4rem 0 } dd { margin: 0 }
 .box { margin: 1rem 0; padding: .6rem .9rem; border: 1px solid var(--tone); border-left-width: 5px; break-inside: avoid }
-.claim { border: 1px dashed var(--soft) }
+.claim { border: 1px dashed var(--soft) } q { font-style: italic } dt, dd { break-inside: avoid }
 .absent { margin: 0 0 .2rem; padding: .4rem .7rem; border: 1px dashed var(--soft); font-size: .9rem; break-inside: avoid }
 .absent small { display: block }
 table { width: 100%; border-collapse: collapse; font-size: .88rem }
 th, td { padding: .3rem .8rem .3rem 0; border-bottom: 1px solid var(--line); text-align: left; vertical-align: top; overflow-wrap: normal }
-td code { overflow-wrap: anywhere } td:has(code) { min-width: 7rem } tr { break-inside: avoid }
-article { margin: 0 0 1.1rem; padding: .1rem 0 .1rem .9rem; border-left: 4px solid var(--tone) }
+td code { overflow-wrap: anywhere } td:has(code) { min-width: 16rem } tr { break-inside: avoid }
+article { margin: 0 0 1.1rem; padding: .1rem 0 .1rem .9rem; border-left: 4px solid var(--tone); break-inside: avoid }
 article > header { break-inside: avoid } article dl { font-size: .9rem; gap: 0 1rem }
 details { margin-top: .3rem; font-size: .82rem } summary { cursor: pointer }
 @media screen and (max-width: 40rem) {

@@ -150,7 +150,7 @@ fn table(calls: &[&Record], timeline: &[&Record]) -> String {
         let outcome = outcomes.get(&*call.event_id).or_else(|| outcomes.get(call.effect_text("approval")));
         let nothing = if call.text("effective") == "deny" { "&ndash;" } else { "nothing on this page" };
         format!(
-            "<tr><td><a href=\"#entry-{seq}\">{seq}</a></td><td>{}</td><td>{}</td><td>{}</td><td><strong>{}</strong></td><td>{}</td></tr>\n",
+            "<tr><td><a href=\"#entry-{seq}\">{seq}</a></td><td>{}</td><td>{}<br>{}</td><td><strong>{}</strong></td><td>{}</td></tr>\n",
             time(call.time),
             caller(call),
             value(call.text("tool")),
@@ -160,7 +160,7 @@ fn table(calls: &[&Record], timeline: &[&Record]) -> String {
         )
     };
     format!(
-        "<table>\n<thead><tr><th>Entry</th><th>Time</th><th>Agent</th><th>Tool</th><th>Decision</th><th>Afterwards</th></tr></thead>\n{}</table>\n",
+        "<table>\n<thead><tr><th>Entry</th><th>Time</th><th>Agent and tool</th><th>Decision</th><th>Afterwards</th></tr></thead>\n{}</table>\n",
         calls.iter().map(row).collect::<String>()
     )
 }
