@@ -25,7 +25,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 CODES = {"VALID": 0, "INVALID": 10, "DIVERGED": 11, "INCOMPLETE": 12, "UNANCHORED": 13, "UNTRUSTED": 14}
 ED25519, COSIGNATURE, SYSTEM = 1, 4, "-"
 # What file managers and interrupted uploads leave.
-DEBRIS = re.compile(r"(^|/)(\.DS_Store|Thumbs\.db|desktop\.ini|\._[^/]*)$|#\d+$")
+DEBRIS = re.compile(r"(^|/)(\.DS_Store|Thumbs\.db|desktop\.ini|\._[^/]*|@eaDir/.*)$|#\d+$|:Zone\.Identifier$")
 
 
 class Wrong(Exception):

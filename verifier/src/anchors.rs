@@ -37,7 +37,7 @@ impl Anchors {
             let failed = |source| VerifyError::Io { path: path.clone(), source };
             let malformed = |reason: String| VerifyError::Checkpoint { path: path.clone(), reason };
             let bytes = read_capped(path, limits::NOTE_BYTES_MAX).map_err(failed)?;
-            let bytes = bytes.ok_or_else(|| malformed("longer than any checkpoint".to_owned()))?;
+            let bytes = bytes.ok_or_else(|| malformed("it is too long for a checkpoint".to_owned()))?;
             let bytes = saved::text(&bytes).ok_or_else(|| malformed("it is not text".to_owned()))?.into_bytes();
             let note = Note::parse(&bytes).map_err(|e| malformed(e.to_string()))?;
             let stated = Checkpoint::parse(note.text()).map_err(|e| malformed(e.to_string()))?;
@@ -79,7 +79,7 @@ impl Anchors {
             let path = anchor.path.display().to_string();
             if let Err(error) = VerifiedCheckpoint::verify_with(&anchor.bytes, keyring) {
                 // A key that the archive endorses only later than its end cannot be known.
-                let detail = format!("the known checkpoint of size {} proves nothing: {error}", anchor.size);
+                let detail = format!("the known checkpoint of size {} does not verify: {error}", anchor.size);
                 findings.push(Finding::new(Kind::AnchorUntrusted, anchor.size.min(size), detail).at(path));
                 continue;
             }
@@ -89,7 +89,7 @@ impl Anchors {
                 Some(_) => {
                     let kind = if agreed > 0 { Kind::RolledBack } else { Kind::CheckpointContradicts };
                     let detail = format!(
-                        "the known checkpoint and the archive give size {} two roots; they agree up to size {agreed}",
+                        "the known checkpoint and the archive have different roots at size {}; they agree up to size {agreed}",
                         anchor.size
                     );
                     findings.push(Finding::new(kind, agreed, detail).at(path).until(anchor.size));

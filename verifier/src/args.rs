@@ -15,29 +15,32 @@ use crate::{Attesters, Options, PayloadKeys, parse_payload_keys};
 pub const HELP: &str = "\
 assent-verify DIR --root-key FILE|HEX [options]
 
-Verifies an anchored directory of an Assent ledger offline: reads files, opens no socket, trusts only the root key.
-DIR holds <ledger>/spans and <ledger>/spans.2, or one of them, as the node wrote them to write-once storage.
+Verifies an Assent ledger's archive offline, trusting only the root key. Opens no network connection.
+DIR is a copy of the write-once storage, or one ledger's directory in it (which contains spans or spans.2).
 
   --root-key FILE|HEX       the ledger's root public key: 64 hex digits, or a file with them or with a C2SP verifier key
-  --origin ORIGIN           which ledger, when DIR holds several
-  --known-checkpoint FILE   a checkpoint that was kept outside; may be repeated
-  --receipt FILE            receipts that were kept outside, one JSON document a line; may be repeated
-  --as-of TIME              a seal must not have been overdue at this time, such as 2026-11-20T18:00:00Z
-  --witness KEY|FILE        the verifier key of a witness that must have cosigned; may be repeated
-  --time-authority FILE     the certificate of an RFC 3161 authority that must have stamped; may be repeated
+  --origin ORIGIN           the ledger to verify, if DIR contains several
+  --known-checkpoint FILE   a checkpoint that you stored independently; repeatable
+  --receipt FILE            receipts that you stored independently, one JSON document per line; repeatable
+  --as-of TIME              require that no seal was overdue at this time, such as 2026-11-20T18:00:00Z
+  --witness KEY|FILE        require a cosignature by this witness; repeatable
+  --time-authority FILE     require a timestamp by the RFC 3161 authority with this certificate; repeatable
   --tenant ID               verify only the view of the tenant with this opaque id (64 hex digits)
-  --payload-keys FILE       open payloads with the keys that `assent export --payload-keys` wrote: lines of
+  --payload-keys FILE       decrypt and check payloads with the keys from `assent export --payload-keys`: lines of
                             <commitment> <data key>, in hex
-  --json                    one line of JSON for machines
-  --quiet                   only the verdict line
-  --help                    this text
+  --json                    print the report as one line of JSON
+  --quiet                   print only the verdict line
+  --help                    print this help
 
-`assent-verify show --help`: reading the entries.
-`assent-verify evidence --help`: checking a folder of `assent evidence`.
-`assent-verify replay --help` and `assent-verify what-if --help`: deciding the record again (builds with the feature `replay`).
+Other commands, each with its own --help:
+  assent-verify show        print an archive's entries
+  assent-verify evidence    verify a directory written by `assent evidence`
+  assent-verify replay      re-evaluate the recorded commands (requires the `replay` build feature)
+  assent-verify what-if     evaluate the recorded calls under another policy (requires the same feature)
 
-The ledger's quorum and seal interval are believed only as the root key signed them in entry 0.
-Without --known-checkpoint, --receipt or --as-of a cut tail cannot be seen: the verdict is `VALID up to size N, time T`.
+The quorum and the seal interval come from entry 0, which the root key signed.
+Removal of the newest entries is detectable only with --known-checkpoint, --receipt or --as-of, so the verdict states
+its extent: `VALID up to size N, time T`.
 
 exit code   0 VALID        2 usage or I/O error        10 INVALID      11 DIVERGED
            12 INCOMPLETE  13 UNANCHORED                14 UNTRUSTED
@@ -66,16 +69,16 @@ pub enum UsageError {
     #[error("unknown option {0}; see --help")]
     Unknown(String),
     /// An option without its value.
-    #[error("{0} needs a value")]
+    #[error("{0} requires a value")]
     Value(String),
     /// A single option that was given twice.
-    #[error("{0} is given twice")]
+    #[error("{0} is specified twice")]
     Twice(String),
     /// No directory, or two.
-    #[error("give exactly one directory; see --help")]
+    #[error("specify exactly one directory; see --help")]
     Directory,
     /// No root key.
-    #[error("give the ledger's root key with --root-key")]
+    #[error("specify the ledger's root key with --root-key")]
     RootKey,
     /// A value that is not what its option needs.
     #[error("{option}: {reason}")]
@@ -168,7 +171,7 @@ fn is_digits(text: &str) -> bool {
 fn no_public_key(what: &str, error: KeyError) -> String {
     match error {
         KeyError::Text => format!("{what}: {error}"),
-        _ => format!("{what}: {error}; if this is the secret key, give the one that ends in .pub"),
+        _ => format!("{what}: {error}; if this is the secret key, use the file that ends in .pub"),
     }
 }
 

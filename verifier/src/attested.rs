@@ -74,14 +74,15 @@ impl Walker<'_> {
         self.attest_until(self.coverage.size, u64::MAX)?;
         let Attestations { unknown, mut contradictions, .. } = core::mem::take(&mut self.attestations);
         if unknown > 0 {
-            let note =
-                format!("{unknown} attestations by outsiders whose keys were not given (--witness, --time-authority)");
+            let note = format!(
+                "{unknown} attestations by third parties whose keys were not given (--witness, --time-authority)"
+            );
             self.coverage.not_checked.push(note);
         }
         let silent = self.coverage.attested.iter().filter(|(_, attested)| attested.count == 0);
-        contradictions.extend(
-            silent.map(|(name, _)| Finding::new(Kind::NotAttested, 0, format!("{name} has attested nothing here"))),
-        );
+        contradictions.extend(silent.map(|(name, _)| {
+            Finding::new(Kind::NotAttested, 0, format!("{name} has attested no checkpoint of this archive"))
+        }));
         Ok(contradictions)
     }
 
@@ -114,7 +115,7 @@ impl Walker<'_> {
             let (name, _) = attestation.by.first()?;
             // An authority stamps whatever anybody sends it. A witness has checked the log key's signature.
             return Some(match attestation.checkpoint.filter(|seen| seen.origin == self.state.origin) {
-                None => Finding::new(Kind::AttestationVoid, start, "it is about no checkpoint of this archive"),
+                None => Finding::new(Kind::AttestationVoid, start, "it does not attest a checkpoint of this archive"),
                 Some(seen) if seen.size.0 > size => Finding::new(
                     Kind::TailCut,
                     size,

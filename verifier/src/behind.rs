@@ -30,13 +30,13 @@ impl Walker<'_> {
             self.coverage.not_checked.push("everything after the first finding".to_owned());
             return Ok(Vec::new());
         }
-        let note = "how the entries behind the first finding follow from each other: those spans were held against their own signatures";
+        let note = "the chain after the first finding: later spans were checked only against their own signatures";
         self.coverage.not_checked.push(note.to_owned());
         let has_keys = span.is_some() && found.iter().all(|f| f.tenant != Some(self.system));
         if !has_keys {
             self.coverage
                 .not_checked
-                .push("who signed behind the first finding: entries that endorse keys are missing".to_owned());
+                .push("the signers after the first finding: key endorsements are missing".to_owned());
         }
         let mut findings = Vec::new();
         let mut previous = span.and_then(|span| self.digest(span));

@@ -106,15 +106,15 @@ fn bundle(
         };
         let seq = known.seq(index);
         if record.stated.is_some_and(|s| !s.same_tenant) {
-            findings.push(finding(Kind::SpanSwapped, seq, "this entry belongs to another tenant than its bundle"));
+            findings.push(finding(Kind::SpanSwapped, seq, "this entry is in another tenant's bundle"));
         }
         if record.stated.is_none() {
-            findings.push(finding(Kind::EntryMalformed, seq, "the signed leaf is no entry"));
+            findings.push(finding(Kind::EntryMalformed, seq, "the signed leaf is not a valid entry"));
         }
         if seen.get(index).copied().unwrap_or(false) {
             findings.push(finding(Kind::EntryDuplicated, seq, "the entry is in the archive more than once"));
         } else if highest.is_some_and(|h| index < h) {
-            findings.push(finding(Kind::EntriesReordered, seq, "the entry stands after later ones"));
+            findings.push(finding(Kind::EntriesReordered, seq, "the entry is stored after later entries"));
         }
         if let Some(slot) = seen.get_mut(index) {
             *slot = true;
@@ -128,7 +128,7 @@ fn bundle(
         let free = |i: &usize| !known.covered.get(*i).copied().unwrap_or(true) && !claims.contains_key(i);
         if !explained {
             let index = (from..seen.len()).find(free).or(highest).unwrap_or(0);
-            let detail = format!("the bundle cannot be read from here on: {error}");
+            let detail = format!("the bundle cannot be read past this point: {error}");
             claims.entry(index).or_insert_with(|| finding(Kind::LeafEdited, known.seq(index), &detail));
         }
     }
@@ -165,11 +165,11 @@ fn foreign(
         Some(index) => {
             let detail = match stated {
                 Some(_) => "the entry at this position is not the one that was signed",
-                None => "the bytes at this position are no entry any more",
+                None => "the bytes at this position are no longer a valid entry",
             };
             claims.entry(index).or_insert_with(|| finding(Kind::LeafEdited, index, detail));
         }
-        None => findings.push(finding(Kind::EntryInserted, after, "an entry that the signed tree does not hold")),
+        None => findings.push(finding(Kind::EntryInserted, after, "the signed tree does not contain this entry")),
     }
 }
 
@@ -197,19 +197,19 @@ fn missing_entry(known: &Known<'_>, missing: usize) -> Finding {
         for record in &source.records {
             let (Some(index), Some(stated)) = (known.index_of(record), record.stated) else { continue };
             if index > missing && before.is_none_or(|b| b < missing) && stated.tseq > expected {
-                let detail = format!("the tenant's entry {expected} is gone, entry {} follows", stated.tseq);
+                let detail = format!("the tenant's entry {expected} is missing; the next one is entry {}", stated.tseq);
                 return Finding::new(Kind::EntryRemoved, seq, detail).at(source.path.clone()).of(source.id);
             }
             (before, expected) = (Some(index), stated.tseq.saturating_add(1));
         }
     }
     if let Some(gone) = sources.iter().find(|s| !s.present) {
-        let detail = "this bundle is listed, and no entry at this position is there";
+        let detail = "this bundle is listed, but it has no entry at this position";
         return Finding::new(Kind::TenantBundleWithheld, seq, detail).at(gone.path.clone()).of(gone.id);
     }
     let intact = known.evidence.listed == known.truth;
     let kind = if intact { Kind::TenantEntryWithheld } else { Kind::EntryRemoved };
-    let detail = "the leaf hash is listed and signed, and no bundle holds the entry";
+    let detail = "the leaf hash is listed and signed, but no bundle contains the entry";
     let finding = Finding::new(kind, seq, detail);
     match sources.iter().find(|s| s.altered) {
         Some(source) => finding.at(source.path.clone()).of(source.id),
@@ -228,7 +228,7 @@ fn tenant_gaps(known: &Known<'_>, source: &Source) -> Vec<Finding> {
         if stated.tseq > expected {
             let one = stated.tseq == expected + 1;
             let exact = known.index.get(&stated.tprev).filter(|_| one).map(|i| known.seq(*i));
-            let detail = format!("the tenant's entry {expected} is gone, entry {} follows", stated.tseq);
+            let detail = format!("the tenant's entry {expected} is missing; the next one is entry {}", stated.tseq);
             let finding = Finding::new(Kind::EntryRemoved, exact.unwrap_or(after), detail);
             let finding = if exact.is_some() { finding } else { finding.until(known.seq(index)) };
             findings.push(finding.at(source.path.clone()).of(source.id));
@@ -243,12 +243,12 @@ fn tenant_gaps(known: &Known<'_>, source: &Source) -> Vec<Finding> {
     {
         let exact = known.index.get(last).filter(|_| *count == expected + 1).map(|i| known.seq(*i));
         let kind = if source.present { Kind::TenantEntryWithheld } else { Kind::TenantBundleWithheld };
-        let detail = format!("the tenant map counts {count} entries of the tenant, {expected} are there");
+        let detail = format!("the tenant map counts {count} entries of the tenant, but the archive has {expected}");
         let finding = Finding::new(kind, exact.unwrap_or(after), detail);
         let finding = if exact.is_some() { finding } else { finding.until(end) };
         findings.push(finding.at(source.path.clone()).of(source.id));
     } else if !source.present {
-        let detail = "this bundle is listed, and it is not there";
+        let detail = "this bundle is listed but missing";
         let finding = Finding::new(Kind::TenantBundleWithheld, after, detail).until(end);
         findings.push(finding.at(source.path.clone()).of(source.id));
     }
@@ -256,7 +256,7 @@ fn tenant_gaps(known: &Known<'_>, source: &Source) -> Vec<Finding> {
 }
 
 fn no_list(span: &SpanDir) -> Finding {
-    let detail = "the list of leaf hashes is listed, and it is not there";
+    let detail = "the list of leaf hashes is listed but missing";
     Finding::new(Kind::ObjectMissing, span.start(), detail).at(span.shown(&SpanObject::Leaves))
 }
 
@@ -272,9 +272,9 @@ fn listed(known: &Known<'_>) -> Option<Finding> {
     }
     let moved = listed.get(same).and_then(|h| known.index.get(h));
     let (kind, detail) = match moved {
-        Some(_) if listed.len() < truth.len() => (Kind::EntryRemoved, "the leaf hash at this position was taken out"),
-        Some(_) if listed.len() > truth.len() => (Kind::EntryDuplicated, "a leaf hash stands in the list twice"),
-        Some(_) => (Kind::EntriesReordered, "the leaf hashes stand in another order"),
+        Some(_) if listed.len() < truth.len() => (Kind::EntryRemoved, "the leaf hash at this position was removed"),
+        Some(_) if listed.len() > truth.len() => (Kind::EntryDuplicated, "a leaf hash appears twice in the list"),
+        Some(_) => (Kind::EntriesReordered, "the leaf hashes are out of order"),
         None if same == listed.len() => (Kind::ObjectAltered, "the list of leaf hashes ends here"),
         None => (Kind::ObjectAltered, "the listed leaf hash is not the one that was signed; the list was altered"),
     };
@@ -292,7 +292,11 @@ fn contradictions(evidence: &Evidence<'_>) -> Vec<Finding> {
         let mut next = start;
         for record in &source.records {
             let Some(stated) = record.stated else {
-                findings.push(finding(Kind::LeafEdited, next, "the bytes near this position are no entry any more"));
+                findings.push(finding(
+                    Kind::LeafEdited,
+                    next,
+                    "the bytes near this position are no longer a valid entry",
+                ));
                 continue;
             };
             if !stated.same_origin || !stated.same_tenant {
@@ -301,7 +305,7 @@ fn contradictions(evidence: &Evidence<'_>) -> Vec<Finding> {
             } else if claims.insert(stated.seq, (record.hash, stated.prev, source)).is_some() {
                 findings.push(finding(Kind::EntryDuplicated, stated.seq, "two entries claim this position"));
             } else if stated.seq < next {
-                findings.push(finding(Kind::EntriesReordered, stated.seq, "the entry stands after later ones"));
+                findings.push(finding(Kind::EntriesReordered, stated.seq, "the entry is stored after later entries"));
             }
             next = next.max(stated.seq.saturating_add(1));
         }
@@ -326,14 +330,14 @@ fn links(evidence: &Evidence<'_>, claims: &BTreeMap<u64, (Hash, Hash, &Source)>)
         let listed = evidence.listed.get(offset);
         let Some((hash, prev, source)) = claims.get(&seq) else {
             if !evidence.partial {
-                let detail = "no bundle holds an entry at this position";
+                let detail = "no bundle contains an entry at this position";
                 findings.push(Finding::new(Kind::EntryRemoved, seq, detail).at(evidence.span.shown.clone()));
             }
             before = listed.copied();
             continue;
         };
         if before.is_some_and(|b| b != *prev) {
-            let detail = "prev is not the hash of the entry before it";
+            let detail = "prev is not the hash of the previous entry";
             findings.push(Finding::new(Kind::ChainBroken, seq, detail).at(source.path.clone()).of(source.id));
         }
         if listed.is_some_and(|l| l != hash) {

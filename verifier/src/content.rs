@@ -201,10 +201,10 @@ impl Content {
         };
         let (head, seq) = (&tenant.head, view.seq.0);
         if before != Some(&view.prev) {
-            self.broke(Finding::new(Kind::ChainBroken, seq, "prev is not the hash of the entry before it").at(path));
+            self.broke(Finding::new(Kind::ChainBroken, seq, "prev is not the hash of the previous entry").at(path));
         } else if view.tseq.0 != head.count || view.tprev != head.last {
             let due = head.count;
-            let detail = format!("claims position {} of its tenant, {due} is due after the entries seen", view.tseq);
+            let detail = format!("claims position {} of its tenant, but {due} is expected", view.tseq);
             self.broke(Finding::new(Kind::TenantChainBroken, seq, detail).at(path));
         }
     }
@@ -228,7 +228,7 @@ impl Content {
                 }
                 Err(error) => self.broke(bad(format!("the seal is malformed: {error}"))),
             },
-            SpanSealed::KIND => self.broke(bad("a seal that is not the last entry of its span".to_owned())),
+            SpanSealed::KIND => self.broke(bad("the seal is not the last entry of its span".to_owned())),
             SpanCosigned::KIND => match SpanCosigned::from_value(&body) {
                 Ok(SpanCosigned { checkpoint, cosignatures, manifest, size }) => {
                     let lines = Some(lines_digest(cosignatures.iter().map(ToString::to_string)));
@@ -256,7 +256,8 @@ impl Content {
             }
             first = first.or(Some(*time));
             if *time < last && reversed.is_none() {
-                reversed = Some(Finding::new(Kind::TimeReversed, seq, "its time lies before that of an earlier entry"));
+                reversed =
+                    Some(Finding::new(Kind::TimeReversed, seq, "its time is earlier than that of a preceding entry"));
             }
             last = last.max(*time);
         }

@@ -84,23 +84,23 @@ macro_rules! kinds {
 
 kinds! {
     /// Same entries, another order.
-    EntriesReordered, "entries-reordered", Invalid, "fetch the object again from the locked store and compare its version ids; keep this copy as evidence";
+    EntriesReordered, "entries-reordered", Invalid, "fetch the object again from write-once storage and compare version ids; keep this copy as evidence";
     /// One entry twice.
-    EntryDuplicated, "entry-duplicated", Invalid, "fetch the object again from the locked store; keep this copy as evidence";
+    EntryDuplicated, "entry-duplicated", Invalid, "fetch the object again from write-once storage; keep this copy as evidence";
     /// An entry that the signed tree does not hold.
-    EntryInserted, "entry-inserted", Invalid, "fetch the object again from the locked store; keep this copy as evidence";
+    EntryInserted, "entry-inserted", Invalid, "fetch the object again from write-once storage; keep this copy as evidence";
     /// The entry at this position is not the one that was signed.
-    LeafEdited, "leaf-edited", Invalid, "fetch the object again from the locked store, compare the entry byte by byte and keep this copy as evidence";
+    LeafEdited, "leaf-edited", Invalid, "fetch the object again from write-once storage, compare the entry byte by byte and keep this copy as evidence";
     /// A tenant's whole bundle is not there.
-    TenantBundleWithheld, "tenant-bundle-withheld", Incomplete, "demand the named bundle from whoever gave you the archive; the manifest lists it";
+    TenantBundleWithheld, "tenant-bundle-withheld", Incomplete, "request the named bundle from the archive's provider; the manifest lists it";
     /// A tenant's last entry of a span is not in its bundle.
-    TenantEntryWithheld, "tenant-entry-withheld", Incomplete, "demand the whole bundle from whoever gave you the archive; the tenant map and the leaf hashes prove the entry exists";
+    TenantEntryWithheld, "tenant-entry-withheld", Incomplete, "request the whole bundle from the archive's provider; the tenant map and the leaf hashes prove the entry exists";
     /// An entry is missing with later ones present.
-    EntryRemoved, "entry-removed", Invalid, "fetch the object again from the locked store; keep this copy as evidence";
+    EntryRemoved, "entry-removed", Invalid, "fetch the object again from write-once storage; keep this copy as evidence";
     /// Belongs to another ledger, tenant or position.
-    SpanSwapped, "span-swapped", Invalid, "find out where these bytes come from; fetch the right ones from the locked store";
+    SpanSwapped, "span-swapped", Invalid, "investigate the source of this object; fetch the correct one from write-once storage";
     /// The quorum signed something that is no entry.
-    EntryMalformed, "entry-malformed", Invalid, "the writer itself was faulty or hostile: keep the archive and report it to the operator and the other auditors";
+    EntryMalformed, "entry-malformed", Invalid, "the ledger itself was faulty or malicious: keep the archive and report it to the operator and the other auditors";
     /// An entry names another predecessor.
     ChainBroken, "chain-broken", Invalid, "the signed history itself is broken: keep the archive and report it to the operator and the other auditors";
     /// An entry names another predecessor of its tenant.
@@ -108,17 +108,17 @@ kinds! {
     /// Time runs backwards.
     TimeReversed, "time-reversed", Invalid, "the signed history itself is broken: keep the archive and report it to the operator and the other auditors";
     /// An object other than a bundle has other bytes than those signed for.
-    ObjectAltered, "object-altered", Invalid, "fetch the object again from the locked store and compare digests";
+    ObjectAltered, "object-altered", Invalid, "fetch the object again from write-once storage and compare digests";
     /// A file that the manifest does not list.
-    ObjectUnlisted, "object-unlisted", Invalid, "find out who put the file there; the signed manifest does not list it";
+    ObjectUnlisted, "object-unlisted", Invalid, "investigate who added the file; the signed manifest does not list it";
     /// An object that the manifest lists is not there.
-    ObjectMissing, "object-missing", Incomplete, "demand the object from whoever gave you the archive; the manifest lists it";
+    ObjectMissing, "object-missing", Incomplete, "request the object from the archive's provider; the manifest lists it";
     /// The manifest is not what the log key signed, or not what was committed.
-    ManifestAltered, "manifest-altered", Invalid, "fetch the manifest again from the locked store and compare its version ids";
+    ManifestAltered, "manifest-altered", Invalid, "fetch the manifest again from write-once storage and compare its version ids";
     /// The checkpoint object is not what was signed or committed.
-    CheckpointAltered, "checkpoint-altered", Invalid, "fetch the checkpoint again from the locked store and compare its version ids";
+    CheckpointAltered, "checkpoint-altered", Invalid, "fetch the checkpoint again from write-once storage and compare its version ids";
     /// The entries do not make the signed root.
-    RootMismatch, "root-mismatch", Invalid, "the span's entries were rewritten together: fetch the whole span again from the locked store";
+    RootMismatch, "root-mismatch", Invalid, "the span's entries were rewritten together: fetch the whole span again from write-once storage";
     /// The entries do not make the manifest's span root.
     SpanRootMismatch, "span-root-mismatch", Invalid, "the signed manifest is wrong about its span: report it to the operator and the other auditors";
     /// The seal leaf says something else than the archive shows.
@@ -130,17 +130,17 @@ kinds! {
     /// A ciphertext that no entry of the tenant in the span commits to.
     PayloadUnclaimed, "payload-unclaimed", Invalid, "find out where the ciphertext comes from; no entry of the tenant commits to it";
     /// Two span directories cover the same entries.
-    SpanOverlap, "span-overlap", Invalid, "find out which of the directories the store locked first; the other was put beside it";
+    SpanOverlap, "span-overlap", Invalid, "check which directory was locked first; the other was added later";
     /// A span between two others, or before the first, is not there.
-    SpanMissing, "span-missing", Incomplete, "demand the named span from whoever gave you the archive";
+    SpanMissing, "span-missing", Incomplete, "request the named span from the archive's provider";
     /// The archive ends before something that is known to exist.
-    TailCut, "tail-cut", Incomplete, "demand the spans from the first missing entry on; the outside anchor proves that they exist";
+    TailCut, "tail-cut", Incomplete, "request all spans from the first missing entry onward; your external record proves that they exist";
     /// A receipt's entry lies behind the last seal, and no later one was due when it was given out.
-    ReceiptNotSealed, "receipt-not-sealed", Incomplete, "verify a copy of the archive that was made after the time that the finding names; an entry that is not in that one either is withheld";
+    ReceiptNotSealed, "receipt-not-sealed", Incomplete, "verify a copy of the archive that was made after the time that the finding names; if that copy also lacks the entry, it is being withheld";
     /// A known checkpoint and the archive give one size two roots.
     CheckpointContradicts, "checkpoint-contradicts", Diverged, "keep both: two signed histories of one ledger are proof against its operator";
     /// An older known checkpoint agrees, a newer one does not: the history was rolled back and continued otherwise.
-    RolledBack, "rolled-back", Diverged, "keep both: the ledger was taken back to an older state and continued otherwise";
+    RolledBack, "rolled-back", Diverged, "keep both: the ledger was rolled back to an older state and then diverged";
     /// A receipt promises another entry at its position.
     ReceiptContradicts, "receipt-contradicts", Diverged, "keep both: the receipt is evidence against the node that signed it or against the archive";
     /// A signed span continues another history than the one before it.
@@ -148,7 +148,7 @@ kinds! {
     /// The ledger's root key is not the pinned one.
     RootKeyMismatch, "root-key-mismatch", Untrusted, "check the root key and its fingerprint with the operator over another channel; this may be another ledger";
     /// The ledger's parameters are not the ones that the root key signed.
-    GenesisNotSigned, "genesis-not-signed", Untrusted, "trust nothing: the ledger was begun anew without the root key, the log key and a cosigner's may be stolen";
+    GenesisNotSigned, "genesis-not-signed", Untrusted, "trust nothing: the ledger was recreated without the root key; the log key and a cosigner key may be stolen";
     /// An endorsement or a retirement that the root key did not sign, or that contradicts another.
     EndorsementInvalid, "endorsement-invalid", Untrusted, "trust nothing that is signed by the key in question";
     /// A signature by a key that the root key never endorsed for this.
@@ -164,21 +164,21 @@ kinds! {
     /// A known checkpoint that does not verify proves nothing.
     AnchorUntrusted, "anchor-untrusted", Untrusted, "check where the known checkpoint comes from; it is not signed by this ledger's log key";
     /// The last span was not finished.
-    SpanUnfinished, "span-unfinished", Unanchored, "wait for the upload to finish or demand the missing object";
+    SpanUnfinished, "span-unfinished", Unanchored, "wait for the upload to finish or request the missing object";
     /// There is nothing to verify.
-    NothingAnchored, "nothing-anchored", Unanchored, "check the directory; it should hold <ledger>/spans or <ledger>/spans.2";
+    NothingAnchored, "nothing-anchored", Unanchored, "check the directory; it should contain <ledger>/spans or <ledger>/spans.2";
     /// No manifest ever lists the tenant.
     TenantUnknown, "tenant-unknown", Unanchored, "check the opaque tenant id with the operator";
     /// Longer than the ledger's own parameter allows between two seals. Entries are all there: a notice, not a verdict.
-    SealIntervalExceeded, "seal-interval-exceeded", Valid, "ask the operator about the outage; the ledger promised to attest silence more often";
+    SealIntervalExceeded, "seal-interval-exceeded", Valid, "ask the operator about the outage; the ledger committed to sealing more often, even when idle";
     /// Entries were lost with the nodes that had them, and the root key signed that the ledger goes on without them.
-    EntriesLost, "entries-lost", Valid, "ask the operator for the report of that day; what was lost and anchored is in the older archive";
+    EntriesLost, "entries-lost", Valid, "ask the operator for the incident report; lost entries that were anchored are in the older archive";
     /// A cosigner signed long before or after the seal. The signature counts: a notice, not a verdict.
-    CosignedFarOff, "cosigned-far-off", Valid, "ask the operator whether the node's clock was wrong or the quorum was away";
+    CosignedFarOff, "cosigned-far-off", Valid, "ask the operator whether the node's clock was wrong or the quorum was unavailable";
     /// A witness or time authority that the reader named has attested no checkpoint of the archive.
-    NotAttested, "not-attested", Untrusted, "check the key or certificate with its owner, and demand the archive's folder `witness`";
+    NotAttested, "not-attested", Untrusted, "check the key or certificate with its owner, and request the archive's `witness` directory";
     /// An attestation is damaged, or about something else. It does not count: a notice, not a verdict.
-    AttestationVoid, "attestation-void", Valid, "fetch it again from the locked store; if it is the same, find out who put it there";
+    AttestationVoid, "attestation-void", Valid, "fetch it again from write-once storage; if it is unchanged, investigate who added it";
     /// An outsider saw a seal before its time, or long after. A notice, not a verdict.
     AttestedFarOff, "attested-far-off", Valid, "ask the operator about the clock or the outage; only the ledger vouches for these entries' times";
 }

@@ -51,7 +51,7 @@ pub fn fold(keyring: &mut Keyring, span: &SpanDir, system: &Hash) -> Option<Find
 fn explained(error: &KeyringError) -> String {
     match error {
         KeyringError::RootKey { pinned, got } if SecretKey::from_seed(pinned.as_bytes()).public() == **got => {
-            "the given root key is the ledger's SECRET one; give the public one, and keep the secret one offline"
+            "the given root key is the ledger's SECRET key; use the public key, and keep the secret key offline"
                 .to_owned()
         }
         _ => error.to_string(),

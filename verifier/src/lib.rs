@@ -101,13 +101,13 @@ pub enum VerifyError {
         source: io::Error,
     },
     /// More than one ledger, and none was chosen.
-    #[error("the directory holds several ledgers ({names}); choose one with --origin")]
+    #[error("the directory contains several ledgers ({names}); choose one with --origin")]
     SeveralLedgers {
         /// Their prefixes.
         names: String,
     },
     /// A known checkpoint is no checkpoint.
-    #[error("{} is no checkpoint: {reason}", path.display())]
+    #[error("{} is not a checkpoint: {reason}", path.display())]
     Checkpoint {
         /// The file.
         path: PathBuf,
@@ -115,13 +115,13 @@ pub enum VerifyError {
         reason: String,
     },
     /// A receipts file without a receipt: it proves nothing, and a verdict would look as if it had.
-    #[error("{} holds no receipt; leave it out, or give the file that has them", path.display())]
+    #[error("{} contains no receipt; omit it, or specify the correct file", path.display())]
     NoReceipt {
         /// The file.
         path: PathBuf,
     },
     /// A line of a receipts file is no receipt.
-    #[error("line {line} of {} is no receipt: {reason}", path.display())]
+    #[error("line {line} of {} is not a receipt: {reason}", path.display())]
     Receipt {
         /// The file.
         path: PathBuf,

@@ -91,7 +91,7 @@ fn replay(what_if: bool, arguments: Vec<String>) -> ExitCode {
 
 #[cfg(not(feature = "replay"))]
 fn replay(_: bool, _: Vec<String>) -> ExitCode {
-    fail("this build has no kernel in it; build it with --features replay")
+    fail("this build does not include the kernel; rebuild with --features replay")
 }
 
 /// A verdict that nobody could read is no verdict.

@@ -123,7 +123,7 @@ fn claim(
             held.claimed = true;
             let role = payload.role;
             if held.length != payload.length + OVERHEAD_BYTES as u64 {
-                let detail = format!("the {role} payload has another length than the entry commits to");
+                let detail = format!("the {role} payload does not have the length that the entry commits to");
                 return Ok(Some(finding(Kind::PayloadMismatch, view.seq.0, detail)));
             }
             if let Some(error) = &held.error {

@@ -60,7 +60,7 @@ impl Receipts {
                 let malformed = |e: String| VerifyError::Receipt { path: path.clone(), line, reason: e };
                 let receipt = Receipt::parse(bytes).map_err(|e| malformed(e.to_string()))?;
                 let seq = receipt.first_seq.0.checked_add(receipt.index);
-                let seq = seq.ok_or_else(|| malformed("its position is beyond 2^64".to_owned()))?;
+                let seq = seq.ok_or_else(|| malformed("its position exceeds 2^64".to_owned()))?;
                 claims.push(Claim { seq, leaf: leaf_hash(receipt.leaf.as_bytes()), file, line, found: None });
                 Ok(())
             })?;
@@ -127,14 +127,14 @@ fn judge(claim: &Claim, error: Option<ReceiptError>, bytes: &[u8], end: End) -> 
             return Some(Finding::new(Kind::ReceiptForeign, claim.seq, error.to_string()));
         }
         Some(error) => {
-            let detail = format!("the receipt proves nothing: {error}");
+            let detail = format!("the receipt does not verify: {error}");
             return Some(Finding::new(Kind::ReceiptUntrusted, claim.seq, detail));
         }
     }
     match claim.found {
         Some(true) => None,
         Some(false) => {
-            let detail = format!("a signed receipt holds leaf {}, the archive another one", claim.leaf);
+            let detail = format!("a signed receipt contains leaf {}, but the archive has a different leaf", claim.leaf);
             Some(Finding::new(Kind::ReceiptContradicts, claim.seq, detail))
         }
         None => {

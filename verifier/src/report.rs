@@ -140,7 +140,7 @@ impl Report {
             line(
                 "attested",
                 &format!(
-                    "{name}: {count} times, up to size {size} at {time}, at most {delay_seconds_max} s after a seal"
+                    "{name}: {count} attestations, up to size {size} at {time}, at most {delay_seconds_max} s after a seal"
                 ),
             );
         }
@@ -179,7 +179,7 @@ impl Report {
         if c.attested.values().any(|attested| attested.count > 0) {
             parts.push("the attestations above".to_owned());
         }
-        if parts.is_empty() { "nothing from outside the archive confirms it".to_owned() } else { parts.join("; ") }
+        if parts.is_empty() { "no external record confirms the archive".to_owned() } else { parts.join("; ") }
     }
 
     fn finding(&self, f: &Finding, out: &mut String) {

@@ -37,28 +37,25 @@ pub fn check(
         return wrong(Kind::SealMismatch, "the span does not end in a seal".to_owned());
     };
     if seal.size != TreeSize(seq) || seal.span_start != Seq(span.start()) {
-        let detail = format!("the seal speaks of the span from {} to {}", seal.span_start, seal.size);
+        let detail = format!("the seal describes the span from {} to {}", seal.span_start, seal.size);
         return wrong(Kind::SealMismatch, detail);
     }
     // A span of version 1 lies in the second layout when the first has no room for its tenants.
     if Layout::of_kernel(seal.kernel_version) > span.layout {
         let (version, folder) = (seal.kernel_version, Layout::Packed.folder());
-        let detail = format!("the seal states kernel version {version}, whose spans lie under {folder}");
+        let detail = format!("the seal states kernel version {version}, whose spans are stored under {folder}");
         return wrong(Kind::SealMismatch, detail);
     }
     if seal.root != *root {
-        return wrong(Kind::SealMismatch, "the seal states another root than the entries before it make".to_owned());
+        return wrong(Kind::SealMismatch, "the seal's root does not match the entries before it".to_owned());
     }
     if seal.reason != manifest.reason {
-        let detail = format!("the seal's reason is {}, the manifest's {}", seal.reason, manifest.reason);
+        let detail = format!("the seal's reason is {}, but the manifest's is {}", seal.reason, manifest.reason);
         return wrong(Kind::SealMismatch, detail);
     }
     let from_entries = !partial && span.layout == Layout::PerTenant;
     if from_entries && tenant_map(content, state, system) != Some(seal.tenant_map_root) {
-        return wrong(
-            Kind::TenantMapMismatch,
-            "the tenants' entries make another tenant map than the sealed one".to_owned(),
-        );
+        return wrong(Kind::TenantMapMismatch, "the tenants' entries do not match the sealed tenant map".to_owned());
     }
     None
 }
@@ -114,7 +111,7 @@ pub fn fold(
     }
     map.fold_into(folded);
     if folded.root() != seal.tenant_map_root {
-        let detail = "the spans' maps make another tenant map than the sealed one";
+        let detail = "the spans' maps do not match the sealed tenant map";
         return Some(Finding::new(Kind::TenantMapMismatch, span.end() - 1, detail).at(path));
     }
     // Behind a span of version 1, which mostly tells each tenant's place with the tenant, a map names them all.
@@ -144,13 +141,14 @@ fn against_entries(
     if let Some(stated) = stated.filter(|_| sealed > count) {
         let exact = content.leaves.iter().position(|l| *l == stated.last).filter(|_| sealed == count + 1);
         let first = exact.map_or(span.start(), |i| span.start().saturating_add(i as u64));
-        let detail = format!("the sealed tenant map counts {sealed} entries of the tenant, {count} are there");
+        let detail =
+            format!("the sealed tenant map counts {sealed} entries of the tenant, but the archive has {count}");
         let there = span.has(&SpanObject::TenantBundle(*id));
         let kind = if there { Kind::TenantEntryWithheld } else { Kind::TenantBundleWithheld };
         let found = Finding::new(kind, first, detail).at(span.shown(&SpanObject::TenantBundle(*id))).of(*id);
         return Some(if exact.is_some() { found } else { found.until(span.end()) });
     }
     let map = if span.layout == Layout::Packed { SpanObject::Map } else { SpanObject::TenantMap(*id) };
-    let detail = format!("the sealed tenant map counts {sealed} entries, {count} are there");
+    let detail = format!("the sealed tenant map counts {sealed} entries, but the archive has {count}");
     Some(Finding::new(Kind::TenantMapMismatch, span.end() - 1, detail).at(span.shown(&map)).of(*id))
 }

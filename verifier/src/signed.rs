@@ -108,7 +108,7 @@ impl Walker<'_> {
             return Some(Finding::new(Kind::SpanSwapped, span.start(), detail).at(path));
         }
         if manifest.layout != span.layout {
-            let detail = format!("the manifest is one of a span under {}", manifest.layout.folder());
+            let detail = format!("the manifest belongs to a span under {}", manifest.layout.folder());
             return Some(Finding::new(Kind::SpanSwapped, span.start(), detail).at(path));
         }
         None
@@ -117,7 +117,7 @@ impl Walker<'_> {
     /// Whether the span goes on from another checkpoint than that of the one before it.
     pub(crate) fn forked(span: &SpanDir, signed: &Signed, previous: Option<Hash>) -> Option<Finding> {
         let manifest = signed.manifest.as_ref().ok()?.manifest();
-        let detail = "a signed and cosigned span continues another checkpoint than the one before it";
+        let detail = "a signed and cosigned span does not continue from the previous checkpoint";
         let forked = manifest.prev_checkpoint != previous && signed.cosigners.is_ok();
         let path = span.shown(&SpanObject::Manifest);
         forked.then(|| Finding::new(Kind::ConsistencyBroken, span.start(), detail).at(path))

@@ -41,7 +41,7 @@ impl Walker<'_> {
     pub(crate) fn span(&mut self, span: &SpanDir, last: bool) -> Result<Vec<Finding>, VerifyError> {
         let start = span.start();
         if span.end() - start > limits::SPAN_ENTRIES_MAX {
-            let detail = format!("no span is longer than {} entries", limits::SPAN_ENTRIES_MAX);
+            let detail = format!("the span exceeds the limit of {} entries", limits::SPAN_ENTRIES_MAX);
             return Ok(vec![Finding::new(Kind::SpanSwapped, start, detail).at(span.shown.clone())]);
         }
         let (manifest, checkpoint) = notes(span)?;
@@ -70,7 +70,7 @@ impl Walker<'_> {
                 return Ok(vec![finding]);
             }
             if !content.clean {
-                let detail = "an entry lies under another ledger, tenant or opaque id than its own";
+                let detail = "an entry is stored under the wrong ledger, tenant or opaque id";
                 return Ok(vec![Finding::new(Kind::SpanSwapped, span.start(), detail).at(span.shown.clone())]);
             }
         }
@@ -109,11 +109,9 @@ impl Walker<'_> {
         };
         match (span.packs.map(), span.packs.malformed()) {
             (Some(map), _) if map.tenant(&self.system).is_some() => None,
-            (Some(_), _) => found(Kind::ObjectAltered, "the span's map leaves out the system's entries".to_owned()),
+            (Some(_), _) => found(Kind::ObjectAltered, "the span's map omits the system's entries".to_owned()),
             (None, Some(reason)) => found(Kind::ObjectAltered, reason.to_owned()),
-            (None, None) => {
-                found(Kind::ObjectMissing, "the manifest lists this object, and it is not there".to_owned())
-            }
+            (None, None) => found(Kind::ObjectMissing, "the manifest lists this object, but it is missing".to_owned()),
         }
     }
 
@@ -179,18 +177,14 @@ impl Walker<'_> {
         let finding = |kind, object, detail: &str| Ok(Some(Finding::new(kind, seq, detail).at(span.shown(&object))));
         let stated = manifest.manifest();
         if *checkpoint.root() != roots.tree {
-            return finding(
-                Kind::RootMismatch,
-                SpanObject::Checkpoint,
-                "the entries make another root than the signed one",
-            );
+            return finding(Kind::RootMismatch, SpanObject::Checkpoint, "the entries do not match the signed root");
         }
         if stated.span_root != roots.span {
-            let detail = "the entries make another span root than the manifest's";
+            let detail = "the entries do not match the manifest's span root";
             return finding(Kind::SpanRootMismatch, SpanObject::Manifest, detail);
         }
         if !stated.is_about(checkpoint.checkpoint()) {
-            let detail = "the manifest is about another checkpoint than the one beside it";
+            let detail = "the manifest does not match the span's checkpoint";
             return finding(Kind::ManifestAltered, SpanObject::Manifest, detail);
         }
         if let Some(previous) = &self.previous {
@@ -256,17 +250,17 @@ impl Walker<'_> {
                     self.coverage.payloads.absent_objects += 1;
                     continue;
                 }
-                return finding(Kind::ObjectMissing, "this object is listed, and it is not there");
+                return finding(Kind::ObjectMissing, "this object is listed but missing");
             }
             let (measured, found) = self.measure(span, content, &object.object)?;
             if measured.digest != object.digest || measured.length != object.length {
-                return finding(Kind::ObjectAltered, "its bytes are not those whose digest is signed");
+                return finding(Kind::ObjectAltered, "its content does not match the signed digest");
             }
             if found.is_some() {
                 return Ok(found);
             }
         }
-        let detail = "the span's map gives no part of this pack, or the pack goes on behind its last part";
+        let detail = "the span's map lists no part of this pack, or the pack has data after its last part";
         let surplus = |pack| Finding::new(Kind::ObjectUnlisted, seq, detail).at(span.shown(&pack));
         Ok(span.packs.surplus().map(surplus))
     }
@@ -302,7 +296,8 @@ impl Walker<'_> {
                 if dropped {
                     continue;
                 }
-                let detail = format!("the entry speaks of a span that ends at {}; there is none", reference.size);
+                let detail =
+                    format!("the entry refers to a span that ends at {}, which does not exist", reference.size);
                 return Some(Finding::new(Kind::SealMismatch, reference.seq, detail));
             };
             let by = reference.seq;
@@ -414,7 +409,7 @@ impl Walker<'_> {
         let took = content.last_time.0.saturating_sub(since.0) / 1_000_000;
         let interval = self.keyring.created().map_or(u64::MAX, |c| u64::from(c.interval_max_seconds));
         if took > interval && self.notices.len() < NOTICES_MAX {
-            let detail = format!("{took} s passed between two seals, the ledger promised {interval} s at most");
+            let detail = format!("{took} s passed between two seals, but the ledger's maximum is {interval} s");
             self.notices.push(Finding::new(Kind::SealIntervalExceeded, span.start(), detail).at(span.shown.clone()));
         }
     }
@@ -424,6 +419,6 @@ impl Walker<'_> {
 fn altered_map(span: &SpanDir, manifest: &Manifest) -> Option<Finding> {
     let signed = manifest.objects.iter().find(|listed| listed.object == SpanObject::Map)?.digest;
     let altered = span.packs.measured.is_some_and(|measured| measured.digest != signed);
-    let detail = "its bytes are not those whose digest is signed";
+    let detail = "its content does not match the signed digest";
     altered.then(|| Finding::new(Kind::ObjectAltered, span.start(), detail).at(span.shown(&SpanObject::Map)))
 }

@@ -21,7 +21,7 @@ pub fn manifest(bytes: &[u8], keyring: &Keyring, seq: u64, path: &str) -> Result
     let Ok(stated) = Manifest::parse(note.text()) else { return Err(altered) };
     let other = span_key_name(&stated.origin);
     if stated.origin != *keyring.origin() && note.signatures().iter().any(|s| s.name() == other) {
-        let detail = format!("the manifest is signed as one of ledger {}", stated.origin);
+        let detail = format!("the manifest is signed for ledger {}", stated.origin);
         return Err(Finding::new(Kind::SpanSwapped, seq, detail).at(path));
     }
     let name = span_key_name(keyring.origin());
@@ -40,7 +40,7 @@ pub fn checkpoint(bytes: &[u8], keyring: &Keyring, seq: u64, path: &str) -> Resu
     if let CheckpointError::OtherLedger { got, .. } = &error
         && note.signatures().iter().any(|s| s.name() == got.as_str())
     {
-        let detail = format!("the checkpoint is signed as one of ledger {got}");
+        let detail = format!("the checkpoint is signed for ledger {got}");
         return Err(Finding::new(Kind::SpanSwapped, seq, detail).at(path));
     }
     let name = log_key_name(keyring.origin());
@@ -96,7 +96,7 @@ pub fn cosigners(
         Err(error) => {
             // One bad line beside a good one was altered; when none verifies, nobody approved this text.
             let good = lines.iter().filter(|l| genuine(keyring, checkpoint, l)).count();
-            let detail = format!("{good} of {required} required cosignatures approve size {size}; {error}");
+            let detail = format!("{good} of {required} required cosignatures are valid for size {size}; {error}");
             let altered = good > 0 || matches!(error, NoteError::DuplicateSignature { .. });
             let kind = if altered { Kind::CheckpointAltered } else { Kind::QuorumMissing };
             return Err(finding(kind, detail));
@@ -112,11 +112,11 @@ pub fn cosigners(
             return Err(finding(Kind::CheckpointAltered, "a cosignature's name or key hint was changed".to_owned()));
         }
         // A changed line beside enough good ones cannot be told from a stranger's.
-        let detail = "a line by a key that the root key never endorsed as a cosigner".to_owned();
+        let detail = "the checkpoint is cosigned by a key that the root key never endorsed".to_owned();
         return Err(finding(Kind::KeyNotEndorsed, detail));
     }
     if !found.reaches(required) {
-        let detail = format!("{} of {required} required cosignatures approve size {size}", found.valid.len());
+        let detail = format!("{} of {required} required cosignatures are valid for size {size}", found.valid.len());
         return Err(finding(Kind::QuorumMissing, detail));
     }
     Ok(found.valid)

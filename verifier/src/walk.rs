@@ -76,10 +76,10 @@ pub fn verify(options: &Options) -> Result<Report, VerifyError> {
         Ok(Report::new(coverage, vec![Finding::new(kind, 0, detail)]))
     };
     let Some(ledger) = layout::find_ledger(&options.dir, options.origin.as_ref(), &options.root_key)? else {
-        return nothing("the directory holds no such ledger: <ledger>/spans and <ledger>/spans.2 are missing");
+        return nothing("the directory contains no such ledger: <ledger>/spans and <ledger>/spans.2 are missing");
     };
     let (folders, unknown) = layout::list_spans(&ledger)?;
-    let Some(first) = folders.first() else { return nothing("the ledger's directory holds no span") };
+    let Some(first) = folders.first() else { return nothing("the ledger's directory contains no span") };
     let begin = first.span.start;
     if begin.0 != 0 {
         let coverage = Coverage { origin: options.origin.clone(), ..Coverage::default() };
@@ -92,7 +92,8 @@ pub fn verify(options: &Options) -> Result<Report, VerifyError> {
     let origin =
         origin.or_else(|| crate::keys::origin(&first, &manifest.unwrap_or_default(), &checkpoint.unwrap_or_default()));
     let Some(origin) = origin else {
-        let finding = Finding::new(Kind::ManifestAltered, 0, "neither manifest, checkpoint nor entry 0 names a ledger");
+        let finding =
+            Finding::new(Kind::ManifestAltered, 0, "the manifest, the checkpoint and entry 0 do not name a ledger");
         return Ok(Report::new(Coverage::default(), with_causes(&ledger, vec![finding.at(first.shown)])));
     };
     let mut walker = Walker::new(options, &ledger, origin, anchors, receipts);
@@ -139,8 +140,8 @@ fn without_entries(lineage: &Lineage) -> Option<Finding> {
     let Lineage { number, size, lost, .. } = lineage;
     let lost = lost.as_ref()?.size;
     let detail = format!(
-        "lineage {number} goes on from here without the entries that were anchored up to size {lost}: the nodes that had them were lost, and the \
-         root key has signed it"
+        "lineage {number} continues from here without the entries that were anchored up to size {lost}: the nodes that had them were lost, and the \
+         root key authorized this"
     );
     Some(Finding::new(Kind::EntriesLost, size.0, detail))
 }
@@ -194,7 +195,9 @@ impl<'a> Walker<'a> {
         rest: &[SpanFolder],
     ) -> Result<Report, VerifyError> {
         if !self.anchors.is_empty() || !self.receipts.is_empty() || self.options.as_of.is_some() {
-            self.coverage.not_checked.push("what was kept outside: the archive itself does not hold".to_owned());
+            self.coverage
+                .not_checked
+                .push("known checkpoints and receipts: the archive itself is not valid".to_owned());
         }
         let mut all = findings;
         self.next = None;
@@ -222,7 +225,7 @@ impl<'a> Walker<'a> {
             && !self.coverage.tenants.contains_key(&id)
             && self.coverage.tenant_proven == 0
         {
-            findings.push(Finding::new(Kind::TenantUnknown, 0, "no span holds anything of this tenant").of(id));
+            findings.push(Finding::new(Kind::TenantUnknown, 0, "no span contains entries of this tenant").of(id));
         }
         let (confirmed, mut contradictions) = self.anchors.finish(&self.keyring, size);
         self.coverage.anchors = confirmed;
@@ -235,7 +238,7 @@ impl<'a> Walker<'a> {
         // Two histories weigh more than a cut, and a cut more than a receipt that proves nothing.
         findings.sort_by_key(|f| (weight(f.kind), f.seq));
         if self.anchors.is_empty() && self.receipts.is_empty() && self.options.as_of.is_none() {
-            let note = "whether the tail was cut: that cannot be seen without an outside anchor \
+            let note = "whether the tail was cut: detecting that requires an external record \
                         (--known-checkpoint, --receipt or --as-of)";
             self.coverage.not_checked.push(note.to_owned());
         }
@@ -260,8 +263,9 @@ impl<'a> Walker<'a> {
             self.coverage.as_of = Some(as_of);
             return None;
         }
-        let detail =
-            format!("the last seal is of {last}; the next was due by {due} (interval {interval} s), and it is {as_of}");
+        let detail = format!(
+            "the last seal was at {last}; the next was due by {due} (interval {interval} s), which is before {as_of}"
+        );
         Some(Finding::new(Kind::TailCut, size, detail))
     }
 }

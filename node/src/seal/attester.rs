@@ -86,7 +86,9 @@ impl Outsider<'_> {
         let who = match self.party {
             Party::Witness(witness) => format!("witness {}", witness.key.name()),
             Party::Authority(authority) => {
-                format!("timestamp authority {}", authority.url.host_str().unwrap_or_default())
+                let same = |other: &TimeAuthority| other.url == authority.url;
+                let number = node.config().anchor.time_authority.iter().position(same).unwrap_or_default() + 1;
+                format!("timestamp authority {number} ({})", authority.url.host_str().unwrap_or_default())
             }
         };
         let trouble = format!("{who} has not attested size {}: {error}", row.size);

@@ -15,31 +15,31 @@ pub const HELP: &str = "\
 assent-verify replay DIR [options]
 assent-verify what-if DIR --bundle FILE [options]
 
-Decides the record again with the kernel in this binary. Nothing is executed, no socket is opened.
-DIR is an anchored directory, which is verified first (--root-key), or a folder that `assent export --payloads` wrote.
+Re-evaluates the recorded commands offline with this binary's kernel. No tool is executed.
+DIR is an archive, which is verified first (--root-key), or a directory written by `assent export --payloads`.
 
-  --root-key FILE|HEX       the ledger's root public key; needed for an anchored directory, refused for an export
-  --origin ORIGIN           which ledger, when DIR holds several
-  --payloads FILE           opened payloads: lines of <commitment> <salt> <bytes>, in hex; may be repeated
-                            (an export's own file `payloads` is read anyway)
-  --payload-keys FILE       data keys for the payloads in the archive, as `assent export --payload-keys` wrote them:
+  --root-key FILE|HEX       the ledger's root public key; required for an archive, not allowed for an export
+  --origin ORIGIN           the ledger to replay, if DIR contains several
+  --payloads FILE           decrypted payloads: lines of <commitment> <salt> <bytes>, in hex; repeatable
+                            (an export's `payloads` file is always read)
+  --payload-keys FILE       keys for the archive's payloads, from `assent export --payload-keys`:
                             lines of <commitment> <data key>, in hex
   --tenant NAME             only this tenant's entries and the system's
-  --json                    one JSON object a line
-  --help                    this text
+  --json                    print one JSON object per line
+  --help                    print this help
 
 what-if only:
-  --bundle FILE             the bundle under which the recorded calls are asked again
+  --bundle FILE             the policy bundle to evaluate the recorded calls under
   --environment NAME        only calls in this environment
   --run ID                  only calls of this run
-  --from TIME, --until TIME only calls in this period, such as 2026-11-20T18:00:00Z; the end is not included
+  --from TIME, --until TIME only calls in this period, such as 2026-11-20T18:00:00Z; the end is exclusive
 
-exit code   0 everything was decided again and agrees (what-if: no call comes out differently)
+exit code   0 every result matches the record
             2 usage or I/O error
            10 to 14 the archive is not VALID: the verdict's code
            20 the record contradicts the kernel
-           21 nothing contradicts, but calls could not be decided again (erased or missing payloads, another kernel)
-           22 what-if: calls come out differently
+           21 no contradiction, but some calls could not be replayed (erased or missing payloads, unsupported kernel)
+           22 what-if: some calls have a different result
 ";
 
 const KNOWN: Known = Known {
@@ -76,7 +76,7 @@ fn build(what_if: bool, words: &Words) -> Result<Task, UsageError> {
     let is_export = dir.join("entries.jsonl").is_file();
     let verify = match words.get("--root-key") {
         Some(_) if is_export => {
-            let reason = "an export is not verified against a key: verify the anchored directory for that";
+            let reason = "an export cannot be verified against a key; verify the archive instead";
             return Err(invalid("--root-key", reason.to_owned()));
         }
         None if is_export => None,

@@ -45,7 +45,7 @@ impl<'a> Entries<'a> {
                 let found = layout::find_ledger(&task.dir, options.origin.as_ref(), &options.root_key)?;
                 let ledger = found.ok_or_else(|| ReplayError::Malformed {
                     path: task.dir.clone(),
-                    reason: "the directory holds no such ledger".to_owned(),
+                    reason: "the directory contains no such ledger".to_owned(),
                 })?;
                 let (folders, _) = layout::list_spans(&ledger)?;
                 Source::Archive { ledger, folders: folders.into_iter() }

@@ -37,7 +37,7 @@ pub fn check(dir: &Path) -> Result<String, ReplayError> {
         got.map_err(|source| ReplayError::Io { path: hashes_path.clone(), source })?;
         let leaf = line.strip_suffix(b"\n").unwrap_or(&line);
         if !leaf.is_empty() && leaf_hash(leaf) != Hash(hash) {
-            return Err(malformed(&path, format!("line {} is not the entry whose hash was exported", count + 1)));
+            return Err(malformed(&path, format!("line {} does not match its exported hash", count + 1)));
         }
         frontier.append(Hash(hash));
         count += 1;
@@ -46,7 +46,7 @@ pub fn check(dir: &Path) -> Result<String, ReplayError> {
         }
     }
     if root != Some(checkpoint.root) {
-        return Err(malformed(dir, "the exported hashes do not give the root of the exported checkpoint".to_owned()));
+        return Err(malformed(dir, "the exported hashes do not match the root of the exported checkpoint".to_owned()));
     }
     Ok(format!(
         "the export agrees with its checkpoint of {} at size {}, whose signatures were not checked here",
@@ -57,7 +57,7 @@ pub fn check(dir: &Path) -> Result<String, ReplayError> {
 fn read_checkpoint(path: &Path) -> Result<Checkpoint, ReplayError> {
     let bytes = crate::layout::read_capped(path, 1 << 20);
     let bytes = bytes.map_err(|source| ReplayError::Io { path: path.to_path_buf(), source })?;
-    let bytes = bytes.ok_or_else(|| malformed(path, "longer than a checkpoint can be".to_owned()))?;
+    let bytes = bytes.ok_or_else(|| malformed(path, "it is too long for a checkpoint".to_owned()))?;
     let note = Note::parse(&bytes).map_err(|error| malformed(path, error.to_string()))?;
     Checkpoint::parse(note.text()).map_err(|error| malformed(path, error.to_string()))
 }

@@ -133,7 +133,7 @@ fn again(task: &Task, verified: &str, entries: Entries<'_>, payloads: &Payloads)
     } else {
         let word = if summary.contradictions == 0 { "REPLAYED" } else { "CONTRADICTED" };
         format!(
-            "{word}: {} entries, {} commands decided again, {} calls among them; {} contradictions, {} not replayable\n{verified}",
+            "{word}: {} entries, {} commands replayed, including {} calls; {} contradictions, {} not replayable\n{verified}",
             summary.entries, summary.commands, summary.decisions, summary.contradictions, summary.not_replayable
         )
     };
@@ -190,7 +190,7 @@ fn ask(
         text.push_str(&format!("{}\n", end.to_text()));
     } else {
         text.push_str(&format!(
-            "{} calls asked again under bundle {}: {} come out differently, {} could not be asked\n{verified}\n",
+            "{} calls re-evaluated under bundle {}: {} have a different result, {} could not be re-evaluated\n{verified}\n",
             summary.asked, what_if.hash, summary.flipped, summary.not_replayable
         ));
     }

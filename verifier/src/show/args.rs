@@ -8,23 +8,23 @@ use crate::words::{Known, Words};
 pub const HELP: &str = "\
 assent-verify show DIR --root-key FILE|HEX [options]
 
-Verifies an anchored directory, then shows its entries. Opens no socket.
+Verifies an archive offline, then prints its entries.
 
   --root-key FILE|HEX       the ledger's root public key
-  --origin ORIGIN           which ledger, when DIR holds several
-  --seq N                   one entry, with everything that it says
-  --tenant NAME             only this tenant's; - for the system's
-  --run ID                  only this run's
+  --origin ORIGIN           the ledger to read, if DIR contains several
+  --seq N                   print one entry in full
+  --tenant NAME             only this tenant's entries; - for the system
+  --run ID                  only this run's entries
   --type TYPE               only this type, such as dare.policy.decision
   --verdict VERDICT         only decisions with this verdict: allow, compute, escalate or deny
   --tool TOOL               only decisions about this tool
-  --text TEXT               only entries that say this, letter by letter, or have it in a payload that can be opened
-  --from TIME, --until TIME only entries of this period, such as 2026-11-20T18:00:00Z; the end is not included
-  --payload-keys FILE       open payloads with the keys that `assent export --payload-keys` wrote
-  --json                    one JSON object a line
-  --help                    this text
+  --text TEXT               only entries that contain this exact text, or whose decrypted payloads do
+  --from TIME, --until TIME only entries in this period, such as 2026-11-20T18:00:00Z; the end is exclusive
+  --payload-keys FILE       decrypt payloads with the keys from `assent export --payload-keys`
+  --json                    print one JSON object per line
+  --help                    print this help
 
-exit code   0 the archive is VALID, whatever was found     2 usage or I/O error     10 to 14 the verdict's code
+exit code   0 the archive is VALID, even if no entry matches     2 usage or I/O error     10 to 14 the verdict's code
 ";
 
 const KNOWN: Known = Known {
@@ -51,7 +51,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Option<Task>
     let Some(words) = Words::read(&KNOWN, arguments)? else { return Ok(None) };
     let text = |option| words.get(option).map(str::to_owned);
     let invalid = |option, reason: &str| UsageError::Invalid { option, reason: reason.to_owned() };
-    let seq = words.get("--seq").map(|text| text.parse().map_err(|_| invalid("--seq", "expected an entry's number")));
+    let seq = words.get("--seq").map(|text| text.parse().map_err(|_| invalid("--seq", "expected an entry number")));
     let verdict = text("--verdict").map(|verdict| verdict.to_ascii_lowercase());
     if verdict.as_deref().is_some_and(|verdict| !["allow", "compute", "escalate", "deny"].contains(&verdict)) {
         return Err(invalid("--verdict", "expected allow, compute, escalate or deny"));

@@ -30,6 +30,44 @@ fn what_computers_leave_beside_the_objects_does_not_make_a_copy_invalid() {
 }
 
 #[test]
+fn side_files_of_windows_nas_servers_and_git_are_a_notice() {
+    for version in VERSIONS {
+        let w = world(version);
+        for directory in ["@eaDir/manifest", ".git/objects/ab"] {
+            fs::create_dir_all(w.spans[1].join(directory)).unwrap();
+            fs::write(w.spans[1].join(directory).join("x"), "x").unwrap();
+        }
+        fs::write(w.spans[1].join("manifest:Zone.Identifier"), "x").unwrap();
+        let text = w.verify().to_text();
+        assert!(text.starts_with("VALID") && text.contains("3 side files"), "{text}");
+    }
+}
+
+#[test]
+fn the_ledger_is_found_from_its_own_directory_and_from_further_up() {
+    let w = world(2);
+    let (headline, outer) = (w.verify().headline(), tempfile::TempDir::new().unwrap());
+    let renamed = outer.path().join("download/anchors/copy");
+    fs::create_dir_all(renamed.parent().unwrap()).unwrap();
+    fs::rename(w.spans[0].ancestors().nth(2).unwrap(), &renamed).unwrap();
+    assert_eq!(verify(&Options::new(outer.path(), root_key().public())).unwrap().headline(), headline);
+    let own = Options { origin: Some(origin()), ..Options::new(&renamed, root_key().public()) };
+    assert_eq!(verify(&own).unwrap().headline(), headline);
+}
+
+#[test]
+fn converted_line_endings_are_named_as_the_cause() {
+    for span in [0, 1] {
+        let w = world(2);
+        for file in ["manifest", "checkpoint"].map(|name| w.spans[span].join(name)) {
+            fs::write(&file, fs::read_to_string(&file).unwrap().replace('\n', "\r\n")).unwrap();
+        }
+        let text = w.verify().to_text();
+        assert!(text.starts_with("INVALID") && text.contains("line endings were converted"), "{text}");
+    }
+}
+
+#[test]
 fn every_damaged_span_is_listed() {
     for version in VERSIONS {
         let w = world(version);
@@ -61,7 +99,7 @@ fn lost_keys_do_not_blame_the_spans_behind() {
         flip(&w.bundle(0, "-"), first + 4 + 50);
         let report = w.verify();
         assert!(report.findings.iter().all(|finding| finding.seq < w.end(0)), "{}", report.to_text());
-        assert!(report.to_text().contains("entries that endorse keys are missing"), "{}", report.to_text());
+        assert!(report.to_text().contains("key endorsements are missing"), "{}", report.to_text());
     }
 }
 

@@ -217,7 +217,7 @@ fn an_archive_replays_with_opened_payloads_and_with_keys() {
     for more in [["--payloads", &opened], ["--payload-keys", &keys]] {
         let (code, text) = run("replay", recorder.dir.path(), &["--root-key", &key, more[0], more[1]]);
         assert_eq!(code, 0);
-        assert!(text.contains("REPLAYED") && text.contains("4 calls among them; 0 contradictions"), "{text}");
+        assert!(text.contains("REPLAYED") && text.contains("including 4 calls; 0 contradictions"), "{text}");
         assert!(text.contains("VALID up to size "), "{text}");
     }
     // One tenant's view, for machines.
@@ -292,7 +292,7 @@ fn what_if_shows_the_calls_that_another_bundle_decides_otherwise() {
     assert_eq!(rows.len(), 2);
     assert!(rows[0].contains("deny") && rows[0].contains("allow-mail"), "{text}");
     assert!(rows[1].ends_with("deny-evil"), "{text}");
-    assert!(text.contains("4 calls asked again"));
+    assert!(text.contains("4 calls re-evaluated"));
     let until = ["--until", "2000-01-01T00:00:00Z", "--json"];
     let (code, text) = run(
         "what-if",

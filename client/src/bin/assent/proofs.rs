@@ -17,28 +17,28 @@ use crate::files;
 use crate::keys;
 use crate::output::{CliError, fields};
 
-/// An entry to prove.
+/// Arguments of `assent prove`.
 #[derive(Debug, Args)]
 pub struct ProveArgs {
-    /// Its position
+    /// The entry's position
     #[arg(value_name = "SEQ")]
     seq: u64,
-    /// The file to write, as a rule with the ending .tlog-proof
+    /// The file to create, usually named *.tlog-proof
     #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
 }
 
-/// A proof to check.
+/// Arguments of `assent check-proof`.
 #[derive(Debug, Args)]
 pub struct CheckProofArgs {
     /// The proof
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// The leaf's bytes, when the proof does not carry them
+    /// The entry's bytes, if the proof does not contain them
     #[arg(long, value_name = "FILE")]
     leaf: Option<PathBuf>,
-    /// Check offline with the log key in this list of endorsements (each checked against the root key); cosignatures
-    /// are then not counted
+    /// Check offline with the log key in this list of endorsements (each checked against the root key); does not
+    /// count cosignatures
     #[arg(long, value_name = "FILE")]
     endorsements: Option<PathBuf>,
 }
@@ -46,7 +46,7 @@ pub struct CheckProofArgs {
 /// Receipt commands.
 #[derive(Debug, Subcommand)]
 pub enum Receipt {
-    /// Verifies a receipt
+    /// Verify a receipt
     Verify {
         /// The receipt
         #[arg(value_name = "FILE")]
@@ -82,7 +82,14 @@ pub async fn prove(context: &Context, args: ProveArgs) -> Result<(), CliError> {
 
 pub async fn check_proof(context: &Context, args: CheckProofArgs) -> Result<(), CliError> {
     let wrap = |e: TlogProofError| CliError::Failed(format!("NOT VALID: {}: {e}", args.file.display()));
-    let proof = TlogProof::parse(&files::read(&args.file)?).map_err(wrap)?;
+    let bytes = files::read(&args.file)?;
+    if bytes.ends_with(b"\r\n") {
+        let file = args.file.display();
+        return Err(CliError::Failed(format!(
+            "NOT VALID: {file}: its line endings were converted; copy it in binary mode"
+        )));
+    }
+    let proof = TlogProof::parse(&bytes).map_err(wrap)?;
     let leaf = args.leaf.as_deref().map(files::read).transpose()?;
     let (checkpoint, cosigners) = match &args.endorsements {
         Some(list) => (offline_checkpoint(context, list, &proof.checkpoint)?, None),
@@ -96,9 +103,7 @@ pub async fn check_proof(context: &Context, args: CheckProofArgs) -> Result<(), 
     let leaf = proof.verify(&checkpoint, leaf.as_deref()).map_err(wrap)?;
     let view = EntryView::parse(&leaf).map_err(|e| CliError::Failed(format!("NOT VALID: the leaf: {e}")))?;
     if view.seq != proof.index || view.origin != checkpoint.origin().as_str() {
-        return Err(CliError::Failed(
-            "NOT VALID: the leaf states another position or ledger than its proof".to_owned(),
-        ));
+        return Err(CliError::Failed("NOT VALID: the entry's position or ledger does not match its proof".to_owned()));
     }
     let value = json!({
         "valid": true, "seq": proof.index.to_string(), "origin": checkpoint.origin().as_str(),
