@@ -78,7 +78,7 @@ time_authority = [{{ url = "{authority.url}", certificate = "../tsa/root.pem" }}
             len(set(re.findall(r"attested +(\S+): at", self.verify("evidence", "case", *self.trusting)))), 2
         )
         self.verify("evidence", "case", *stranger, code=14)
-        [digest] = re.findall(r"-digest (\w+)", (self.folder / "case/index.html").read_text())
+        [digest] = set(re.findall(r"-digest (\w+)", (self.folder / "case/index.html").read_text()))
         self.openssl(
             "-verify", "-in", min(self.folder.glob("case/witness/*.tsr")), "-CAfile", "root.pem", "-digest", digest
         )

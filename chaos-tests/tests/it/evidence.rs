@@ -65,3 +65,58 @@ async fn a_folder_of_evidence_verifies_and_every_changed_file_is_noticed() {
     fs::write(folder.join("more"), "x").unwrap();
     assert_eq!(verify().await.code, Some(10));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_tenants_auditor_selects_exactly_and_exports_a_verified_copy() {
+    let real = RealCluster::create("tenant-auditor", |spec| spec.nodes = 1).await;
+    let commands = real.cluster.commands();
+    let assent = async |line: &str| {
+        let args: Vec<&str> = "--config client.toml".split(' ').chain(line.split(' ')).collect();
+        let output = commands.output(Program::Assent, &args).await.unwrap();
+        (output.code == Some(0), output.out + &output.err)
+    };
+    let succeeds = async |line: &str| {
+        let (ok, text) = assent(line).await;
+        assert!(ok, "{line}: {text}");
+        text
+    };
+    let fails = async |line: &str, expected: &str| {
+        let (ok, text) = assent(line).await;
+        assert!(!ok && text.contains(expected), "{line}: {text}");
+    };
+    succeeds("tenant create another").await;
+    succeeds(&format!("credential issue --tenant {TENANT} --name own --role auditor --out own.token")).await;
+    succeeds("keys log --out clerk.key").await;
+    let mut calls = Vec::new();
+    for number in 0..4 {
+        let seq =
+            real.agent(TENANT).evaluate(allowed_call(number), Deadline::after(CALL_MAX)).await.unwrap().response.seq;
+        let shown: serde_json::Value = serde_json::from_str(&succeeds(&format!("--json show {seq}")).await).unwrap();
+        calls.push((seq, ["time", "event_id"].map(|field| shown["leaf"][field].as_str().unwrap().to_owned())));
+    }
+    succeeds("seal").await;
+
+    let evidence = format!("--token-file own.token evidence --tenant {TENANT} --because test --sign-with clerk.key");
+    let [_, (seq, [since, id]), _, (_, [until, _])] = &calls[..] else { panic!() };
+    assert!(succeeds(&format!("{evidence} --decision {seq} one")).await.starts_with("1 entries"));
+    fails(&format!("{evidence} --decision {} part", &id[..8]), "has no decision").await;
+    fails(&format!("{evidence} --decision 0 other"), "is not a decision").await;
+    let period = succeeds(&format!("{evidence} --since {since} --until {until} period")).await;
+    assert!(period.starts_with("2 entries") && period.contains("complete for the period"), "{period}");
+
+    let export = "--token-file own.token export copy --payload-keys";
+    for _ in 0..2 {
+        assert!(succeeds(export).await.contains("of other tenants are hashes only"));
+    }
+    let path = real.dir().join("copy/entries.jsonl");
+    let lines = fs::read_to_string(&path).unwrap();
+    let last = lines.lines().nth(usize::try_from(calls[3].0).unwrap()).unwrap();
+    for (edited, expected) in [
+        (lines.replace(last, &last.replace("allow", "deny")), "was altered"),
+        (lines.replace(last, ""), "NOT VALID"),
+        (lines.replace('\n', "\r\n"), "converted line ending"),
+    ] {
+        fs::write(&path, edited).unwrap();
+        fails(export, expected).await;
+    }
+}

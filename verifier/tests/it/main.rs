@@ -8,9 +8,14 @@ mod attacks;
 mod attested;
 mod auditors_day;
 mod binary;
+mod evidence;
+mod evidence_forgery;
+mod evidence_page;
 mod genesis;
 mod mutations;
 mod packed_attacks;
 #[cfg(feature = "replay")]
 mod replay;
 mod show;
+#[cfg(feature = "timestamps")]
+mod timestamps;

@@ -1,5 +1,6 @@
 //! Shared by the verifier's tests.
 
+pub mod evidence;
 pub mod files;
 pub mod ledger_builder;
 pub mod world;
