@@ -18,8 +18,11 @@ STEP := scripts/step.sh
 # `assent-verify replay` and `what-if`, which the short audit build of the verifier leaves out (cargo build -p assent-verifier --no-default-features).
 FEATURES := --features assent-verifier/replay
 PROGRAMS := -p assent-node -p assent-client -p assent-verifier
-# The programs that the demo runs, and nothing else: it does not wait for jemalloc to compile.
-DEMO := $(PROGRAMS) -p assent-fleet-demo $(FEATURES) --no-default-features --features assent-client/policy,assent-verifier/timestamps
+# Cargo unifies features over the selected packages, whichever binaries it builds. `demo` and `programs` select the same packages, so the
+# second recompiles nothing. Both skip jemalloc, which takes a minute to compile; `release` has it.
+DEBUG_PACKAGES := $(PROGRAMS) -p assent-gateway -p assent-fleet-demo $(FEATURES) \
+	--no-default-features --features assent-client/policy,assent-verifier/timestamps
+DEMO := $(DEBUG_PACKAGES) --bin assentd --bin assent --bin assent-verify --bin assent-fleet-demo
 # What `make bench` measures beside; a folder with the programs of another build may be among them.
 BESIDE := etcd,postgres
 # The tests compare their kernel with one of this profile. Before a release, give `release`.
@@ -35,7 +38,7 @@ build: setup ## Build all programs
 	@$(STEP) "build" cargo build --workspace --bins $(FEATURES)
 
 programs: setup ## Build assentd, assent, assent-verify and assent-gateway
-	@$(STEP) "build" cargo build --bins $(PROGRAMS) -p assent-gateway $(FEATURES)
+	@$(STEP) "build" cargo build --bins $(DEBUG_PACKAGES)
 
 release: setup ## Build the programs as they are shipped and measured
 	@$(STEP) "release" cargo build --release --bins $(PROGRAMS) -p assent-gateway $(FEATURES)
@@ -47,7 +50,7 @@ image: release ## Make a container image, in target/assent.tar; needs no contain
 	@$(STEP) "image" scripts/image.py "$(CARGO_TARGET_DIR)/assent.tar" "$(RELEASE)"
 
 demo: setup ## A three-node cluster decides the example fleets' calls, seals them, and has them verified
-	@$(STEP) "build" cargo build --bins $(DEMO)
+	@$(STEP) "build" cargo build $(DEMO)
 	@$(STEP) "demo" "$(BIN)/assent-fleet-demo"
 
 # The first compiles on one core for most of its time.
@@ -87,7 +90,7 @@ kube-test: image ## Run the chart on a real Kubernetes on this machine; needs ro
 		"$(CARGO_TARGET_DIR)/first-image/first.tar" "$(CARGO_TARGET_DIR)/first-image/target/debug"
 
 up: setup ## Start a local three-node cluster and leave it running
-	@$(STEP) "build" cargo build --bins $(DEMO)
+	@$(STEP) "build" cargo build $(DEMO)
 	@"$(BIN)/assent-fleet-demo" up
 
 down: ## Stop the cluster that `make up` started
@@ -99,7 +102,7 @@ lint: ## Formatting, clippy, style and walls, as CI checks them; and that the de
 	@cargo fmt --all -- --check
 	@$(STEP) "clippy" cargo clippy --workspace --all-targets $(FEATURES) -- -D warnings
 	@# With the whole workspace a program finds features that only other crates ask for.
-	@$(STEP) "the demo's programs by themselves" cargo check --bins $(DEMO)
+	@$(STEP) "the demo's programs by themselves" cargo check $(DEMO)
 	@cargo xtask tidy
 	@cargo xtask walls
 
