@@ -40,8 +40,8 @@ struct DevArgs {
     /// First of the four ports on 127.0.0.1 that the development node listens on; 0 picks free ports.
     #[arg(long, default_value_t = 7400, requires = "dev")]
     port: u16,
-    /// Exit after this many seconds without a client request.
-    #[arg(long, value_name = "SECONDS", requires = "dev")]
+    /// Exit after this long without a client request, in seconds or with a unit such as 15m.
+    #[arg(long, value_name = "DURATION", requires = "dev", value_parser = seconds)]
     idle_exit: Option<u64>,
     /// Detach from the parent process's session, so that the development node outlives it.
     #[arg(long, requires = "dev")]
@@ -116,6 +116,10 @@ enum ConfigCommand {
         #[arg(long)]
         config: PathBuf,
     },
+}
+
+fn seconds(text: &str) -> Result<u64, assent_time::ParseError> {
+    assent_time::parse_in(text, assent_time::Unit::Seconds, 0..=u64::MAX)
 }
 
 fn main() -> ExitCode {

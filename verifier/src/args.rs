@@ -138,8 +138,7 @@ pub(crate) fn payload_keys(words: &Words) -> Result<PayloadKeys, UsageError> {
 /// The time that an option says.
 pub(crate) fn time_of(words: &Words, option: &'static str) -> Result<Option<Time>, UsageError> {
     let Some(text) = words.get(option) else { return Ok(None) };
-    let expected = || invalid(option, "expected a time such as 2026-11-20T18:00:00Z".to_owned());
-    time(text).map(Some).ok_or_else(expected)
+    assent_time::parse_time(text, assent_time::now()).map(Some).map_err(|error| invalid(option, error.to_string()))
 }
 
 const fn invalid(option: &'static str, reason: String) -> UsageError {
@@ -173,16 +172,6 @@ fn no_public_key(what: &str, error: KeyError) -> String {
         KeyError::Text => format!("{what}: {error}"),
         _ => format!("{what}: {error}; if this is the secret key, use the file that ends in .pub"),
     }
-}
-
-/// A time in UTC with or without a fraction of up to six digits.
-fn time(text: &str) -> Option<Time> {
-    let whole = text.strip_suffix('Z')?;
-    let (seconds, fraction) = whole.split_once('.').unwrap_or((whole, "0"));
-    if fraction.is_empty() || fraction.len() > 6 {
-        return None;
-    }
-    Time::parse(format!("{seconds}.{fraction:0<6}Z").as_bytes())
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ("assent-requests", &["assent-kernel", "assent-ledger", "assent-proto"], &[]),
     ("assent-evidence", &["assent-ledger"], &[]),
     ("assent-storage", &["assent-ledger"], &[]),
+    ("assent-time", &["assent-ledger"], &[]),
     ("assent-timestamp", &["assent-ledger"], &[]),
     (
         "assent-node",
@@ -22,6 +23,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
             "assent-requests",
             "assent-storage",
             "assent-telemetry",
+            "assent-time",
             "assent-timestamp",
         ],
         &[],
@@ -47,6 +49,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
             "assent-scenario",
             "assent-sdk",
             "assent-storage",
+            "assent-time",
             "assent-timestamp",
         ],
         &["assent-kernel"],

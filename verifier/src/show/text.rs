@@ -43,7 +43,7 @@ pub fn full(view: &EntryView<'_>, leaf: &[u8], opened: &BTreeMap<Hash, Vec<u8>>)
         }
     }
     line("leaf hash", &leaf_hash(leaf).to_string());
-    line("body", view.body);
+    line("body", &assent_time::with_readable_times(view.body));
     for payload in view.payloads() {
         let said =
             format!("{} {} ({}, {} bytes)", payload.role, payload.commitment, payload.content_type, payload.length);

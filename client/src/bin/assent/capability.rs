@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use assent_sdk::v1;
 use clap::{Args, Subcommand};
 
+use crate::clock;
 use crate::context::Context;
 use crate::files::bytes_of;
 use crate::lists::{self, ListArgs};
@@ -37,8 +38,8 @@ pub struct TermsArgs {
     #[arg(long, default_value_t = 1)]
     calls: u32,
     /// For how long
-    #[arg(long, value_name = "SECONDS", default_value_t = 300)]
-    seconds: u32,
+    #[arg(long, alias = "seconds", value_name = "DURATION", default_value = "5m", value_parser = clock::seconds_u32::<0>)]
+    ttl: u32,
     /// The environment in whose bundle the capability lies
     #[arg(long, default_value = "prod")]
     environment: String,
@@ -94,7 +95,7 @@ fn terms(args: TermsArgs) -> Result<(String, v1::GrantTerms), CliError> {
         actions: args.actions,
         constraints: bytes_of(args.constraints)?.into(),
         calls: args.calls,
-        seconds: args.seconds,
+        seconds: args.ttl,
         justification: args.because.into_bytes().into(),
     };
     Ok((args.subject, terms))

@@ -12,6 +12,7 @@ use clap::Args;
 use tokio::runtime::Handle;
 use zeroize::Zeroizing;
 
+use crate::clock;
 use crate::connection;
 use crate::local_node::LocalNode;
 use crate::output::{CliError, Out};
@@ -48,8 +49,9 @@ pub struct Global {
     /// The ledger's origin to pin (commands that have an --origin of their own set it there)
     #[arg(long = "ledger", global = true, value_name = "ORIGIN", help_heading = "Connection")]
     pub ledger: Option<String>,
-    /// Seconds after which to give up
-    #[arg(long, global = true, value_name = "SECONDS", default_value_t = DEADLINE_SECONDS, help_heading = "Connection")]
+    /// Give up on a request after this long
+    #[arg(long, global = true, value_name = "DURATION", default_value_t = DEADLINE_SECONDS, help_heading = "Connection")]
+    #[arg(value_parser = clock::seconds)]
     pub deadline: u64,
     /// The id of an earlier attempt of the same command whose outcome is unknown [default: a fresh one]
     #[arg(long, global = true, value_name = "UUID")]

@@ -4,10 +4,12 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::hash::leaf_hash;
 use assent_ledger::json::Value as LedgerValue;
 use assent_sdk::v1;
+use assent_time::{ParseError, with_readable_times};
 use clap::Args;
 use serde_json::{Value, json};
 
 use crate::calls::verdict_text;
+use crate::clock;
 use crate::context::Context;
 use crate::output::{CliError, fields, plain};
 
@@ -35,11 +37,11 @@ pub struct EntriesArgs {
     /// Only decisions about this tool
     #[arg(long, value_name = "TOOL", default_value = "", hide_default_value = true)]
     tool: String,
-    /// Only entries from this time on, such as 2026-01-02T03:04:05.000000Z
-    #[arg(long, value_name = "TIME", default_value = "", hide_default_value = true)]
+    /// Only entries at or after this time
+    #[arg(long, value_name = "TIME", default_value = "", hide_default_value = true, value_parser = bound)]
     since: String,
     /// Only entries before this time
-    #[arg(long, value_name = "TIME", default_value = "", hide_default_value = true)]
+    #[arg(long, value_name = "TIME", default_value = "", hide_default_value = true, value_parser = bound)]
     until: String,
     /// Go on with new entries as they come
     #[arg(long)]
@@ -76,6 +78,11 @@ pub struct ShowArgs {
     /// Its position
     #[arg(value_name = "SEQ")]
     seq: u64,
+}
+
+/// A bound of a period. Scripts pass an empty one for none.
+fn bound(text: &str) -> Result<String, ParseError> {
+    if text.is_empty() { Ok(String::new()) } else { clock::timestamp(text) }
 }
 
 pub async fn list(context: &Context, args: EntriesArgs) -> Result<(), CliError> {
@@ -180,6 +187,6 @@ fn full(leaf: &[u8]) -> Result<String, CliError> {
     if view.kind == "dare.policy.decision" {
         pairs.push(("call", format!("`assent calls show {}` prints its arguments and its result", view.seq)));
     }
-    let body: Value = serde_json::from_str(view.body).map_err(|e| malformed(view.seq.0, &e.to_string()))?;
+    let body: Value = serde_json::from_str(&with_readable_times(view.body)).map_err(|e| malformed(view.seq.0, &e.to_string()))?;
     Ok(format!("{}body {body:#}", fields(&pairs)))
 }

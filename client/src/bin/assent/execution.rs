@@ -6,6 +6,7 @@ use assent_ledger::hash::Hash;
 use assent_sdk::v1;
 use clap::{Args, Subcommand};
 
+use crate::clock;
 use crate::context::Context;
 use crate::files::bytes_of;
 use crate::label::LabelArgs;
@@ -96,7 +97,7 @@ pub struct CompleteArgs {
     #[arg(long, value_name = "MICRO_USD")]
     cost: Option<u64>,
     /// How long it took, in milliseconds
-    #[arg(long, value_name = "MS", default_value_t = 0)]
+    #[arg(long, value_name = "MS", default_value_t = 0, value_parser = clock::milliseconds)]
     duration_ms: u64,
 }
 

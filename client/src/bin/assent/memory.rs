@@ -6,6 +6,7 @@ use assent_sdk::v1;
 use clap::{Args, Subcommand};
 use serde::Deserialize;
 
+use crate::clock;
 use crate::context::Context;
 use crate::files::bytes_of;
 use crate::label::{LabelArgs, label};
@@ -74,7 +75,7 @@ pub struct WriteArgs {
     #[arg(long)]
     external: bool,
     /// How long it is to last [default: as long as the namespace lets it]
-    #[arg(long, value_name = "SECONDS")]
+    #[arg(long, value_name = "DURATION", value_parser = clock::seconds)]
     ttl: Option<u64>,
     #[command(flatten)]
     labels: LabelArgs,

@@ -10,7 +10,7 @@ use assent_sdk::settings::public_key;
 use assent_sdk::v1;
 use clap::{Args, Subcommand};
 
-use crate::clock::now;
+use crate::clock::{self, now};
 use crate::context::Context;
 use crate::files::{self, bytes_of};
 use crate::output::CliError;
@@ -56,8 +56,8 @@ pub struct SendArgs {
     #[arg(long = "capability", value_name = "NAME")]
     capabilities: Vec<String>,
     /// Seconds after which it is not accepted any more
-    #[arg(long, value_name = "SECONDS", default_value_t = 300)]
-    expires: u64,
+    #[arg(long, alias = "expires", value_name = "DURATION", default_value = "5m", value_parser = clock::seconds)]
+    ttl: u64,
     /// The registered key's name
     #[arg(long)]
     key_id: String,
@@ -131,7 +131,7 @@ fn signed(context: &Context, args: SendArgs) -> Result<v1::RecordMessageRequest,
     let (tenant, key) = (tenant(&args.tenant)?, files::read_signing_key(&args.signing_key)?);
     let payload = bytes_of(args.payload)?;
     let (time, payload_hash) = (now(), sha256(&[&payload]));
-    let expires_at = Time(time.0.saturating_add(args.expires.saturating_mul(1_000_000)));
+    let expires_at = Time(time.0.saturating_add(args.ttl.saturating_mul(1_000_000)));
     let nonce = hex::encode(*files::random()?);
     let text = MessageText {
         origin: &origin,

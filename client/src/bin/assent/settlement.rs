@@ -8,7 +8,8 @@ use assent_sdk::{Client, v1};
 use clap::Args;
 use serde_json::json;
 
-use crate::calls::{Call, History, Outcome, Selection, moment, with_results};
+use crate::calls::{Call, History, Outcome, Selection, with_results};
+use crate::clock;
 use crate::context::Context;
 use crate::credentials::LocalRole;
 use crate::lists;
@@ -31,7 +32,7 @@ pub struct SettleArgs {
     #[command(flatten)]
     selection: Selection,
     /// With --all: the age from which a call without a report no longer counts as running
-    #[arg(long, value_name = "AGE", default_value = "1h", value_parser = moment)]
+    #[arg(long, value_name = "AGE", default_value = "1h", value_parser = clock::time)]
     unreported_for: Time,
     /// The outcome
     #[arg(long, value_enum)]

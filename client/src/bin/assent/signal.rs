@@ -3,6 +3,7 @@
 use assent_sdk::v1;
 use clap::{Args, Subcommand};
 
+use crate::clock;
 use crate::context::Context;
 use crate::lists::{self, ListArgs};
 use crate::output::CliError;
@@ -36,8 +37,8 @@ pub struct ReportArgs {
     #[arg(long, value_name = "THOUSANDTHS")]
     budget_use: Option<u32>,
     /// For how long this holds; at most a day
-    #[arg(long, value_name = "SECONDS", default_value_t = 300)]
-    seconds: u32,
+    #[arg(long, alias = "seconds", value_name = "DURATION", default_value = "5m", value_parser = clock::seconds_u32::<0>)]
+    ttl: u32,
 }
 
 pub async fn run(context: &Context, command: Signal) -> Result<(), CliError> {
@@ -51,7 +52,7 @@ pub async fn run(context: &Context, command: Signal) -> Result<(), CliError> {
         (None, None) => ("tenant", String::new()),
     };
     let about = if name.is_empty() { "the tenant".to_owned() } else { format!("{scope} {name}") };
-    let text = format!("signals about {about} reported for {} seconds", args.seconds);
+    let text = format!("signals about {about} reported for {} seconds", args.ttl);
     let request = v1::ReportSignalRequest {
         request_id: context.request_id(),
         scope: scope.to_owned(),
@@ -59,7 +60,7 @@ pub async fn run(context: &Context, command: Signal) -> Result<(), CliError> {
         risk_milli: args.risk,
         queue_depth: args.queue_depth,
         budget_use_milli: args.budget_use,
-        valid_seconds: args.seconds,
+        valid_seconds: args.ttl,
     };
     recorded(context, &context.client()?.report_signal(request, context.deadline()).await?, &text)
 }

@@ -6,6 +6,7 @@ use assent_ledger::hash::sha256;
 use assent_sdk::v1;
 use clap::{Args, Subcommand};
 
+use crate::clock;
 use crate::context::Context;
 use crate::files;
 use crate::lists::{self, ListArgs};
@@ -42,7 +43,7 @@ pub enum Tenant {
         #[arg(value_name = "TENANT")]
         tenant: String,
         /// Its retention class; 0 for the nodes' anchor.lock.days
-        #[arg(long)]
+        #[arg(long, value_parser = clock::days)]
         days: u32,
     },
     /// Switches it off: everything is denied

@@ -16,7 +16,7 @@ use crate::output::{CliError, warn};
 pub use call::{Call, Outcome, code_name, verdict_text};
 pub use detail::with_results;
 use filter::Filter;
-pub use filter::{Selection, moment};
+pub use filter::Selection;
 use history::CallId;
 pub use history::History;
 use listing::Listing;

@@ -45,11 +45,11 @@ pub struct EvidenceArgs {
     /// Only this decision, with its approvals and outcome; a decision id or an entry number
     #[arg(long, value_name = "ID", conflicts_with = "run")]
     decision: Option<String>,
-    /// From this time on, such as 2026-01-02T03:04:05.000000Z
-    #[arg(long, value_name = "TIME")]
+    /// From this time on
+    #[arg(long, value_name = "TIME", value_parser = crate::clock::timestamp)]
     since: Option<String>,
     /// Before this time
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", value_parser = crate::clock::timestamp)]
     until: Option<String>,
     /// Also include the original of each redacted tool result
     #[arg(long)]

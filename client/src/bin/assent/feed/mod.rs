@@ -56,7 +56,7 @@ pub struct FeedArgs {
     #[arg(long, value_name = "SEQ", default_value_t = 0, help_heading = "Entries")]
     from: u64,
     /// Start a new feed at this time; a stored position takes precedence
-    #[arg(long, value_name = "TIME", value_parser = crate::calls::moment, conflicts_with = "from", help_heading = "Entries")]
+    #[arg(long, value_name = "TIME", value_parser = crate::clock::time, conflicts_with = "from", help_heading = "Entries")]
     since: Option<Time>,
     /// Include the content of payloads, such as arguments and results. Erasure does not reach the receiver's copies
     #[arg(long, help_heading = "Entries")]

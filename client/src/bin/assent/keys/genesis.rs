@@ -9,6 +9,7 @@ use clap::Args;
 
 use super::endorse;
 use super::root::warn_root;
+use crate::clock;
 use crate::context::Context;
 use crate::files;
 use crate::output::{CliError, fields};
@@ -32,11 +33,11 @@ pub struct GenesisArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     seal_entries: u32,
     /// Seal after this many seconds
-    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "DURATION", value_parser = clock::seconds_u32::<1>)]
     seal_seconds: u32,
     /// Longest time between two seals; a ledger silent for longer has lost its tail [default: four times
     /// --seal-seconds]
-    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "DURATION", value_parser = clock::seconds_u32::<1>)]
     interval_max: Option<u32>,
     /// Nodes that must cosign a checkpoint: a majority of the nodes, such as 2 of 3
     #[arg(long, value_name = "NODES", value_parser = clap::value_parser!(u32).range(1..))]

@@ -1,20 +1,24 @@
 //! `assent keys operator`: signs, offline, the statement that registers a new operator.
 
 use std::path::PathBuf;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::Time;
 use assent_ledger::json::Value;
 use assent_ledger::recovery::operator_text;
+use assent_time::{Unit, parse_in};
 use clap::Args;
 use serde_json::json;
 
 use super::endorse;
 use super::root::warn_root;
+use crate::clock;
 use crate::context::Context;
 use crate::files;
 use crate::output::{CliError, fields};
+
+/// Ten years.
+const TTL_HOURS_MAX: u64 = 87_600;
 
 /// A new operator.
 #[derive(Debug, Args)]
@@ -28,9 +32,14 @@ pub struct OperatorArgs {
     /// The new credential's name; no credential of the system tenant may ever have had it
     #[arg(long)]
     name: String,
-    /// Hours for which the statement can be submitted; the credential itself does not expire
-    #[arg(long, value_name = "HOURS", default_value_t = 24, value_parser = clap::value_parser!(u64).range(1..=87_600))]
-    valid_hours: u64,
+    /// How long the statement can be submitted; the credential itself does not expire
+    #[arg(long, value_name = "DURATION", default_value = "24h")]
+    #[arg(value_parser = |text: &str| parse_in(text, Unit::Seconds, 1..=TTL_HOURS_MAX * 3_600))]
+    ttl: u64,
+    /// The former spelling of --ttl, in hours
+    #[arg(long, hide = true, conflicts_with = "ttl")]
+    #[arg(value_parser = |text: &str| parse_in(text, Unit::Hours, 1..=TTL_HOURS_MAX))]
+    valid_hours: Option<u64>,
     /// The file for the new token, which is secret
     #[arg(long, value_name = "FILE")]
     token_out: PathBuf,
@@ -46,8 +55,8 @@ pub fn run(context: &Context, args: &OperatorArgs) -> Result<(), CliError> {
         return Err(CliError::Usage("--out and --token-out must be different files".to_owned()));
     }
     files::refuse_existing([args.out.as_path(), args.token_out.as_path()])?;
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let expires = Time((now + Duration::from_secs(args.valid_hours * 3_600)).as_secs() * 1_000_000);
+    let ttl = args.valid_hours.map_or(args.ttl, |hours| hours * 3_600);
+    let expires = Time((clock::now().unix_seconds() + ttl) * 1_000_000);
     let token = files::hex_line(&*files::random()?);
     let token_hash = sha256(&[token.trim_ascii_end()]);
     let signature = root.sign(operator_text(&origin, &args.name, &token_hash, expires).as_bytes());
@@ -67,7 +76,7 @@ pub fn run(context: &Context, args: &OperatorArgs) -> Result<(), CliError> {
         fields(&[
             ("operator", args.name.clone()),
             ("token", args.token_out.display().to_string()),
-            ("submit", format!("assent credential recover {}, within {} hours", args.out.display(), args.valid_hours)),
+            ("submit", format!("assent credential recover {}, before {expires}", args.out.display())),
         ])
     })
 }

@@ -1,7 +1,5 @@
 //! `assent policy suggest`: from what was recorded while observing to a policy that can be enforced.
 
-use std::time::Duration;
-
 use assent_kernel::bundle::{CompiledBundle, compile_named};
 use assent_kernel::event::{EventBody, PolicyDecision};
 use assent_kernel::reason::ReasonCode;
@@ -9,7 +7,6 @@ use assent_kernel::replay::Recorded;
 use assent_kernel::value::parse_object;
 use assent_kernel::verdict::Verdict;
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::Time;
 use assent_sdk::{Client, v1};
 use clap::Args;
 use futures::{StreamExt, stream};
@@ -18,7 +15,7 @@ use super::bounds::UNBOUNDED;
 use super::tightened::document;
 use super::written::Seen;
 use crate::bundle::active_source;
-use crate::clock::now;
+use crate::clock;
 use crate::context::Context;
 use crate::output::{CliError, warn};
 use crate::payload::payload;
@@ -35,22 +32,9 @@ pub struct SuggestArgs {
     /// The environment
     #[arg(long)]
     environment: String,
-    /// How far to look back, such as 90m, 12h or 7d
-    #[arg(long, value_name = "TIME", default_value = "7d", value_parser = duration)]
-    since: Duration,
-}
-
-/// A number and its unit.
-fn duration(text: &str) -> Result<Duration, String> {
-    let wrong = || "give a number with m, h or d, such as 7d".to_owned();
-    let (number, unit) = text.trim().split_at_checked(text.trim().len().saturating_sub(1)).ok_or_else(wrong)?;
-    let seconds: u64 = match unit.to_ascii_lowercase().as_str() {
-        "m" => 60,
-        "h" => 3_600,
-        "d" => 86_400,
-        _ => return Err(wrong()),
-    };
-    number.trim().parse::<u64>().ok().and_then(|n| n.checked_mul(seconds)).map(Duration::from_secs).ok_or_else(wrong)
+    /// Use the calls at or after this time
+    #[arg(long, value_name = "TIME", default_value = "7d", value_parser = clock::timestamp)]
+    since: String,
 }
 
 /// Prints a bundle that allows what was called and no rule was against.
@@ -60,8 +44,6 @@ pub async fn suggest(context: &Context, args: SuggestArgs) -> Result<(), CliErro
     let (hash, source) = active_source(context, &client, &tenant, &environment).await?;
     let active: CompiledBundle = compile_named(&hash, &source)
         .map_err(|_| CliError::Failed("this program is too old to read the active bundle".to_owned()))?;
-    let micros = u64::try_from(since.as_micros()).unwrap_or(u64::MAX);
-    let since = Time(now().0.saturating_sub(micros)).to_string();
     let request = v1::EntriesRequest {
         tenant: tenant.clone(),
         r#type: "dare.policy.decision".to_owned(),
@@ -137,24 +119,4 @@ async fn read(
 ) -> Result<(Wanted, Option<Vec<u8>>), CliError> {
     let found = payload(context, client, tenant, &wanted.inputs).await?;
     Ok((wanted, found))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn times_are_numbers_with_a_unit() {
-        for (text, seconds) in [
-            ("90m", Some(5_400)),
-            ("12H", Some(43_200)),
-            (" 7 d", Some(604_800)),
-            ("7", None),
-            ("", None),
-            ("d", None),
-            ("7ä", None),
-        ] {
-            assert_eq!(duration(text).ok(), seconds.map(Duration::from_secs), "{text:?}");
-        }
-    }
 }
