@@ -35,7 +35,7 @@ struct DevArgs {
     #[arg(long)]
     dev: bool,
     /// The development node's data directory.
-    #[arg(long, default_value = ".assent/dev", requires = "dev")]
+    #[arg(long = "data-dir", alias = "data", value_name = "DIR", default_value = ".assent/dev", requires = "dev")]
     data: PathBuf,
     /// First of the four ports on 127.0.0.1 that the development node listens on; 0 picks free ports.
     #[arg(long, default_value_t = 7400, requires = "dev")]
@@ -65,7 +65,7 @@ enum Command {
         #[arg(long)]
         config: PathBuf,
         /// Also write the public part to this file.
-        #[arg(long)]
+        #[arg(short, long)]
         out: Option<PathBuf>,
     },
     /// Recover a ledger after the loss of a majority of its nodes, from a backup or a surviving node's data directory.
@@ -86,7 +86,7 @@ struct RestoreArgs {
     #[arg(long, value_name = "DIR", required_unless_present = "lineage", conflicts_with = "lineage")]
     from: Option<PathBuf>,
     /// Output directory for the files that the root key must sign.
-    #[arg(long, value_name = "DIR", default_value = "restored")]
+    #[arg(short, long, value_name = "DIR", default_value = "restored")]
     out: PathBuf,
     /// Also print the text to sign, each line prefixed with `lineage:`, for containers that files cannot be copied from.
     #[arg(long, conflicts_with = "lineage")]

@@ -224,7 +224,7 @@ mod tests {
         for (text, expected) in cases {
             assert_eq!(run(&text).err(), Some(expected), "{text}");
         }
-        for bad in ["--as-of yesterday", "--as-of 2026-11-20T18:00:00.1234567Z", "--tenant acme", "--origin a+b"] {
+        for bad in ["--as-of yesterday", "--as-of 2026-11-20T18:00:00+24:00", "--tenant acme", "--origin a+b"] {
             assert!(matches!(run(&format!("worm --root-key {key} {bad}")), Err(UsageError::Invalid { .. })), "{bad}");
         }
         assert!(matches!(run("worm --root-key /nowhere/key"), Err(UsageError::Invalid { .. })));

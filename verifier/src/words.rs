@@ -32,6 +32,8 @@ impl Words {
                 Some((name, value)) if name.starts_with("--") => (name.to_owned(), Some(value.to_owned())),
                 _ => (argument, None),
             };
+            // `--from` is the former spelling of `--since`.
+            let name = if name == "--from" && known.single.contains(&"--since") { "--since".to_owned() } else { name };
             let named = |options: &'static [&'static str]| options.iter().copied().find(|option| *option == name);
             if matches!(name.as_str(), "--help" | "-h") && inline.is_none() {
                 return Ok(None);

@@ -54,7 +54,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
         ],
         &["assent-kernel"],
     ),
-    ("assent-verifier", &["assent-evidence", "assent-ledger"], &["assent-kernel", "assent-timestamp"]),
+    ("assent-verifier", &["assent-evidence", "assent-ledger", "assent-time"], &["assent-kernel", "assent-timestamp"]),
     (
         "assent-gateway",
         &["assent-ledger", "assent-mcp", "assent-platform", "assent-requests", "assent-sdk", "assent-telemetry"],

@@ -32,7 +32,8 @@ what-if only:
   --bundle FILE             the policy bundle to evaluate the recorded calls under
   --environment NAME        only calls in this environment
   --run ID                  only calls of this run
-  --from TIME, --until TIME only calls in this period, such as 2026-11-20T18:00:00Z; the end is exclusive
+  --since TIME, --until TIME
+                            only calls in this period, end excluded: RFC 3339, a date, or an age such as 7d
 
 exit code   0 every result matches the record
             2 usage or I/O error
@@ -51,13 +52,13 @@ const KNOWN: Known = Known {
         "--bundle",
         "--environment",
         "--run",
-        "--from",
+        "--since",
         "--until",
     ],
     repeated: &["--payloads"],
     flags: &["--json"],
 };
-const WHAT_IF: [&str; 5] = ["--bundle", "--environment", "--run", "--from", "--until"];
+const WHAT_IF: [&str; 5] = ["--bundle", "--environment", "--run", "--since", "--until"];
 
 /// Parses what follows `replay` or `what-if`; `None` when help was asked for.
 pub fn parse(what_if: bool, arguments: impl IntoIterator<Item = String>) -> Result<Option<Task>, UsageError> {
@@ -97,7 +98,7 @@ fn build(what_if: bool, words: &Words) -> Result<Task, UsageError> {
             tenant,
             environment: words.get("--environment").map(str::to_owned),
             run: words.get("--run").map(str::to_owned),
-            from: common::time_of(words, "--from")?,
+            from: common::time_of(words, "--since")?,
             until: common::time_of(words, "--until")?,
         },
         json: words.has("--json"),

@@ -19,7 +19,8 @@ Verifies an archive offline, then prints its entries.
   --verdict VERDICT         only decisions with this verdict: allow, compute, escalate or deny
   --tool TOOL               only decisions about this tool
   --text TEXT               only entries that contain this exact text, or whose decrypted payloads do
-  --from TIME, --until TIME only entries in this period, such as 2026-11-20T18:00:00Z; the end is exclusive
+  --since TIME, --until TIME
+                            only entries in this period, end excluded: RFC 3339, a date, or an age such as 7d
   --payload-keys FILE       decrypt payloads with the keys from `assent export --payload-keys`
   --json                    print one JSON object per line
   --help                    print this help
@@ -39,7 +40,7 @@ const KNOWN: Known = Known {
         "--verdict",
         "--tool",
         "--text",
-        "--from",
+        "--since",
         "--until",
     ],
     repeated: &[],
@@ -64,7 +65,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Option<Task>
         verdict,
         tool: text("--tool"),
         text: text("--text"),
-        from: common::time_of(&words, "--from")?,
+        from: common::time_of(&words, "--since")?,
         until: common::time_of(&words, "--until")?,
     };
     Ok(Some(Task { options: Box::new(common::options(&words)?), wanted, json: words.has("--json") }))

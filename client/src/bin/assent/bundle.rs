@@ -1,4 +1,4 @@
-//! `assent bundle`: offering and activating policy bundles.
+//! Uploads and activates policy bundles, for `assent policy` and for its hidden former spelling, `bundle`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -139,7 +139,7 @@ fn membership(context: &Context, answer: v1::MembershipResponse) -> Result<(), C
 
 async fn bootstrap(context: &Context, args: &BootstrapArgs) -> Result<(), CliError> {
     let created = keys::read_genesis(&args.genesis)?;
-    let (origin, root) = match &args.origin {
+    let (origin, root) = match args.origin.as_ref().filter(|_| !context.names_a_root_key()) {
         Some(text) => (Origin::new(text.as_str()).map_err(|e| CliError::Usage(e.to_string()))?, created.root_key),
         None => context.pinned()?,
     };

@@ -14,6 +14,7 @@ use zeroize::Zeroizing;
 
 use crate::clock;
 use crate::connection;
+use crate::key_files;
 use crate::local_node::LocalNode;
 use crate::output::{CliError, Out};
 
@@ -24,33 +25,37 @@ const IN_FOLDER: &str = ".assent/client.toml";
 
 /// Flags before or after any command.
 #[derive(Debug, Default, Args)]
+#[command(next_help_heading = "Global options")]
 pub struct Global {
     /// Configuration file [default: $ASSENT_CONFIG, then ./.assent/client.toml, then that of `assent mcp`]
-    #[arg(long, global = true, value_name = "FILE", help_heading = "Connection")]
+    #[arg(long, global = true, value_name = "FILE")]
     pub config: Option<PathBuf>,
     /// A node to start from, host:port; may be repeated
-    #[arg(long = "endpoint", global = true, value_name = "HOST:PORT", help_heading = "Connection")]
+    #[arg(long = "endpoint", global = true, value_name = "HOST:PORT")]
     pub endpoints: Vec<String>,
     /// Authority of the nodes' certificates, PEM
-    #[arg(long, global = true, value_name = "FILE", help_heading = "Connection")]
+    #[arg(long, global = true, value_name = "FILE")]
     pub ca: Option<PathBuf>,
     /// Client certificate, PEM
-    #[arg(long, global = true, value_name = "FILE", help_heading = "Connection")]
+    #[arg(long, global = true, value_name = "FILE")]
     pub cert: Option<PathBuf>,
     /// Key of the client certificate, PEM, mode 0600
-    #[arg(long, global = true, value_name = "FILE", help_heading = "Connection")]
+    #[arg(long, global = true, value_name = "FILE")]
     pub key: Option<PathBuf>,
     /// File with the bearer token, mode 0600 [default: the configured one; on the local node the one that the command needs]
-    #[arg(long, global = true, value_name = "FILE", help_heading = "Connection")]
+    #[arg(long, global = true, value_name = "FILE")]
     pub token_file: Option<PathBuf>,
     /// The ledger's public root key to pin: hexadecimal or a .pub file
-    #[arg(long, global = true, value_name = "PUB", help_heading = "Connection")]
+    #[arg(long, global = true, value_name = "PUB")]
     pub root_key: Option<String>,
-    /// The ledger's origin to pin (commands that have an --origin of their own set it there)
-    #[arg(long = "ledger", global = true, value_name = "ORIGIN", help_heading = "Connection")]
+    /// Origin (name) of the ledger to pin
+    #[arg(long, global = true, value_name = "ORIGIN")]
+    pub origin: Option<String>,
+    /// The former spelling of --origin
+    #[arg(long, global = true, hide = true, value_name = "ORIGIN")]
     pub ledger: Option<String>,
     /// Give up on a request after this long
-    #[arg(long, global = true, value_name = "DURATION", default_value_t = DEADLINE_SECONDS, help_heading = "Connection")]
+    #[arg(long, global = true, value_name = "DURATION", default_value_t = DEADLINE_SECONDS)]
     #[arg(value_parser = clock::seconds)]
     pub deadline: u64,
     /// The id of an earlier attempt of the same command whose outcome is unknown [default: a fresh one]
@@ -67,9 +72,11 @@ pub struct Context {
 }
 
 impl Context {
-    /// Keeps the flags; nothing is read before a command needs it.
-    pub const fn new(global: Global) -> Self {
-        Context { global }
+    /// Checks `--root-key`; nothing else is read before a command needs it.
+    pub fn new(mut global: Global) -> Result<Self, CliError> {
+        let root_key = global.root_key.map(|given| key_files::public_key("--root-key", &given)).transpose()?;
+        global.root_key = root_key.map(|key| key.to_string());
+        Ok(Context { global })
     }
 
     /// A context for one configuration file, whatever the environment says; `token_file` instead of the one that it names.
@@ -89,6 +96,11 @@ impl Context {
         let config = self.global.config.clone().or_else(|| std::env::var_os("ASSENT_CONFIG").map(PathBuf::from));
         let files = [("--config", config), ("--token-file", self.global.token_file.clone())];
         files.into_iter().filter_map(|(flag, path)| Some((flag, path?)))
+    }
+
+    /// Whether the command line names a root key.
+    pub const fn names_a_root_key(&self) -> bool {
+        self.global.root_key.is_some()
     }
 
     /// Whether the command line names a token file.
@@ -214,7 +226,7 @@ impl Context {
             *key = flag.clone().or_else(|| key.take());
         }
         settings.root_key = global.root_key.clone().or(settings.root_key);
-        settings.origin = global.ledger.clone().or(settings.origin);
+        settings.origin = global.ledger.clone().or_else(|| global.origin.clone()).or(settings.origin);
         Ok(settings)
     }
 }

@@ -20,7 +20,7 @@ pub struct EntriesArgs {
     #[arg(long, value_name = "SEQ", default_value_t = 0)]
     from: u64,
     /// At most this many [default: all that there are]
-    #[arg(long, value_name = "N", default_value_t = 0)]
+    #[arg(long, short = 'n', value_name = "N", default_value_t = 0, hide_default_value = true)]
     limit: u64,
     /// Only this tenant's; - for the system's
     #[arg(long, default_value = "", hide_default_value = true)]
@@ -44,7 +44,7 @@ pub struct EntriesArgs {
     #[arg(long, value_name = "TIME", default_value = "", hide_default_value = true, value_parser = bound)]
     until: String,
     /// Go on with new entries as they come
-    #[arg(long)]
+    #[arg(long, short)]
     follow: bool,
 }
 
@@ -187,6 +187,7 @@ fn full(leaf: &[u8]) -> Result<String, CliError> {
     if view.kind == "dare.policy.decision" {
         pairs.push(("call", format!("`assent calls show {}` prints its arguments and its result", view.seq)));
     }
-    let body: Value = serde_json::from_str(&with_readable_times(view.body)).map_err(|e| malformed(view.seq.0, &e.to_string()))?;
+    let body: Value =
+        serde_json::from_str(&with_readable_times(view.body)).map_err(|e| malformed(view.seq.0, &e.to_string()))?;
     Ok(format!("{}body {body:#}", fields(&pairs)))
 }

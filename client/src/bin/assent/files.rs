@@ -10,6 +10,7 @@ use assent_ledger::keys::SecretKey;
 use assent_sdk::settings;
 use zeroize::Zeroizing;
 
+use crate::key_files;
 use crate::output::CliError;
 
 /// Writes a new file that only its owner may read, and syncs it. An existing file is an error.
@@ -58,13 +59,10 @@ pub fn bytes_of(text: String) -> Result<Vec<u8>, CliError> {
 
 /// Reads a signing key: one line of 64 lower-case hexadecimal characters.
 pub fn read_signing_key(path: &Path) -> Result<SecretKey, CliError> {
-    let bytes = settings::read_secret(path)?;
-    let text = core::str::from_utf8(&bytes).unwrap_or_default();
-    let seed = assent_ledger::hash::hex32(text.trim_end_matches('\n')).map(Zeroizing::new);
-    let seed = seed.ok_or_else(|| {
-        CliError::Usage(format!("{} must hold one line of 64 lower-case hexadecimal characters", path.display()))
-    })?;
-    Ok(SecretKey::from_seed(&seed))
+    key_files::refuse_public(path)?;
+    key_files::secret_of(&settings::read_secret(path)?).ok_or_else(|| {
+        CliError::Usage(format!("{} must contain one line of 64 lower-case hexadecimal characters", path.display()))
+    })
 }
 
 /// The directory that `assent mcp --data-dir` has named.

@@ -48,7 +48,7 @@ pub struct InitArgs {
     #[arg(long, value_name = "LANGUAGE", conflicts_with = "environment")]
     example: Option<Language>,
     /// The policy file to write
-    #[arg(long, value_name = "FILE", default_value = "policy.yaml")]
+    #[arg(short, long, value_name = "FILE", default_value = "policy.yaml")]
     out: PathBuf,
     /// Start this MCP server once, and list its tools
     #[arg(last = true, value_name = "COMMAND")]

@@ -30,7 +30,7 @@ struct Row {
     value: Value,
 }
 
-/// Asks page by page and shows everything.
+/// Prints the list that the flags select.
 async fn show<A, F>(
     context: &Context,
     args: ListArgs,
@@ -42,9 +42,26 @@ where
     F: Future<Output = Result<A, ClientError>>,
 {
     let ListArgs { tenant, subject, status } = args;
-    let client = context.reader(&tenant)?;
-    let own = tenant.is_empty() && context.picking_node(&tenant).is_none();
-    let mut request = v1::ListRequest { tenant, subject, status, limit: PAGE, after: String::new() };
+    let (client, is_implicit) = (context.reader(&tenant)?, tenant.is_empty() && context.picking_node("").is_none());
+    let request = v1::ListRequest { tenant, subject, status, ..Default::default() };
+    if print(context, (client, request), heading, page, rows).await? && is_implicit {
+        warn("Only the credential's own tenant was listed; use --tenant for another.");
+    }
+    Ok(())
+}
+
+/// Fetches and prints every page. Returns whether the table for people is empty.
+async fn print<A, F>(
+    context: &Context,
+    (client, mut request): (Client, v1::ListRequest),
+    heading: &[&str],
+    page: impl Fn(Client, v1::ListRequest) -> F,
+    rows: impl Fn(A) -> (Vec<Row>, String),
+) -> Result<bool, CliError>
+where
+    F: Future<Output = Result<A, ClientError>>,
+{
+    request.limit = PAGE;
     let mut cells = Vec::new();
     loop {
         let (more, next) = rows(page(client.clone(), request.clone()).await?);
@@ -61,14 +78,9 @@ where
         request.after = next;
     }
     match (context.out().is_json(), cells.is_empty()) {
-        (true, _) => Ok(()),
-        (false, true) => {
-            if own {
-                warn("These are those of the credential's own tenant; --tenant names another.");
-            }
-            context.out().line("none")
-        }
-        (false, false) => context.out().line(table(heading, &cells).trim_end()),
+        (true, _) => Ok(false),
+        (false, true) => context.out().line("none").map(|()| true),
+        (false, false) => context.out().line(table(heading, &cells).trim_end()).map(|()| false),
     }
 }
 
@@ -297,6 +309,42 @@ pub async fn principals(context: &Context, args: ListArgs) -> Result<(), CliErro
     };
     let rows = |page: v1::PrincipalsResponse| (page.principals.into_iter().map(row).collect(), page.next_after);
     show(context, args, &["PRINCIPAL", "STATE", "OWNER"], page, rows).await
+}
+
+/// Tenants.
+pub async fn tenants(context: &Context, status: String) -> Result<(), CliError> {
+    let page = |client: Client, request| async move { client.tenants(request, context.deadline()).await };
+    let row = |one: v1::TenantInfo| {
+        let value = json!({
+            "tenant": one.tenant, "disabled": one.disabled, "created": one.created, "observe": one.observe,
+            "require_attested": one.require_attested, "opened_runs": one.opened_runs,
+        });
+        let settings =
+            [(one.observe, "observe"), (one.require_attested, "require-attested"), (one.opened_runs, "opened-runs")];
+        let settings: Vec<&str> = settings.into_iter().filter_map(|(is_set, name)| is_set.then_some(name)).collect();
+        let state = if one.disabled { "disabled" } else { "enabled" };
+        Row { cells: vec![one.tenant, state.to_owned(), one.created, settings.join(" ")], value }
+    };
+    let rows = |page: v1::TenantsResponse| (page.tenants.into_iter().map(row).collect(), page.next_after);
+    let (request, heading) =
+        (v1::ListRequest { status, ..Default::default() }, ["TENANT", "STATE", "CREATED", "SETTINGS"]);
+    // Not the local tenant's admin, who would see only that tenant.
+    print(context, (context.client()?, request), &heading, page, rows).await.map(drop)
+}
+
+/// Credentials.
+pub async fn credentials(context: &Context, args: ListArgs) -> Result<(), CliError> {
+    let page = |client: Client, request| async move { client.credentials(request, context.deadline()).await };
+    let row = |one: v1::CredentialInfo| {
+        let value = json!({
+            "tenant": one.tenant, "name": one.name, "role": one.role, "subject": one.subject, "revoked": one.revoked,
+        });
+        let state = if one.revoked { "revoked" } else { "active" };
+        let subject = if one.subject.is_empty() { "(tenant-wide)".to_owned() } else { one.subject };
+        Row { cells: vec![one.tenant, one.name, one.role, state.to_owned(), subject], value }
+    };
+    let rows = |page: v1::CredentialsResponse| (page.credentials.into_iter().map(row).collect(), page.next_after);
+    show(context, args, &["TENANT", "NAME", "ROLE", "STATE", "SUBJECT"], page, rows).await
 }
 
 /// Kill switches.

@@ -13,6 +13,7 @@ mod calls;
 mod capability;
 mod clock;
 mod cluster;
+mod completions;
 mod confirm;
 mod conformance;
 mod connection;
@@ -29,9 +30,11 @@ mod execution;
 mod export;
 mod feed;
 mod files;
+mod help;
 mod identity;
 #[cfg(feature = "policy")]
 mod init;
+mod key_files;
 mod keys;
 mod label;
 mod lists;
@@ -43,30 +46,33 @@ mod memory;
 mod message;
 mod output;
 mod payload;
-#[cfg(feature = "policy")]
 mod policy;
 #[cfg(all(test, feature = "policy"))]
 mod printed;
 mod proofs;
+#[cfg(all(test, feature = "policy"))]
+mod reference;
 mod response;
 mod run;
 mod seals;
 mod settlement;
 mod shell;
 mod signal;
+#[cfg(test)]
+mod spellings;
 mod tenant;
 mod witness;
 
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::context::Context;
 use crate::output::CliError;
 
 /// Asks, administers and audits an Assent ledger.
 #[derive(Debug, Parser)]
-#[command(name = "assent", version, after_help = AFTER_HELP)]
+#[command(name = "assent", version)]
 struct Cli {
     #[command(flatten)]
     global: context::Global,
@@ -74,12 +80,7 @@ struct Cli {
     command: Command,
 }
 
-const AFTER_HELP: &str = "\
-Exit codes: 0 done (evaluate: allowed), 1 error, 2 wrong usage, 3 not allowed (evaluate), 141 output closed.
-Errors go to standard error and say whether anything was recorded.
-Connection: --config FILE, $ASSENT_CONFIG, ./.assent/client.toml or the user's own node (`assent mcp`), with the keys endpoints, http_api, ca, cert, key,
-token_file, root_key, origin, domain, tenant (paths relative to the file); flags win over the file.";
-
+/// Each visible command also belongs to a group in `help.rs`.
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Writes a starter policy and its test file
@@ -105,11 +106,10 @@ enum Command {
     /// Runs: opening, closing, modes, taint, steps
     #[command(subcommand)]
     Run(run::Run),
-    /// Policy bundles
-    #[command(subcommand)]
+    /// The former spelling of some `assent policy` commands
+    #[command(subcommand, hide = true)]
     Bundle(bundle::Bundle),
     /// Checks, tests, compares and activates policy bundles
-    #[cfg(feature = "policy")]
     #[command(subcommand)]
     Policy(policy::Policy),
     /// Stops agents, tools and tenants at once
@@ -189,10 +189,17 @@ enum Command {
     /// Plays scripted attacks and ordinary work against a policy, and prints both rates
     #[cfg(feature = "policy")]
     Attack(attack::AttackArgs),
+    /// Print a shell completion script
+    Completions(completions::CompletionsArgs),
+}
+
+/// The whole command line, with its grouped help.
+fn cli_definition() -> clap::Command {
+    help::grouped(Cli::command())
 }
 
 fn main() -> ExitCode {
-    let cli = Cli::parse();
+    let cli = Cli::from_arg_matches(&cli_definition().get_matches()).unwrap_or_else(|error| error.exit());
     let json = cli.global.json;
     let runtime = match tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build() {
         Ok(runtime) => runtime,
@@ -205,7 +212,7 @@ fn main() -> ExitCode {
 }
 
 async fn run(cli: Cli) -> Result<ExitCode, CliError> {
-    let context = Context::new(cli.global);
+    let context = Context::new(cli.global)?;
     match cli.command {
         #[cfg(feature = "policy")]
         Command::Init(args) => init::run(&context, args).await,
@@ -219,7 +226,6 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Credential(command) => tenant::run_credential(&context, command).await,
         Command::Run(command) => run::run(&context, command).await,
         Command::Bundle(command) => bundle::run(&context, command).await,
-        #[cfg(feature = "policy")]
         Command::Policy(command) => return policy::run(&context, command).await,
         Command::KillSwitch(command) => control::run_kill_switch(&context, command).await,
         Command::Signal(command) => signal::run(&context, command).await,
@@ -252,6 +258,7 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Evidence(args) => evidence::run(&context, args).await,
         #[cfg(feature = "policy")]
         Command::Attack(args) => return attack::run(&context, args).await,
+        Command::Completions(args) => completions::run(&context, &args, cli_definition()),
     }
     .map(|()| ExitCode::SUCCESS)
 }
@@ -259,12 +266,12 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use clap::CommandFactory;
 
     fn check(path: &str, command: &clap::Command, globals: &[String]) {
         for argument in command.get_arguments() {
             let id = argument.get_id().as_str();
-            assert!(!globals.iter().any(|global| global == id), "{path}: {id} is a flag of all commands");
+            // Some commands redeclare `--origin` with the same meaning, to require it or to add help.
+            assert!(id == "origin" || !globals.iter().any(|global| global == id), "{path}: {id} is a global flag");
             assert!(argument.get_help().is_some(), "{path}: {id} has no help");
         }
         assert!(command.get_about().is_some(), "{path} has no help");

@@ -150,8 +150,8 @@ pub struct QuarantineArgs {
     #[arg(long, default_value = "prod")]
     environment: String,
     /// Let it be read again
-    #[arg(long)]
-    lift: bool,
+    #[arg(long, alias = "lift")]
+    release: bool,
     /// Why, in words; kept as a payload of the entry
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     because: String,
@@ -208,7 +208,7 @@ pub async fn run(context: &Context, command: Memory) -> Result<ExitCode, CliErro
                 environment: args.environment,
                 namespace: args.namespace,
                 key: args.name,
-                quarantined: !args.lift,
+                quarantined: !args.release,
                 justification: args.because.into_bytes().into(),
             };
             client.memory_quarantine(request, deadline).await?

@@ -6,13 +6,13 @@ use std::process::ExitCode;
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::{TenantId, Time};
 use assent_ledger::message::{MessageText, RotationText};
-use assent_sdk::settings::public_key;
 use assent_sdk::v1;
 use clap::{Args, Subcommand};
 
 use crate::clock::{self, now};
 use crate::context::Context;
 use crate::files::{self, bytes_of};
+use crate::key_files::public_key;
 use crate::output::CliError;
 use crate::response::ruling;
 
@@ -62,8 +62,8 @@ pub struct SendArgs {
     #[arg(long)]
     key_id: String,
     /// The key that signs: a file with 32 bytes in hexadecimal, mode 0600
-    #[arg(long, value_name = "FILE")]
-    signing_key: PathBuf,
+    #[arg(long, alias = "signing-key", value_name = "FILE")]
+    sign_with: PathBuf,
 }
 
 /// An agent's key.
@@ -104,7 +104,7 @@ pub async fn run(context: &Context, command: Message) -> Result<ExitCode, CliErr
             ruling(context, &client.record_message(request, context.deadline()).await?)
         }
         Message::RegisterKey(args) => {
-            let public_key = public_key(&args.public_key)?;
+            let public_key = public_key("--public-key", &args.public_key)?;
             let request = v1::RegisterAgentKeyRequest {
                 request_id: context.request_id(),
                 tenant: args.tenant,
@@ -128,7 +128,7 @@ fn tenant(text: &str) -> Result<TenantId, CliError> {
 fn signed(context: &Context, args: SendArgs) -> Result<v1::RecordMessageRequest, CliError> {
     context.must_be_fresh("a message is signed anew, with a nonce of its own, each time")?;
     let (origin, _) = context.pinned()?;
-    let (tenant, key) = (tenant(&args.tenant)?, files::read_signing_key(&args.signing_key)?);
+    let (tenant, key) = (tenant(&args.tenant)?, files::read_signing_key(&args.sign_with)?);
     let payload = bytes_of(args.payload)?;
     let (time, payload_hash) = (now(), sha256(&[&payload]));
     let expires_at = Time(time.0.saturating_add(args.ttl.saturating_mul(1_000_000)));
@@ -178,7 +178,7 @@ fn signed(context: &Context, args: SendArgs) -> Result<v1::RecordMessageRequest,
 fn rotation(context: &Context, args: RotateArgs) -> Result<v1::RotateAgentKeyRequest, CliError> {
     let (origin, _) = context.pinned()?;
     let (tenant, old) = (tenant(&args.new.tenant)?, files::read_signing_key(&args.old_key)?);
-    let new_key = public_key(&args.new.public_key)?;
+    let new_key = public_key("--public-key", &args.new.public_key)?;
     let text = RotationText {
         origin: &origin,
         tenant: &tenant,

@@ -1,291 +1,71 @@
-//! `assent policy`: what can be asked of a policy bundle without a node (check, lint, test, diff, explain, presets), and putting one in
-//! force. Errors are printed as `file:line:column: message (hint)`.
+//! `assent policy`: writing, testing and deploying policies.
 
+#[cfg(feature = "policy")]
+mod authoring;
+#[cfg(feature = "policy")]
 mod bounds;
+#[cfg(feature = "policy")]
 mod observed;
+#[cfg(feature = "policy")]
 mod suggest;
+#[cfg(feature = "policy")]
 mod tightened;
+#[cfg(feature = "policy")]
 mod written;
 
-use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use assent_bundles::text::paste_hint;
-use assent_kernel::bundle::{self, BundleError, Call, CompiledBundle, NoFacts};
-use assent_kernel::value;
-use assent_ledger::hash::Hash;
-use assent_scenario::{self as scenario, Library, Outcome, Scenario};
-use assent_sdk::ClientError;
-use clap::{Args, Subcommand};
-use serde_json::json;
+use clap::Subcommand;
 
-use crate::bundle::{ActivateArgs, activate_source, offer_and_activate, previously_active, read};
+#[cfg(not(feature = "policy"))]
+use crate::bundle::activate_source as activate;
+use crate::bundle::{self, ActivateArgs, Bundle, OfferArgs, RuntimeArgs};
 use crate::context::Context;
-use crate::files::bytes_of;
-use crate::output::{CliError, warn};
-
-/// Exit code of a bundle with errors, of cases that fail, and of lints under `lint`.
-const FOUND: u8 = 1;
+use crate::lists::ListArgs;
+use crate::output::CliError;
+#[cfg(feature = "policy")]
+use authoring::activate;
+#[cfg(feature = "policy")]
+pub use authoring::cases_of;
 
 /// Policy commands.
 #[derive(Debug, Subcommand)]
 pub enum Policy {
-    /// Says whether a bundle loads, and what looks wrong; exits with 1 when it does not load
-    Check(SourceArgs),
-    /// The same, but what only looks wrong exits with 1 too
-    Lint(SourceArgs),
-    /// Runs case files against the kernel in this process; exits with 1 when one fails
-    Test(TestArgs),
-    /// What changes between two bundles, by meaning
-    Diff {
-        /// The bundle before
-        #[arg(value_name = "OLD")]
-        old: PathBuf,
-        /// The bundle after
-        #[arg(value_name = "NEW")]
-        new: PathBuf,
-    },
-    /// Why a bundle decides a first call as it does, step by step
-    Explain(ExplainArgs),
-    /// Prints a bundle that allows what was called in an environment and no rule was against
-    Suggest(suggest::SuggestArgs),
-    /// Lists the bundles that ship with Assent, or prints one
-    Presets {
-        /// The one to print
-        #[arg(value_name = "NAME")]
-        name: Option<String>,
-    },
-    /// Makes a bundle the active one of an environment; a file or folder is checked and offered first
+    #[cfg(feature = "policy")]
+    #[command(flatten)]
+    Authoring(authoring::Command),
+    /// Upload a policy without activating it, and print its hash
+    Offer(OfferArgs),
+    /// Activate a policy in an environment; a file or directory is checked and uploaded first
     Activate(ActivateArgs),
-    /// Makes the bundle active again that was active before the present one
+    /// Reactivate the policy that was active before the current one
     Rollback {
-        /// The tenant
+        /// Tenant
         #[arg(long)]
         tenant: String,
-        /// The environment, such as prod
+        /// Environment, such as prod
         #[arg(long)]
         environment: String,
     },
-}
-
-/// A bundle's source.
-#[derive(Debug, Args)]
-pub struct SourceArgs {
-    /// The bundle's file or archive, or a folder with a bundle.yaml
-    #[arg(value_name = "FILE|DIR")]
-    source: PathBuf,
-}
-
-/// Cases to run.
-#[derive(Debug, Args)]
-pub struct TestArgs {
-    /// The bundle that cases use which name none
-    #[arg(value_name = "FILE|DIR")]
-    bundle: PathBuf,
-    /// A directory of case files, or one file [default: NAME.test.yaml next to NAME.yaml]
-    #[arg(long, value_name = "DIR|FILE")]
-    cases: Option<PathBuf>,
-}
-
-/// A call to explain.
-#[derive(Debug, Args)]
-pub struct ExplainArgs {
-    /// The bundle's file or archive, or a folder with a bundle.yaml
-    #[arg(value_name = "FILE|DIR")]
-    source: PathBuf,
-    /// Who calls
-    #[arg(long)]
-    subject: String,
-    /// The tool
-    #[arg(long)]
-    tool: String,
-    /// The arguments as JSON, or @FILE
-    #[arg(long, value_name = "JSON|@FILE", default_value = "{}")]
-    inputs: String,
+    /// Set the runtime rules, which are evaluated before the active policy; a file without rules removes them
+    Runtime(RuntimeArgs),
+    /// List the active policy of each environment
+    #[command(alias = "active")]
+    List(ListArgs),
 }
 
 pub async fn run(context: &Context, command: Policy) -> Result<ExitCode, CliError> {
     match command {
-        Policy::Check(args) => check(context, &args.source, false),
-        Policy::Lint(args) => check(context, &args.source, true),
-        Policy::Test(args) => test(context, args).await,
-        Policy::Diff { old, new } => diff(context, &old, &new),
-        Policy::Explain(args) => explain(context, args),
-        Policy::Suggest(args) => suggest::suggest(context, args).await.map(|()| ExitCode::SUCCESS),
-        Policy::Presets { name } => presets(context, name.as_deref()),
-        Policy::Activate(args) => {
-            if args.source.parse::<Hash>().is_ok() {
-                return activate_source(context, args).await.map(|()| ExitCode::SUCCESS);
-            }
-            let (bytes, bundle) = compiled(Path::new(&args.source))?;
-            for lint in bundle::check(&bytes).1 {
-                warn(&warning(&shown(Path::new(&args.source)), &lint));
-            }
-            let activated = offer_and_activate(context, args.tenant, args.environment, bytes).await;
-            // Every starter policy has this key.
-            if let (Err(error), Some(_)) = (&activated, bundle.limits().strike_burst) {
-                explain_upgrade(context, error);
-            }
-            activated?;
-            crate::mcp_state::activations::note_source(&bundle.hash(), Path::new(&args.source));
-            Ok(ExitCode::SUCCESS)
-        }
+        #[cfg(feature = "policy")]
+        Policy::Authoring(command) => return authoring::run(context, command).await,
+        Policy::Offer(args) => bundle::run(context, Bundle::Offer(args)).await,
+        Policy::Activate(args) => activate(context, args).await,
         Policy::Rollback { tenant, environment } => {
-            let source = previously_active(context, &tenant, &environment).await?.to_string();
-            activate_source(context, ActivateArgs { source, tenant, environment }).await.map(|()| ExitCode::SUCCESS)
+            let source = bundle::previously_active(context, &tenant, &environment).await?.to_string();
+            bundle::activate_source(context, ActivateArgs { source, tenant, environment }).await
         }
+        Policy::Runtime(args) => bundle::run(context, Bundle::Runtime(args)).await,
+        Policy::List(args) => bundle::run(context, Bundle::Active(args)).await,
     }
-}
-
-/// Says how to get a ledger that knows `limits.strike_burst`. A node keeps running across an upgrade, and a ledger keeps its kernel version.
-fn explain_upgrade(context: &Context, error: &CliError) {
-    let CliError::Client(ClientError::Refused { code, message, .. }) = error else { return };
-    let is_old_node = code == "BUNDLE_INVALID" && message.contains("no key `strike_burst`");
-    let steps = match context.own_node().and_then(|node| node.pid()) {
-        Some(pid) if is_old_node => {
-            format!(
-                "the local node is still that of an earlier release. Stop it with `kill {pid}`, run `assent kernel activate 12`"
-            )
-        }
-        None if is_old_node => {
-            "the nodes are of an earlier release. Have them upgraded, have the operator run `assent kernel activate 12`"
-                .to_owned()
-        }
-        _ if code != "NEEDS_KERNEL" => return,
-        Some(_) => "an earlier release created this ledger. Run `assent kernel activate 12`".to_owned(),
-        None => "an earlier release created this ledger. Have its operator run `assent kernel activate 12`".to_owned(),
-    };
-    warn(&format!("note: {steps}, and repeat this command; or remove `limits.strike_burst` from the policy"));
-}
-
-fn warning(path: &str, lint: &bundle::Lint) -> String {
-    format!("{path}:{}:{}: warning: {}", lint.line, lint.column, lint.message)
-}
-
-/// The test file of a policy.
-pub fn cases_of(policy: &Path) -> PathBuf {
-    policy.with_extension("test.yaml")
-}
-
-/// The file whose lines the errors name.
-fn shown(source: &Path) -> String {
-    let own = ["bundle.yaml", "assent.yaml"].map(|name| source.join(name)).into_iter().find(|file| file.is_file());
-    own.unwrap_or_else(|| source.to_owned()).display().to_string()
-}
-
-fn in_words(source: &Path, errors: &[BundleError]) -> String {
-    let path = shown(source);
-    errors.iter().map(|error| error.in_file(&path)).collect::<Vec<_>>().join("\n")
-}
-
-fn hint(source: &[u8]) -> String {
-    str::from_utf8(source).map(paste_hint).unwrap_or_default()
-}
-
-/// A bundle's source, and the bundle.
-fn compiled(source: &Path) -> Result<(Vec<u8>, CompiledBundle), CliError> {
-    let bytes = read(source)?;
-    let compiled = bundle::compile(&bytes).map_err(|errors| {
-        CliError::Failed(format!("the bundle does not load\n{}{}", in_words(source, &errors), hint(&bytes)))
-    })?;
-    Ok((bytes, compiled))
-}
-
-fn check(context: &Context, source: &Path, strict: bool) -> Result<ExitCode, CliError> {
-    let bytes = read(source)?;
-    let (errors, lints) = bundle::check(&bytes);
-    let (out, path) = (context.out(), shown(source));
-    for error in &errors {
-        let value = json!({"level": "error", "file": path, "line": error.line, "column": error.column,
-            "message": error.message, "hint": error.hint});
-        out.emit(&value, || error.in_file(&path))?;
-    }
-    for lint in &lints {
-        let value = json!({"level": "warning", "file": path, "line": lint.line, "column": lint.column,
-            "message": lint.message});
-        out.emit(&value, || warning(&path, lint))?;
-    }
-    let hint = if errors.is_empty() { String::new() } else { hint(&bytes) };
-    warn(&format!("{path}: {} errors, {} warnings{hint}", errors.len(), lints.len()));
-    let found = !errors.is_empty() || (strict && !lints.is_empty());
-    Ok(if found { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
-}
-
-async fn test(context: &Context, args: TestArgs) -> Result<ExitCode, CliError> {
-    let (source, _) = compiled(&args.bundle)?;
-    let loaded = scenario::load_with(&args.cases.unwrap_or_else(|| cases_of(&args.bundle)), &source);
-    let (mut failed, mut count) = (0usize, 0usize);
-    for written in loaded.map_err(|e| CliError::Failed(e.to_string()))? {
-        let failure = |what: String| CliError::Failed(format!("{} ({}): {what}", written.name, written.path.display()));
-        for one in scenario::variants(&written).map_err(failure)? {
-            let mut library = Library::new().map_err(CliError::Failed)?;
-            let outcome = scenario::run(&mut library, &one).await.map_err(failure)?;
-            count += 1;
-            failed += usize::from(!outcome.failures.is_empty());
-            case(context, &one, &outcome)?;
-        }
-    }
-    warn(&format!("{count} cases, {failed} failed"));
-    // A folder without cases is a mistake, not a success.
-    Ok(if failed > 0 || count == 0 { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
-}
-
-/// Says how a case went.
-fn case(context: &Context, one: &Scenario, outcome: &Outcome) -> Result<(), CliError> {
-    let failures: Vec<String> = outcome.failures.iter().map(|f| format!("step {}: {}", f.step, f.what)).collect();
-    let value = json!({"case": one.name, "file": one.path, "passed": failures.is_empty(), "failures": failures});
-    context.out().emit(&value, || match failures.is_empty() {
-        true => format!("ok    {}", one.name),
-        false => format!("FAIL  {} ({})\n      {}", one.name, one.path.display(), failures.join("\n      ")),
-    })
-}
-
-fn diff(context: &Context, old: &Path, new: &Path) -> Result<ExitCode, CliError> {
-    let (before, after) = (compiled(old)?.0, compiled(new)?.0);
-    let changes = bundle::diff(&before, &after)
-        .map_err(|errors| CliError::Failed(format!("a bundle does not load\n{}", in_words(new, &errors))))?;
-    for change in &changes {
-        context
-            .out()
-            .emit(&json!({"section": change.section, "item": change.item, "change": change.to_string()}), || {
-                change.to_string()
-            })?;
-    }
-    if changes.is_empty() && !context.out().is_json() {
-        context.out().line("the same by meaning")?;
-    }
-    Ok(ExitCode::SUCCESS)
-}
-
-fn explain(context: &Context, args: ExplainArgs) -> Result<ExitCode, CliError> {
-    let (_, bundle) = compiled(&args.source)?;
-    let Some(tool) = bundle.tool(&args.tool) else {
-        return Err(CliError::Failed(format!("the bundle declares no tool {}", args.tool)));
-    };
-    let inputs = bytes_of(args.inputs)?;
-    let inputs = value::parse_object(&inputs).map_err(|e| CliError::Failed(format!("the inputs: {e}")))?;
-    let inputs = tool.without_nulls(&inputs).unwrap_or(inputs);
-    tool.check_arguments(&inputs).map_err(|e| CliError::Failed(format!("the arguments do not fit the tool: {e}")))?;
-    let lines = bundle.explain(&Call { subject: &args.subject, tool, args: &inputs }, &NoFacts, None, None);
-    context.out().emit(&json!(lines), || lines.join("\n"))?;
-    Ok(ExitCode::SUCCESS)
-}
-
-fn presets(context: &Context, name: Option<&str>) -> Result<ExitCode, CliError> {
-    let all = bundle::presets();
-    match name {
-        Some(name) => {
-            let found = all.iter().find(|preset| preset.name == name);
-            let found =
-                found.ok_or_else(|| CliError::Usage(format!("there is no preset {name}; list them without a name")))?;
-            context.out().emit(&json!({"name": found.name, "source": found.source}), || found.source.to_owned())?;
-        }
-        None => {
-            for preset in all {
-                let value = json!({"name": preset.name, "description": preset.description});
-                context.out().emit(&value, || format!("{:<20}  {}", preset.name, preset.description))?;
-            }
-        }
-    }
-    Ok(ExitCode::SUCCESS)
+    .map(|()| ExitCode::SUCCESS)
 }

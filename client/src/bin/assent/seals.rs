@@ -24,7 +24,7 @@ pub struct SealsArgs {
     #[arg(long, value_name = "SIZE", default_value_t = 0)]
     from: u64,
     /// At most this many [default: the node's limit]
-    #[arg(long, value_name = "N", default_value_t = 0)]
+    #[arg(long, short = 'n', value_name = "N", default_value_t = 0, hide_default_value = true)]
     limit: u32,
 }
 

@@ -58,6 +58,12 @@ pub enum Tenant {
         #[arg(value_name = "TENANT")]
         tenant: String,
     },
+    /// List tenants: all of them for the ledger's operators and auditors, otherwise the credential's own
+    List {
+        /// Only tenants in this state
+        #[arg(long, value_name = "STATE", value_parser = ["enabled", "disabled"])]
+        status: Option<String>,
+    },
 }
 
 /// Principal commands.
@@ -114,6 +120,8 @@ pub enum Credential {
         #[arg(value_name = "STATEMENT")]
         statement: PathBuf,
     },
+    /// List a tenant's credentials, without tokens (operator, tenant admin or auditor); states: active, revoked
+    List(ListArgs),
 }
 
 /// Roles of credentials.
@@ -162,25 +170,27 @@ pub struct IssueArgs {
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
     /// File for the token, mode 0600
-    #[arg(long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
 }
 
 pub async fn run_tenant(context: &Context, command: Tenant) -> Result<(), CliError> {
-    let (client, request_id) = (context.client()?, context.request_id());
+    let request_id = context.request_id();
     let (answer, text) = match command {
+        Tenant::List { status } => return lists::tenants(context, status.unwrap_or_default()).await,
         Tenant::Create { tenant } => {
             let text = format!("tenant {tenant} created");
             let request = v1::CreateTenantRequest { request_id, tenant };
-            (client.create_tenant(request, context.deadline()).await?, text)
+            (context.client()?.create_tenant(request, context.deadline()).await?, text)
         }
         Tenant::Configure { tenant, observe, require_attested, opened_runs } => {
             let mode = if observe { "only observed" } else { "enforced" };
             let text = format!("tenant {tenant} configured: policy is {mode}");
             let request = v1::ConfigureTenantRequest { request_id, tenant, observe, require_attested, opened_runs };
-            (client.configure_tenant(request, context.deadline()).await?, text)
+            (context.client()?.configure_tenant(request, context.deadline()).await?, text)
         }
         Tenant::Retain { tenant, days } => {
+            let client = context.client()?;
             let status = client.archive_status(context.deadline()).await?;
             if status.lock_mode.is_empty() {
                 warn(&format!("{} locks no single objects: the class only chooses the pack", status.storage));
@@ -194,12 +204,12 @@ pub async fn run_tenant(context: &Context, command: Tenant) -> Result<(), CliErr
         Tenant::Disable { tenant } => {
             let text = format!("tenant {tenant} disabled");
             let request = v1::SetTenantDisabledRequest { request_id, tenant, disabled: true };
-            (client.set_tenant_disabled(request, context.deadline()).await?, text)
+            (context.client()?.set_tenant_disabled(request, context.deadline()).await?, text)
         }
         Tenant::Enable { tenant } => {
             let text = format!("tenant {tenant} enabled");
             let request = v1::SetTenantDisabledRequest { request_id, tenant, disabled: false };
-            (client.set_tenant_disabled(request, context.deadline()).await?, text)
+            (context.client()?.set_tenant_disabled(request, context.deadline()).await?, text)
         }
     };
     recorded(context, &answer, &text)
@@ -232,6 +242,7 @@ pub async fn run_principal(context: &Context, command: Principal) -> Result<(), 
 pub async fn run_credential(context: &Context, command: Credential) -> Result<(), CliError> {
     match command {
         Credential::Issue(args) => issue(context, args).await,
+        Credential::List(args) => lists::credentials(context, args).await,
         Credential::Recover { statement } => {
             let statement = files::read(&statement)?.into();
             let request = v1::RecoverOperatorRequest { request_id: context.request_id(), statement };

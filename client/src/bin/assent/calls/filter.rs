@@ -14,7 +14,7 @@ pub struct Selection {
     #[arg(long, value_name = "NAME")]
     agent: Option<String>,
     /// Only those in this environment, which is the server's name under `assent mcp`
-    #[arg(long, visible_alias = "server", value_name = "NAME")]
+    #[arg(long, alias = "server", value_name = "NAME")]
     environment: Option<String>,
     /// Only this tool's
     #[arg(long)]

@@ -18,7 +18,7 @@ use crate::{files, keys};
 #[derive(Debug, Args)]
 pub struct IdentitiesArgs {
     /// Folder for the files, NAME.json each; made when it is not there
-    #[arg(long, value_name = "DIR")]
+    #[arg(short, long, value_name = "DIR")]
     out: PathBuf,
 }
 
@@ -27,8 +27,8 @@ pub struct IdentitiesArgs {
 pub struct EndorseArgs {
     /// The root key's file. Where it may not come near the cluster: assent cluster identities, then assent keys endorse
     /// offline, then assent keys submit
-    #[arg(long, value_name = "FILE")]
-    root: PathBuf,
+    #[arg(long, alias = "root", value_name = "FILE")]
+    root_secret: PathBuf,
     /// Do not retire the keys of non-members, such as a node that was endorsed in advance and has not joined yet
     #[arg(long)]
     no_retire: bool,
@@ -59,9 +59,9 @@ pub async fn write(context: &Context, args: &IdentitiesArgs) -> Result<(), CliEr
 
 pub async fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliError> {
     let (origin, pinned) = context.pinned()?;
-    let root = files::read_signing_key(&args.root)?;
+    let root = files::read_signing_key(&args.root_secret)?;
     if root.public() != pinned {
-        let text = format!("{} is not the root key of {origin}, which is {pinned}", args.root.display());
+        let text = format!("{} is not the root key of {origin}, which is {pinned}", args.root_secret.display());
         return Err(CliError::Usage(text));
     }
     let (client, trust) = context.verifying_client()?;
@@ -100,7 +100,7 @@ pub async fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliErr
         let text = if skipped { "nothing was endorsed" } else { "the keys of all members that answer are endorsed" };
         return context.out().emit(&json!([]), || text.to_owned());
     }
-    keys::warn_root(&args.root);
+    keys::warn_root(&args.root_secret);
     keys::submit_all(context, &statements).await
 }
 

@@ -55,7 +55,7 @@ pub struct ConformanceArgs {
     #[arg(long, value_name = "FILE")]
     sign_with: Option<PathBuf>,
     /// The new file for the report
-    #[arg(long, value_name = "FILE", default_value = "conformance.report")]
+    #[arg(short, long, value_name = "FILE", default_value = "conformance.report")]
     out: PathBuf,
     /// Checks the signature of a report instead, and prints it
     #[arg(long, value_name = "REPORT", requires = "signer", conflicts_with_all = ["target", "plan", "export", "sign_with"])]
@@ -114,7 +114,7 @@ struct Deployment<'a> {
 
 pub async fn run(context: &Context, args: ConformanceArgs) -> Result<ExitCode, CliError> {
     if let (Some(path), Some(signer)) = (&args.verify, &args.signer) {
-        let signer = settings::public_key(signer)?;
+        let signer = crate::key_files::public_key("--signer", signer)?;
         let text = report::verified(&files::read(path)?, signer)?;
         context.out().line(text.trim_end())?;
         return Ok(ExitCode::SUCCESS);

@@ -19,7 +19,7 @@ use crate::output::{CliError, table};
 #[derive(Debug, Args)]
 pub struct DevArgs {
     /// Folder for the files; made when it is not there
-    #[arg(long, value_name = "DIR")]
+    #[arg(short, long, value_name = "DIR")]
     out: PathBuf,
     /// The ledger's origin
     #[arg(long, value_name = "ORIGIN")]

@@ -7,7 +7,6 @@ use assent_ledger::ids::{NodeId, Origin, TreeSize};
 use assent_ledger::json;
 use assent_ledger::keys::{PublicKey, Role, SecretKey};
 use assent_ledger::seal::{KeyEndorsed, KeyRetired};
-use assent_sdk::settings::public_key;
 use assent_sdk::v1;
 use clap::Args;
 use serde_json::Value;
@@ -18,14 +17,15 @@ use super::root::warn_root;
 use crate::context::Context;
 use crate::files;
 use crate::identity::NodeIdentity;
+use crate::key_files::public_key;
 use crate::output::{CliError, table};
 
 /// Endorsements.
 #[derive(Debug, Args)]
 pub struct EndorseArgs {
     /// The root key's file
-    #[arg(long, value_name = "FILE")]
-    root: PathBuf,
+    #[arg(long, alias = "root", value_name = "FILE")]
+    root_secret: PathBuf,
     /// The ledger's origin
     #[arg(long, value_name = "ORIGIN")]
     origin: String,
@@ -33,8 +33,8 @@ pub struct EndorseArgs {
     #[arg(long, value_name = "PUB")]
     log: Option<String>,
     /// Identity file of a node (from assentd init) whose keys to endorse; may be repeated
-    #[arg(long = "node", value_name = "FILE")]
-    nodes: Vec<PathBuf>,
+    #[arg(long, alias = "node", value_name = "FILE", num_args = 1..)]
+    identities: Vec<PathBuf>,
     /// First checkpoint size at which the keys hold; 0 for a new ledger. Receipt keys always hold from 0
     #[arg(long, value_name = "SIZE")]
     from: u64,
@@ -42,7 +42,7 @@ pub struct EndorseArgs {
     #[arg(long, value_name = "SIZE")]
     to: Option<u64>,
     /// The list to write
-    #[arg(long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
 }
 
@@ -50,8 +50,8 @@ pub struct EndorseArgs {
 #[derive(Debug, Args)]
 pub struct RetireArgs {
     /// The root key's file
-    #[arg(long, value_name = "FILE")]
-    root: PathBuf,
+    #[arg(long, alias = "root", value_name = "FILE")]
+    root_secret: PathBuf,
     /// The ledger's origin
     #[arg(long, value_name = "ORIGIN")]
     origin: String,
@@ -68,7 +68,7 @@ pub struct RetireArgs {
     #[arg(long, value_name = "SIZE")]
     to: u64,
     /// The list to write
-    #[arg(long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
 }
 
@@ -128,19 +128,19 @@ impl Statement {
 
 pub fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliError> {
     let origin = origin(&args.origin)?;
-    let root = files::read_signing_key(&args.root)?;
+    let root = files::read_signing_key(&args.root_secret)?;
     let interval = (TreeSize(args.from), args.to.map(TreeSize));
     let mut statements = Vec::new();
     if let Some(log) = &args.log {
-        statements.push(sign(&origin, &root, public_key(log)?, (Role::Log, None), interval)?);
+        statements.push(sign(&origin, &root, public_key("--log", log)?, (Role::Log, None), interval)?);
     }
-    for file in &args.nodes {
+    for file in &args.identities {
         statements.extend(endorse_node(&origin, &root, &NodeIdentity::read(file)?, interval)?);
     }
     if statements.is_empty() {
-        return Err(CliError::Usage("nothing to endorse; give --log or --node".to_owned()));
+        return Err(CliError::Usage("nothing to endorse; give --log or --identities".to_owned()));
     }
-    warn_root(&args.root);
+    warn_root(&args.root_secret);
     write_list(context, &args.out, &statements)
 }
 
@@ -174,13 +174,13 @@ fn sign(
 
 pub fn retire(context: &Context, args: &RetireArgs) -> Result<(), CliError> {
     let origin = origin(&args.origin)?;
-    let root = files::read_signing_key(&args.root)?;
-    let key = public_key(&args.public_key)?;
+    let root = files::read_signing_key(&args.root_secret)?;
+    let key = public_key("--public-key", &args.public_key)?;
     let name = args.role.key_name(&origin, args.node).ok_or_else(|| {
         CliError::Usage("give --node for cosigner and receipt keys, and none for the log key".to_owned())
     })?;
     let body = sign_retirement(&origin, &root, args.role, &name, key, TreeSize(args.to));
-    warn_root(&args.root);
+    warn_root(&args.root_secret);
     write_list(context, &args.out, &[Statement::Retired(body)])
 }
 
@@ -258,7 +258,7 @@ pub fn show(context: &Context, args: &ShowArgs) -> Result<(), CliError> {
         _ => {
             let is_public = args.file.extension().is_some_and(|e| e == "pub");
             let key = if is_public {
-                public_key(&args.file.display().to_string())?
+                assent_sdk::settings::public_key(&args.file.display().to_string())?
             } else {
                 files::read_signing_key(&args.file)?.public()
             };

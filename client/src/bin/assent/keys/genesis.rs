@@ -24,8 +24,8 @@ const INTERVALS_MAX: u32 = 4;
 #[derive(Debug, Args)]
 pub struct GenesisArgs {
     /// The root key's file
-    #[arg(long, value_name = "FILE")]
-    root: PathBuf,
+    #[arg(long, alias = "root", value_name = "FILE")]
+    root_secret: PathBuf,
     /// The ledger's origin
     #[arg(long, value_name = "ORIGIN")]
     origin: String,
@@ -43,7 +43,7 @@ pub struct GenesisArgs {
     #[arg(long, value_name = "NODES", value_parser = clap::value_parser!(u32).range(1..))]
     quorum: u32,
     /// The file to write
-    #[arg(long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
 }
 
@@ -61,8 +61,8 @@ pub fn genesis(context: &Context, args: &GenesisArgs) -> Result<(), CliError> {
         seal_seconds: args.seal_seconds,
         interval_max_seconds: interval_max,
     };
-    let created = sign_genesis(&files::read_signing_key(&args.root)?, parameters);
-    warn_root(&args.root);
+    let created = sign_genesis(&files::read_signing_key(&args.root_secret)?, parameters);
+    warn_root(&args.root_secret);
     let mut bytes = canonical(&created)?;
     bytes.push(b'\n');
     files::write_public(&args.out, &bytes)?;

@@ -15,10 +15,10 @@ use crate::output::{CliError, fields};
 #[derive(Debug, Args)]
 pub struct LineageArgs {
     /// The root key's file
-    #[arg(long, value_name = "FILE")]
-    root: PathBuf,
+    #[arg(long, alias = "root", value_name = "FILE")]
+    root_secret: PathBuf,
     /// The file to write
-    #[arg(long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
     /// What assentd restore has written. The nodes that had the ledger before are out of it once the signed one is in the
     /// archive
@@ -32,8 +32,8 @@ pub fn run(context: &Context, args: &LineageArgs) -> Result<(), CliError> {
     if lineage.number == 0 {
         return Err(bad(&"this is a ledger's beginning, which nobody signs"));
     }
-    let signed = lineage.clone().signed(&files::read_signing_key(&args.root)?);
-    warn_root(&args.root);
+    let signed = lineage.clone().signed(&files::read_signing_key(&args.root_secret)?);
+    warn_root(&args.root_secret);
     files::write_public(&args.out, signed.to_string().as_bytes())?;
     let nodes: Vec<String> =
         lineage.founders.iter().map(|founder| format!("{} ({})", founder.name, founder.node)).collect();

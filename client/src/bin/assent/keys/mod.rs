@@ -52,7 +52,7 @@ pub enum Keys {
 #[derive(Debug, Args)]
 pub struct SingleArgs {
     /// The secret key's file; the public key goes beside it with the ending .pub
-    #[arg(long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
 }
 

@@ -24,8 +24,8 @@ const TTL_HOURS_MAX: u64 = 87_600;
 #[derive(Debug, Args)]
 pub struct OperatorArgs {
     /// The root key's file
-    #[arg(long, value_name = "FILE")]
-    root: PathBuf,
+    #[arg(long, alias = "root", value_name = "FILE")]
+    root_secret: PathBuf,
     /// The ledger's origin
     #[arg(long, value_name = "ORIGIN")]
     origin: String,
@@ -44,13 +44,13 @@ pub struct OperatorArgs {
     #[arg(long, value_name = "FILE")]
     token_out: PathBuf,
     /// The file for the statement
-    #[arg(long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
 }
 
 pub fn run(context: &Context, args: &OperatorArgs) -> Result<(), CliError> {
     let origin = endorse::origin(&args.origin)?;
-    let root = files::read_signing_key(&args.root)?;
+    let root = files::read_signing_key(&args.root_secret)?;
     if args.out == args.token_out {
         return Err(CliError::Usage("--out and --token-out must be different files".to_owned()));
     }
@@ -68,7 +68,7 @@ pub fn run(context: &Context, args: &OperatorArgs) -> Result<(), CliError> {
     ]);
     let mut bytes = statement.to_bytes().map_err(|e| CliError::Usage(e.to_string()))?;
     bytes.push(b'\n');
-    warn_root(&args.root);
+    warn_root(&args.root_secret);
     files::write_secret(&args.token_out, &token)?;
     files::write_public(&args.out, &bytes)?;
     let value = json!({"name": args.name, "statement": args.out, "token_file": args.token_out});

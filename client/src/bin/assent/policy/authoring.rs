@@ -1,0 +1,274 @@
+//! The policy commands that need the kernel. Errors are printed as `file:line:column: message (hint)`.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use assent_bundles::text::paste_hint;
+use assent_kernel::bundle::{self, BundleError, Call, CompiledBundle, NoFacts};
+use assent_kernel::value;
+use assent_ledger::hash::Hash;
+use assent_scenario::{self as scenario, Library, Outcome, Scenario};
+use assent_sdk::ClientError;
+use clap::{Args, Subcommand};
+use serde_json::json;
+
+use super::suggest;
+use crate::bundle::{ActivateArgs, activate_source, offer_and_activate, read};
+use crate::context::Context;
+use crate::files::bytes_of;
+use crate::mcp_state::activations::note_source;
+use crate::output::{CliError, warn};
+
+/// Exit code of a bundle with errors, of cases that fail, and of lints under `lint`.
+const FOUND: u8 = 1;
+
+/// Commands for writing and testing policies.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Says whether a bundle loads, and what looks wrong; exits with 1 when it does not load
+    Check(SourceArgs),
+    /// The same, but what only looks wrong exits with 1 too
+    Lint(SourceArgs),
+    /// Runs case files against the kernel in this process; exits with 1 when one fails
+    Test(TestArgs),
+    /// What changes between two bundles, by meaning
+    Diff {
+        /// The bundle before
+        #[arg(value_name = "OLD")]
+        old: PathBuf,
+        /// The bundle after
+        #[arg(value_name = "NEW")]
+        new: PathBuf,
+    },
+    /// Why a bundle decides a first call as it does, step by step
+    Explain(ExplainArgs),
+    /// Prints a bundle that allows what was called in an environment and no rule was against
+    Suggest(suggest::SuggestArgs),
+    /// Lists the bundles that ship with Assent, or prints one
+    Presets {
+        /// The one to print
+        #[arg(value_name = "NAME")]
+        name: Option<String>,
+    },
+}
+
+/// A bundle's source.
+#[derive(Debug, Args)]
+pub struct SourceArgs {
+    /// The bundle's file or archive, or a folder with a bundle.yaml
+    #[arg(value_name = "FILE|DIR")]
+    source: PathBuf,
+}
+
+/// Cases to run.
+#[derive(Debug, Args)]
+pub struct TestArgs {
+    /// The bundle that cases use which name none
+    #[arg(value_name = "FILE|DIR")]
+    bundle: PathBuf,
+    /// A directory of case files, or one file [default: NAME.test.yaml next to NAME.yaml]
+    #[arg(long, value_name = "DIR|FILE")]
+    cases: Option<PathBuf>,
+}
+
+/// A call to explain.
+#[derive(Debug, Args)]
+pub struct ExplainArgs {
+    /// The bundle's file or archive, or a folder with a bundle.yaml
+    #[arg(value_name = "FILE|DIR")]
+    source: PathBuf,
+    /// Who calls
+    #[arg(long)]
+    subject: String,
+    /// The tool
+    #[arg(long)]
+    tool: String,
+    /// The arguments as JSON, or @FILE
+    #[arg(long, value_name = "JSON|@FILE", default_value = "{}")]
+    inputs: String,
+}
+
+pub async fn run(context: &Context, command: Command) -> Result<ExitCode, CliError> {
+    match command {
+        Command::Check(args) => check(context, &args.source, false),
+        Command::Lint(args) => check(context, &args.source, true),
+        Command::Test(args) => test(context, args).await,
+        Command::Diff { old, new } => diff(context, &old, &new),
+        Command::Explain(args) => explain(context, args),
+        Command::Suggest(args) => suggest::suggest(context, args).await.map(|()| ExitCode::SUCCESS),
+        Command::Presets { name } => presets(context, name.as_deref()),
+    }
+}
+
+/// Activates a bundle. A file is compiled and linted first, so that errors name its lines.
+pub async fn activate(context: &Context, args: ActivateArgs) -> Result<(), CliError> {
+    if args.source.parse::<Hash>().is_ok() {
+        return activate_source(context, args).await;
+    }
+    let path = Path::new(&args.source);
+    let (bytes, bundle) = compiled(path)?;
+    for lint in bundle::check(&bytes).1 {
+        warn(&warning(&shown(path), &lint));
+    }
+    let activated = offer_and_activate(context, args.tenant, args.environment, bytes).await;
+    // Every starter policy has this key.
+    if let (Err(error), Some(_)) = (&activated, bundle.limits().strike_burst) {
+        explain_upgrade(context, error);
+    }
+    activated?;
+    note_source(&bundle.hash(), path);
+    Ok(())
+}
+
+/// Explains how to get a ledger that supports `limits.strike_burst`. A node keeps running across an upgrade, and a ledger keeps its kernel version.
+fn explain_upgrade(context: &Context, error: &CliError) {
+    let CliError::Client(ClientError::Refused { code, message, .. }) = error else { return };
+    let is_old_node = code == "BUNDLE_INVALID" && message.contains("no key `strike_burst`");
+    let steps = match context.own_node().and_then(|node| node.pid()) {
+        Some(pid) if is_old_node => {
+            format!(
+                "the local node is still that of an earlier release. Stop it with `kill {pid}`, run `assent kernel activate 12`"
+            )
+        }
+        None if is_old_node => {
+            "the nodes are of an earlier release. Have them upgraded, have the operator run `assent kernel activate 12`"
+                .to_owned()
+        }
+        _ if code != "NEEDS_KERNEL" => return,
+        Some(_) => "an earlier release created this ledger. Run `assent kernel activate 12`".to_owned(),
+        None => "an earlier release created this ledger. Have its operator run `assent kernel activate 12`".to_owned(),
+    };
+    warn(&format!("note: {steps}, and repeat this command; or remove `limits.strike_burst` from the policy"));
+}
+
+fn warning(path: &str, lint: &bundle::Lint) -> String {
+    format!("{path}:{}:{}: warning: {}", lint.line, lint.column, lint.message)
+}
+
+/// The test file of a policy.
+pub fn cases_of(policy: &Path) -> PathBuf {
+    policy.with_extension("test.yaml")
+}
+
+/// The file whose lines the errors name.
+fn shown(source: &Path) -> String {
+    let own = ["bundle.yaml", "assent.yaml"].map(|name| source.join(name)).into_iter().find(|file| file.is_file());
+    own.unwrap_or_else(|| source.to_owned()).display().to_string()
+}
+
+fn error_lines(source: &Path, errors: &[BundleError]) -> String {
+    let path = shown(source);
+    errors.iter().map(|error| error.in_file(&path)).collect::<Vec<_>>().join("\n")
+}
+
+fn hint(source: &[u8]) -> String {
+    str::from_utf8(source).map(paste_hint).unwrap_or_default()
+}
+
+/// A bundle's source, and the bundle.
+fn compiled(source: &Path) -> Result<(Vec<u8>, CompiledBundle), CliError> {
+    let bytes = read(source)?;
+    let compiled = bundle::compile(&bytes).map_err(|errors| {
+        CliError::Failed(format!("the bundle does not load\n{}{}", error_lines(source, &errors), hint(&bytes)))
+    })?;
+    Ok((bytes, compiled))
+}
+
+fn check(context: &Context, source: &Path, strict: bool) -> Result<ExitCode, CliError> {
+    let bytes = read(source)?;
+    let (errors, lints) = bundle::check(&bytes);
+    let (out, path) = (context.out(), shown(source));
+    for error in &errors {
+        let value = json!({"level": "error", "file": path, "line": error.line, "column": error.column,
+            "message": error.message, "hint": error.hint});
+        out.emit(&value, || error.in_file(&path))?;
+    }
+    for lint in &lints {
+        let value = json!({"level": "warning", "file": path, "line": lint.line, "column": lint.column,
+            "message": lint.message});
+        out.emit(&value, || warning(&path, lint))?;
+    }
+    let hint = if errors.is_empty() { String::new() } else { hint(&bytes) };
+    warn(&format!("{path}: {} errors, {} warnings{hint}", errors.len(), lints.len()));
+    let found = !errors.is_empty() || (strict && !lints.is_empty());
+    Ok(if found { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
+}
+
+async fn test(context: &Context, args: TestArgs) -> Result<ExitCode, CliError> {
+    let (source, _) = compiled(&args.bundle)?;
+    let loaded = scenario::load_with(&args.cases.unwrap_or_else(|| cases_of(&args.bundle)), &source);
+    let (mut failed, mut count) = (0usize, 0usize);
+    for written in loaded.map_err(|e| CliError::Failed(e.to_string()))? {
+        let failure = |what: String| CliError::Failed(format!("{} ({}): {what}", written.name, written.path.display()));
+        for one in scenario::variants(&written).map_err(failure)? {
+            let mut library = Library::new().map_err(CliError::Failed)?;
+            let outcome = scenario::run(&mut library, &one).await.map_err(failure)?;
+            count += 1;
+            failed += usize::from(!outcome.failures.is_empty());
+            case(context, &one, &outcome)?;
+        }
+    }
+    warn(&format!("{count} cases, {failed} failed"));
+    // A directory without cases is a mistake, not a success.
+    Ok(if failed > 0 || count == 0 { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
+}
+
+/// Prints a case's result.
+fn case(context: &Context, one: &Scenario, outcome: &Outcome) -> Result<(), CliError> {
+    let failures: Vec<String> = outcome.failures.iter().map(|f| format!("step {}: {}", f.step, f.what)).collect();
+    let value = json!({"case": one.name, "file": one.path, "passed": failures.is_empty(), "failures": failures});
+    context.out().emit(&value, || match failures.is_empty() {
+        true => format!("ok    {}", one.name),
+        false => format!("FAIL  {} ({})\n      {}", one.name, one.path.display(), failures.join("\n      ")),
+    })
+}
+
+fn diff(context: &Context, old: &Path, new: &Path) -> Result<ExitCode, CliError> {
+    let (before, after) = (compiled(old)?.0, compiled(new)?.0);
+    let changes = bundle::diff(&before, &after)
+        .map_err(|errors| CliError::Failed(format!("a bundle does not load\n{}", error_lines(new, &errors))))?;
+    for change in &changes {
+        context
+            .out()
+            .emit(&json!({"section": change.section, "item": change.item, "change": change.to_string()}), || {
+                change.to_string()
+            })?;
+    }
+    if changes.is_empty() && !context.out().is_json() {
+        context.out().line("the same by meaning")?;
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn explain(context: &Context, args: ExplainArgs) -> Result<ExitCode, CliError> {
+    let (_, bundle) = compiled(&args.source)?;
+    let Some(tool) = bundle.tool(&args.tool) else {
+        return Err(CliError::Failed(format!("the bundle declares no tool {}", args.tool)));
+    };
+    let inputs = bytes_of(args.inputs)?;
+    let inputs = value::parse_object(&inputs).map_err(|e| CliError::Failed(format!("the inputs: {e}")))?;
+    let inputs = tool.without_nulls(&inputs).unwrap_or(inputs);
+    tool.check_arguments(&inputs).map_err(|e| CliError::Failed(format!("the arguments do not fit the tool: {e}")))?;
+    let lines = bundle.explain(&Call { subject: &args.subject, tool, args: &inputs }, &NoFacts, None, None);
+    context.out().emit(&json!(lines), || lines.join("\n"))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn presets(context: &Context, name: Option<&str>) -> Result<ExitCode, CliError> {
+    let all = bundle::presets();
+    match name {
+        Some(name) => {
+            let found = all.iter().find(|preset| preset.name == name);
+            let found =
+                found.ok_or_else(|| CliError::Usage(format!("there is no preset {name}; list them without a name")))?;
+            context.out().emit(&json!({"name": found.name, "source": found.source}), || found.source.to_owned())?;
+        }
+        None => {
+            for preset in all {
+                let value = json!({"name": preset.name, "description": preset.description});
+                context.out().emit(&value, || format!("{:<20}  {}", preset.name, preset.description))?;
+            }
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
