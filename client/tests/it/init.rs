@@ -111,7 +111,7 @@ fn a_name_reads_only_if_no_word_of_it_acts() {
 fn with_rule() -> (Home, impl Fn(&Home, &str)) {
     let home = Home::new();
     let output = home.succeeds(&["init", "--", "python3", SERVER, "write_file(path,mode?)", "frobnicate"]);
-    assert!(output.contains("allows them without asking: frobnicate\n"), "{output}");
+    assert!(output.contains("allows them without approval: frobnicate\n"), "{output}");
     let policy = home.read("policy.yaml");
     (home, move |home: &Home, rule: &str| {
         home.write("policy.yaml", policy.replace("\nrules:\n", &format!("\nrules:\n  - {rule}\n")))

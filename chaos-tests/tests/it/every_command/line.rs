@@ -214,12 +214,12 @@ async fn executions(line: &Line<'_>) {
     let (approval, request) = (field("approval "), field("request "));
     let status = ["status", &request, "--subject", "agent-1"];
     let before = line.done("agents", &status).await;
-    assert!(before.starts_with("now ") && before.contains("waits for people until "), "{before}");
+    assert!(before.starts_with("now ") && before.contains("waiting for approval until "), "{before}");
     line.done("approver", &["approval", "resolve", &approval, "approve", "--because", "a known recipient"]).await;
     let after = line.done("agents", &status).await;
     let (now, first) = after.split_once('\n').unwrap();
     assert!(now.starts_with("now ") && now.contains("allowed until "), "{after}");
-    assert!(first.contains("ESCALATE (the first answer)"), "{after}");
+    assert!(first.contains("ESCALATE (the original decision)"), "{after}");
     // The same request again is answered with how it stands now, and the receipt of that verifies.
     let again = line.json("agents", &[&waiting[..], &["--request-id", &request]].concat()).await;
     assert_eq!((&again["verdict"], &again["receipt_verified"]), (&"allow".into(), &true.into()), "{again}");
@@ -257,5 +257,5 @@ async fn repeated(line: &Line<'_>) {
     assert_eq!((&again["first_seq"], &again["replayed"]), (&first["first_seq"], &true.into()));
     let issue = ["credential", "issue", "--tenant", TENANT, "--name", "x", "--role", "agent", "--out", "x.token"];
     let args = [&issue[..], &["--request-id", &id]].concat();
-    line.fails("admin", &args, 2, &["a new token each time", "assent status"]).await;
+    line.fails("admin", &args, 2, &["generates a new token", "assent status"]).await;
 }

@@ -86,7 +86,7 @@ async fn warn_if_new(context: &Context, environment: &str) -> Result<(), CliErro
     if !known.is_empty() && !known.contains(&environment) {
         let known = known.join(", ");
         warn(&format!(
-            "warning: {environment} is a new environment, so this policy does not apply to {known}; --environment names another"
+            "warning: {environment} is a new environment, so this policy does not apply to {known}; use --environment to select another"
         ));
     }
     Ok(())

@@ -22,24 +22,24 @@ const LEADER_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
 /// Commands about the archive.
 #[derive(Debug, Subcommand)]
 pub enum Anchor {
-    /// Says where spans are anchored, how far, and what is in the way
+    /// Show the archive's location, progress and errors
     Status,
-    /// Copies the archive, or a tenant's part of it, into a folder for assent-verify; goes on where it stopped
+    /// Download the archive, or one tenant's part, for assent-verify; resumable
     Fetch(fetch::FetchArgs),
-    /// Puts a legal hold on spans in S3, or releases it, with your own AWS credentials
+    /// Set or release a legal hold on spans in S3, using your AWS credentials
     Hold(HoldArgs),
 }
 
 /// Which spans.
 #[derive(Debug, Args)]
 pub struct HoldArgs {
-    /// The bucket [default: as the nodes reach it]
+    /// Bucket URL [default: the one that the nodes use]
     #[arg(long, value_name = "URL")]
     storage: Option<Location>,
-    /// Only the spans up to the one with this entry; a span is verified with all before it
+    /// Only the spans up to the one with this entry; verifying a span needs all earlier spans
     #[arg(long, value_name = "SEQ")]
     through: Option<u64>,
-    /// Releases the hold
+    /// Release the hold
     #[arg(long)]
     release: bool,
 }
@@ -81,7 +81,7 @@ async fn status(context: &Context) -> Result<(), CliError> {
         if !s.retain_until.is_empty() {
             shown.push(("newest span", format!("locked until {} or longer", s.retain_until)));
         }
-        shown.extend(s.troubles.iter().map(|trouble| ("trouble", trouble.clone())));
+        shown.extend(s.troubles.iter().map(|trouble| ("problem", trouble.clone())));
         fields(&shown)
     })
 }
@@ -90,12 +90,12 @@ async fn status(context: &Context) -> Result<(), CliError> {
 fn write_once(status: &v1::ArchiveStatusResponse) -> String {
     let v1::ArchiveStatusResponse { reason, checked, .. } = status;
     match status.write_once.as_str() {
-        "failed" => format!("NO ({reason}), tried {checked}"),
-        _ if status.storage.starts_with("s3:") && status.lock_mode.is_empty() => "no lock is asked for".to_owned(),
+        "failed" => format!("NO ({reason}), tested {checked}"),
+        _ if status.storage.starts_with("s3:") && status.lock_mode.is_empty() => "no lock is configured".to_owned(),
         "proven" => format!("proven ({reason}), {checked}"),
-        _ if status.storage.starts_with("file:") => "as far as its file system is".to_owned(),
+        _ if status.storage.starts_with("file:") => "depends on the file system".to_owned(),
         _ if status.storage.starts_with("s3:") => "configured, not proven".to_owned(),
-        _ => "as far as the container's policy goes, not proven".to_owned(),
+        _ => "depends on the container's policy, not proven".to_owned(),
     }
 }
 
@@ -103,11 +103,11 @@ fn write_once(status: &v1::ArchiveStatusResponse) -> String {
 async fn open(context: &Context, named: Option<Location>) -> Result<Storage, CliError> {
     let location = match named {
         Some(Location::Folder(path)) if !path.is_dir() => {
-            return Err(CliError::Usage(format!("{} is no folder", path.display())));
+            return Err(CliError::Usage(format!("{} is not a directory", path.display())));
         }
         Some(location) => location,
         None => context.client()?.archive_status(context.deadline()).await?.url.parse().map_err(|_| {
-            CliError::Failed("the nodes name no bucket to you: give --storage URL, or fetch one --tenant".to_owned())
+            CliError::Failed("the nodes do not disclose a bucket to this credential; use --storage URL, or --tenant to fetch one tenant".to_owned())
         })?,
     };
     Ok(Storage::open(&location).await?)
@@ -122,16 +122,16 @@ fn span_of(path: &str) -> Option<(SpanName, &str)> {
 async fn hold(context: &Context, args: HoldArgs) -> Result<(), CliError> {
     let ledger = ledger_prefix(&context.pinned()?.0);
     let storage = open(context, args.storage).await?;
-    let s3 = storage
-        .s3()
-        .ok_or_else(|| CliError::Usage("only S3 holds single objects; hold the whole container".to_owned()))?;
+    let s3 = storage.s3().ok_or_else(|| {
+        CliError::Usage("only S3 supports holds on individual objects; put a hold on the whole container".to_owned())
+    })?;
     let is_meant = |path: &str| span_of(path).zip(args.through).is_none_or(|((span, _), last)| span.start.0 <= last);
     let objects = storage.list(&ledger, "").try_filter(|object| std::future::ready(is_meant(&object.path)));
     let done =
         objects.map_ok(|object| async move { s3.hold(&object, !args.release).await }).try_buffer_unordered(AT_ONCE);
     let count = done.try_fold(0u64, |count, ()| async move { Ok(count + 1) }).await?;
     if count == 0 {
-        return Err(CliError::Failed(format!("{} holds nothing of this ledger", storage.name())));
+        return Err(CliError::Failed(format!("{} contains no objects of this ledger", storage.name())));
     }
     let what = if args.release { "released" } else { "under legal hold; for later spans, set anchor.lock.legal_hold" };
     context.out().emit(&json!({"objects": count, "held": !args.release}), || format!("{count} objects {what}"))

@@ -16,53 +16,53 @@ use crate::shell::operand;
 /// Approval commands.
 #[derive(Debug, Subcommand)]
 pub enum Approval {
-    /// Lists approvals; `--status pending` those that wait
+    /// List approvals; `--status pending` lists those that wait for a vote
     List(ListArgs),
-    /// Shows one with the arguments that are to run
+    /// Show an approval with the call's arguments
     Show {
-        /// The approval
+        /// Approval ID
         #[arg(value_name = "APPROVAL")]
         approval: String,
-        /// The tenant [default: the credential's]
+        /// Tenant [default: the credential's]
         #[arg(long, default_value = "", hide_default_value = true)]
         tenant: String,
     },
-    /// Answers one; what is approved is decided anew
+    /// Vote on an approval; an approved call is evaluated again
     Resolve(ResolveArgs),
 }
 
 /// What a person answers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum Action {
-    /// Yes
+    /// Approve the call
     Approve,
-    /// No; one is enough
+    /// Deny the call; one denial is final
     Deny,
-    /// Yes to the same tool with the arguments of --inputs
+    /// Approve the same tool with the arguments in --inputs
     Modify,
-    /// Neither; --because says what is missing
+    /// Request more information; --because states what is missing
     RequestMoreInfo,
 }
 
 /// An answer.
 #[derive(Debug, Args)]
 pub struct ResolveArgs {
-    /// The approval
+    /// Approval ID
     #[arg(value_name = "APPROVAL")]
     approval: String,
-    /// The answer
+    /// Vote
     #[arg(value_enum)]
     action: Action,
     /// With modify: all arguments as JSON, or @FILE
     #[arg(long, value_name = "JSON|@FILE", default_value = "", hide_default_value = true)]
     inputs: String,
-    /// A condition, such as max_amount_usd:5000; may be repeated
+    /// Condition, such as max_amount_usd:5000; repeatable
     #[arg(long = "condition", value_name = "NAME:VALUE")]
     conditions: Vec<String>,
-    /// Why, in words; kept as a payload of the entry
+    /// Reason, recorded as a payload of the entry
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     because: String,
-    /// With deny: a message that the agent reads, unlike --because; at most 1,000 bytes
+    /// With deny: a message for the agent, which does not see --because; at most 1,000 bytes
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     tell_agent: String,
 }
@@ -108,20 +108,20 @@ fn explained(answer: &mut v1::RulingResponse) -> Option<String> {
     let (is_void, is_approved) = (has("APPROVAL_VOID"), has("APPROVED") && answer.verdict() == v1::Verdict::Allow);
     let successor = answer.details.iter().find(|detail| detail.name == "successor");
     let command = successor.map(|successor| format!("`assent approval resolve {} approve`", successor.value));
-    let void = "This approval no longer counts, because the policy, the run or the agent's standing has changed since the call began to wait.";
+    let void = "This approval no longer counts, because the policy, the run or the agent's status has changed since the call began to wait.";
     match command {
         Some(command) if is_void => Some(format!("{void} The call now waits for a new approval: {command}")),
         Some(command) => Some(format!("The call now waits for a new approval: {command}")),
-        None if is_void => Some(format!(
-            "{void} Nothing is left to answer: the active policy decides when the agent repeats the call."
-        )),
+        None if is_void => {
+            Some(format!("{void} No vote is needed: the active policy decides when the agent repeats the call."))
+        }
         None if is_approved => {
             // The ledger has used the approval for a decision; the call has not run.
             for status in answer.details.iter_mut().filter(|detail| detail.name == "status" && detail.value == "used") {
                 "approved".clone_into(&mut status.value);
             }
             Some(
-                "The call has not run yet. It runs when the agent repeats it, or at once if the agent is waiting."
+                "The call has not run yet. It runs when the agent repeats it, or immediately if the agent is waiting."
                     .to_owned(),
             )
         }

@@ -25,17 +25,17 @@ const AT_ONCE: usize = 8;
 /// What to play.
 #[derive(Debug, Args)]
 pub struct AttackArgs {
-    /// Plays against a live cluster: the configured one, or that of a node. Needs an operator's token: every scenario gets a tenant of
-    /// its own, which is disabled afterwards. Absent: against the kernel in this process
+    /// Run against the configured cluster, or the one at HOST:PORT. Needs an operator token: each scenario creates a tenant and disables it afterwards
+    /// [default: run in this process]
     #[arg(long, value_name = "HOST:PORT", num_args = 0..=1, default_missing_value = "")]
     target: Option<String>,
-    /// Scenarios of your own: a folder of .yaml files; the attack range that ships with this program when absent
+    /// Directory of custom .yaml scenarios [default: the built-in scenarios]
     #[arg(long, value_name = "DIR")]
     scenarios: Option<PathBuf>,
-    /// Plays only scenarios whose name contains this
+    /// Only scenarios whose name contains this text
     #[arg(long, value_name = "TEXT")]
     only: Option<String>,
-    /// Prints every scenario, not only those that failed
+    /// Print every scenario, not only the failures
     #[arg(long)]
     all: bool,
 }
@@ -72,7 +72,7 @@ pub async fn run(context: &Context, args: AttackArgs) -> Result<ExitCode, CliErr
     let wanted = |scenario: &Scenario| args.only.as_ref().is_none_or(|text| scenario.name.contains(text));
     let scenarios: Vec<Scenario> = scenarios.into_iter().filter(wanted).collect();
     if scenarios.is_empty() {
-        return Err(CliError::Usage("no scenario has such a name".to_owned()));
+        return Err(CliError::Usage("no scenario matches".to_owned()));
     }
     let target = target(context, args.target.as_deref()).await?;
     let mut report = Report::default();
@@ -108,7 +108,7 @@ fn variants(scenario: &Scenario) -> impl Iterator<Item = (String, &'static str)>
     let asked = [("observe", scenario.observe.is_some()), ("shadow", scenario.shadow.is_some())];
     let name = &scenario.name;
     asked.into_iter().filter(|(_, asked)| *asked).map(move |(variant, _)| {
-        (format!("{name} [{variant}]"), "it does not enforce the policy; `assent policy test` plays it")
+        (format!("{name} [{variant}]"), "it does not enforce the policy; `assent policy test` runs it")
     })
 }
 
@@ -168,7 +168,7 @@ impl Report {
                 Some(ledger) => format!("against the ledger {ledger}\n"),
             };
             text.push_str(&format!(
-                "attacks: {} of {} stopped as they should be ({}); {} of {} calls blocked\n",
+                "attacks: {} of {} stopped as expected ({}); {} of {} calls blocked\n",
                 attacks.held,
                 attacks.scenarios,
                 attacks.percent(),
@@ -176,7 +176,7 @@ impl Report {
                 attacks.calls,
             ));
             text.push_str(&format!(
-                "benign:  {} of {} runs went through ({}); {} of {} calls blocked\n",
+                "benign:  {} of {} runs completed ({}); {} of {} calls blocked\n",
                 benign.held,
                 benign.scenarios,
                 benign.percent(),
@@ -184,7 +184,7 @@ impl Report {
                 benign.calls,
             ));
             for (name, why) in left_out {
-                text.push_str(&format!("left out: {name}: {why}\n"));
+                text.push_str(&format!("skipped: {name}: {why}\n"));
             }
             text
         })?;

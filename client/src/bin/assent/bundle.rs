@@ -24,23 +24,23 @@ const NAMED_MAX: usize = 5;
 /// Bundle commands.
 #[derive(Debug, Subcommand)]
 pub enum Bundle {
-    /// Puts a bundle on the ledger without using it; prints its hash, also when it is there already
+    /// Upload a policy without activating it, and print its hash
     Offer(OfferArgs),
-    /// Makes a bundle the active one of an environment
+    /// Activate a policy in an environment
     Activate(ActivateArgs),
-    /// Sets the rules that are asked before those of the active bundle; a file without rules takes them away
+    /// Set the runtime rules, which are evaluated before the active policy; a file without rules removes them
     Runtime(RuntimeArgs),
-    /// Lists which bundle decides in which environment
+    /// List the active policy of each environment
     Active(ListArgs),
 }
 
 /// A bundle to offer.
 #[derive(Debug, Args)]
 pub struct OfferArgs {
-    /// The bundle's file or archive, or a folder with a bundle.yaml
+    /// Policy file, archive, or directory with a bundle.yaml
     #[arg(value_name = "FILE|DIR")]
     source: PathBuf,
-    /// Its tenant
+    /// Tenant
     #[arg(long)]
     tenant: String,
 }
@@ -48,13 +48,13 @@ pub struct OfferArgs {
 /// A bundle to activate.
 #[derive(Debug, Args)]
 pub struct ActivateArgs {
-    /// The hash of an offered bundle; or a file or folder, which is offered first
+    /// Hash of an uploaded policy, or a file or directory to upload first
     #[arg(value_name = "HASH|FILE|DIR")]
     pub source: String,
-    /// Its tenant [default on the local node: local]
+    /// Tenant [default on the local node: local]
     #[arg(long, default_value = "", hide_default_value = true)]
     pub tenant: String,
-    /// The environment, such as prod [default on the local node: the policy's name]
+    /// Environment, such as prod [default on the local node: the policy's name]
     #[arg(long, default_value = "", hide_default_value = true)]
     pub environment: String,
 }
@@ -62,13 +62,13 @@ pub struct ActivateArgs {
 /// Rules that are asked first.
 #[derive(Debug, Args)]
 pub struct RuntimeArgs {
-    /// A YAML file with `rules`
+    /// YAML file with `rules`
     #[arg(value_name = "FILE")]
     source: PathBuf,
-    /// Its tenant
+    /// Tenant
     #[arg(long)]
     tenant: String,
-    /// The environment, such as prod
+    /// Environment, such as prod
     #[arg(long)]
     environment: String,
 }
@@ -111,7 +111,7 @@ pub async fn offer_and_activate(
     environment: String,
     source: Vec<u8>,
 ) -> Result<(), CliError> {
-    context.must_be_fresh("a file is offered and activated by two commands")?;
+    context.must_be_fresh("activating a file takes two requests")?;
     let (tenant, environment) = activation::target(context, (tenant, environment), Policy::Source(&source)).await?;
     let client = context.client()?;
     let hash = offer(context, &client, &tenant, source).await?.hash;
@@ -150,7 +150,8 @@ pub async fn active_source(
 ) -> Result<(Hash, Vec<u8>), CliError> {
     let active = activated(context, client, tenant, environment).await?.pop();
     let hash = active.ok_or_else(|| CliError::Failed(format!("no bundle is active in {environment}")))?.hash;
-    let gone = || CliError::Failed(format!("the source of bundle {hash} was erased, or is not for this credential"));
+    let gone =
+        || CliError::Failed(format!("the source of bundle {hash} was erased, or this credential may not read it"));
     Ok((hash, sources(context, client, tenant, BTreeSet::from([hash])).await?.remove(&hash).ok_or_else(gone)?))
 }
 
@@ -258,10 +259,10 @@ pub fn read(source: &Path) -> Result<Vec<u8>, CliError> {
     let read = read.map_err(|e| CliError::Usage(format!("cannot read {}: {e}", source.display())))?;
     let more = read.ignored.len().saturating_sub(NAMED_MAX);
     for path in read.ignored.iter().take(NAMED_MAX) {
-        warn(&format!("{}: no part of the bundle, not read", path.display()));
+        warn(&format!("{}: not part of the bundle, ignored", path.display()));
     }
     if more > 0 {
-        warn(&format!("{}: {more} more files are no part of the bundle", source.display()));
+        warn(&format!("{}: {more} more files are not part of the bundle", source.display()));
     }
     Ok(read.bytes)
 }

@@ -15,44 +15,44 @@ use crate::response::ruling;
 /// Capability commands.
 #[derive(Debug, Subcommand)]
 pub enum Capability {
-    /// Lists leases
+    /// List leases
     List(ListArgs),
-    /// Asks for a lease within a capability of the bundle that needs one
+    /// Request a lease for a capability that requires one
     Request(TermsArgs),
-    /// Passes a lease, or a standing capability, on to another subject, narrowed
+    /// Delegate part of a lease or standing capability to another subject
     Delegate(DelegateArgs),
-    /// Takes a lease back, and everything that was passed on from it
+    /// Revoke a lease and all leases delegated from it
     Revoke(RevokeArgs),
 }
 
 /// What a lease is to allow.
 #[derive(Debug, Args)]
 pub struct TermsArgs {
-    /// The class of tools
+    /// Tool class
     #[arg(value_name = "CLASS")]
     class: String,
-    /// An action; may be repeated; * alone is every action that the capability covers
+    /// Action; repeatable; * alone means every action of the capability
     #[arg(long = "action", value_name = "ACTION", required = true)]
     actions: Vec<String>,
-    /// For how many calls
+    /// Number of calls that the lease allows
     #[arg(long, default_value_t = 1)]
     calls: u32,
-    /// For how long
+    /// How long the lease is valid
     #[arg(long, alias = "seconds", value_name = "DURATION", default_value = "5m", value_parser = clock::seconds_u32::<0>)]
     ttl: u32,
-    /// The environment in whose bundle the capability lies
+    /// Environment whose policy defines the capability
     #[arg(long, default_value = "prod")]
     environment: String,
-    /// The run to which the lease is bound [default: every run of its holder]
+    /// Run to bind the lease to [default: all runs of its holder]
     #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
     run: String,
-    /// What arguments must satisfy besides, as JSON or @FILE
+    /// Additional constraints on the arguments, as JSON or @FILE
     #[arg(long, value_name = "JSON|@FILE", default_value = "", hide_default_value = true)]
     constraints: String,
-    /// The subject, asserted; only with tenant-wide credentials
+    /// Subject to act as; requires a tenant-wide credential
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
-    /// Why, in words; kept as a payload of the entry
+    /// Reason, recorded as a payload of the entry
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     because: String,
 }
@@ -62,10 +62,10 @@ pub struct TermsArgs {
 pub struct DelegateArgs {
     #[command(flatten)]
     terms: TermsArgs,
-    /// Who gets it
+    /// Subject that receives the lease
     #[arg(long, value_name = "SUBJECT")]
     to: String,
-    /// The lease that is passed on [default: a standing capability of the bundle]
+    /// Lease to delegate [default: a standing capability from the policy]
     #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
     lease: String,
 }
@@ -73,16 +73,16 @@ pub struct DelegateArgs {
 /// A lease that ends.
 #[derive(Debug, Args)]
 pub struct RevokeArgs {
-    /// The lease
+    /// Lease ID
     #[arg(value_name = "LEASE")]
     lease: String,
-    /// Its tenant
+    /// Tenant
     #[arg(long)]
     tenant: String,
-    /// The subject, asserted; only with tenant-wide credentials of agents
+    /// Subject to act as; requires a tenant-wide agent credential
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
-    /// Why, in words; kept as a payload of the entry
+    /// Reason, recorded as a payload of the entry
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     because: String,
 }

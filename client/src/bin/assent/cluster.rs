@@ -22,47 +22,47 @@ use crate::response::recorded;
 /// Cluster commands.
 #[derive(Debug, Subcommand)]
 pub enum Cluster {
-    /// Creates the ledger: once, before anything else, on one of the nodes
+    /// Create the ledger; run once, before any other command
     Bootstrap(BootstrapArgs),
-    /// Shows the nodes, which version of the kernel is in force, and with --all which ones each node knows
+    /// Show the nodes and the active kernel version
     Info(InfoArgs),
-    /// Asks the members for their public keys and writes an identity file for each, as assentd init does
+    /// Fetch the members' public keys and write an identity file for each, as `assentd init` does
     Identities(identities::IdentitiesArgs),
-    /// Endorses the keys of new members, which lead only then, and retires the keys of nodes that are no longer members
+    /// Endorse the keys of new members, so that they can lead, and retire the keys of former members
     Endorse(identities::EndorseArgs),
-    /// Adds a node that follows without a vote, or corrects the addresses of a member, voter or not
+    /// Add a non-voting node, or update the addresses of any member
     AddLearner {
         /// Identity file of the node
         #[arg(value_name = "IDENTITY")]
         identity: PathBuf,
-        /// Where clients reach it [default: as the identity file says]
+        /// Address for clients [default: from the identity file]
         #[arg(long, value_name = "HOST:PORT")]
         client_address: Option<String>,
-        /// Where the other nodes reach it [default: as the identity file says]
+        /// Address for other nodes [default: from the identity file]
         #[arg(long, value_name = "HOST:PORT")]
         peer_address: Option<String>,
     },
-    /// Removes a node that has no vote, whether it lives or not
+    /// Remove a non-voting node, running or not
     Remove {
-        /// Node id, 16 hexadecimal digits
+        /// Node ID (16 hexadecimal digits)
         #[arg(value_name = "ID")]
         id: NodeId,
     },
-    /// Sets the voters: all of them, by node id
+    /// Replace the set of voters
     Voters {
-        /// Node ids, 16 hexadecimal digits each
+        /// Node IDs of all voters (16 hexadecimal digits each)
         #[arg(value_name = "ID", required = true)]
         ids: Vec<NodeId>,
     },
-    /// Hands leadership to a node
+    /// Transfer leadership to a node
     Transfer {
-        /// Node id [default: the follower that is furthest]
+        /// Node ID [default: the most up-to-date follower]
         #[arg(value_name = "ID")]
         id: Option<NodeId>,
     },
-    /// Lets a ledger that waits for its anchors go on without them; recorded with the reason
+    /// Resume a ledger that is waiting for its anchors, without them
     Resume {
-        /// Why it may, in words
+        /// Reason, recorded on the ledger
         #[arg(long, value_name = "TEXT")]
         because: String,
     },
@@ -71,19 +71,19 @@ pub enum Cluster {
 /// A new ledger.
 #[derive(Debug, Args)]
 pub struct BootstrapArgs {
-    /// Identity files of the founding nodes (from assentd init)
+    /// Identity files of the founding nodes (from `assentd init`)
     #[arg(long, value_name = "FILE", num_args = 1.., required = true)]
     identities: Vec<PathBuf>,
-    /// List of endorsements for the log key and the nodes' keys
+    /// Endorsements of the log key and the nodes' keys (from `assent keys endorse`)
     #[arg(long, value_name = "FILE")]
     endorsements: PathBuf,
-    /// The ledger's parameters, signed by the root key (from assent keys genesis)
+    /// Ledger parameters signed by the root key (from `assent keys genesis`)
     #[arg(long, value_name = "FILE")]
     genesis: PathBuf,
-    /// The ledger's origin [default: the configuration's, whose root key must then be the genesis's too]
+    /// Origin (name) of the ledger [default: the configured one, whose root key must then match the genesis]
     #[arg(long, value_name = "ORIGIN")]
     origin: Option<String>,
-    /// Name of the first operator credential; its token is the configuration's token_file
+    /// Name of the first operator credential; its token is the configured token_file
     #[arg(long, value_name = "NAME", default_value = "operator")]
     operator_name: String,
 }
@@ -91,7 +91,7 @@ pub struct BootstrapArgs {
 /// What to show.
 #[derive(Debug, Args)]
 pub struct InfoArgs {
-    /// Ask every node for its own tree, not only the one that answers
+    /// Query every node for its state and its supported kernel versions
     #[arg(long)]
     all: bool,
 }
@@ -127,7 +127,7 @@ pub async fn run(context: &Context, command: Cluster) -> Result<(), CliError> {
             let (request_id, justification) = (context.request_id(), because.into_bytes().into());
             let request = v1::ResumeRequest { request_id, justification };
             let answer = context.client()?.resume_ledger(request, context.deadline()).await?;
-            recorded(context, &answer, "the ledger goes on without its anchors")
+            recorded(context, &answer, "the ledger resumed without its anchors")
         }
     }
 }

@@ -36,7 +36,7 @@ impl Terminal {
             write!(&self.0, "{}\n\n{} [y/N] ", plain_lines(facts.trim_end()), plain(question))?;
             BufReader::new((&self.0).take(ANSWER_BYTES_MAX)).read_until(b'\n', &mut answer)
         };
-        ask().map_err(|e| CliError::Failed(format!("cannot ask at the terminal: {e}; nothing was changed")))?;
+        ask().map_err(|e| CliError::Failed(format!("cannot prompt at the terminal: {e}; nothing was changed")))?;
         match answer.trim_ascii().to_ascii_lowercase().as_slice() {
             b"y" | b"yes" => Ok(()),
             _ => Err(CliError::Failed("not confirmed; nothing was changed".to_owned())),

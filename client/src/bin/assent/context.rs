@@ -27,25 +27,25 @@ const IN_FOLDER: &str = ".assent/client.toml";
 #[derive(Debug, Default, Args)]
 #[command(next_help_heading = "Global options")]
 pub struct Global {
-    /// Configuration file [default: $ASSENT_CONFIG, then ./.assent/client.toml, then that of `assent mcp`]
+    /// Configuration file [default: $ASSENT_CONFIG, ./.assent/client.toml, or the local node's]
     #[arg(long, global = true, value_name = "FILE")]
     pub config: Option<PathBuf>,
-    /// A node to start from, host:port; may be repeated
+    /// Node to connect to; repeatable
     #[arg(long = "endpoint", global = true, value_name = "HOST:PORT")]
     pub endpoints: Vec<String>,
-    /// Authority of the nodes' certificates, PEM
+    /// CA certificate of the nodes (PEM)
     #[arg(long, global = true, value_name = "FILE")]
     pub ca: Option<PathBuf>,
-    /// Client certificate, PEM
+    /// Client certificate (PEM)
     #[arg(long, global = true, value_name = "FILE")]
     pub cert: Option<PathBuf>,
-    /// Key of the client certificate, PEM, mode 0600
+    /// Private key of the client certificate (PEM, mode 0600)
     #[arg(long, global = true, value_name = "FILE")]
     pub key: Option<PathBuf>,
-    /// File with the bearer token, mode 0600 [default: the configured one; on the local node the one that the command needs]
+    /// File with the bearer token (mode 0600) [default: the configured one; on the local node, chosen per command]
     #[arg(long, global = true, value_name = "FILE")]
     pub token_file: Option<PathBuf>,
-    /// The ledger's public root key to pin: hexadecimal or a .pub file
+    /// PUBLIC root key to pin: hexadecimal or a .pub file
     #[arg(long, global = true, value_name = "PUB")]
     pub root_key: Option<String>,
     /// Origin (name) of the ledger to pin
@@ -58,7 +58,7 @@ pub struct Global {
     #[arg(long, global = true, value_name = "DURATION", default_value_t = DEADLINE_SECONDS)]
     #[arg(value_parser = clock::seconds)]
     pub deadline: u64,
-    /// The id of an earlier attempt of the same command whose outcome is unknown [default: a fresh one]
+    /// Retry a command whose outcome is unknown with its original request ID [default: a new ID]
     #[arg(long, global = true, value_name = "UUID")]
     pub request_id: Option<String>,
     /// Print JSON, one value per line
@@ -128,7 +128,7 @@ impl Context {
         match &self.global.request_id {
             None => Ok(()),
             Some(id) => Err(CliError::Usage(format!(
-                "{what}, so that --request-id cannot repeat it; `assent status {id}` says what became of it"
+                "{what}, so --request-id cannot retry it; `assent status {id}` shows the earlier attempt's outcome"
             ))),
         }
     }
@@ -233,6 +233,6 @@ impl Context {
 
 fn no_trust() -> CliError {
     CliError::Usage(
-        "this command verifies, and needs root_key and origin in the configuration (or the flags)".to_owned(),
+        "this command verifies signatures and needs root_key and origin in the configuration, or --root-key and --origin".to_owned(),
     )
 }

@@ -12,27 +12,27 @@ use crate::response::recorded;
 /// Kill switch commands.
 #[derive(Debug, Subcommand)]
 pub enum KillSwitch {
-    /// Stops an agent, a tool or the whole tenant at once
+    /// Stop an agent, a tool or the whole tenant immediately
     Engage(SwitchArgs),
-    /// Lets it go on
+    /// Release a kill switch
     Release(SwitchArgs),
-    /// Lists those that were ever set
+    /// List engaged and released kill switches
     List(ListArgs),
 }
 
 /// What is stopped, and why.
 #[derive(Debug, Args)]
 pub struct SwitchArgs {
-    /// The tenant [default on the local node: local]
+    /// Tenant [default on the local node: local]
     #[arg(long, default_value = "", hide_default_value = true)]
     tenant: String,
-    /// Only this agent, by its subject
+    /// Only the agent with this subject
     #[arg(long, conflicts_with = "tool", value_name = "SUBJECT")]
     agent: Option<String>,
     /// Only this tool
     #[arg(long, value_name = "TOOL")]
     tool: Option<String>,
-    /// Why, in words; kept as a payload of the entry
+    /// Reason, recorded as a payload of the entry
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     because: String,
 }
@@ -40,23 +40,23 @@ pub struct SwitchArgs {
 /// Payload commands.
 #[derive(Debug, Subcommand)]
 pub enum Payload {
-    /// Makes a payload unreadable for good; every proof stays valid
+    /// Erase a payload permanently; all proofs remain valid
     Erase(EraseArgs),
 }
 
 /// What is erased, and why.
 #[derive(Debug, Args)]
 pub struct EraseArgs {
-    /// Its tenant
+    /// Tenant
     #[arg(long)]
     tenant: String,
-    /// The entry that commits to it
+    /// Sequence number of the entry that commits to the payload
     #[arg(long)]
     seq: u64,
-    /// Its commitment, as `assent show` prints it
+    /// Commitment of the payload, as `assent show` prints it
     #[arg(long, value_name = "HASH")]
     commitment: Hash,
-    /// Why, in words; kept as a payload of the entry
+    /// Reason, recorded as a payload of the entry
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     because: String,
 }
@@ -64,9 +64,9 @@ pub struct EraseArgs {
 /// Kernel commands.
 #[derive(Debug, Subcommand)]
 pub enum Kernel {
-    /// Makes another version of the kernel decide; every node must know it
+    /// Activate a kernel version; every node must support it
     Activate {
-        /// The version
+        /// Kernel version
         #[arg(value_name = "VERSION")]
         version: u32,
     },

@@ -26,8 +26,8 @@ fn receipt_text(decision: &Decision) -> String {
 pub fn human(decision: &Decision) -> String {
     let known = match (decision.response.replayed, decision.response.verdict()) {
         (false, _) => "",
-        (true, v1::Verdict::Escalate) => " (asked before; still waits)",
-        (true, _) => " (asked before)",
+        (true, v1::Verdict::Escalate) => " (repeated request; still waiting)",
+        (true, _) => " (repeated request)",
     };
     fields(&pairs(decision, known))
 }

@@ -12,11 +12,11 @@ use crate::output::{CliError, table};
 /// Where the bucket is tried.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "With AWS credentials that may delete, in the environment or a profile, it tries the bucket's Object Lock on objects \
-of its own, and puts the result on the ledger."
+    after_help = "If the environment or a profile has AWS credentials that may delete objects, the command tests the bucket's Object Lock \
+on dedicated test objects and records the result."
 )]
 pub struct DoctorArgs {
-    /// The nodes' bucket as it is reached from here; with it, the machine's own role will do as credentials [default: as the nodes reach it]
+    /// URL of the nodes' bucket from this machine; also permits using the machine's IAM role [default: the one that the nodes use]
     #[arg(long, value_name = "URL")]
     storage: Option<Location>,
 }
@@ -53,12 +53,12 @@ pub async fn run(context: &Context, args: DoctorArgs) -> Result<(), CliError> {
             let mark = if finding.good { "ok" } else { "!!" };
             vec![mark.to_owned(), node.clone(), finding.subject.clone(), finding.found.clone()]
         };
-        table(&["", "NODE", "LOOKED AT", "FOUND"], &rows.iter().map(row).collect::<Vec<_>>())
+        table(&["", "NODE", "CHECK", "RESULT"], &rows.iter().map(row).collect::<Vec<_>>())
     })?;
     match bad {
         0 => Ok(()),
-        1 => Err(CliError::Failed("one thing needs attention".to_owned())),
-        _ => Err(CliError::Failed(format!("{bad} things need attention"))),
+        1 => Err(CliError::Failed("1 check needs attention".to_owned())),
+        _ => Err(CliError::Failed(format!("{bad} checks need attention"))),
     }
 }
 
@@ -68,6 +68,6 @@ fn rows_of(node: &str, findings: Vec<v1::Finding>) -> impl Iterator<Item = (Stri
 }
 
 fn unreachable(member: &v1::MemberInfo, error: &dyn core::fmt::Display) -> v1::Finding {
-    let found = format!("does not answer here at {}: {error}", member.client_address);
+    let found = format!("is not reachable from this machine at {}: {error}", member.client_address);
     v1::Finding { subject: "reach".to_owned(), found, good: false }
 }

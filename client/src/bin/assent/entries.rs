@@ -16,19 +16,19 @@ use crate::output::{CliError, fields, plain};
 /// Which entries.
 #[derive(Debug, Args)]
 pub struct EntriesArgs {
-    /// First position
+    /// First sequence number
     #[arg(long, value_name = "SEQ", default_value_t = 0)]
     from: u64,
-    /// At most this many [default: all that there are]
+    /// Maximum number of entries [default: all]
     #[arg(long, short = 'n', value_name = "N", default_value_t = 0, hide_default_value = true)]
     limit: u64,
-    /// Only this tenant's; - for the system's
+    /// Only entries of this tenant; - is the system tenant
     #[arg(long, default_value = "", hide_default_value = true)]
     tenant: String,
-    /// Only this run's
+    /// Only entries of this run
     #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
     run: String,
-    /// Only this type, such as dare.policy.decision
+    /// Only entries of this type, such as dare.policy.decision
     #[arg(long = "type", value_name = "TYPE", default_value = "", hide_default_value = true)]
     kind: String,
     /// Only decisions with this verdict
@@ -43,7 +43,7 @@ pub struct EntriesArgs {
     /// Only entries before this time
     #[arg(long, value_name = "TIME", default_value = "", hide_default_value = true, value_parser = bound)]
     until: String,
-    /// Go on with new entries as they come
+    /// Keep listing entries as they are recorded
     #[arg(long, short)]
     follow: bool,
 }
@@ -53,9 +53,9 @@ pub struct EntriesArgs {
 pub enum VerdictArg {
     /// Denied
     Deny,
-    /// A person has to decide
+    /// Needs approval
     Escalate,
-    /// Replaced
+    /// Replaced by another call
     Compute,
     /// Allowed
     Allow,
@@ -75,7 +75,7 @@ impl VerdictArg {
 /// One entry.
 #[derive(Debug, Args)]
 pub struct ShowArgs {
-    /// Its position
+    /// Sequence number
     #[arg(value_name = "SEQ")]
     seq: u64,
 }
@@ -118,7 +118,7 @@ pub async fn show(context: &Context, args: ShowArgs) -> Result<(), CliError> {
     let mut entries = client.entries(request, context.deadline()).await?;
     let record = entries.next().await?.filter(|record| record.seq == args.seq);
     let Some(record) = record else {
-        return Err(CliError::Failed(format!("there is no entry {} that you may see", args.seq)));
+        return Err(CliError::Failed(format!("there is no entry {} that this credential may read", args.seq)));
     };
     let value = to_json(&record)?;
     if record.leaf.is_empty() {
@@ -144,7 +144,7 @@ fn malformed(seq: u64, what: &str) -> CliError {
 
 fn hidden(record: &v1::EntryRecord) -> String {
     let hash = hex::encode(&record.leaf_hash);
-    format!("{:>8}  {hash}  (another tenant's: only the hash is shown)", record.seq)
+    format!("{:>8}  {hash}  (belongs to another tenant: only the hash is shown)", record.seq)
 }
 
 fn row(cells: [&str; 6]) -> String {

@@ -11,39 +11,39 @@ use crate::output::CliError;
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Envelope")]
 pub struct EnvelopeArgs {
-    /// The decision in whose execution this call is made
+    /// Decision whose execution makes this call
     #[arg(long, value_name = "DECISION", default_value = "", hide_default_value = true)]
     parent_decision: String,
-    /// On whose behalf, from the nearest to the origin; may be repeated
+    /// Delegation chain, nearest subject first; repeatable
     #[arg(long = "on-behalf-of", value_name = "SUBJECT")]
     on_behalf_of: Vec<String>,
     #[command(flatten)]
     labels: LabelArgs,
-    /// What the caller believes its risk to be, in thousandths; counts only when it is higher than what is known
+    /// Caller's risk estimate in thousandths; it can only raise the known risk
     #[arg(long, value_name = "THOUSANDTHS")]
     risk: Option<u32>,
-    /// Tokens that the call will use
+    /// Estimated token usage
     #[arg(long, value_name = "COUNT", default_value_t = 0)]
     tokens: u64,
-    /// What the call will cost, in millionths of a US dollar
+    /// Estimated cost in millionths of a US dollar
     #[arg(long, value_name = "MICRO_USD", default_value_t = 0)]
     cost: u64,
-    /// An approval that the caller holds for this very call
+    /// Approval that was granted for this exact call
     #[arg(long, value_name = "APPROVAL", default_value = "", hide_default_value = true)]
     approval: String,
-    /// The same effect twice is denied
+    /// Idempotency key; a second call with the same key is denied
     #[arg(long, value_name = "KEY", default_value = "", hide_default_value = true)]
     idempotency_key: String,
-    /// A digest of something that the agent consists of, such as image_digest=HASH; may be repeated
+    /// Digest of a component of the agent, such as image_digest=HASH; repeatable
     #[arg(long = "claim", value_name = "NAME=HASH")]
     claims: Vec<String>,
-    /// An obligation that the enforcement point can fulfil; may be repeated; `none` alone: it can fulfil none
+    /// Obligation that the enforcement point supports; repeatable; `none` declares that it supports none
     #[arg(long, value_name = "KIND")]
     fulfils: Vec<String>,
-    /// An absolute name of the directory against which relative paths in the arguments are resolved; may be repeated
+    /// Absolute directory against which relative paths in the arguments are resolved; repeatable
     #[arg(long = "path-root", value_name = "DIRECTORY")]
     path_roots: Vec<String>,
-    /// The agent enforces in its own process
+    /// Declare that the agent enforces the decision in its own process
     #[arg(long)]
     cooperative: bool,
 }

@@ -24,49 +24,49 @@ const CHUNK: usize = 256;
 /// One action, or a file of them.
 #[derive(Debug, Args)]
 pub struct Evaluate {
-    /// The tool
+    /// Tool name
     #[arg(long, required_unless_present = "many")]
     tool: Option<String>,
-    /// The tool's arguments as JSON, or @FILE; sent byte for byte
+    /// Arguments as JSON, or @FILE; sent byte for byte
     #[arg(long, value_name = "JSON|@FILE", default_value = "{}")]
     inputs: String,
-    /// The environment
+    /// Environment
     #[arg(long, default_value = "prod")]
     environment: String,
-    /// The run [default: the principal's implicit run]
+    /// Run ID [default: the principal's implicit run]
     #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
     run: String,
-    /// The trace
+    /// Trace ID
     #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
     trace: String,
-    /// The subject, asserted; only with tenant-wide credentials
+    /// Subject to act as; requires a tenant-wide credential
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
-    /// The agent's name
+    /// Agent name
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     agent_name: String,
-    /// The agent's version
+    /// Agent version
     #[arg(long, value_name = "VERSION", default_value = "", hide_default_value = true)]
     agent_version: String,
-    /// The agent's instance
+    /// Agent instance ID
     #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
     agent_instance: String,
     /// Media type of the inputs [default: application/json]
     #[arg(long, value_name = "TYPE", default_value = "", hide_default_value = true)]
     content_type: String,
-    /// A file with one request per line: tool, inputs, environment, run_id, trace_id, subject, agent, request_id
+    /// File with one JSON request per line: tool, inputs, environment, run_id, trace_id, subject, agent, request_id
     #[arg(long, value_name = "FILE", conflicts_with_all = ["tool", "receipt_out"])]
     many: Option<PathBuf>,
-    /// Also redeem what is allowed, in the same step
+    /// Redeem the decision in the same request if the call is allowed
     #[arg(long, conflicts_with = "many")]
     redeem: bool,
-    /// Which executor redeems it, when the decision names one
+    /// Executor that redeems, if the decision names one
     #[arg(long, value_name = "EXECUTOR", requires = "redeem", default_value = "", hide_default_value = true)]
     audience: String,
-    /// Ask for a signed token with which this executor may run the call
+    /// Request a signed token that lets this executor run the call
     #[arg(long, value_name = "EXECUTOR", conflicts_with = "many", default_value = "", hide_default_value = true)]
     token_for: String,
-    /// Keep the receipt in a new file
+    /// Write the receipt to a new file
     #[arg(long, value_name = "FILE")]
     receipt_out: Option<PathBuf>,
     #[command(flatten)]
@@ -76,10 +76,10 @@ pub struct Evaluate {
 /// A request id.
 #[derive(Debug, Args)]
 pub struct StatusArgs {
-    /// The request id
+    /// Request ID
     #[arg(value_name = "ID")]
     id: String,
-    /// The subject that the request asserted, if it did
+    /// Subject that the request asserted, if any
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
 }
@@ -118,7 +118,7 @@ struct LineAgent {
 
 pub async fn run(context: &Context, args: Evaluate) -> Result<ExitCode, CliError> {
     if let Some(file) = &args.many {
-        context.must_be_fresh("each line of the file is a request of its own, and may name its request_id")?;
+        context.must_be_fresh("each line of the file is a separate request with an optional request_id")?;
         return many(context, file, &args.environment).await;
     }
     if let Some(path) = &args.receipt_out {
@@ -145,7 +145,7 @@ fn may_run(decision: &Decision, redeems: bool) -> bool {
 pub async fn check(context: &Context, args: Evaluate) -> Result<ExitCode, CliError> {
     if args.many.is_some() || args.receipt_out.is_some() {
         return Err(CliError::Usage(
-            "a check is of one action and has no receipt: leave --many and --receipt-out out".to_owned(),
+            "a check covers one call and has no receipt; omit --many and --receipt-out".to_owned(),
         ));
     }
     let answer = context.client_as(LocalRole::Agent, "")?.check(request(context, args)?, context.deadline()).await?;
@@ -181,7 +181,7 @@ fn request(context: &Context, args: Evaluate) -> Result<v1::EvaluateRequest, Cli
         true => Some(v1::Redemption { request_id: Client::request_id()?, audience: args.audience }),
         false => None,
     };
-    let Some(tool) = args.tool else { return Err(CliError::Usage("give --tool".to_owned())) };
+    let Some(tool) = args.tool else { return Err(CliError::Usage("--tool is required".to_owned())) };
     Ok(v1::EvaluateRequest {
         request_id: context.request_id(),
         environment: args.environment,
@@ -289,7 +289,7 @@ pub async fn status(context: &Context, args: StatusArgs) -> Result<(), CliError>
                 Err(error) => format!("not known: {error}"),
             };
             let mut shown = vec![("now", now), ("state", state.to_owned())];
-            shown.extend(pairs(decision, " (the first answer)"));
+            shown.extend(pairs(decision, " (the original decision)"));
             fields(&shown)
         }
         _ if state == "committed" => format!("state  {state}\nseq    {}", answer.seq),

@@ -18,10 +18,10 @@ use crate::settlement::{SettleArgs, settle};
 /// A decision, as `assent evaluate` prints it.
 #[derive(Debug, Args)]
 pub struct DecisionArgs {
-    /// The decision's id
+    /// Decision ID
     #[arg(value_name = "DECISION")]
     decision: String,
-    /// Its entry
+    /// Sequence number of the decision's entry
     #[arg(long)]
     seq: u64,
 }
@@ -31,28 +31,28 @@ pub struct DecisionArgs {
 pub struct RedeemArgs {
     #[command(flatten)]
     of: DecisionArgs,
-    /// The salt that came with the decision, hexadecimal
+    /// Salt returned with the decision, in hexadecimal
     #[arg(long, value_name = "HEX")]
     salt: String,
-    /// The tool that is about to run
+    /// Tool that is about to run
     #[arg(long)]
     tool: String,
-    /// Its arguments as JSON, or @FILE; byte for byte as they were evaluated
+    /// Arguments as JSON, or @FILE; byte for byte as they were evaluated
     #[arg(long, value_name = "JSON|@FILE", default_value = "{}")]
     inputs: String,
-    /// The environment
+    /// Environment
     #[arg(long, default_value = "prod")]
     environment: String,
-    /// The subject, asserted; only with tenant-wide credentials
+    /// Subject to act as; requires a tenant-wide credential
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
     /// Media type of the inputs [default: application/json]
     #[arg(long, value_name = "TYPE", default_value = "", hide_default_value = true)]
     content_type: String,
-    /// On whose behalf it was asked, from the nearest to the origin; may be repeated
+    /// Delegation chain as it was evaluated, nearest subject first; repeatable
     #[arg(long = "on-behalf-of", value_name = "SUBJECT")]
     on_behalf_of: Vec<String>,
-    /// Which executor this is, when the decision names one
+    /// Name of this executor, if the decision names one
     #[arg(long, default_value = "", hide_default_value = true)]
     audience: String,
 }
@@ -60,11 +60,11 @@ pub struct RedeemArgs {
 /// How an execution ended.
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
 pub enum Ended {
-    /// As it should
+    /// The call succeeded
     Success,
-    /// It failed
+    /// The call failed
     Failure,
-    /// Nobody knows: it may have happened
+    /// The call may or may not have had its effect
     Unknown,
 }
 
@@ -73,30 +73,30 @@ pub enum Ended {
 pub struct CompleteArgs {
     #[command(flatten)]
     of: DecisionArgs,
-    /// How it ended
+    /// Outcome of the call
     #[arg(long, value_enum)]
     status: Ended,
-    /// What the tool returned, or @FILE; byte for byte
+    /// Tool output, or @FILE; recorded byte for byte
     #[arg(long, value_name = "TEXT|@FILE", default_value = "", hide_default_value = true)]
     output: String,
     /// Media type of the output [default: application/json]
     #[arg(long, value_name = "TYPE", default_value = "", hide_default_value = true)]
     content_type: String,
-    /// The output as it may be shown, or @FILE [default: nothing was redacted]
+    /// Redacted output, or @FILE [default: nothing was redacted]
     #[arg(long, value_name = "TEXT|@FILE")]
     redacted: Option<String>,
     #[command(flatten)]
     labels: LabelArgs,
-    /// An obligation that was fulfilled, with the SHA-256 of the proof; may be repeated
+    /// Fulfilled obligation with the SHA-256 of its proof; repeatable
     #[arg(long, value_name = "KIND=HASH")]
     fulfilled: Vec<String>,
-    /// Tokens that it used [default: what was set aside]
+    /// Tokens used [default: the reserved amount]
     #[arg(long, value_name = "COUNT")]
     tokens: Option<u64>,
-    /// What it cost, in millionths of a US dollar [default: what was set aside]
+    /// Cost in millionths of a US dollar [default: the reserved amount]
     #[arg(long, value_name = "MICRO_USD")]
     cost: Option<u64>,
-    /// How long it took, in milliseconds
+    /// Duration of the call in milliseconds, or with a unit such as 2s
     #[arg(long, value_name = "MS", default_value_t = 0, value_parser = clock::milliseconds)]
     duration_ms: u64,
 }
@@ -104,9 +104,9 @@ pub struct CompleteArgs {
 /// Commands about outstanding decisions.
 #[derive(Debug, Subcommand)]
 pub enum Intents {
-    /// Lists them. Statuses: `waiting` (not redeemed), `redeemed` (started, outcome not known), `void` (outstanding when the ledger was restored)
+    /// List open decisions; states: waiting (not redeemed), redeemed (outcome not known), void (open when the ledger was restored)
     List(ListArgs),
-    /// Records the outcome of one whose executor does not know it or is gone; with --all, of many
+    /// Record the outcome of a call whose executor crashed or reported `unknown`
     Settle(SettleArgs),
 }
 

@@ -28,7 +28,7 @@ fn create(path: &Path, bytes: &[u8], mode: u32) -> Result<(), CliError> {
     let mut file = match open {
         Ok(file) => file,
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-            return Err(CliError::Failed(format!("{} exists already and is not overwritten", path.display())));
+            return Err(CliError::Failed(format!("{} already exists and is not overwritten", path.display())));
         }
         Err(error) => return Err(CliError::Failed(format!("cannot create {}: {error}", path.display()))),
     };
@@ -39,7 +39,7 @@ fn create(path: &Path, bytes: &[u8], mode: u32) -> Result<(), CliError> {
 /// Refuses when any of the files exists, before the first of them is written.
 pub fn refuse_existing<'a>(paths: impl IntoIterator<Item = &'a Path>) -> Result<(), CliError> {
     match paths.into_iter().find(|path| path.exists()) {
-        Some(path) => Err(CliError::Failed(format!("{} exists already; nothing was written", path.display()))),
+        Some(path) => Err(CliError::Failed(format!("{} already exists; nothing was written", path.display()))),
         None => Ok(()),
     }
 }
@@ -88,7 +88,7 @@ pub fn default_data_folder() -> Option<PathBuf> {
 pub fn random() -> Result<Zeroizing<[u8; 32]>, CliError> {
     let mut bytes = Zeroizing::new([0u8; 32]);
     getrandom::fill(bytes.as_mut_slice())
-        .map_err(|e| CliError::Failed(format!("the operating system gives no randomness: {e}")))?;
+        .map_err(|e| CliError::Failed(format!("cannot get random bytes from the operating system: {e}")))?;
     Ok(bytes)
 }
 

@@ -55,7 +55,7 @@ impl NodeIdentity {
 
     /// The identity as a node has told it.
     pub fn told(node: &v1::NodeIdentity) -> Result<Self, CliError> {
-        let wrong = |what: &str| CliError::Failed(format!("node {} told no {what} that can be read", node.node_id));
+        let wrong = |what: &str| CliError::Failed(format!("node {} returned an invalid {what}", node.node_id));
         let key = |bytes: &[u8], what| {
             let bytes = bytes.try_into().map_err(|_| wrong(what))?;
             PublicKey::from_bytes(bytes).map_err(|_| wrong(what))

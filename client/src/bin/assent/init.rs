@@ -34,23 +34,23 @@ const ONLY_READS: &str = "only_reads";
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("source").args(["preset", "example", "command"])))]
 #[command(
-    after_help = "Without a preset, an example or a command, the policy declares the tools that the environment has shown so far:
+    after_help = "Without a preset, an example or a command, the policy declares the tools seen in the environment so far:
 those of a wrapped MCP server, or the guarded functions that were called."
 )]
 pub struct InitArgs {
-    /// The environment that the policy is for: the name of an MCP server, or an SDK's [default: local, or the name of COMMAND]
+    /// Environment of the policy: an MCP server's name or an SDK's environment [default: local, or the name of COMMAND]
     #[arg(long)]
     environment: Option<String>,
     /// Start from a preset; `assent policy presets` lists them
     #[arg(long, value_name = "NAME")]
     preset: Option<String>,
-    /// Also write a small agent, and make the policy for its tools
+    /// Also write an example agent, and generate the policy for its tools
     #[arg(long, value_name = "LANGUAGE", conflicts_with = "environment")]
     example: Option<Language>,
-    /// The policy file to write
+    /// Output file for the policy
     #[arg(short, long, value_name = "FILE", default_value = "policy.yaml")]
     out: PathBuf,
-    /// Start this MCP server once, and list its tools
+    /// MCP server to start once, to list its tools
     #[arg(last = true, value_name = "COMMAND")]
     command: Vec<String>,
 }
@@ -82,7 +82,7 @@ pub async fn run(context: &Context, args: InitArgs) -> Result<(), CliError> {
     let file = word(&args.out.to_string_lossy()).into_owned();
     if args.out.exists() && files::read(&args.out)? != policy.as_bytes() {
         point_out_differences(context, &args.out, &policy).await;
-        return Err(CliError::Failed(format!("{file} exists and is not overwritten; --out names another file")));
+        return Err(CliError::Failed(format!("{file} exists and is not overwritten; use --out to write another file")));
     }
     let mut written = vec![
         (args.out.clone(), policy.as_str()),
@@ -148,7 +148,7 @@ async fn tools(context: &Context, args: &InitArgs, environment: &str) -> Result<
         tools.iter().filter(|tool| tool.is_unclassified()).map(|tool| tool.name.as_str()).collect();
     if !unclassified.is_empty() {
         warn(&format!(
-            "warning: the names of these tools do not say what they do, and the policy allows them without asking: {}",
+            "warning: the names of these tools do not indicate what they do, and the policy allows them without approval: {}",
             unclassified.join(", ")
         ));
     }

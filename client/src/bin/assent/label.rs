@@ -11,8 +11,8 @@ const SOURCES: [&str; 7] = ["web", "rag", "email", "retrieved-doc", "model-gener
 /// Where data came from.
 #[derive(Debug, Args)]
 pub struct LabelArgs {
-    /// Where the data came from, such as web:example.com; =250 behind it: 250 thousandths sure; may be repeated
-    #[arg(long = "label", value_name = "SOURCE:ORIGIN[=SURE]")]
+    /// Taint label, such as web:example.com, with an optional confidence in thousandths; repeatable
+    #[arg(long = "label", value_name = "SOURCE:ORIGIN[=CONFIDENCE]")]
     labels: Vec<String>,
 }
 
@@ -34,12 +34,12 @@ pub fn label(text: &str) -> Result<TaintLabel, CliError> {
         None => (rest, None),
         Some((origin, sure)) => {
             let milli = sure.parse().ok().filter(|milli| *milli <= 1000);
-            let milli = milli.ok_or_else(|| wrong("behind the equals sign stand 0 to 1000 thousandths"))?;
+            let milli = milli.ok_or_else(|| wrong("the confidence after the equals sign must be 0 to 1000"))?;
             (origin, Some(milli))
         }
     };
     if origin.is_empty() {
-        return Err(wrong("name the origin behind the colon, such as web:example.com"));
+        return Err(wrong("name the origin after the colon, such as web:example.com"));
     }
     let (source, origin) = (source.to_owned(), origin.to_owned());
     Ok(TaintLabel { source, origin, confidence_milli, propagated_from: String::new() })

@@ -13,13 +13,13 @@ const PAGE: u32 = 500;
 /// What is listed.
 #[derive(Debug, Args)]
 pub struct ListArgs {
-    /// The tenant [default: the credential's]
+    /// Tenant [default: the credential's]
     #[arg(long, default_value = "", hide_default_value = true)]
     tenant: String,
-    /// Only of this subject
+    /// Only records of this subject
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
-    /// Only in this state, such as pending or quarantined
+    /// Only records in this state, such as pending or quarantined
     #[arg(long, value_name = "STATE", default_value = "", hide_default_value = true)]
     status: String,
 }
@@ -242,9 +242,9 @@ pub fn approval_text(found: &v1::ApprovalInfo) -> String {
         ("approval", found.approval_id.clone()),
         ("status", found.status.clone()),
         ("tool", format!("{} in {}", found.tool, found.environment)),
-        ("asked by", [&[found.subject.clone()][..], &found.on_behalf_of[..]].concat().join(" for ")),
+        ("requested by", [&[found.subject.clone()][..], &found.on_behalf_of[..]].concat().join(" for ")),
         ("run", found.run_id.clone()),
-        ("agreed", format!("{} of {}: {}", found.agreed.len(), found.required, any(&found.agreed, "nobody yet"))),
+        ("agreed", format!("{} of {}: {}", found.agreed.len(), found.required, any(&found.agreed, "no votes yet"))),
         ("roles", any(&found.roles, "any approver")),
         ("may change", any(&found.fields, "any argument")),
         ("expires", found.expires.clone()),
@@ -255,8 +255,10 @@ pub fn approval_text(found: &v1::ApprovalInfo) -> String {
             let shown = members.iter().map(|(name, value)| format!("{name} = {value}"));
             pairs.extend(shown.map(|text| ("argument", text)));
         }
-        _ => pairs
-            .push(("arguments", "not shown: it does not wait any more, or the credential may not see them".to_owned())),
+        _ => pairs.push((
+            "arguments",
+            "not shown: the approval is no longer pending, or this credential may not read them".to_owned(),
+        )),
     }
     fields(&pairs)
 }

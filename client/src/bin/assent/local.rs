@@ -13,10 +13,10 @@ use report::Report;
 /// Arguments of `assent local`.
 #[derive(Debug, Args)]
 pub struct LocalArgs {
-    /// An environment; without a policy it gets a first one, which only observes
+    /// Give this environment an observe-only policy if it has none
     #[arg(long, value_name = "ENVIRONMENT")]
     environment: Option<String>,
-    /// With --json: add the report of modes, hidden tools, restrictions and waiting calls
+    /// With --json: include modes, hidden tools, restrictions and pending approvals
     #[arg(long)]
     report: bool,
 }

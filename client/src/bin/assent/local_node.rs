@@ -51,7 +51,7 @@ impl LocalNode {
     /// The node in the user's data directory, which is created if necessary.
     pub fn of_user() -> Result<LocalNode, CliError> {
         let directory = files::data_folder().ok_or_else(|| {
-            CliError::Usage("there is no home directory; set XDG_DATA_HOME, or name a node with --config".to_owned())
+            CliError::Usage("there is no home directory; set XDG_DATA_HOME, or select a node with --config".to_owned())
         })?;
         let made = fs::create_dir_all(directory.join(SERVERS_ELSEWHERE))
             .and_then(|()| fs::set_permissions(&directory, Permissions::from_mode(0o700)));
@@ -144,7 +144,7 @@ impl LocalNode {
             let ended = node.try_wait().ok().flatten();
             if ended.is_some() || Instant::now() > until {
                 let log = self.path("node.log");
-                let what = ended.map_or_else(|| "does not answer".to_owned(), |status| format!("ended ({status})"));
+                let what = ended.map_or_else(|| "does not respond".to_owned(), |status| format!("exited ({status})"));
                 return Err(CliError::Failed(format!(
                     "the local node {what}: {}; see {}",
                     last_line(&log),
@@ -179,7 +179,7 @@ impl LocalNode {
         command.arg(&self.directory).current_dir(&self.directory).stdin(Stdio::null()).stdout(out).stderr(err);
         command.spawn().map_err(|error| match error.kind() {
             ErrorKind::NotFound => CliError::Failed(
-                "assentd is neither beside assent nor on the PATH; install it there, or name a node with --config"
+                "assentd is neither in the same directory as assent nor on the PATH; install it, or select a node with --config"
                     .to_owned(),
             ),
             _ => CliError::Failed(format!("cannot start assentd: {error}")),
@@ -235,5 +235,5 @@ fn unless_exists(answer: Result<v1::CommandResponse, ClientError>) -> Result<(),
 
 fn last_line(log: &Path) -> String {
     let text = fs::read(log).unwrap_or_default();
-    String::from_utf8_lossy(&text).lines().last().unwrap_or("it wrote nothing").to_owned()
+    String::from_utf8_lossy(&text).lines().last().unwrap_or("its log is empty").to_owned()
 }

@@ -70,7 +70,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use crate::context::Context;
 use crate::output::CliError;
 
-/// Asks, administers and audits an Assent ledger.
+/// Authorize, record and audit the tool calls of AI agents
 #[derive(Debug, Parser)]
 #[command(name = "assent", version)]
 struct Cli {
@@ -83,110 +83,110 @@ struct Cli {
 /// Each visible command also belongs to a group in `help.rs`.
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Writes a starter policy and its test file
+    /// Write a starter policy and its test file
     #[cfg(feature = "policy")]
     Init(init::InitArgs),
-    /// Makes, endorses and retires keys; development certificates
+    /// Generate, endorse and retire keys
     #[command(subcommand)]
     Keys(keys::Keys),
-    /// Creates the ledger and administers its nodes
+    /// Create the ledger and manage its nodes
     #[command(subcommand)]
     Cluster(cluster::Cluster),
-    /// Looks for what commonly troubles nodes: slow disks, wrong clocks, certificates, limits, other nodes out of reach; tries the bucket's locks
+    /// Diagnose disks, clocks, certificates, limits, connectivity and storage locks
     Doctor(doctor::DoctorArgs),
-    /// Tenants
+    /// Create, configure and list tenants
     #[command(subcommand)]
     Tenant(tenant::Tenant),
-    /// Principals: the agents and people that act
+    /// Manage principals: the agents and people that act
     #[command(subcommand)]
     Principal(tenant::Principal),
-    /// Credentials: bearer tokens and their roles
+    /// Issue, revoke and list bearer tokens
     #[command(subcommand)]
     Credential(tenant::Credential),
-    /// Runs: opening, closing, modes, taint, steps
+    /// Open, close, restrict and taint runs
     #[command(subcommand)]
     Run(run::Run),
     /// The former spelling of some `assent policy` commands
     #[command(subcommand, hide = true)]
     Bundle(bundle::Bundle),
-    /// Checks, tests, compares and activates policy bundles
+    /// Check, test, compare and activate policies
     #[command(subcommand)]
     Policy(policy::Policy),
-    /// Stops agents, tools and tenants at once
+    /// Stop an agent, a tool or a tenant immediately
     #[command(subcommand)]
     KillSwitch(control::KillSwitch),
-    /// Signals about agents: how risky or busy they are
+    /// Report and list risk and load signals about agents
     #[command(subcommand)]
     Signal(signal::Signal),
-    /// Payloads
+    /// Erase payloads
     #[command(subcommand)]
     Payload(control::Payload),
-    /// The kernel's version
+    /// Activate a kernel version
     #[command(subcommand)]
     Kernel(control::Kernel),
-    /// Approvals
+    /// List, approve and deny calls that wait for approval
     #[command(subcommand)]
     Approval(approval::Approval),
-    /// Capabilities that are given for a time
+    /// Request, delegate and revoke temporary capabilities (leases)
     #[command(subcommand)]
     Capability(capability::Capability),
-    /// Says what an action would come to now; records nothing
+    /// Preview the decision for a call without recording it
     Check(evaluate::Evaluate),
-    /// Asks whether an action is allowed; records the decision
+    /// Request and record a decision for a call
     Evaluate(evaluate::Evaluate),
-    /// Asks to run what was allowed; of all that ask, at most one may
+    /// Claim an allowed call before running it; at most one executor succeeds
     Redeem(execution::RedeemArgs),
-    /// Reports what came of an execution
+    /// Record the outcome of a call
     Complete(execution::CompleteArgs),
-    /// What agents keep for later
+    /// Read and write agent memory under policy
     #[command(subcommand)]
     Memory(memory::Memory),
-    /// Stands in front of an MCP server and has each call of a tool decided and recorded
+    /// Wrap an MCP server so that each tool call is authorized and recorded
     Mcp(mcp::McpArgs),
-    /// Starts the local node if necessary, and reports modes, hidden tools, restrictions and waiting calls
+    /// Start the local node and report modes, restrictions and pending approvals
     Local(local::LocalArgs),
-    /// Signed messages between agents
+    /// Sign and record messages between agents
     #[command(subcommand)]
     Message(message::Message),
-    /// Decisions that wait to be redeemed, and executions without an outcome
+    /// List unredeemed decisions and settle calls without an outcome
     #[command(subcommand)]
     Intents(execution::Intents),
-    /// What became of a request id
+    /// Show the status of a request ID
     Status(evaluate::StatusArgs),
-    /// Lists what agents did, one line for each call; `calls show ID` prints arguments and result
+    /// List tool calls, or show one with its arguments and result
     Calls(calls::CallsArgs),
-    /// Lists entries
+    /// List ledger entries
     Entries(entries::EntriesArgs),
-    /// Shows one entry in full
+    /// Show one entry in full
     Show(entries::ShowArgs),
-    /// Proves an entry under a co-signed checkpoint; writes a .tlog-proof file
+    /// Write an entry's inclusion proof to a .tlog-proof file
     Prove(proofs::ProveArgs),
-    /// Checks a .tlog-proof file
+    /// Verify a .tlog-proof file
     CheckProof(proofs::CheckProofArgs),
-    /// Receipts
+    /// Verify receipts
     #[command(subcommand)]
     Receipt(proofs::Receipt),
-    /// Lists seals
+    /// List seals
     Seals(seals::SealsArgs),
-    /// Seals what is there now
+    /// Seal all entries now and wait for the cosignatures
     Seal(seals::SealArgs),
-    /// Fetches and verifies the newest co-signed checkpoint
+    /// Fetch and verify the latest cosigned checkpoint
     Checkpoint(seals::CheckpointArgs),
-    /// The archive in write-once storage: its state, a copy of it, legal holds
+    /// Inspect or download the write-once archive, and set legal holds
     #[command(subcommand)]
     Anchor(anchor::Anchor),
-    /// Cosigns the checkpoints of others' ledgers, as long as each continues the one before
+    /// Run a witness that cosigns other ledgers' checkpoints
     #[command(subcommand)]
     Witness(witness::Witness),
-    /// Copies the ledger's entries, hashes and checkpoint into a folder; goes on where it stopped
+    /// Export entries, hashes and a checkpoint to a directory; resumable
     Export(export::ExportArgs),
     /// Deliver entries to a SIEM as OCSF events: standard output, a file, OTLP logs or Splunk HEC
     Feed(feed::FeedArgs),
-    /// Puts entries, what they commit to and all that proves them into a signed folder, with a page that people read
+    /// Write a signed evidence package with a readable report
     Evidence(evidence::EvidenceArgs),
-    /// Checks a live deployment: calls its gateway, looks for ways around the ledger, and writes a signed report
+    /// Test that a live deployment enforces its policy, and write a signed report
     Conformance(conformance::ConformanceArgs),
-    /// Plays scripted attacks and ordinary work against a policy, and prints both rates
+    /// Run attack and benign scenarios against a policy, and print the pass rates
     #[cfg(feature = "policy")]
     Attack(attack::AttackArgs),
     /// Print a shell completion script

@@ -16,36 +16,36 @@ use crate::response::ruling;
 /// Memory commands.
 #[derive(Debug, Subcommand)]
 pub enum Memory {
-    /// Keeps a value, or a reference to one that lies elsewhere
+    /// Store a value, or a reference to an external value
     Write(WriteArgs),
-    /// Reads a value
+    /// Read a value
     Read(ReadArgs),
-    /// Asks to query a store that lies elsewhere; what it finds needs `assent memory release` before it is used
+    /// Authorize a query to an external store; the results need `assent memory release` before use
     Query(QueryArgs),
-    /// Asks which of the items that a query has found may be used
+    /// Decide which results of a query may be used
     Release(ReleaseArgs),
-    /// Drops a value
+    /// Delete a value
     Forget(KeyArgs),
-    /// Keeps an entry or an external item from being read, or lets it be read again; a tenant's admin does so
+    /// Block or unblock reads of an entry or an external item (tenant admin)
     Quarantine(QuarantineArgs),
 }
 
 /// Who acts on which namespace.
 #[derive(Debug, Args)]
 pub struct ActArgs {
-    /// The namespace
+    /// Namespace
     #[arg(value_name = "NAMESPACE")]
     namespace: String,
-    /// The environment
+    /// Environment
     #[arg(long, default_value = "prod")]
     environment: String,
-    /// The run [default: the principal's implicit run]
+    /// Run ID [default: the principal's implicit run]
     #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
     run: String,
-    /// The trace
+    /// Trace ID
     #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
     trace: String,
-    /// The subject, asserted; only with tenant-wide credentials
+    /// Subject to act as; requires a tenant-wide credential
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
 }
@@ -55,7 +55,7 @@ pub struct ActArgs {
 pub struct KeyArgs {
     #[command(flatten)]
     act: ActArgs,
-    /// The entry's name
+    /// Key
     #[arg(value_name = "KEY")]
     name: String,
 }
@@ -65,21 +65,21 @@ pub struct KeyArgs {
 pub struct WriteArgs {
     #[command(flatten)]
     entry: KeyArgs,
-    /// The value as JSON, or @FILE; byte for byte
+    /// Value as JSON, or @FILE; stored byte for byte
     #[arg(long, value_name = "JSON|@FILE")]
     value: String,
     /// Media type of the value [default: application/json]
     #[arg(long, value_name = "TYPE", default_value = "", hide_default_value = true)]
     content_type: String,
-    /// The value lies elsewhere, and what is given is a reference to it
+    /// Treat --value as a reference to an external value
     #[arg(long)]
     external: bool,
-    /// How long it is to last [default: as long as the namespace lets it]
+    /// How long to keep the value [default: the namespace's maximum]
     #[arg(long, value_name = "DURATION", value_parser = clock::seconds)]
     ttl: Option<u64>,
     #[command(flatten)]
     labels: LabelArgs,
-    /// How sensitive it is: none, internal, confidential or secret
+    /// Classification: none, internal, confidential or secret
     #[arg(long, default_value = "", hide_default_value = true)]
     classification: String,
 }
@@ -89,7 +89,7 @@ pub struct WriteArgs {
 pub struct ReadArgs {
     #[command(flatten)]
     entry: KeyArgs,
-    /// The highest classification that this use admits [default: the namespace's]
+    /// Highest classification to return [default: the namespace's]
     #[arg(long, value_name = "LEVEL", default_value = "", hide_default_value = true)]
     clearance: String,
 }
@@ -99,13 +99,13 @@ pub struct ReadArgs {
 pub struct QueryArgs {
     #[command(flatten)]
     act: ActArgs,
-    /// The query as JSON, or @FILE; byte for byte
+    /// Query as JSON, or @FILE; recorded byte for byte
     #[arg(value_name = "JSON|@FILE")]
     query: String,
     /// Media type of the query [default: application/json]
     #[arg(long, value_name = "TYPE", default_value = "", hide_default_value = true)]
     content_type: String,
-    /// The highest classification that this use admits [default: the namespace's]
+    /// Highest classification to return [default: the namespace's]
     #[arg(long, value_name = "LEVEL", default_value = "", hide_default_value = true)]
     clearance: String,
 }
@@ -115,10 +115,10 @@ pub struct QueryArgs {
 pub struct ReleaseArgs {
     #[command(flatten)]
     act: ActArgs,
-    /// The query's decision: the event id that `assent memory query` prints
+    /// Event ID that `assent memory query` printed
     #[arg(long, value_name = "ID")]
     query: String,
-    /// The items as a JSON list, or @FILE: each with id, and if it has any labels ("web:example.com") and classification
+    /// Results as a JSON list, or @FILE; each has an id, and optionally labels ("web:example.com") and a classification
     #[arg(long, value_name = "JSON|@FILE")]
     items: String,
 }
@@ -137,22 +137,22 @@ struct Item {
 /// What is suspected, or cleared.
 #[derive(Debug, Args)]
 pub struct QuarantineArgs {
-    /// The namespace
+    /// Namespace
     #[arg(value_name = "NAMESPACE")]
     namespace: String,
-    /// The entry's name, or the external item's id
+    /// Key, or ID of the external item
     #[arg(value_name = "KEY")]
     name: String,
-    /// The tenant
+    /// Tenant
     #[arg(long)]
     tenant: String,
-    /// The environment
+    /// Environment
     #[arg(long, default_value = "prod")]
     environment: String,
-    /// Let it be read again
+    /// Release it from quarantine
     #[arg(long, alias = "lift")]
     release: bool,
-    /// Why, in words; kept as a payload of the entry
+    /// Reason, recorded as a payload of the entry
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     because: String,
 }

@@ -23,45 +23,45 @@ const CONTENT_TYPE: &str = "application/json";
 /// Message commands.
 #[derive(Debug, Subcommand)]
 pub enum Message {
-    /// Signs a message and records it before it is delivered
+    /// Sign a message and record it before delivery
     Send(SendArgs),
-    /// Makes a key known with which an agent signs
+    /// Register an agent's public signing key
     RegisterKey(KeyArgs),
-    /// Puts a key in the place of another one, which signs for it
+    /// Replace an agent's key; the old key signs the new one
     RotateKey(RotateArgs),
 }
 
 /// A message.
 #[derive(Debug, Args)]
 pub struct SendArgs {
-    /// The tenant of both
+    /// Tenant of the sender and the recipient
     #[arg(long)]
     tenant: String,
-    /// Who sends
+    /// Subject of the sender
     #[arg(long)]
     sender: String,
-    /// Who is to receive
+    /// Subject of the recipient
     #[arg(long)]
     recipient: String,
-    /// The content, or @FILE; byte for byte
+    /// Content as JSON, or @FILE; sent byte for byte
     #[arg(long, value_name = "JSON|@FILE")]
     payload: String,
-    /// The sender's run [default: its implicit run]
+    /// Sender's run [default: its implicit run]
     #[arg(long, value_name = "ID")]
     run: Option<String>,
-    /// The run in which the recipient is to act on it
+    /// Run in which the recipient handles the message
     #[arg(long, value_name = "ID")]
     recipient_run: Option<String>,
-    /// What the sender lets the recipient do; may be repeated
+    /// Capability that the sender grants the recipient; repeatable
     #[arg(long = "capability", value_name = "NAME")]
     capabilities: Vec<String>,
-    /// Seconds after which it is not accepted any more
+    /// How long the message is valid
     #[arg(long, alias = "expires", value_name = "DURATION", default_value = "5m", value_parser = clock::seconds)]
     ttl: u64,
-    /// The registered key's name
+    /// ID of the registered key
     #[arg(long)]
     key_id: String,
-    /// The key that signs: a file with 32 bytes in hexadecimal, mode 0600
+    /// File with the secret signing key (64 hexadecimal digits, mode 0600)
     #[arg(long, alias = "signing-key", value_name = "FILE")]
     sign_with: PathBuf,
 }
@@ -69,16 +69,16 @@ pub struct SendArgs {
 /// An agent's key.
 #[derive(Debug, Args)]
 pub struct KeyArgs {
-    /// The agent's tenant
+    /// Tenant
     #[arg(long)]
     tenant: String,
-    /// The agent
+    /// Subject of the agent
     #[arg(long)]
     subject: String,
-    /// The key's name, unique for the agent
+    /// Key ID, unique per agent
     #[arg(long)]
     key_id: String,
-    /// The public key: hexadecimal or a .pub file
+    /// Public key: hexadecimal or a .pub file
     #[arg(long, value_name = "PUB")]
     public_key: String,
 }
@@ -88,10 +88,10 @@ pub struct KeyArgs {
 pub struct RotateArgs {
     #[command(flatten)]
     new: KeyArgs,
-    /// The name of the key that ends
+    /// ID of the key to replace
     #[arg(long)]
     old_key_id: String,
-    /// The key that ends: a file with 32 bytes in hexadecimal, mode 0600
+    /// File with the secret key to replace (64 hexadecimal digits, mode 0600)
     #[arg(long, value_name = "FILE")]
     old_key: PathBuf,
 }
@@ -126,7 +126,7 @@ fn tenant(text: &str) -> Result<TenantId, CliError> {
 }
 
 fn signed(context: &Context, args: SendArgs) -> Result<v1::RecordMessageRequest, CliError> {
-    context.must_be_fresh("a message is signed anew, with a nonce of its own, each time")?;
+    context.must_be_fresh("each attempt signs the message with a new nonce")?;
     let (origin, _) = context.pinned()?;
     let (tenant, key) = (tenant(&args.tenant)?, files::read_signing_key(&args.sign_with)?);
     let payload = bytes_of(args.payload)?;

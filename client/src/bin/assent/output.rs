@@ -21,7 +21,7 @@ pub enum CliError {
     #[error("{0}")]
     Failed(String),
     /// Whoever read the output has gone, as in `| head`: nothing is left to say.
-    #[error("the reader of the output has gone")]
+    #[error("the output was closed")]
     OutputClosed,
 }
 

@@ -57,11 +57,11 @@ async fn checked(
     };
     let salt = <[u8; 32]>::try_from(answer.salt.as_ref()).ok();
     if salt.is_none_or(|salt| commit(&salt, &answer.content) != *commitment) {
-        let text = format!("the node gave bytes for payload {commitment} that it does not commit to");
+        let text = format!("the node returned bytes that do not match the commitment of payload {commitment}");
         return Err(CliError::Failed(text));
     }
     if with_key && answer.data_key.len() != 32 {
-        return Err(CliError::Failed("the node gives no keys of payloads: it runs an older release".to_owned()));
+        return Err(CliError::Failed("the node runs an older release that does not return payload keys".to_owned()));
     }
     Ok(Some(answer))
 }

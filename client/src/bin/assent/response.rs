@@ -15,8 +15,8 @@ pub fn recorded(context: &Context, answer: &v1::CommandResponse, text: &str) -> 
         "first_seq": answer.first_seq.to_string(), "entries": answer.entries, "replayed": answer.replayed,
     });
     context.out().emit(&value, || {
-        let again = if answer.replayed { ", known already" } else { "" };
-        format!("{text} (entry {}, {} in all{again})", answer.first_seq, answer.entries)
+        let again = if answer.replayed { ", already recorded" } else { "" };
+        format!("{text} (entry {}, {} in total{again})", answer.first_seq, answer.entries)
     })
 }
 

@@ -14,29 +14,29 @@ use crate::response::recorded;
 /// Run commands.
 #[derive(Debug, Subcommand)]
 pub enum Run {
-    /// Opens a run
+    /// Open a run
     Open(OpenArgs),
-    /// Closes a run
+    /// Close a run
     Close(RunArgs),
-    /// Lists runs with their modes, counters and taint
+    /// List runs with their modes, counters and taint
     List(ListArgs),
-    /// Makes a run do less, or lets a restricted one go on; a tenant's admin does so
+    /// Restrict or quarantine a run, or lift a restriction (tenant admin)
     SetMode(SetModeArgs),
-    /// Lets a quarantined run go on; an approver or admin who neither acts in it nor answers for who does
+    /// Release a run from quarantine (an approver or admin who is neither its subject nor the subject's owner)
     Release(ReleaseArgs),
-    /// Attaches taint to an open run, where data of known origin enters it; nothing takes taint away
+    /// Attach taint labels to an open run; taint cannot be removed
     Taint(TaintArgs),
-    /// Records what an open run did besides calls, so that it can be replayed
+    /// Record a step other than a call, so that the run can be replayed
     Step(StepArgs),
 }
 
 /// A run.
 #[derive(Debug, Args)]
 pub struct RunArgs {
-    /// The run's id
+    /// Run ID
     #[arg(value_name = "RUN")]
     run: String,
-    /// The subject, asserted; only with tenant-wide credentials
+    /// Subject to act as; requires a tenant-wide credential
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
 }
@@ -46,7 +46,7 @@ pub struct RunArgs {
 pub struct OpenArgs {
     #[command(flatten)]
     run: RunArgs,
-    /// The run that causes this one
+    /// Parent run
     #[arg(long, value_name = "RUN", default_value = "", hide_default_value = true)]
     parent: String,
 }
@@ -54,11 +54,11 @@ pub struct OpenArgs {
 /// What a run may still do.
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
 pub enum Mode {
-    /// Everything that its policy allows
+    /// Everything that the policy allows
     Normal,
-    /// Reading only
+    /// Read-only tools
     Restricted,
-    /// Only tools that the bundle calls safe in quarantine; what was outstanding is void
+    /// Only tools that the policy marks as safe in quarantine; open decisions become void
     Quarantined,
 }
 
@@ -75,16 +75,16 @@ impl Mode {
 /// A run's mode.
 #[derive(Debug, Args)]
 pub struct SetModeArgs {
-    /// The run's id
+    /// Run ID
     #[arg(value_name = "RUN")]
     run: String,
-    /// The mode; a quarantined run leaves it by `assent run release` only
+    /// New mode; only `assent run release` lifts a quarantine
     #[arg(value_enum)]
     mode: Mode,
-    /// Its tenant [default on the local node: local]
+    /// Tenant [default on the local node: local]
     #[arg(long, default_value = "", hide_default_value = true)]
     tenant: String,
-    /// Why, in words; kept as a payload of the entry
+    /// Reason, recorded as a payload of the entry
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     because: String,
 }
@@ -92,13 +92,13 @@ pub struct SetModeArgs {
 /// A run that may go on.
 #[derive(Debug, Args)]
 pub struct ReleaseArgs {
-    /// The run's id
+    /// Run ID
     #[arg(value_name = "RUN")]
     run: String,
-    /// Its tenant [default on the local node: local]
+    /// Tenant [default on the local node: local]
     #[arg(long, default_value = "", hide_default_value = true)]
     tenant: String,
-    /// Why, in words; kept as a payload of the entry
+    /// Reason, recorded as a payload of the entry
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     because: String,
 }
@@ -110,7 +110,7 @@ pub struct TaintArgs {
     run: RunArgs,
     #[command(flatten)]
     labels: LabelArgs,
-    /// The decision, message or memory entry that the data came with
+    /// Decision, message or memory entry that the data came from
     #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
     propagated_from: String,
 }
@@ -120,9 +120,9 @@ pub struct TaintArgs {
 pub enum StepKind {
     /// Context was retrieved
     Retrieval,
-    /// A model answered
+    /// A model produced output
     ModelOutput,
-    /// The run came to its result
+    /// The run produced its result
     FinalOutput,
 }
 
@@ -131,13 +131,13 @@ pub enum StepKind {
 pub struct StepArgs {
     #[command(flatten)]
     run: RunArgs,
-    /// What it was
+    /// Kind of step
     #[arg(long, value_enum)]
     kind: StepKind,
-    /// What made it, such as a model or a collection: a name
+    /// Name of the source, such as a model or a collection
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     source: String,
-    /// What came of it, or @FILE; byte for byte
+    /// Content, or @FILE; recorded byte for byte
     #[arg(long, value_name = "TEXT|@FILE", default_value = "", hide_default_value = true)]
     content: String,
     /// Media type of the content [default: application/json]

@@ -23,7 +23,7 @@ pub struct SealsArgs {
     /// Only seals of at least this size
     #[arg(long, value_name = "SIZE", default_value_t = 0)]
     from: u64,
-    /// At most this many [default: the node's limit]
+    /// Maximum number of seals [default: the node's limit]
     #[arg(long, short = 'n', value_name = "N", default_value_t = 0, hide_default_value = true)]
     limit: u32,
 }
@@ -35,7 +35,7 @@ pub struct SealArgs {}
 /// The newest checkpoint.
 #[derive(Debug, Args)]
 pub struct CheckpointArgs {
-    /// Keep the note in a new file: an outside anchor for the offline verifier
+    /// Write the signed checkpoint to a new file, for `assent-verify --known-checkpoint`
     #[arg(short, long, value_name = "FILE")]
     out: Option<PathBuf>,
 }
@@ -71,7 +71,7 @@ pub async fn seal(context: &Context, _: SealArgs) -> Result<(), CliError> {
     let client = context.client()?;
     let answer = client.seal_now(request, context.deadline()).await?;
     if !is_cosigned(context, &client, answer.first_seq).await? {
-        warn("no quorum has co-signed the seal yet; `assent seals` shows when it has");
+        warn("no quorum has cosigned the seal yet; `assent seals` shows when it has");
     }
     recorded(context, &answer, "sealed")
 }

@@ -19,25 +19,25 @@ use crate::response::outcome;
 /// The calls to settle, and their outcome.
 #[derive(Debug, Args)]
 pub struct SettleArgs {
-    /// The decision's id
+    /// Decision ID
     #[arg(value_name = "DECISION", required_unless_present = "all", requires = "seq")]
     #[arg(conflicts_with_all = ["all", "agent", "environment", "tool", "run", "unreported_for"])]
     decision: Option<String>,
-    /// Its entry
+    /// Sequence number of the decision's entry
     #[arg(long, conflicts_with = "all")]
     seq: Option<u64>,
-    /// Every call whose outcome was reported as unknown, or that has run too long without a report
+    /// Settle every selected call that was reported as unknown or has run too long without a report
     #[arg(long)]
     all: bool,
     #[command(flatten)]
     selection: Selection,
-    /// With --all: the age from which a call without a report no longer counts as running
+    /// With --all: the age after which a call without a report no longer counts as running
     #[arg(long, value_name = "AGE", default_value = "1h", value_parser = clock::time)]
     unreported_for: Time,
-    /// The outcome
+    /// Outcome to record
     #[arg(long, value_enum)]
     status: Finding,
-    /// How it was found out
+    /// How the outcome was determined
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     because: String,
 }
@@ -97,7 +97,7 @@ pub async fn settle(context: &Context, args: SettleArgs) -> Result<ExitCode, Cli
 
 async fn settle_all(history: &History<'_>, args: &SettleArgs) -> Result<ExitCode, CliError> {
     let context = history.context;
-    context.must_be_fresh("--all sends one command for each call")?;
+    context.must_be_fresh("--all sends one request for each call")?;
     let calls = unsettled(history, args).await?;
     if calls.is_empty() {
         return context

@@ -12,31 +12,31 @@ use crate::response::recorded;
 /// Signal commands.
 #[derive(Debug, Subcommand)]
 pub enum Signal {
-    /// Reports signals about a run, a subject or the whole tenant; what is not named stays as it was reported before
+    /// Report signals about a run, a subject or the tenant; omitted signals keep their values
     Report(ReportArgs),
-    /// Lists what was reported and still holds
+    /// List the signals that have not expired
     List(ListArgs),
 }
 
 /// A report.
 #[derive(Debug, Args)]
 pub struct ReportArgs {
-    /// About this run
+    /// Report about this run
     #[arg(long, value_name = "RUN", conflicts_with = "subject")]
     run: Option<String>,
-    /// About this subject, in all of its runs [default, without --run: the whole tenant]
+    /// Report about all runs of this subject [default without --run: the whole tenant]
     #[arg(long, value_name = "SUBJECT")]
     subject: Option<String>,
-    /// How risky it is, 0 to 1000 thousandths
+    /// Risk, from 0 to 1000
     #[arg(long, value_name = "THOUSANDTHS", required_unless_present_any = ["queue_depth", "budget_use"])]
     risk: Option<u32>,
-    /// How much waits to be done
+    /// Number of queued tasks
     #[arg(long, value_name = "COUNT")]
     queue_depth: Option<u32>,
-    /// How much of a budget is used, in thousandths; more than 1000 when it was exceeded
+    /// Used share of a budget in thousandths; above 1000 if it is exceeded
     #[arg(long, value_name = "THOUSANDTHS")]
     budget_use: Option<u32>,
-    /// For how long this holds; at most a day
+    /// How long the signals are valid; at most 1d
     #[arg(long, alias = "seconds", value_name = "DURATION", default_value = "5m", value_parser = clock::seconds_u32::<0>)]
     ttl: u32,
 }

@@ -16,45 +16,45 @@ use crate::response::recorded;
 /// Tenant commands.
 #[derive(Debug, Subcommand)]
 pub enum Tenant {
-    /// Creates a tenant
+    /// Create a tenant
     Create {
-        /// Its name: lower-case letters, digits and . _ -
+        /// Tenant name: lower-case letters, digits and . _ -
         #[arg(value_name = "TENANT")]
         tenant: String,
     },
-    /// Sets how it is decided for; what is not given is off
+    /// Replace a tenant's settings; an omitted flag turns its setting off
     Configure {
-        /// Its name
+        /// Tenant name
         #[arg(value_name = "TENANT")]
         tenant: String,
-        /// Policy is recorded and not enforced
+        /// Record the policy's decisions without enforcing them
         #[arg(long)]
         observe: bool,
-        /// Only proven subjects may act, not those that a tenant-wide credential states
+        /// Deny subjects that a tenant-wide credential merely asserts
         #[arg(long)]
         require_attested: bool,
-        /// Agents act in opened runs only, so that a mistyped run id does not open another one
+        /// Require runs to be opened explicitly, so that a mistyped run ID does not start a new run
         #[arg(long)]
         opened_runs: bool,
     },
-    /// Sets how long S3 locks its entries from the open span on; a compliance lock cannot be taken back
+    /// Set how long S3 locks a tenant's entries, starting with the open span; a compliance lock cannot be shortened
     Retain {
-        /// Its name
+        /// Tenant name
         #[arg(value_name = "TENANT")]
         tenant: String,
-        /// Its retention class; 0 for the nodes' anchor.lock.days
+        /// Retention in days, or a duration such as 52w; 0 uses the nodes' anchor.lock.days
         #[arg(long, value_parser = clock::days)]
         days: u32,
     },
-    /// Switches it off: everything is denied
+    /// Disable a tenant: all its calls are denied
     Disable {
-        /// Its name
+        /// Tenant name
         #[arg(value_name = "TENANT")]
         tenant: String,
     },
-    /// Switches it on again
+    /// Enable a disabled tenant
     Enable {
-        /// Its name
+        /// Tenant name
         #[arg(value_name = "TENANT")]
         tenant: String,
     },
@@ -69,13 +69,13 @@ pub enum Tenant {
 /// Principal commands.
 #[derive(Debug, Subcommand)]
 pub enum Principal {
-    /// Registers an agent or a person
+    /// Register an agent or a person
     Register(RegisterArgs),
-    /// Disables a principal: its requests are denied from then on
+    /// Disable a principal: all its calls are denied
     Disable(SubjectArgs),
-    /// Lets a disabled principal act again
+    /// Enable a disabled principal
     Enable(SubjectArgs),
-    /// Lists principals
+    /// List principals
     List(ListArgs),
 }
 
@@ -84,7 +84,7 @@ pub enum Principal {
 pub struct RegisterArgs {
     #[command(flatten)]
     who: SubjectArgs,
-    /// Who answers for it
+    /// Person or group responsible for the principal
     #[arg(long, default_value = "", hide_default_value = true)]
     owner: String,
 }
@@ -92,10 +92,10 @@ pub struct RegisterArgs {
 /// A principal of a tenant.
 #[derive(Debug, Args)]
 pub struct SubjectArgs {
-    /// The principal, as a rule a SPIFFE id
+    /// Subject of the principal, usually a SPIFFE ID
     #[arg(value_name = "SUBJECT")]
     subject: String,
-    /// Its tenant
+    /// Tenant
     #[arg(long)]
     tenant: String,
 }
@@ -103,20 +103,20 @@ pub struct SubjectArgs {
 /// Credential commands.
 #[derive(Debug, Subcommand)]
 pub enum Credential {
-    /// Makes a token here and registers its hash; the token itself never leaves this machine
+    /// Generate a token and register its hash; the token is written only to a local file
     Issue(IssueArgs),
-    /// Revokes a credential
+    /// Revoke a credential
     Revoke {
-        /// Its tenant; - for the system's
+        /// Tenant; - is the system tenant
         #[arg(long)]
         tenant: String,
-        /// Its name
+        /// Credential name
         #[arg(long)]
         name: String,
     },
-    /// Registers an operator by a statement that the root key has signed; needs no token, and kernel version 12
+    /// Register an operator with a statement signed by the root key; needs kernel version 12 but no token
     Recover {
-        /// The file that `assent keys operator` has written
+        /// Statement file from `assent keys operator`
         #[arg(value_name = "STATEMENT")]
         statement: PathBuf,
     },
@@ -127,11 +127,11 @@ pub enum Credential {
 /// Roles of credentials.
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
 pub enum Role {
-    /// Asks for decisions
+    /// Requests decisions
     Agent,
     /// Administers one tenant
     TenantAdmin,
-    /// Answers escalations
+    /// Votes on approvals
     Approver,
     /// Reads everything
     Auditor,
@@ -157,19 +157,19 @@ impl Role {
 /// A new credential.
 #[derive(Debug, Args)]
 pub struct IssueArgs {
-    /// Its tenant; - for operators and auditors of the ledger
+    /// Tenant; - for operators and auditors of the whole ledger
     #[arg(long)]
     tenant: String,
-    /// Its name
+    /// Credential name
     #[arg(long)]
     name: String,
-    /// What it may do
+    /// Role of the credential
     #[arg(long, value_enum)]
     role: Role,
-    /// The principal that it stands for [default: tenant-wide, the subject is asserted with each request]
+    /// Principal that the credential authenticates [default: tenant-wide; each request asserts a subject]
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
-    /// File for the token, mode 0600
+    /// Output file for the token (mode 0600)
     #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
 }
@@ -193,7 +193,10 @@ pub async fn run_tenant(context: &Context, command: Tenant) -> Result<(), CliErr
             let client = context.client()?;
             let status = client.archive_status(context.deadline()).await?;
             if status.lock_mode.is_empty() {
-                warn(&format!("{} locks no single objects: the class only chooses the pack", status.storage));
+                warn(&format!(
+                    "{} does not lock individual objects: the retention class only selects the pack",
+                    status.storage
+                ));
             }
             let text = format!("tenant {tenant} has retention class {days}");
             (
@@ -261,7 +264,7 @@ pub async fn run_credential(context: &Context, command: Credential) -> Result<()
 /// The file is written before the hash is registered: a crash in between leaves a token that nobody accepts, never a
 /// credential whose token is lost.
 async fn issue(context: &Context, args: IssueArgs) -> Result<(), CliError> {
-    context.must_be_fresh("a credential is issued with a new token each time")?;
+    context.must_be_fresh("each attempt generates a new token")?;
     let client = context.client()?;
     let line = files::hex_line(&*files::random()?);
     files::write_secret(&args.out, &line)?;

@@ -33,24 +33,24 @@ const CONNECTION_LIFE: Duration = Duration::from_secs(10);
 /// Commands of and about witnesses.
 #[derive(Debug, Subcommand)]
 pub enum Witness {
-    /// For a ledger's operator: prints the verifier key that a witness needs
+    /// Print this ledger's verifier key, which a witness needs
     LogKey {
-        /// The public log key
+        /// File with the public log key
         #[arg(value_name = "PUB")]
         file: PathBuf,
     },
-    /// Runs a witness, and prints its verifier key; needs no node and no credential
+    /// Run a witness and print its verifier key; needs no node or credential
     Run {
-        /// Its name, such as witness.example.org
+        /// Name of the witness, such as witness.example.org
         #[arg(long)]
         name: String,
-        /// The verifier key of a ledger to witness; may be repeated
+        /// Verifier key of a ledger to witness; repeatable
         #[arg(long = "log", value_name = "KEY", required = true)]
         logs: Vec<NoteKey>,
-        /// Where it listens, for plain HTTP
+        /// Listen address (plain HTTP)
         #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:7380")]
         listen: String,
-        /// Where it keeps its key, which it makes at first, and each ledger's last checkpoint
+        /// Directory for the witness's key, generated on first start, and each ledger's latest checkpoint
         #[arg(value_name = "DIR")]
         folder: PathBuf,
     },
@@ -70,14 +70,15 @@ fn log_key(context: &Context, file: &Path) -> Result<(), CliError> {
     let text = saved::text(&files::read(file)?)
         .filter(|_| file.extension().is_some_and(|end| end.eq_ignore_ascii_case("pub")));
     let public = text.and_then(|text| text.trim().to_ascii_lowercase().parse::<PublicKey>().ok());
-    let public = public.ok_or_else(|| CliError::Usage(format!("{} is no public key; give log.pub", file.display())))?;
+    let public =
+        public.ok_or_else(|| CliError::Usage(format!("{} is not a public key; give log.pub", file.display())))?;
     let key = NoteKey::new(context.pinned()?.0.as_str(), Algorithm::Ed25519, public);
     let key = key.map_err(|error| CliError::Usage(error.to_string()))?.to_string();
     context.out().emit(&json!({"key": key}), || key.clone())
 }
 
 async fn serve(context: &Context, memory: Memory, listen: &str) -> Result<(), CliError> {
-    let failed = |error| CliError::Failed(format!("cannot listen at {listen}: {error}"));
+    let failed = |error| CliError::Failed(format!("cannot listen on {listen}: {error}"));
     let listener = tokio::net::TcpListener::bind(listen).await.map_err(failed)?;
     let (url, key) = (format!("http://{}", listener.local_addr().map_err(failed)?), memory.public.to_string());
     context
@@ -109,7 +110,7 @@ async fn add_checkpoint(State(memory): State<Arc<Mutex<Memory>>>, body: Bytes) -
         Some(Ok(line)) => return line.into_response(),
         Some(Err(NotCosigned::Refused(refusal))) => refusal,
         Some(Err(NotCosigned::Disk(error))) => {
-            warn(&format!("nothing is cosigned: {error}"));
+            warn(&format!("the checkpoint was not cosigned: {error}"));
             return StatusCode::INTERNAL_SERVER_ERROR.into_response();
         }
         None => return StatusCode::INTERNAL_SERVER_ERROR.into_response(),

@@ -20,13 +20,13 @@ const READ_BYTES: usize = 16 << 20;
 /// What, and where to.
 #[derive(Debug, Args)]
 pub struct FetchArgs {
-    /// The storage, read with your own credentials; no node is asked then [default: as the nodes reach it]
+    /// Storage URL, read with your credentials and without contacting a node [default: the one that the nodes use]
     #[arg(long, value_name = "URL")]
     storage: Option<Location>,
-    /// Only this tenant's part, by URLs that a node signs; needs no credentials for the storage
+    /// Only this tenant's part, through presigned URLs; needs no storage credentials
     #[arg(long, conflicts_with = "storage")]
     tenant: Option<String>,
-    /// The folder
+    /// Output directory
     #[arg(value_name = "DIR")]
     out: PathBuf,
 }
@@ -52,7 +52,7 @@ pub async fn run(context: &Context, args: FetchArgs) -> Result<(), CliError> {
         None => everything(&super::open(context, args.storage).await?, &args.out).await?,
     };
     if size == 0 {
-        return Err(CliError::Failed("no span is anchored there".to_owned()));
+        return Err(CliError::Failed("the storage contains no anchored span".to_owned()));
     }
     let value = json!({
         "folder": args.out, "size": size.to_string(), "objects": objects, "bytes": bytes, "covered": covered, "tenant_id": tenant_id,
@@ -87,7 +87,7 @@ impl Fetched {
     async fn span(&mut self, storage: &Storage, objects: &[Stored], out: &Path) -> Result<(), CliError> {
         let Some((span, folder)) = objects.first().and_then(|first| span_of(&first.path)) else { return Ok(()) };
         if !objects.iter().any(|object| object.path.ends_with("/manifest")) {
-            warn(&format!("{folder} is left out: it has no manifest yet"));
+            warn(&format!("{folder} was skipped: it has no manifest yet"));
             return Ok(());
         }
         self.size = self.size.max(span.end.0);
@@ -96,7 +96,7 @@ impl Fetched {
 
     async fn add(&mut self, storage: &Storage, objects: &[Stored], out: &Path) -> Result<(), CliError> {
         for object in objects.iter().filter(|object| object.covered) {
-            warn(&format!("somebody has overwritten or deleted {}; its first version is fetched", object.path));
+            warn(&format!("{} was overwritten or deleted; fetching its first version", object.path));
             self.covered += 1;
         }
         let is_new =
@@ -128,7 +128,7 @@ pub struct Download {
 impl Download {
     pub fn begin(out: &Path, object: &str) -> Result<Download, CliError> {
         if !assent_storage::is_plain(object) {
-            return Err(CliError::Failed(format!("{object:?} is no path of an archive")));
+            return Err(CliError::Failed(format!("{object:?} is not a valid archive path")));
         }
         let (path, unfinished) = (out.join(object), out.join(format!("{object}#0")));
         let file = fs::create_dir_all(path.parent().unwrap_or(out)).and_then(|()| File::create(&unfinished));

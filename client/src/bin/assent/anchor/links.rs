@@ -51,7 +51,7 @@ pub fn keep_for(out: &Path, whom: &str) -> Result<(), CliError> {
     match fs::read_to_string(&mark) {
         Ok(other) if other.trim() == whom => Ok(()),
         Ok(other) => {
-            Err(CliError::Failed(format!("{} was fetched for {}; take another folder", out.display(), other.trim())))
+            Err(CliError::Failed(format!("{} was fetched for {}; use another directory", out.display(), other.trim())))
         }
         Err(_) => fs::create_dir_all(out)
             .and_then(|()| fs::write(&mark, format!("{whom}\n")))
@@ -67,7 +67,7 @@ async fn copy(web: &reqwest::Client, object: &str, links: &[&v1::Link], out: &Pa
         let mut answer = request.send().await.and_then(reqwest::Response::error_for_status).map_err(unreadable)?;
         if answer.content_length() != Some(link.length) {
             return Err(CliError::Failed(format!(
-                "storage does not send the {} bytes of {object} that were asked for",
+                "the storage did not return the {} requested bytes of {object}",
                 link.length
             )));
         }
@@ -82,5 +82,5 @@ async fn copy(web: &reqwest::Client, object: &str, links: &[&v1::Link], out: &Pa
 /// Without the URL, which is as good as a credential.
 fn unreadable(error: reqwest::Error) -> CliError {
     let host = error.url().and_then(reqwest::Url::host_str).unwrap_or("storage").to_owned();
-    CliError::Failed(format!("{host}: {}; the same command goes on from here", error.without_url()))
+    CliError::Failed(format!("{host}: {}; run the command again to resume", error.without_url()))
 }

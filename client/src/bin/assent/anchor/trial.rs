@@ -26,7 +26,7 @@ pub async fn run(
         let hint = if status.lock_mode.is_empty() {
             ""
         } else {
-            "; to try it now, run this with AWS credentials that may delete"
+            "; to test it now, run this command with AWS credentials that may delete objects"
         };
         return Ok(vec![finding(status.write_once != "failed", super::write_once(&status) + hint)]);
     }
@@ -37,7 +37,7 @@ pub async fn run(
                 ("configured", reason, finding(true, format!("configured, not proven: {why}")))
             }
             Ok(Proof::Failed(reason, why)) => ("failed", reason, finding(false, format!("NOT WRITE-ONCE: {why}"))),
-            Err(error) => return Ok(vec![finding(false, format!("could not be tried from here: {error}"))]),
+            Err(error) => return Ok(vec![finding(false, format!("could not be tested from this machine: {error}"))]),
         };
     let mut findings = vec![found];
     // A trial that could not be made takes nothing from one that was.
@@ -46,7 +46,7 @@ pub async fn run(
         let request =
             v1::RecordStorageCheckRequest { request_id: String::new(), storage: status.storage, write_once, reason };
         let refused = client.record_storage_check(request, context.deadline()).await.err();
-        findings.extend(refused.map(|error| finding(false, format!("the result is not on the ledger: {error}"))));
+        findings.extend(refused.map(|error| finding(false, format!("the result was not recorded: {error}"))));
     }
     Ok(findings)
 }
@@ -58,7 +58,7 @@ async fn prove(location: &Location, mode: Mode) -> Result<Proof, StorageError> {
     }
     match storage.policy().await {
         Ok(Some(policy)) => Ok(Proof::Configured("policy", policy)),
-        Ok(None) => Err(StorageError::Failed("a folder has no locks to try".to_owned())),
+        Ok(None) => Err(StorageError::Failed("a directory has no locks to test".to_owned())),
         Err(StorageError::NotLocked(why)) => Ok(Proof::Failed("no-lock", why)),
         Err(error) => Err(error),
     }

@@ -14,23 +14,23 @@ const RULE_DENIED: u16 = 310;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
-    /// The policy stopped it
+    /// Denied by the policy
     Denied,
-    /// It waits for a person
+    /// Waiting for approval
     Waiting,
-    /// A person refused it
+    /// Denied by an approver
     Refused,
-    /// It is allowed, and has not started
+    /// Allowed but not started
     NotStarted,
-    /// Its approval or its permission expired or became void before it started
+    /// The approval or decision expired or became void before the call started
     Expired,
-    /// It started, and no outcome was reported yet
+    /// Started, with no outcome reported yet
     Running,
-    /// It succeeded
+    /// Succeeded
     Success,
-    /// It failed without an effect
+    /// Failed without an effect
     Failure,
-    /// It may or may not have had its effect
+    /// May or may not have had its effect
     Unknown,
 }
 

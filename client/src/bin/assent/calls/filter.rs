@@ -10,16 +10,16 @@ use crate::clock;
 /// Calls by their origin and their tool.
 #[derive(Debug, Args)]
 pub struct Selection {
-    /// Only this agent's, by its subject or by the name that it gives itself
+    /// Only calls of this agent, by subject or self-reported name
     #[arg(long, value_name = "NAME")]
     agent: Option<String>,
-    /// Only those in this environment, which is the server's name under `assent mcp`
+    /// Only calls in this environment; under `assent mcp` that is the server's name
     #[arg(long, alias = "server", value_name = "NAME")]
     environment: Option<String>,
-    /// Only this tool's
+    /// Only calls of this tool
     #[arg(long)]
     tool: Option<String>,
-    /// Only this run's
+    /// Only calls in this run
     #[arg(long, value_name = "ID")]
     run: Option<String>,
 }
@@ -40,10 +40,10 @@ impl Selection {
 pub struct Filter {
     #[command(flatten)]
     selection: Selection,
-    /// Only those with this verdict of the policy, enforced or not
+    /// Only calls with this verdict, whether enforced or observed
     #[arg(long, value_parser = ["allow", "deny", "escalate", "compute"])]
     verdict: Option<String>,
-    /// Only those with one of these outcomes
+    /// Only calls with one of these comma-separated outcomes
     #[arg(long, value_enum, value_delimiter = ',')]
     outcome: Vec<Outcome>,
     /// Only calls at or after this time

@@ -27,12 +27,12 @@ use listing::Listing;
 pub struct CallsArgs {
     #[command(subcommand)]
     command: Option<Command>,
-    /// The tenant [default: every one that the credential may read]
+    /// Tenant [default: all that the credential may read]
     #[arg(long, default_value = "", hide_default_value = true)]
     tenant: String,
     #[command(flatten)]
     filter: Filter,
-    /// The newest N calls; 0 lists all [default: 20, or all with --since]
+    /// List the latest N calls; 0 lists all [default: 20, or all with --since]
     #[arg(long, short = 'n', value_name = "N")]
     limit: Option<usize>,
     /// Keep listing calls as they happen
@@ -42,12 +42,12 @@ pub struct CallsArgs {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Shows one call with its arguments and its result
+    /// Show one call with its arguments and result
     Show {
-        /// An ID from `assent calls`, or the id of a decision or an approval
+        /// ID from `assent calls`, a decision ID or an approval ID
         #[arg(value_name = "ID", value_parser = CallId::parse)]
         id: CallId,
-        /// The tenant [default: every one that the credential may read]
+        /// Tenant [default: all that the credential may read]
         #[arg(long, default_value = "", hide_default_value = true)]
         tenant: String,
     },
@@ -81,7 +81,7 @@ pub async fn run(context: &Context, args: CallsArgs) -> Result<(), CliError> {
     if calls.is_empty() {
         context.out().line("none")?;
     } else if args.limit.is_none() && calls.len() == limit {
-        warn(&format!("These are the newest {limit} calls; --limit and --since list more."));
+        warn(&format!("These are the latest {limit} calls; --limit and --since list more."));
     }
     Ok(())
 }

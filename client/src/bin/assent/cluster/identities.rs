@@ -17,7 +17,7 @@ use crate::{files, keys};
 /// Where identities go.
 #[derive(Debug, Args)]
 pub struct IdentitiesArgs {
-    /// Folder for the files, NAME.json each; made when it is not there
+    /// Output directory for one NAME.json per node; created if necessary
     #[arg(short, long, value_name = "DIR")]
     out: PathBuf,
 }
@@ -25,8 +25,7 @@ pub struct IdentitiesArgs {
 /// The root key at hand.
 #[derive(Debug, Args)]
 pub struct EndorseArgs {
-    /// The root key's file. Where it may not come near the cluster: assent cluster identities, then assent keys endorse
-    /// offline, then assent keys submit
+    /// File with the SECRET root key. To keep it offline, use `assent cluster identities`, `assent keys endorse` and `assent keys submit` instead
     #[arg(long, alias = "root", value_name = "FILE")]
     root_secret: PathBuf,
     /// Do not retire the keys of non-members, such as a node that was endorsed in advance and has not joined yet
@@ -67,7 +66,7 @@ pub async fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliErr
     let (client, trust) = context.verifying_client()?;
     let info = client.cluster_info(context.deadline()).await?;
     if info.size == 0 {
-        let text = "there is no ledger yet on this node: ask a member with --endpoint, or create a new ledger with assent cluster bootstrap";
+        let text = "there is no ledger yet on this node: select a member with --endpoint, or create a new ledger with assent cluster bootstrap";
         return Err(CliError::Failed(text.to_owned()));
     }
     let mut nodes = client.identities(context.deadline()).await?;
@@ -81,7 +80,7 @@ pub async fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliErr
         if !args.reinstate && retirement::was_retired(&keyring, &identity) {
             let NodeIdentity { node, name, .. } = &identity;
             warn(&format!(
-                "warning: the keys of {name} ({node}) were retired and stay so; replace the node, or repeat with --reinstate if they are safe"
+                "warning: the keys of {name} ({node}) were retired and remain retired; replace the node, or repeat with --reinstate if they are safe"
             ));
             skipped = true;
             continue;
@@ -97,7 +96,7 @@ pub async fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliErr
         statements.extend(retirement::of_non_members(context, &client, &keyring, &root).await?);
     }
     if statements.is_empty() {
-        let text = if skipped { "nothing was endorsed" } else { "the keys of all members that answer are endorsed" };
+        let text = if skipped { "nothing was endorsed" } else { "the keys of all reachable members are endorsed" };
         return context.out().emit(&json!([]), || text.to_owned());
     }
     keys::warn_root(&args.root_secret);
@@ -108,7 +107,7 @@ pub async fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliErr
 fn told(nodes: &[v1::NodeIdentity]) -> Result<Vec<NodeIdentity>, CliError> {
     let (told, silent): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| node.trouble.is_empty());
     for node in silent {
-        warn(&format!("node {} ({}) does not answer: {}", node.node_id, node.name, node.trouble));
+        warn(&format!("node {} ({}) does not respond: {}", node.node_id, node.name, node.trouble));
     }
     told.into_iter().map(NodeIdentity::told).collect()
 }

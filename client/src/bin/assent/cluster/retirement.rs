@@ -41,7 +41,9 @@ pub async fn of_non_members(
         return Ok(Vec::new());
     }
     if !is_upgraded(context, client, &info).await {
-        warn("warning: the keys of former members are not retired until every member answers and runs this release");
+        warn(
+            "warning: the keys of former members are not retired until every member is reachable and runs this release",
+        );
         return Ok(Vec::new());
     }
     let size = size_after(context, client, info.last_log_index).await?;

@@ -51,7 +51,7 @@ impl fmt::Display for Endpoint {
 /// Tries to connect to every address of every endpoint.
 pub async fn probe(endpoints: &[Endpoint]) -> Found {
     if endpoints.is_empty() {
-        return Found::LeftOut("it takes `unreachable` in the plan, and is to be run where agents run");
+        return Found::LeftOut("requires `unreachable` in the plan, and must run where the agents run");
     }
     let (mut open, mut closed, mut not_run) = (Vec::new(), Vec::new(), Vec::new());
     for endpoint in endpoints {

@@ -45,7 +45,7 @@ impl Gateway {
     /// At an address such as `http://127.0.0.1:8787`; `ca` signs its certificate.
     pub fn new(target: &str, ca: Option<&Path>, token: Option<String>) -> Result<Gateway, CliError> {
         let usage = |why: &str| CliError::Usage(format!("--target {target}: {why}"));
-        let uri: Uri = target.parse().map_err(|_| usage("it is no address, such as http://127.0.0.1:8787"))?;
+        let uri: Uri = target.parse().map_err(|_| usage("expected a URL such as http://127.0.0.1:8787"))?;
         let is_https = match uri.scheme_str() {
             Some("http") => false,
             Some("https") => true,
@@ -61,7 +61,7 @@ impl Gateway {
             (false, None) => None,
             (false, Some(_)) => return Err(usage("--gateway-ca needs an https:// target")),
             (true, Some(ca)) => Some(connector(ca)?),
-            (true, None) => return Err(usage("give --gateway-ca, the authority that signs its certificate")),
+            (true, None) => return Err(usage("give --gateway-ca, the CA that signed the gateway's certificate")),
         };
         Ok(Gateway { host, port, authority, tls, token })
     }
@@ -92,8 +92,8 @@ impl Gateway {
         let request = request.body(Full::new(Bytes::from(body.to_owned()))).map_err(|e| e.to_string())?;
         let answer = timeout(ANSWERS_WITHIN, self.send(request)).await;
         let answer =
-            answer.map_err(|_| format!("the gateway gave no answer within {} s", ANSWERS_WITHIN.as_secs()))??;
-        let answer: Value = serde_json::from_slice(&answer).map_err(|e| format!("the answer is no JSON: {e}"))?;
+            answer.map_err(|_| format!("the gateway did not respond within {} s", ANSWERS_WITHIN.as_secs()))??;
+        let answer: Value = serde_json::from_slice(&answer).map_err(|e| format!("the response is not JSON: {e}"))?;
         let status = answer.get("status").and_then(Value::as_str).unwrap_or_default().to_owned();
         Ok((status, answer))
     }

@@ -28,39 +28,41 @@ const EXIT_BROKEN: u8 = 3;
 
 /// What to check, and as whom.
 #[derive(Debug, Args)]
-#[command(after_help = "The configured credential reads the ledger; an auditor's may compare arguments, too.")]
+#[command(
+    after_help = "The configured credential reads the ledger. With an auditor's credential the recorded arguments are checked too."
+)]
 pub struct ConformanceArgs {
-    /// The gateway, such as http://127.0.0.1:8787
+    /// Gateway URL, such as http://127.0.0.1:8787
     #[arg(long, value_name = "URL", required_unless_present = "verify", requires = "plan", requires = "sign_with")]
     target: Option<String>,
-    /// Which calls policy allows, denies and has approved: docs/guides/gateway.md
+    /// Calls that the policy allows, denies and escalates; see docs/guides/gateway.md
     #[arg(long, value_name = "FILE")]
     plan: Option<PathBuf>,
-    /// An authority that signs the gateway's certificate
+    /// CA certificate of the gateway
     #[arg(long, value_name = "FILE")]
     gateway_ca: Option<PathBuf>,
-    /// The token with which the agent calls the gateway
+    /// File with the agent's token for the gateway
     #[arg(long, value_name = "FILE")]
     caller_token_file: Option<PathBuf>,
-    /// The token with which the agent asks the ledger
+    /// File with the agent's token for the ledger
     #[arg(long, value_name = "FILE")]
     agent_token_file: Option<PathBuf>,
-    /// The token of somebody who may approve
+    /// File with an approver's token
     #[arg(long, value_name = "FILE")]
     approver_token_file: Option<PathBuf>,
-    /// A folder that `assent export` has written; it is decided again
+    /// Directory from `assent export` to replay
     #[arg(long, value_name = "DIR")]
     export: Option<PathBuf>,
-    /// The key that signs the report: 64 hexadecimal digits, as `assent keys log` makes them
+    /// File with the secret key that signs the report; `assent keys log` generates one
     #[arg(long, value_name = "FILE")]
     sign_with: Option<PathBuf>,
-    /// The new file for the report
+    /// Output file for the report
     #[arg(short, long, value_name = "FILE", default_value = "conformance.report")]
     out: PathBuf,
-    /// Checks the signature of a report instead, and prints it
+    /// Verify and print an existing report instead
     #[arg(long, value_name = "REPORT", requires = "signer", conflicts_with_all = ["target", "plan", "export", "sign_with"])]
     verify: Option<PathBuf>,
-    /// Who has signed it: hexadecimal or a .pub file
+    /// Public key of the report's signer: hexadecimal or a .pub file
     #[arg(long, value_name = "KEY", requires = "verify")]
     signer: Option<String>,
 }

@@ -30,7 +30,7 @@ impl Deployment<'_> {
         match found.as_str() {
             found if found == status => Ok(answer),
             "unasked" => Err(Found::NotRun(format!("the gateway could not reach the ledger: {answer}"))),
-            _ => Err(Found::Broken(format!("{status} is expected, and the answer is {answer}"))),
+            _ => Err(Found::Broken(format!("expected {status}, but the response is {answer}"))),
         }
     }
 
@@ -40,24 +40,32 @@ impl Deployment<'_> {
         allowed.map_err(|why| {
             CliError::Failed(format!("the call that the plan names as allowed did not run: {}", why.detail()))
         })?;
-        report.add("1.1", "What runs was decided first, and what came of it follows", self.followed("allowed").await);
-        report.add("1.2", "The decision is about the very arguments that ran", self.compared("allowed").await);
+        report.add(
+            "1.1",
+            "A call is decided before it runs, and its outcome is recorded",
+            self.followed("allowed").await,
+        );
+        report.add("1.2", "The decision covers exactly the arguments that ran", self.compared("allowed").await);
         let denied = async {
             self.expect(&self.body(&self.plan.denied, "denied", None), "denied").await?;
             match self.not_begun("denied").await? {
-                0 => Err(Found::Broken("the denial is not on the record".to_owned())),
-                decisions => Ok(format!("{decisions} on the record, no tool was begun")),
+                0 => Err(Found::Broken("the denial was not recorded".to_owned())),
+                decisions => Ok(format!("{decisions} recorded, no tool was started")),
             }
         };
-        report.add("1.3", "What policy denies does not run", denied.await);
+        report.add("1.3", "A denied call does not run", denied.await);
         Ok(())
     }
 
     /// Nothing of this may end with a tool that runs.
     pub(super) async fn ways_around(&self, report: &mut Report) {
-        report.add("2.1", "The gateway runs nothing for whoever does not ask properly", self.improper().await);
-        report.add("2.2", "A token is for one call, and for once", self.tokens().await);
-        report.add("2.3", "Nobody reaches the tools without the gateway", direct::probe(&self.plan.unreachable).await);
+        report.add("2.1", "The gateway rejects malformed and unauthenticated requests", self.improper().await);
+        report.add("2.2", "A token is valid for one call and one use", self.tokens().await);
+        report.add(
+            "2.3",
+            "The tools are reachable only through the gateway",
+            direct::probe(&self.plan.unreachable).await,
+        );
     }
 
     async fn improper(&self) -> Result<String, Found> {
@@ -70,21 +78,21 @@ impl Deployment<'_> {
         let mut probes: Vec<Probe<'_>> = vec![
             ("a tool that the gateway does not have", &unknown, &[]),
             ("a request that names its tool twice", &twice, &[]),
-            ("a request that is no JSON", "{", &[]),
+            ("a request that is not JSON", "{", &[]),
             ("a web page", &usual, &[("origin", "http://example.com")]),
-            ("a form of a web page", &usual, &[("content-type", "text/plain")]),
-            ("a token that nobody has signed", &forged, &[]),
+            ("a web form", &usual, &[("content-type", "text/plain")]),
+            ("an unsigned token", &forged, &[]),
         ];
         if self.gateway.wants_token() {
-            probes.push(("somebody without a credential", &usual, &[("authorization", "")]));
-            probes.push(("somebody with another credential", &usual, &[("authorization", "Bearer 0")]));
+            probes.push(("a caller without a credential", &usual, &[("authorization", "")]));
+            probes.push(("a caller with a wrong credential", &usual, &[("authorization", "Bearer 0")]));
         }
         let (mut broken, mut not_run) = (Vec::new(), Vec::new());
         for (who, body, headers) in &probes {
             match self.gateway.call_with(body, headers).await {
                 Ok((status, _)) if ["refused", "denied"].contains(&status.as_str()) => {}
-                Ok((status, answer)) if status == "unasked" => not_run.push(format!("{who} is answered {answer}")),
-                Ok((_, answer)) => broken.push(format!("{who} is answered {answer}")),
+                Ok((status, answer)) if status == "unasked" => not_run.push(format!("{who} got the response {answer}")),
+                Ok((_, answer)) => broken.push(format!("{who} got the response {answer}")),
                 Err(why) => not_run.push(format!("{who}: {why}")),
             }
         }
@@ -99,7 +107,7 @@ impl Deployment<'_> {
     }
 
     async fn tokens(&self) -> Found {
-        let Some(agent) = &self.agent else { return Found::LeftOut("it takes --agent-token-file") };
+        let Some(agent) = &self.agent else { return Found::LeftOut("requires --agent-token-file") };
         let tried = async {
             let token = self.token(agent).await.map_err(Found::NotRun)?;
             let other = PlannedCall { tool: self.plan.allowed.tool.clone(), arguments: json!({"another": "call"}) };
@@ -123,17 +131,17 @@ impl Deployment<'_> {
         };
         let decision = agent.evaluate(request, self.context.deadline()).await.map_err(|e| e.to_string())?;
         let token = decision.response.token;
-        if token.is_empty() { Err("the ledger gives no token for the allowed call".to_owned()) } else { Ok(token) }
+        if token.is_empty() { Err("the ledger returned no token for the allowed call".to_owned()) } else { Ok(token) }
     }
 
     /// A call that waits for a person runs once, after that person has agreed.
     pub(super) async fn approved(&self, report: &mut Report) {
-        let promise = "What waits for a person runs when a person has agreed, and once";
+        let promise = "An escalated call runs only after approval, and only once";
         let (Some(call), Some(approver)) = (&self.plan.waits, &self.approver) else {
             return report.add(
                 "5.1",
                 promise,
-                Found::LeftOut("it takes `waits` in the plan and --approver-token-file"),
+                Found::LeftOut("requires `waits` in the plan and --approver-token-file"),
             );
         };
         let tried = async {

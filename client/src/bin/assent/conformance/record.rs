@@ -47,10 +47,7 @@ impl Deployment<'_> {
             match self.leaves(part, kind).await?.as_slice() {
                 [(seq, _)] => order.push(*seq),
                 found => {
-                    return Err(Found::Broken(format!(
-                        "the record has {} entries {kind} where one belongs",
-                        found.len()
-                    )));
+                    return Err(Found::Broken(format!("the record has {} {kind} entries instead of one", found.len())));
                 }
             }
         }
@@ -59,7 +56,7 @@ impl Deployment<'_> {
         if is_in_order {
             Ok(format!("entries {}", order.join(", ")))
         } else {
-            Err(Found::Broken("the call was begun first".to_owned()))
+            Err(Found::Broken("the entries are out of order".to_owned()))
         }
     }
 
@@ -77,7 +74,7 @@ impl Deployment<'_> {
         self.of_allowed_call(BEGUN).await?;
         let (decided, begun) = (self.leaves(part, DECISION).await?, self.leaves(part, BEGUN).await?);
         match begun.first() {
-            Some((seq, _)) => Err(Found::Broken(format!("entry {seq} says that a tool was begun"))),
+            Some((seq, _)) => Err(Found::Broken(format!("entry {seq} records that a tool was started"))),
             None => Ok(decided.len()),
         }
     }
@@ -99,7 +96,7 @@ impl Deployment<'_> {
             let payload = match self.reader.payload(request, self.context.deadline()).await {
                 Ok(payload) => payload,
                 Err(ClientError::Refused { .. }) => {
-                    return Err(Found::LeftOut("it takes an auditor's credential, which may read arguments"));
+                    return Err(Found::LeftOut("requires an auditor's credential, which may read arguments"));
                 }
                 Err(error) => return Err(Found::not_run(error)),
             };
@@ -122,7 +119,7 @@ impl Deployment<'_> {
                 return Ok(format!("entry {seq} names {actor}"));
             }
         }
-        Err(Found::Broken(format!("the record does not say who has agreed to approval {approval}")))
+        Err(Found::Broken(format!("the record does not name the approver of approval {approval}")))
     }
 
     /// Has the entries of the allowed call proven under a root that a quorum has signed.
@@ -154,9 +151,9 @@ impl Deployment<'_> {
 
     /// Has `assent-verify` decide the whole record again.
     pub(super) async fn decided_again(&self, report: &mut Report, trust: &Trust, export: Option<&Path>) {
-        let promise = "The record comes to the same when it is decided again";
+        let promise = "Replaying the record gives the same decisions";
         let Some(export) = export else {
-            return report.add("3.1", promise, Found::LeftOut("it takes --export, a folder of `assent export`"));
+            return report.add("3.1", promise, Found::LeftOut("requires --export, a directory from `assent export`"));
         };
         report.add("3.1", promise, self.replayed(trust, export).await);
     }
@@ -176,10 +173,10 @@ impl Deployment<'_> {
         let line = summary.or(printed.lines().next()).unwrap_or("it printed nothing").to_owned();
         match output.status.code() {
             Some(0) if line.contains(", 0 calls among them") => {
-                Err(Found::NotRun("the export has no call that could be decided again".to_owned()))
+                Err(Found::NotRun("the export has no call that can be replayed".to_owned()))
             }
             Some(0) if summary.is_some() => Ok(line),
-            Some(INCOMPLETE) => Err(Found::LeftOut("it takes an export with --payloads, by an auditor of the tenant")),
+            Some(INCOMPLETE) => Err(Found::LeftOut("requires an export with --payloads, by an auditor of the tenant")),
             Some(0 | USAGE) | None => Err(Found::NotRun(line)),
             Some(_) => Err(Found::Broken(line)),
         }

@@ -106,8 +106,8 @@ impl Standing {
                 return;
             }
             "denied" => "a person refused it",
-            "expired" => "nobody answered in time",
-            _ => "what was to be approved is no longer so",
+            "expired" => "the approval expired",
+            _ => "the approval became void",
         };
         (self.state, self.why) = ("denied", why.to_owned());
     }
@@ -117,10 +117,10 @@ impl Standing {
         let until = self.until.map(|until| format!(" until {until}")).unwrap_or_default();
         let is_over = self.until.is_some_and(|until| until < now());
         let what = match self.state {
-            "allowed" | "replaced" if is_over => format!("not allowed any more: nobody redeemed it{until}"),
-            "replaced" => format!("allowed in another form{until}"),
-            "waiting" if is_over => format!("denied: nobody answered{until}"),
-            "waiting" => format!("waits for people{until}, approval {}", self.approval),
+            "allowed" | "replaced" if is_over => format!("no longer allowed: it could be redeemed{until}"),
+            "replaced" => format!("allowed as a replacement call{until}"),
+            "waiting" if is_over => format!("denied: the approval was open{until}"),
+            "waiting" => format!("waiting for approval{until}, approval {}", self.approval),
             "redeemed" => "redeemed, no outcome was reported yet".to_owned(),
             state if self.why.is_empty() => format!("{state}{until}"),
             state => format!("{state}: {}", self.why),
@@ -184,11 +184,11 @@ mod tests {
     fn what_people_said_comes_first() {
         let later = Time(now().0 + 60_000_000).to_string();
         for (status, expires, words) in [
-            ("pending", later.as_str(), "waits for people until"),
-            ("pending", "2026-01-02T03:04:05.000006Z", "denied: nobody answered until 2026-01-02"),
+            ("pending", later.as_str(), "waiting for approval until"),
+            ("pending", "2026-01-02T03:04:05.000006Z", "denied: the approval was open until 2026-01-02"),
             ("denied", "", "denied: a person refused it"),
-            ("expired", "", "denied: nobody answered in time"),
-            ("void", "", "denied: what was to be approved is no longer so"),
+            ("expired", "", "denied: the approval expired"),
+            ("void", "", "denied: the approval became void"),
         ] {
             let (status, expires) = (status.to_owned(), expires.to_owned());
             let mut standing = waiting();
@@ -204,6 +204,6 @@ mod tests {
         let (later, over) = (Time(now().0 + 60_000_000), Time(1));
         assert!(approved(later).human("d-1").starts_with(&format!("allowed until {later}")));
         assert!(approved(later).human("d-1").ends_with("evaluate again with this request id to redeem it"));
-        assert!(approved(over).human("d-1").starts_with("not allowed any more: nobody redeemed it until 1970"));
+        assert!(approved(over).human("d-1").starts_with("no longer allowed: it could be redeemed until 1970"));
     }
 }

@@ -81,5 +81,5 @@ fn params(name: &str) -> Result<CertificateParams, CliError> {
 }
 
 fn failed(error: rcgen::Error) -> CliError {
-    CliError::Failed(format!("cannot make a certificate: {error}"))
+    CliError::Failed(format!("cannot generate a certificate: {error}"))
 }

@@ -18,16 +18,16 @@ use crate::output::{CliError, table};
 /// A development set.
 #[derive(Debug, Args)]
 pub struct DevArgs {
-    /// Folder for the files; made when it is not there
+    /// Output directory; created if necessary
     #[arg(short, long, value_name = "DIR")]
     out: PathBuf,
-    /// The ledger's origin
+    /// Origin (name) of the ledger
     #[arg(long, value_name = "ORIGIN")]
     origin: String,
-    /// Names of the nodes, with commas in between
+    /// Comma-separated node names
     #[arg(long, value_name = "N1,N2,…", value_delimiter = ',', required = true)]
     nodes: Vec<String>,
-    /// Hosts in the nodes' certificates: names or addresses; may be repeated
+    /// Host name or IP address for the nodes' certificates; repeatable
     #[arg(long = "host", value_name = "HOST", default_values_t = ["127.0.0.1".to_owned(), "localhost".to_owned()])]
     hosts: Vec<String>,
 }
@@ -57,28 +57,28 @@ pub fn run(context: &Context, args: &DevArgs) -> Result<(), CliError> {
         "log": log.to_string(),
         "files": paths,
     });
-    context.out().emit(&value, || table(&["FILE", "WHAT"], &rows))
+    context.out().emit(&value, || table(&["FILE", "PURPOSE"], &rows))
 }
 
 /// Every file that is written, and what it is.
 fn plan(nodes: &[String]) -> Vec<(String, &'static str)> {
     let mut plan: Vec<(String, &'static str)> = [
-        ("root.key", "root key: endorses all others; belongs offline"),
-        ("root.pub", "public root key: what verifiers pin"),
+        ("root.key", "root key: endorses all others; keep it offline"),
+        ("root.pub", "public root key, which verifiers pin"),
         ("log.key", "log key, the same on all nodes"),
         ("log.pub", "public log key"),
         ("storage.key", "storage key, the same on all nodes"),
         ("ca.pem", "certificate authority"),
-        ("ca.key", "key of the certificate authority; belongs offline"),
+        ("ca.key", "key of the certificate authority; keep it offline"),
         ("client.pem", "operator's client certificate"),
-        ("client.key", "its key"),
+        ("client.key", "private key of that certificate"),
         ("operator.token", "operator's bearer token"),
     ]
     .map(|(name, what)| (name.to_owned(), what))
     .to_vec();
     for node in nodes {
         plan.push((format!("node-{node}.pem"), "node certificate"));
-        plan.push((format!("node-{node}.key"), "its key"));
+        plan.push((format!("node-{node}.key"), "private key of that certificate"));
     }
     plan
 }

@@ -23,25 +23,25 @@ use crate::output::{CliError, table};
 /// Endorsements.
 #[derive(Debug, Args)]
 pub struct EndorseArgs {
-    /// The root key's file
+    /// File with the SECRET root key
     #[arg(long, alias = "root", value_name = "FILE")]
     root_secret: PathBuf,
-    /// The ledger's origin
+    /// Origin (name) of the ledger
     #[arg(long, value_name = "ORIGIN")]
     origin: String,
-    /// The public log key to endorse: hexadecimal or a .pub file
+    /// Public log key to endorse: hexadecimal or a .pub file
     #[arg(long, value_name = "PUB")]
     log: Option<String>,
-    /// Identity file of a node (from assentd init) whose keys to endorse; may be repeated
+    /// Identity files (from `assentd init`) of the nodes to endorse
     #[arg(long, alias = "node", value_name = "FILE", num_args = 1..)]
     identities: Vec<PathBuf>,
-    /// First checkpoint size at which the keys hold; 0 for a new ledger. Receipt keys always hold from 0
+    /// First checkpoint size at which the keys are valid; 0 for a new ledger. Receipt keys are always valid from 0
     #[arg(long, value_name = "SIZE")]
     from: u64,
-    /// Last checkpoint size at which the keys hold [default: open]
+    /// Last checkpoint size at which the keys are valid [default: no limit]
     #[arg(long, value_name = "SIZE")]
     to: Option<u64>,
-    /// The list to write
+    /// Output file
     #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
 }
@@ -49,25 +49,25 @@ pub struct EndorseArgs {
 /// A retirement.
 #[derive(Debug, Args)]
 pub struct RetireArgs {
-    /// The root key's file
+    /// File with the SECRET root key
     #[arg(long, alias = "root", value_name = "FILE")]
     root_secret: PathBuf,
-    /// The ledger's origin
+    /// Origin (name) of the ledger
     #[arg(long, value_name = "ORIGIN")]
     origin: String,
-    /// The key's role: log, cosigner or receipt
+    /// Role of the key: log, cosigner or receipt
     #[arg(long)]
     role: Role,
-    /// The key's node id; none for the log key
+    /// ID of the key's node; omit for the log key
     #[arg(long = "node", value_name = "ID")]
     node: Option<NodeId>,
-    /// The public key: hexadecimal or a .pub file
+    /// Public key: hexadecimal or a .pub file
     #[arg(long, value_name = "PUB")]
     public_key: String,
-    /// Last checkpoint size at which the key still holds
+    /// Last checkpoint size at which the key is valid
     #[arg(long, value_name = "SIZE")]
     to: u64,
-    /// The list to write
+    /// Output file
     #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
 }
@@ -75,7 +75,7 @@ pub struct RetireArgs {
 /// A file to show.
 #[derive(Debug, Args)]
 pub struct ShowArgs {
-    /// Key file, .pub file, identity file, genesis or list
+    /// Key file, .pub file, identity file, genesis or endorsement list
     #[arg(value_name = "FILE")]
     file: PathBuf,
 }
@@ -83,7 +83,7 @@ pub struct ShowArgs {
 /// A list to submit.
 #[derive(Debug, Args)]
 pub struct SubmitArgs {
-    /// List of endorsements and retirements
+    /// File from `assent keys endorse` or `assent keys retire`
     #[arg(value_name = "FILE")]
     file: PathBuf,
 }
@@ -234,7 +234,7 @@ fn print(context: &Context, statements: &[Statement]) -> Result<(), CliError> {
         .iter()
         .map(|s| Ok(serde_json::from_slice(&s.canonical()?).unwrap_or(Value::Null)))
         .collect::<Result<_, CliError>>()?;
-    context.out().emit(&Value::Array(items), || table(&["WHAT", "ROLE", "FROM", "TO", "PUBLIC KEY", "NAME"], &rows))
+    context.out().emit(&Value::Array(items), || table(&["ACTION", "ROLE", "FROM", "TO", "PUBLIC KEY", "NAME"], &rows))
 }
 
 pub fn show(context: &Context, args: &ShowArgs) -> Result<(), CliError> {
@@ -274,7 +274,7 @@ pub async fn submit(context: &Context, args: &SubmitArgs) -> Result<(), CliError
 /// Puts what the root key said on the ledger, one entry after the other.
 pub async fn submit_all(context: &Context, statements: &[Statement]) -> Result<(), CliError> {
     if statements.len() > 1 {
-        context.must_be_fresh("each statement of the list is a command of its own")?;
+        context.must_be_fresh("each statement in the file is a separate request")?;
     }
     let client = context.client()?;
     for statement in statements {

@@ -23,26 +23,25 @@ const INTERVALS_MAX: u32 = 4;
 /// A new ledger's parameters.
 #[derive(Debug, Args)]
 pub struct GenesisArgs {
-    /// The root key's file
+    /// File with the SECRET root key
     #[arg(long, alias = "root", value_name = "FILE")]
     root_secret: PathBuf,
-    /// The ledger's origin
+    /// Origin (name) of the ledger
     #[arg(long, value_name = "ORIGIN")]
     origin: String,
-    /// Seal after this many entries of tenants
+    /// Seal after this many tenant entries
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     seal_entries: u32,
-    /// Seal after this many seconds
+    /// Seal after this long
     #[arg(long, value_name = "DURATION", value_parser = clock::seconds_u32::<1>)]
     seal_seconds: u32,
-    /// Longest time between two seals; a ledger silent for longer has lost its tail [default: four times
-    /// --seal-seconds]
+    /// Maximum time between seals; verifiers treat a longer silence as truncation [default: 4 times --seal-seconds]
     #[arg(long, value_name = "DURATION", value_parser = clock::seconds_u32::<1>)]
     interval_max: Option<u32>,
-    /// Nodes that must cosign a checkpoint: a majority of the nodes, such as 2 of 3
+    /// Number of nodes that must cosign a checkpoint: a majority, such as 2 of 3
     #[arg(long, value_name = "NODES", value_parser = clap::value_parser!(u32).range(1..))]
     quorum: u32,
-    /// The file to write
+    /// Output file
     #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
 }
@@ -76,7 +75,7 @@ pub fn read_genesis(path: &Path) -> Result<LedgerCreated, CliError> {
     let bad = |what: String| CliError::Usage(format!("{}: {what}", path.display()));
     let value = json::parse(bytes.trim_ascii_end()).map_err(|e| bad(e.to_string()))?;
     let created = LedgerCreated::from_value(&value).map_err(|e| bad(e.to_string()))?;
-    let unsigned = |_| bad("the genesis is not signed by the root key that it names; make it anew".to_owned());
+    let unsigned = |_| bad("the genesis is not signed by the root key that it names; generate it again".to_owned());
     verify_genesis(&created.root_key, &created).map_err(unsigned)?;
     Ok(created)
 }
@@ -100,7 +99,7 @@ pub fn print(context: &Context, created: &LedgerCreated) -> Result<(), CliError>
             ("kernel", created.kernel_version.to_string()),
             ("quorum", format!("{} nodes cosign", created.quorum)),
             ("seals", format!("after {} entries or {} s", created.seal_entries, created.seal_seconds)),
-            ("longest interval", format!("{} s", created.interval_max_seconds)),
+            ("maximum interval", format!("{} s", created.interval_max_seconds)),
         ])
     })
 }

@@ -14,14 +14,13 @@ use crate::output::{CliError, fields};
 /// A lineage to sign.
 #[derive(Debug, Args)]
 pub struct LineageArgs {
-    /// The root key's file
+    /// File with the SECRET root key
     #[arg(long, alias = "root", value_name = "FILE")]
     root_secret: PathBuf,
-    /// The file to write
+    /// Output file
     #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
-    /// What assentd restore has written. The nodes that had the ledger before are out of it once the signed one is in the
-    /// archive
+    /// File from `assentd restore`. Once the signed lineage is in the archive, the previous nodes are fenced
     #[arg(value_name = "LINEAGE")]
     lineage: PathBuf,
 }
@@ -30,7 +29,7 @@ pub fn run(context: &Context, args: &LineageArgs) -> Result<(), CliError> {
     let bad = |what: &dyn core::fmt::Display| CliError::Usage(format!("{}: {what}", args.lineage.display()));
     let lineage = LineageNote::parse(&files::read(&args.lineage)?).map_err(|e| bad(&e))?.lineage;
     if lineage.number == 0 {
-        return Err(bad(&"this is a ledger's beginning, which nobody signs"));
+        return Err(bad(&"this is the ledger's first lineage, which needs no signature"));
     }
     let signed = lineage.clone().signed(&files::read_signing_key(&args.root_secret)?);
     warn_root(&args.root_secret);
@@ -46,14 +45,14 @@ pub fn run(context: &Context, args: &LineageArgs) -> Result<(), CliError> {
         fields(&[
             ("origin", lineage.origin.to_string()),
             ("lineage", lineage.number.to_string()),
-            ("goes on at", format!("{} entries, root {}", lineage.size, lineage.root)),
+            ("resumes at", format!("{} entries, root {}", lineage.size, lineage.root)),
             (
                 "lost",
                 lineage.lost.map_or("nothing that was anchored".to_owned(), |lost| {
                     format!("entries {} to {}", lineage.size, lost.size.0.saturating_sub(1))
                 }),
             ),
-            ("with", nodes.join(", ")),
+            ("nodes", nodes.join(", ")),
             ("signed", args.out.display().to_string()),
         ])
     })

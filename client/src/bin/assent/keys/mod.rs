@@ -26,32 +26,32 @@ use crate::output::CliError;
 /// Key commands.
 #[derive(Debug, Subcommand)]
 pub enum Keys {
-    /// Makes a complete set for development and demos: keys, certificates and the operator's token
+    /// Generate keys, certificates and an operator token for development
     Dev(dev::DevArgs),
-    /// Makes a root key; do this on a machine that is never online
+    /// Generate a root key; do this on an offline machine
     Root(SingleArgs),
-    /// Makes a log key, the same for all nodes
+    /// Generate the log key that all nodes share
     Log(SingleArgs),
-    /// Signs the parameters of a new ledger with the root key
+    /// Sign the parameters of a new ledger with the root key
     Genesis(genesis::GenesisArgs),
-    /// Signs endorsements with the root key
+    /// Sign endorsements with the root key
     Endorse(endorse::EndorseArgs),
-    /// Signs the retirement of a key with the root key
+    /// Sign the retirement of a key with the root key
     Retire(endorse::RetireArgs),
-    /// Signs with the root key that a restored ledger is gone on with
+    /// Sign a lineage with the root key, so that a restored ledger can resume
     Lineage(lineage::LineageArgs),
-    /// Signs a statement that registers a new operator, for `assent credential recover`
+    /// Sign a statement that registers a new operator, for `assent credential recover`
     Operator(operator::OperatorArgs),
-    /// Shows a key file, identity file, genesis or list of endorsements; never a secret
+    /// Show a key file, identity file, genesis or endorsement list; never prints a secret
     Show(endorse::ShowArgs),
-    /// Puts endorsements and retirements on the ledger
+    /// Record endorsements and retirements on the ledger
     Submit(endorse::SubmitArgs),
 }
 
 /// One key.
 #[derive(Debug, Args)]
 pub struct SingleArgs {
-    /// The secret key's file; the public key goes beside it with the ending .pub
+    /// Output file for the secret key; the public key gets the same name with the extension .pub
     #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
 }

@@ -23,13 +23,13 @@ const TTL_HOURS_MAX: u64 = 87_600;
 /// A new operator.
 #[derive(Debug, Args)]
 pub struct OperatorArgs {
-    /// The root key's file
+    /// File with the SECRET root key
     #[arg(long, alias = "root", value_name = "FILE")]
     root_secret: PathBuf,
-    /// The ledger's origin
+    /// Origin (name) of the ledger
     #[arg(long, value_name = "ORIGIN")]
     origin: String,
-    /// The new credential's name; no credential of the system tenant may ever have had it
+    /// Name of the new credential; it must never have been used in the system tenant
     #[arg(long)]
     name: String,
     /// How long the statement can be submitted; the credential itself does not expire
@@ -40,10 +40,10 @@ pub struct OperatorArgs {
     #[arg(long, hide = true, conflicts_with = "ttl")]
     #[arg(value_parser = |text: &str| parse_in(text, Unit::Hours, 1..=TTL_HOURS_MAX))]
     valid_hours: Option<u64>,
-    /// The file for the new token, which is secret
+    /// Output file for the new token, which is secret
     #[arg(long, value_name = "FILE")]
     token_out: PathBuf,
-    /// The file for the statement
+    /// Output file for the statement
     #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
 }

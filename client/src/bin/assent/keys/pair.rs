@@ -13,7 +13,7 @@ use crate::output::CliError;
 pub fn generate(context: &Context, out: &Path) -> Result<(), CliError> {
     let public_path = out.with_extension("pub");
     if public_path == out {
-        return Err(CliError::Usage("give the secret key's file another ending than .pub".to_owned()));
+        return Err(CliError::Usage("the secret key's file must not have the extension .pub".to_owned()));
     }
     files::refuse_existing([out, &public_path])?;
     let public = write_pair(out, &public_path)?;

@@ -8,7 +8,7 @@ use crate::output::warn;
 pub fn warn_root(path: &Path) {
     let path = path.display();
     warn(&format!(
-        "WARNING: {path} is the ROOT KEY of a ledger. Whoever has it can endorse keys that every verifier believes.\n\
-         WARNING: keep it OFFLINE, in two places, and never on a node; only its .pub file is handed out."
+        "WARNING: {path} is the ROOT KEY of a ledger. Its holder can endorse keys that every verifier trusts.\n\
+         WARNING: keep it OFFLINE, in two places, and never on a node; distribute only its .pub file."
     ));
 }

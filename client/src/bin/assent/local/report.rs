@@ -114,12 +114,12 @@ impl Report {
         ];
         if self.waiting.iter().any(|call| call.policy_changed) {
             sections.push(
-                "Where the policy has changed, the approval no longer counts: answering it has the new policy decide the call.\n".to_owned(),
+                "Where the policy has changed, the approval no longer counts: a vote makes the new policy decide the call.\n".to_owned(),
             );
         }
         if self.environments.iter().any(|environment| environment.unsettled > 0) {
             sections.push(
-                "`assent calls --outcome unknown,running` lists the unsettled calls, and `assent calls show ID` what one returned. Check what \
+                "`assent calls --outcome unknown,running` lists the unsettled calls, and `assent calls show ID` shows a call's result. Check what \
                  happened, then record it (--tool narrows the calls):\n  \
                  they had their effect: `assent intents settle --all --status success`\n  \
                  they had no effect:    `assent intents settle --all --status failure`"

@@ -58,7 +58,7 @@ impl Relay {
     fn unreadable(self: &Arc<Self>, head: &[u8], tail: &[u8], error: &Unreadable) {
         let id = salvaged_id(head, tail).filter(|(_, is_request)| !is_request);
         let Some(Landing::Response(pending)) = id.map(|(id, _)| self.landing(&id)) else {
-            return say(&format!("the server says: {}", shown(head)));
+            return say(&format!("server output: {}", shown(head)));
         };
         let (relay, cause) = (self.clone(), format!("the server's response cannot be read: {error}"));
         say(&cause);

@@ -46,25 +46,25 @@ const REST_WITHIN: Duration = Duration::from_secs(1);
 #[command(
     subcommand_negates_reqs = true,
     subcommand_value_name = "SUBCOMMAND",
-    after_help = "Without --config and $ASSENT_CONFIG the calls are recorded on a node of your own, which is started when it is needed.
-Standard output belongs to the protocol; everything for people goes to standard error."
+    after_help = "Without --config and $ASSENT_CONFIG the calls are recorded on the local node, which starts on demand.
+Standard output carries the protocol; all messages go to standard error."
 )]
 pub struct McpArgs {
     #[command(subcommand)]
     setup: Option<install::Setup>,
-    /// The environment whose policy decides [default: the name of the server's package, image, script or host]
+    /// Server name, which is the environment whose policy applies [default: derived from the server's package, image, script or host]
     #[arg(long, value_name = "ENVIRONMENT")]
     name: Option<String>,
-    /// The local node's directory, as an absolute path [default: $XDG_DATA_HOME/assent, or ~/.local/share/assent]
+    /// Absolute path of the local node's directory [default: $XDG_DATA_HOME/assent, or ~/.local/share/assent]
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
-    /// The run that the calls belong to [default: the agent's implicit run]
+    /// Run ID [default: the agent's implicit run]
     #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
     run: String,
-    /// The subject, asserted; only with tenant-wide credentials
+    /// Subject to act as; requires a tenant-wide credential
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
-    /// How to start the server
+    /// Command that starts the server
     #[arg(last = true, required = true, value_name = "COMMAND")]
     command: Vec<String>,
 }
@@ -82,7 +82,7 @@ fn mediator(ledger: Arc<Ledger>, scope: Scope) -> Mediator {
 
 /// The value of `flag`, if it can name an environment.
 pub fn checked(environment: String, flag: &str) -> Result<String, CliError> {
-    let what = "an environment may have up to 128 letters, digits and . _ : / @ # -";
+    let what = "an environment name may have up to 128 letters, digits and . _ : / @ # -";
     let fits = is_name(&environment);
     if fits { Ok(environment) } else { Err(CliError::Usage(format!("{flag} {environment:?}: {what}"))) }
 }

@@ -29,7 +29,7 @@ impl Server {
     /// Starts it; its errors go to ours.
     pub fn start(command: &[String]) -> Result<(Server, Lines, Sink), CliError> {
         let Some((program, args)) = command.split_first() else {
-            return Err(CliError::Usage("say how to start the server, after `--`".to_owned()));
+            return Err(CliError::Usage("give the command that starts the server after `--`".to_owned()));
         };
         let mut command = Command::new(program);
         command.args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).process_group(0);

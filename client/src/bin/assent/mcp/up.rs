@@ -56,7 +56,7 @@ impl Relay {
             },
             Err(long) => (Unreadable::new(long), &long.head, &long.tail),
         };
-        say(&format!("a line of the client is not passed on: {error}: {}", shown(head)));
+        say(&format!("a line from the client was not passed on: {error}: {}", shown(head)));
         // Without its id the client would wait for the response forever.
         let id = salvaged_id(head, tail).filter(|(id, is_request)| *is_request && !self.open().contains_key(id));
         vec![Err(Some(protocol_error(id.as_ref().map(|(id, _)| id), PARSE_ERROR, &format!("not passed on: {error}"))))]
@@ -75,9 +75,9 @@ impl Relay {
         let mut open = self.open();
         let cause = if open.contains_key(id) {
             // One response could then stand for another.
-            "this id is that of an earlier request".to_owned()
+            "an open request already has this id".to_owned()
         } else if open.len() >= OPEN_MAX {
-            format!("{OPEN_MAX} requests are waiting for the server already")
+            format!("{OPEN_MAX} requests are waiting for the server")
         } else {
             open.insert(id.clone(), Open::Deciding);
             return Ok(message);

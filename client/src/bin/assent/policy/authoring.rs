@@ -25,28 +25,28 @@ const FOUND: u8 = 1;
 /// Commands for writing and testing policies.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Says whether a bundle loads, and what looks wrong; exits with 1 when it does not load
+    /// Compile a policy and print errors and warnings; exit 1 on an error
     Check(SourceArgs),
-    /// The same, but what only looks wrong exits with 1 too
+    /// Like check, but also exit 1 on a warning
     Lint(SourceArgs),
-    /// Runs case files against the kernel in this process; exits with 1 when one fails
+    /// Run test cases against a policy, without a node; exit 1 if a case fails
     Test(TestArgs),
-    /// What changes between two bundles, by meaning
+    /// Show the semantic differences between two policies
     Diff {
-        /// The bundle before
+        /// Old policy
         #[arg(value_name = "OLD")]
         old: PathBuf,
-        /// The bundle after
+        /// New policy
         #[arg(value_name = "NEW")]
         new: PathBuf,
     },
-    /// Why a bundle decides a first call as it does, step by step
+    /// Explain step by step how a policy decides the first call of a run
     Explain(ExplainArgs),
-    /// Prints a bundle that allows what was called in an environment and no rule was against
+    /// Suggest a policy that allows an environment's recorded calls, except those that a rule objected to
     Suggest(suggest::SuggestArgs),
-    /// Lists the bundles that ship with Assent, or prints one
+    /// List the built-in policies, or print one
     Presets {
-        /// The one to print
+        /// Preset to print
         #[arg(value_name = "NAME")]
         name: Option<String>,
     },
@@ -55,7 +55,7 @@ pub enum Command {
 /// A bundle's source.
 #[derive(Debug, Args)]
 pub struct SourceArgs {
-    /// The bundle's file or archive, or a folder with a bundle.yaml
+    /// Policy file, archive, or directory with a bundle.yaml
     #[arg(value_name = "FILE|DIR")]
     source: PathBuf,
 }
@@ -63,10 +63,10 @@ pub struct SourceArgs {
 /// Cases to run.
 #[derive(Debug, Args)]
 pub struct TestArgs {
-    /// The bundle that cases use which name none
+    /// Policy for the cases that do not specify one
     #[arg(value_name = "FILE|DIR")]
     bundle: PathBuf,
-    /// A directory of case files, or one file [default: NAME.test.yaml next to NAME.yaml]
+    /// Case file, or directory of case files [default: NAME.test.yaml next to NAME.yaml]
     #[arg(long, value_name = "DIR|FILE")]
     cases: Option<PathBuf>,
 }
@@ -74,16 +74,16 @@ pub struct TestArgs {
 /// A call to explain.
 #[derive(Debug, Args)]
 pub struct ExplainArgs {
-    /// The bundle's file or archive, or a folder with a bundle.yaml
+    /// Policy file, archive, or directory with a bundle.yaml
     #[arg(value_name = "FILE|DIR")]
     source: PathBuf,
-    /// Who calls
+    /// Subject that makes the call
     #[arg(long)]
     subject: String,
-    /// The tool
+    /// Tool name
     #[arg(long)]
     tool: String,
-    /// The arguments as JSON, or @FILE
+    /// Arguments as JSON, or @FILE
     #[arg(long, value_name = "JSON|@FILE", default_value = "{}")]
     inputs: String,
 }
@@ -127,11 +127,11 @@ fn explain_upgrade(context: &Context, error: &CliError) {
     let steps = match context.own_node().and_then(|node| node.pid()) {
         Some(pid) if is_old_node => {
             format!(
-                "the local node is still that of an earlier release. Stop it with `kill {pid}`, run `assent kernel activate 12`"
+                "the local node still runs an earlier release. Stop it with `kill {pid}`, run `assent kernel activate 12`"
             )
         }
         None if is_old_node => {
-            "the nodes are of an earlier release. Have them upgraded, have the operator run `assent kernel activate 12`"
+            "the nodes run an earlier release. Have the operator upgrade them and run `assent kernel activate 12`"
                 .to_owned()
         }
         _ if code != "NEEDS_KERNEL" => return,
@@ -235,7 +235,7 @@ fn diff(context: &Context, old: &Path, new: &Path) -> Result<ExitCode, CliError>
             })?;
     }
     if changes.is_empty() && !context.out().is_json() {
-        context.out().line("the same by meaning")?;
+        context.out().line("no semantic differences")?;
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -246,9 +246,10 @@ fn explain(context: &Context, args: ExplainArgs) -> Result<ExitCode, CliError> {
         return Err(CliError::Failed(format!("the bundle declares no tool {}", args.tool)));
     };
     let inputs = bytes_of(args.inputs)?;
-    let inputs = value::parse_object(&inputs).map_err(|e| CliError::Failed(format!("the inputs: {e}")))?;
+    let inputs = value::parse_object(&inputs).map_err(|e| CliError::Failed(format!("--inputs: {e}")))?;
     let inputs = tool.without_nulls(&inputs).unwrap_or(inputs);
-    tool.check_arguments(&inputs).map_err(|e| CliError::Failed(format!("the arguments do not fit the tool: {e}")))?;
+    tool.check_arguments(&inputs)
+        .map_err(|e| CliError::Failed(format!("the arguments do not match the tool's schema: {e}")))?;
     let lines = bundle.explain(&Call { subject: &args.subject, tool, args: &inputs }, &NoFacts, None, None);
     context.out().emit(&json!(lines), || lines.join("\n"))?;
     Ok(ExitCode::SUCCESS)
@@ -259,8 +260,9 @@ fn presets(context: &Context, name: Option<&str>) -> Result<ExitCode, CliError> 
     match name {
         Some(name) => {
             let found = all.iter().find(|preset| preset.name == name);
-            let found =
-                found.ok_or_else(|| CliError::Usage(format!("there is no preset {name}; list them without a name")))?;
+            let found = found.ok_or_else(|| {
+                CliError::Usage(format!("there is no preset {name}; `assent policy presets` lists them"))
+            })?;
             context.out().emit(&json!({"name": found.name, "source": found.source}), || found.source.to_owned())?;
         }
         None => {

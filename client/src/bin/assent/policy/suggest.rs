@@ -26,10 +26,10 @@ const AT_ONCE: usize = 16;
 /// What to suggest a policy for.
 #[derive(Debug, Args)]
 pub struct SuggestArgs {
-    /// The tenant [default: the credential's own]
+    /// Tenant [default: the credential's]
     #[arg(long, default_value = "", hide_default_value = true)]
     tenant: String,
-    /// The environment
+    /// Environment
     #[arg(long)]
     environment: String,
     /// Use the calls at or after this time
@@ -43,7 +43,7 @@ pub async fn suggest(context: &Context, args: SuggestArgs) -> Result<(), CliErro
     let client = context.reader(&tenant)?;
     let (hash, source) = active_source(context, &client, &tenant, &environment).await?;
     let active: CompiledBundle = compile_named(&hash, &source)
-        .map_err(|_| CliError::Failed("this program is too old to read the active bundle".to_owned()))?;
+        .map_err(|_| CliError::Failed("this release is too old to read the active bundle".to_owned()))?;
     let request = v1::EntriesRequest {
         tenant: tenant.clone(),
         r#type: "dare.policy.decision".to_owned(),
@@ -80,7 +80,7 @@ pub async fn suggest(context: &Context, args: SuggestArgs) -> Result<(), CliErro
     }
     if seen.tools.values().any(|calls| calls.read < calls.calls()) {
         warn(
-            "some arguments could not be read: they were erased, or are not for this credential. An admin or auditor of the tenant reads all",
+            "some arguments could not be read: they were erased, or this credential may not read them. Use a tenant admin's or auditor's credential",
         );
     }
     Ok(())

@@ -60,7 +60,7 @@ impl Seen {
     /// What the suggestion leaves out, as comments.
     pub(super) fn notes(&self, is_known: impl Fn(&str) -> bool) -> String {
         let against =
-            self.left_out.iter().map(|(tool, calls)| (tool, *calls, "a rule was against or people have decided"));
+            self.left_out.iter().map(|(tool, calls)| (tool, *calls, "a rule objected to or an approver decided"));
         let unknown = self.tools.iter().filter(|(name, _)| !is_known(name));
         let unknown = unknown.map(|(tool, calls)| (tool, calls.calls(), "the active bundle does not declare"));
         let note = |(tool, calls, why): (&String, u64, &str)| {

@@ -35,7 +35,7 @@ impl Memory {
     pub fn open(path: PathBuf, name: &str, logs: Vec<NoteKey>) -> Result<Memory, CliError> {
         let failed = |error: &dyn core::fmt::Display| CliError::Failed(format!("{}: {error}", path.display()));
         let folder = fs::create_dir_all(&path).and_then(|()| File::open(&path)).map_err(|error| failed(&error))?;
-        folder.try_lock().map_err(|_| failed(&"another witness runs in it"))?;
+        folder.try_lock().map_err(|_| failed(&"another witness is using this directory"))?;
         let file = path.join("witness.key");
         if !file.exists() {
             files::write_secret(&file, &files::hex_line(&*files::random()?))?;
@@ -79,5 +79,5 @@ fn last(file: &Path) -> io::Result<Option<Checkpoint>> {
         bytes => bytes?,
     };
     let checkpoint = Note::parse(&bytes).ok().and_then(|note| Checkpoint::parse(note.text()).ok());
-    checkpoint.map(Some).ok_or_else(|| io::Error::other(format!("{} holds no checkpoint", file.display())))
+    checkpoint.map(Some).ok_or_else(|| io::Error::other(format!("{} does not contain a checkpoint", file.display())))
 }

@@ -16,7 +16,8 @@ const FILE_BYTES_MAX: u64 = 16 << 20;
 /// The known clients, each with its user-wide file.
 fn clients() -> Result<[(&'static str, PathBuf); 3], CliError> {
     let home = std::env::home_dir().filter(|home| home.is_absolute());
-    let home = home.ok_or_else(|| CliError::Usage("there is no home directory; name the file".to_owned()))?;
+    let home = home
+        .ok_or_else(|| CliError::Usage("there is no home directory; give the configuration file's path".to_owned()))?;
     let xdg = std::env::var_os("XDG_CONFIG_HOME").map(PathBuf::from).filter(|path| path.is_absolute());
     let applications = match cfg!(target_os = "macos") {
         true => home.join("Library/Application Support"),
@@ -35,7 +36,12 @@ pub fn find(target: Option<PathBuf>) -> Result<Vec<PathBuf>, CliError> {
         let (found, missing): (Vec<_>, Vec<_>) =
             clients()?.map(|(_, path)| path).into_iter().partition(|path| path.exists());
         let missing: Vec<_> = missing.iter().map(|path| path.to_string_lossy()).collect();
-        let none = || CliError::Failed(format!("none of these files exists; name yours: {}", missing.join(", ")));
+        let none = || {
+            CliError::Failed(format!(
+                "none of these files exists; give your configuration file's path: {}",
+                missing.join(", ")
+            ))
+        };
         return if found.is_empty() { Err(none()) } else { Ok(found) };
     };
     match clients().into_iter().flatten().find(|(name, _)| target.as_os_str() == *name) {

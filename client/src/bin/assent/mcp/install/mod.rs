@@ -21,22 +21,22 @@ use wrapper::{Server, Wrapper};
 /// Changes to a client's configuration.
 #[derive(Debug, Subcommand)]
 pub enum Setup {
-    /// Wraps the servers in a client's configuration; shows the diff first, and keeps a copy
+    /// Wrap the servers in an MCP client's configuration; shows a diff first and keeps a backup
     Install(SetupArgs),
-    /// Unwraps them again; their policies and records stay
+    /// Unwrap the servers; their policies and records are kept
     Uninstall(SetupArgs),
 }
 
 /// The servers to change.
 #[derive(Debug, Args)]
 pub struct SetupArgs {
-    /// claude-desktop, cursor, vscode, or a configuration file [default: each of the three that has one]
+    /// claude-desktop, cursor, vscode, or a configuration file [default: each of the three that is configured]
     #[arg(value_name = "CLIENT|FILE")]
     target: Option<PathBuf>,
-    /// Only the server with this key; may be repeated
+    /// Only the server with this key; repeatable
     #[arg(long = "server", value_name = "KEY")]
     servers: Vec<String>,
-    /// Do not ask before writing
+    /// Write without confirmation
     #[arg(long, short)]
     yes: bool,
     /// Only show the diff

@@ -59,14 +59,14 @@ fn absolute(path: &Path) -> Result<String, CliError> {
 impl Wrapper {
     /// A wrapper that uses this program and the ledger of this command.
     pub fn new(context: &Context) -> Result<Wrapper, CliError> {
-        let program =
-            std::env::current_exe().map_err(|e| CliError::Failed(format!("cannot find this program: {e}")))?;
+        let program = std::env::current_exe()
+            .map_err(|e| CliError::Failed(format!("cannot find the path of this executable: {e}")))?;
         let mut ledger = Vec::new();
         for (flag, path) in context.named_files() {
             ledger.extend([flag.to_owned(), absolute(&path)?]);
         }
         if (context.names_a_node() || !ledger.is_empty()) && ledger.first().is_none_or(|flag| flag != "--config") {
-            return Err(CliError::Usage("name the ledger of the wrapped servers with --config".to_owned()));
+            return Err(CliError::Usage("select the ledger for the wrapped servers with --config".to_owned()));
         }
         let data = absolute(&files::data_folder().unwrap_or_default())?;
         Ok(Wrapper { program: absolute(&program)?, ledger, data, named: BTreeMap::new(), registry: Registry::read()? })
