@@ -3,6 +3,7 @@
 
 mod anchor_outage;
 mod broken_backup;
+mod command_line;
 mod dead_follower;
 mod diverged_node_is_fenced;
 mod erased_text;

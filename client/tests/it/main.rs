@@ -2,9 +2,11 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
 mod ceremony;
+mod completions;
 mod home;
 #[cfg(feature = "policy")]
 mod init;
+mod key_kinds;
 mod mcp_install;
 #[cfg(feature = "policy")]
 mod policy_cases;

@@ -7,6 +7,7 @@ mod invariants;
 mod mcp;
 mod postgres;
 mod postgres_tls;
+mod reference;
 mod sql;
 mod traces;
 
