@@ -86,7 +86,7 @@ impl NodeIdentity {
         Ok(NodeIdentity { id, cosigner, receipt })
     }
 
-    /// The public part as JSON, for the root key's ceremony (`assent keys endorse --node FILE`).
+    /// The public part as JSON, for the root key's ceremony (`assent keys endorse --identities FILE`).
     pub fn public_json(&self, name: &str, client_address: &str, peer_address: &str) -> String {
         let document = serde_json::json!({
             "node": self.id.to_string(),

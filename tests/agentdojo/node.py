@@ -24,7 +24,7 @@ class Node:
     def __enter__(self) -> Node:
         log, data = self._folder / "node.log", self._folder / "data"
         with log.open("w") as out:
-            command = [str(self._programs / "assentd"), "--dev", "--data", str(data), "--port", "0"]
+            command = [str(self._programs / "assentd"), "--dev", "--data-dir", str(data), "--port", "0"]
             self._process = subprocess.Popen(command, stdout=out, stderr=out)
         until = time.monotonic() + START_SECONDS
         while "HTTP/JSON https://" not in log.read_text():

@@ -237,7 +237,7 @@ def contradiction(cluster: Cluster, alerts: Alerts) -> None:
     until("the new node votes", lambda: bool(cluster.assent("cluster", "voters", *new, may_fail=True)))
     alerts.resolves("AssentFenced")
     alerts.fires("AssentVoterUnendorsed")
-    cluster.assent("cluster", "endorse", "--root", cluster.keys / "root.key")
+    cluster.assent("cluster", "endorse", "--root-secret", cluster.keys / "root.key")
     alerts.resolves("AssentVoterUnendorsed")
 
 

@@ -42,7 +42,7 @@ expect() { # expect CODE ARGUMENTS OF CURL...
     echo "ok $1 ${*: -1}"
 }
 
-start assentd --dev --data "$work/dev" --port 17400
+start assentd --dev --data-dir "$work/dev" --port 17400
 answers http://127.0.0.1:17402/health/ready
 assent tenant create acme
 assent principal register agent-1 --tenant acme

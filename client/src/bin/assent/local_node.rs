@@ -175,6 +175,7 @@ impl LocalNode {
             .map(|own| own.with_file_name("assentd"));
         let program = beside.filter(|path| path.is_file()).unwrap_or_else(|| PathBuf::from("assentd"));
         let mut command = Command::new(program);
+        // `--data` and bare seconds: the `assentd` on the PATH may be an older release.
         command.args(["--dev", "--detach", "--port", "0", "--idle-exit", &IDLE_EXIT_SECONDS.to_string(), "--data"]);
         command.arg(&self.directory).current_dir(&self.directory).stdin(Stdio::null()).stdout(out).stderr(err);
         command.spawn().map_err(|error| match error.kind() {

@@ -60,6 +60,7 @@ impl Cluster {
     /// Has the root key endorse the log key and the keys of all nodes.
     async fn endorse_founders(&self) -> Result<()> {
         let origin = self.origin.to_string();
+        // The former spellings of the flags, here and below: tests also create clusters with older releases.
         let mut args = vec!["keys", "endorse", "--root", "keys/root.key", "--origin", &origin];
         args.extend(["--log", "keys/log.pub", "--from", "0", "--out", "keys/endorsements.json"]);
         let files = self.identity_files();

@@ -225,7 +225,7 @@ groups:
           summary: "{{ $value }} of the voters of {{ $labels.job }} are not endorsed."
           description: >-
             A replacement node votes immediately, but cannot lead or co-sign until the root key endorses its keys. Until then, the next
-            replacement stays a learner. Run `assent cluster endorse --root root.key` on the machine with the root key.
+            replacement stays a learner. Run `assent cluster endorse --root-secret root.key` on the machine with the root key.
 
       - alert: AssentOverloaded
         expr: sum by (cluster, namespace, job) (rate(assent_refused_total{code="OVERLOADED"}[5m])) > 0
