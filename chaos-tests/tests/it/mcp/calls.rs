@@ -76,7 +76,7 @@ fn each_call_has_one_line_with_its_verdict_approver_and_outcome() {
     let unreadable = pasted(&home, NO_TERMINAL, &line);
     assert!(unreadable.contains("not readable") && !unreadable.contains("pin 4711"), "{unreadable}");
     assert!(paste(&home, NO_TERMINAL, "assent calls show 1").1.contains("there is no call 1"));
-    assert!(home.assent(&["export", "--payloads", "out"]).contains(", 0 not to be had"));
+    assert!(home.assent(&["export", "--payloads", "out"]).contains(", 0 erased or not readable"));
 }
 
 #[test]
