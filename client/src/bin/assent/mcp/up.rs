@@ -56,10 +56,10 @@ impl Relay {
             },
             Err(long) => (Unreadable::new(long), &long.head, &long.tail),
         };
-        say(&format!("a line from the client was not passed on: {error}: {}", shown(head)));
+        say(&format!("a line from the client was not forwarded: {error}: {}", shown(head)));
         // Without its id the client would wait for the response forever.
         let id = salvaged_id(head, tail).filter(|(id, is_request)| *is_request && !self.open().contains_key(id));
-        vec![Err(Some(protocol_error(id.as_ref().map(|(id, _)| id), PARSE_ERROR, &format!("not passed on: {error}"))))]
+        vec![Err(Some(protocol_error(id.as_ref().map(|(id, _)| id), PARSE_ERROR, &format!("not forwarded: {error}"))))]
     }
 
     fn step(self: &Arc<Self>, message: &Message<'_>) -> Step {
