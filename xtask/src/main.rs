@@ -1,6 +1,7 @@
 //! `cargo xtask tidy | walls`: what clippy cannot say about this repository. Exit code 1 on findings, 2 when it cannot run.
 
 mod cargo;
+mod cycles;
 mod dead;
 mod files;
 mod links;
@@ -13,7 +14,7 @@ use std::process::ExitCode;
 const USAGE: &str = "usage: cargo xtask <command>
 
   tidy    headers, long files, dead files, markers, white space, links, JSON
-  walls   which crate may use which, and what the pure crates must not bring along";
+  walls   dependency rules between crates, forbidden dependencies of the pure crates, import cycles";
 
 /// Findings, each with its place and what is wrong there.
 type Findings = Result<Vec<String>, Box<dyn Error>>;
@@ -50,7 +51,9 @@ fn walls() -> Findings {
     for (package, families) in walls::GUARDED {
         findings.extend(walls::linked(package, families, &cargo::tree(&root, package)?));
     }
-    findings.extend(walls::waiting(&files::read(&root)?));
+    let files = files::read(&root)?;
+    findings.extend(walls::waiting(&files));
+    findings.extend(cycles::check(&files));
     Ok(findings)
 }
 
