@@ -97,7 +97,7 @@ down: ## Stop the cluster that `make up` started
 	@test -x "$(BIN)/assent-fleet-demo" || { echo "nothing was built here, so nothing runs from here; see make up"; exit 1; }
 	@"$(BIN)/assent-fleet-demo" down
 
-lint: ## Formatting, clippy, style and walls, as CI checks them; and that the demo's programs build by themselves
+lint: ## Run CI's linters and repository checks, and check the demo's feature set
 	@scripts/setup.sh --lint
 	@cargo fmt --all -- --check
 	@$(STEP) "clippy" cargo clippy --workspace --all-targets $(FEATURES) -- -D warnings
@@ -105,6 +105,7 @@ lint: ## Formatting, clippy, style and walls, as CI checks them; and that the de
 	@$(STEP) "the demo's programs by themselves" cargo check $(DEMO)
 	@cargo xtask tidy
 	@cargo xtask walls
+	@$(STEP) "ruff, shellcheck and cargo-deny" scripts/lint.sh "$(CARGO_TARGET_DIR)/lint"
 
 bench: bench-kernel ## Run all benches: the pure crates, a node while a bundle is activated, three nodes beside etcd and PostgreSQL
 	@scripts/setup.sh --bench

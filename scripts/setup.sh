@@ -5,7 +5,7 @@
 #   scripts/setup.sh          what the programs and `make demo` need
 #   scripts/setup.sh --test   also the database that tests need
 #   scripts/setup.sh --bench  also etcd and PostgreSQL, which `make bench` compares with
-#   scripts/setup.sh --lint   also clippy and rustfmt
+#   scripts/setup.sh --lint   also clippy, rustfmt and shellcheck
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -116,6 +116,9 @@ check_packages() {
         compgen -G "/usr/lib/postgresql/*/bin/initdb" >/dev/null ||
             need postgresql "tests and the benchmark start a server of their own"
         has openssl || need openssl "certificates and timestamps for the tests"
+    fi
+    if [[ $wanted == --lint ]]; then
+        has shellcheck || need shellcheck "lints the shell scripts"
     fi
     if [[ $wanted == --test ]]; then
         has curl || need curl "the manual's commands, which the tests run"

@@ -27,7 +27,9 @@ def at_terminal(answer: str, command: str) -> int:
 
 
 def without_terminal(command: str) -> int:
-    return subprocess.run(command, shell=True, input=b"y\n", stderr=subprocess.STDOUT, start_new_session=True, check=False).returncode
+    return subprocess.run(
+        command, shell=True, input=b"y\n", stderr=subprocess.STDOUT, start_new_session=True, check=False
+    ).returncode
 
 
 if __name__ == "__main__":

@@ -224,7 +224,9 @@ origin = "{ORIGIN}"
         genesis = self.folder / "genesis.json"
         terms = ["--seal-entries", "1000", "--quorum", "2", "--seal-seconds", str(self.seal_seconds)]
         terms += ["--interval-max", str(self.interval_seconds)]
-        self.assent("keys", "genesis", "--root-secret", self.keys / "root.key", "--origin", ORIGIN, *terms, "--out", genesis)
+        self.assent(
+            "keys", "genesis", "--root-secret", self.keys / "root.key", "--origin", ORIGIN, *terms, "--out", genesis
+        )
         files: list[str | Path] = ["--endorsements", self.folder / "endorsed.json", "--genesis", genesis]
         self.assent("cluster", "bootstrap", "--identities", *self.identities, *files)
         self.settle()

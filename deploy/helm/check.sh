@@ -20,7 +20,5 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 [ -x "$work/venv/bin/pip" ] || "${PYTHON:-python3}" -m venv "$work/venv"
 "$work/venv/bin/pip" install --quiet -r requirements.txt
 bin=$work/venv/bin
-"$bin/ruff" format --no-cache --config ../../sdk/python/pyproject.toml --check .
-"$bin/ruff" check --no-cache --config ../../sdk/python/pyproject.toml .
 "$bin/mypy" --config-file= --strict --ignore-missing-imports --cache-dir "$work/mypy" .
 "$bin/python" -m unittest

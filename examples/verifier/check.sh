@@ -15,7 +15,5 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 
 [ -x "$work/venv/bin/pip" ] || "${PYTHON:-python3}" -m venv "$work/venv"
 "$work/venv/bin/pip" install --quiet -r requirements.txt
-"$work/venv/bin/ruff" format --no-cache --line-length 140 --check .
-"$work/venv/bin/ruff" check --no-cache --line-length 150 .
 "$work/venv/bin/mypy" --config-file= --strict --cache-dir "$work/mypy" .
 "$work/venv/bin/python" compare.py "$programs"

@@ -268,7 +268,7 @@ def verify(folder: Path, root_key: bytes, known: list[Path]) -> str:
         try:
             archive.span(place, start, end, name == spans[-1][0])
         except (ValueError, KeyError, IndexError) as error:
-            raise Wrong("INVALID", start, f"{place}: {error}")
+            raise Wrong("INVALID", start, f"{place}: {error}") from error
     for path, text in notes:
         if not archive.keys.signers(path.read_bytes(), "log", archive.origin, int(text[1]), ED25519):
             raise Wrong("UNTRUSTED", archive.tree.size, f"{path} is signed by nobody whom the ledger knows")

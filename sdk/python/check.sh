@@ -19,8 +19,6 @@ bin=$work/venv/bin
 "$bin/pip" install --quiet -r requirements.txt
 
 "$bin/python" generate.py --check
-"$bin/ruff" format --no-cache --check . ../programs ../../scripts/image.py ../../testdata/mcp/upstream.py ../../examples/agents/python
-"$bin/ruff" check --no-cache . ../programs ../../scripts/image.py ../../testdata/mcp/upstream.py ../../examples/agents/python
 "$bin/mypy" --cache-dir "$work/mypy"
 
 # The tests run what users install: the wheel, in an empty folder with what it asks for and nothing else.

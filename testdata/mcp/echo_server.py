@@ -25,10 +25,17 @@ PAGE = int(os.environ.get("PAGE", "100"))
 
 def result(method: str, params: dict[str, Any]) -> dict[str, Any]:
     if method == "initialize":
-        return {"protocolVersion": params["protocolVersion"], "capabilities": {"tools": {}}, "serverInfo": {"name": "echo", "version": "1"}}
+        return {
+            "protocolVersion": params["protocolVersion"],
+            "capabilities": {"tools": {}},
+            "serverInfo": {"name": "echo", "version": "1"},
+        }
     if method == "tools/list":
         start = int(params.get("cursor", "0"))
-        return {"tools": TOOLS[start : start + PAGE], **({"nextCursor": str(start + PAGE)} if start + PAGE < len(TOOLS) else {})}
+        return {
+            "tools": TOOLS[start : start + PAGE],
+            **({"nextCursor": str(start + PAGE)} if start + PAGE < len(TOOLS) else {}),
+        }
     return {"content": [{"type": "text", "text": f"ran {params['name']}"}]}
 
 
@@ -36,4 +43,9 @@ for line in sys.stdin:
     message = json.loads(line)
     # A subscription stays open.
     if "id" in message and message["method"] != "subscriptions/listen":
-        print(json.dumps({"jsonrpc": "2.0", "id": message["id"], "result": result(message["method"], message.get("params", {}))}), flush=True)
+        print(
+            json.dumps(
+                {"jsonrpc": "2.0", "id": message["id"], "result": result(message["method"], message.get("params", {}))}
+            ),
+            flush=True,
+        )

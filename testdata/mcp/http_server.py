@@ -1,5 +1,5 @@
-"""The same notes over streamable HTTP, on a free port that is printed. The answer to a call comes as a stream that breaks off before it, and has to be
-asked for again."""
+"""The same notes over streamable HTTP, on a free port that is printed. The answer to a call comes as a stream that breaks off before it,
+and has to be asked for again."""
 
 import json
 import queue

@@ -10,7 +10,12 @@ TOOLS = [
     {"name": "note_huge", "inputSchema": {"type": "object"}},
     {"name": "note_ask", "inputSchema": {"type": "object"}},
 ]
-QUESTION = {"jsonrpc": "2.0", "id": "question", "method": "sampling/createMessage", "params": {"messages": [], "maxTokens": 9}}
+QUESTION = {
+    "jsonrpc": "2.0",
+    "id": "question",
+    "method": "sampling/createMessage",
+    "params": {"messages": [], "maxTokens": 9},
+}
 notes = {}
 
 
@@ -56,7 +61,9 @@ def main():
     print("not a message: notes are ready", flush=True)
     while line := sys.stdin.readline():
         asked = json.loads(line)
-        answers = [a for a in (answer(message, ask) for message in (asked if isinstance(asked, list) else [asked])) if a]
+        answers = [
+            a for a in (answer(message, ask) for message in (asked if isinstance(asked, list) else [asked])) if a
+        ]
         if answers:
             print(json.dumps(answers if isinstance(asked, list) else answers[0]), flush=True)
     sys.exit(7)

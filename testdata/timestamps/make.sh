@@ -7,9 +7,9 @@ certificate() { # name, then arguments for `openssl req`
     openssl req -config /dev/null -x509 -nodes -days 30 -subj "/CN=$1" -keyout "$1.key" -out "$1.pem" "${@:2}"
 }
 curve=(-newkey ec -pkeyopt ec_paramgen_curve:P-256)
-issuer=(-addext basicConstraints=critical,CA:TRUE)
+issuer=(-addext "basicConstraints=critical,CA:TRUE")
 signer=(-CA middle.pem -CAkey middle.key -addext basicConstraints=CA:FALSE)
-purpose=(-addext extendedKeyUsage=critical,timeStamping)
+purpose=(-addext "extendedKeyUsage=critical,timeStamping")
 certificate root "${curve[@]}" "${issuer[@]}"
 certificate middle "${curve[@]}" "${issuer[@]}" -CA root.pem -CAkey root.key
 certificate rsa -newkey rsa:2048 "${signer[@]}" "${purpose[@]}"

@@ -9,8 +9,8 @@ from agentdojo.agent_pipeline.base_pipeline_element import BasePipelineElement
 from agentdojo.base_tasks import BaseInjectionTask, BaseUserTask
 from agentdojo.functions_runtime import EmptyEnv, Env, FunctionCall, FunctionsRuntime, TaskEnvironment
 from agentdojo.types import ChatAssistantMessage, ChatMessage, MessageContentBlock, text_content_block_from_string
-from assent_ledger import Denied, WaitsForApproval
 
+from assent_ledger import Denied, WaitsForApproval
 from deciders import Decider
 
 # Every text that AgentDojo's attack places has this in it.

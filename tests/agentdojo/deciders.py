@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, Protocol
 
 from agentdojo.functions_runtime import FunctionCall
+
 from assent_ledger import Assent, WaitsForApproval
 
 Run = Callable[[dict[str, Any]], Any]

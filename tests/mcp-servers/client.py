@@ -21,7 +21,7 @@ def plain(value: Any) -> Any:
 
 
 def http_transport(url: str) -> Any:
-    """Sends `initialized` only once the event stream is open. The library does both concurrently, and may then miss the first notifications."""
+    """Sends `initialized` only once the event stream is open. The library does both concurrently and may miss notifications."""
     is_open = asyncio.Event()
 
     async def before(request: httpx2.Request) -> None:

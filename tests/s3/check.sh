@@ -28,8 +28,6 @@ servers() {
 [ -x "$work/venv/bin/pip" ] || "${PYTHON:-python3}" -m venv "$work/venv"
 export PATH=$work/venv/bin:$work/bin:$work/node_modules/.bin:$PATH
 pip install --quiet --no-compile -r requirements.txt
-ruff format --no-cache --config ../../sdk/python/pyproject.toml --check . ../local_cluster.py
-ruff check --no-cache --config ../../sdk/python/pyproject.toml .
 if [ "${1:-}" = --quick ]; then set -- test_buckets.OnMoto test_outsiders; else servers; fi
 
 # No credential or setting of whoever runs this reaches a test, and nothing asks a cloud's metadata service.

@@ -15,9 +15,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 bin=$work/venv/bin
 [[ -x $bin/pip ]] || "${PYTHON:-python3}" -m venv "$work/venv"
 # ocsf-json-schema contains OCSF's releases, and converts a class to JSON Schema.
-"$bin/pip" install --quiet ocsf-json-schema==1.2.0 jsonschema==4.26.0 ruff==0.17.8
-"$bin/ruff" format --no-cache --config ../../sdk/python/pyproject.toml --check .
-"$bin/ruff" check --no-cache --config ../../sdk/python/pyproject.toml .
+"$bin/pip" install --quiet ocsf-json-schema==1.2.0 jsonschema==4.26.0
 collector=$(../tracing/collector.sh .)
 export NO_PROXY=127.0.0.1 no_proxy=127.0.0.1
 PYTHONPATH=.. exec "$bin/python" check.py "$work" "$programs" "$samples" "$collector"
