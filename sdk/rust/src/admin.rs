@@ -3,6 +3,17 @@
 use core::future::Future;
 
 use assent_proto::commands_of;
+use assent_proto::v1;
+use assent_proto::v1::admin_client::AdminClient;
+use assent_proto::v1::approvals_client::ApprovalsClient;
+use assent_proto::v1::capabilities_client::CapabilitiesClient;
+use assent_proto::v1::cluster_client::ClusterClient;
+use assent_proto::v1::control_client::ControlClient;
+use assent_proto::v1::execution_client::ExecutionClient;
+use assent_proto::v1::memory_client::MemoryClient;
+use assent_proto::v1::messages_client::MessagesClient;
+use assent_proto::v1::runs_client::RunsClient;
+use assent_proto::v1::signals_client::SignalsClient;
 use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
@@ -10,17 +21,6 @@ use crate::call::{authorized, call};
 use crate::client::{Client, fill_id};
 use crate::deadline::Deadline;
 use crate::error::{ClientError, Failure, History, Kind};
-use crate::v1;
-use crate::v1::admin_client::AdminClient;
-use crate::v1::approvals_client::ApprovalsClient;
-use crate::v1::capabilities_client::CapabilitiesClient;
-use crate::v1::cluster_client::ClusterClient;
-use crate::v1::control_client::ControlClient;
-use crate::v1::execution_client::ExecutionClient;
-use crate::v1::memory_client::MemoryClient;
-use crate::v1::messages_client::MessagesClient;
-use crate::v1::runs_client::RunsClient;
-use crate::v1::signals_client::SignalsClient;
 
 /// A method under its name in the service, which may differ from the client's.
 macro_rules! called {

@@ -1,11 +1,12 @@
 //! The archive in write-once storage, as a node sees it. Nothing here is verified; `assent-verify` does that.
 
+use assent_proto::v1;
+use assent_proto::v1::archive_client::ArchiveClient;
+
 use crate::call::call;
 use crate::client::Client;
 use crate::deadline::Deadline;
 use crate::error::{ClientError, Kind};
-use crate::v1;
-use crate::v1::archive_client::ArchiveClient;
 
 impl Client {
     /// How far the archive has come, and what is known of its storage.

@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use assent_ledger::receipt::VerifiedReceipt;
+use assent_proto::v1;
+use assent_proto::v1::ledger_client::LedgerClient;
 
 use crate::call::{ANSWER_BYTES_MAX, call};
 use crate::config::ClientConfig;
@@ -12,8 +14,6 @@ use crate::endpoints::Endpoints;
 use crate::error::{ClientError, History, Kind};
 use crate::request_id::RequestId;
 use crate::trust::Trust;
-use crate::v1;
-use crate::v1::ledger_client::LedgerClient;
 
 /// A client of one ledger. Cheap to clone; clones share connections.
 #[derive(Clone)]

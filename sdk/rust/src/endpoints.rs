@@ -6,6 +6,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use assent_proto::v1::cluster_client::ClusterClient;
+use assent_proto::v1::{ClusterInfoRequest, ClusterInfoResponse};
 use tokio::sync::Mutex;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
 
@@ -14,8 +16,6 @@ use crate::certificate::{OwnCertificate, fault};
 use crate::config::{ClientConfig, RetryPolicy};
 use crate::deadline::Deadline;
 use crate::error::{ClientError, Failure, with_causes};
-use crate::v1::cluster_client::ClusterClient;
-use crate::v1::{ClusterInfoRequest, ClusterInfoResponse};
 
 /// Most addresses that the client keeps, so that no answer can make the list grow for ever.
 const TARGETS_MAX: usize = 64;

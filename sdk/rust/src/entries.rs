@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use assent_proto::v1;
 use tonic::{Response, Status, Streaming};
 
 use crate::call::{authorized, call, jitter};
@@ -10,7 +11,6 @@ use crate::client::{Client, ledger};
 use crate::deadline::{Backoff, Deadline};
 use crate::endpoints::Endpoints;
 use crate::error::{ClientError, Effect, Failure, History, Kind};
-use crate::v1;
 
 /// The timeout that is sent with a stream that follows the ledger.
 const FOLLOW_MAX: Duration = Duration::from_secs(86_400);

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use assent_ledger::hash::HashParseError;
+use assent_proto::v1;
 use tonic::{Code, Status};
 
-use crate::trust::TrustError;
-use crate::v1;
+use crate::trust::error::TrustError;
 
 /// Why a call failed. Every variant says whether the write happened.
 #[derive(Debug, thiserror::Error)]

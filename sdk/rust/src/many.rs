@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use assent_proto::v1;
+use assent_proto::v1::evaluate_result::Result as Item;
+
 use crate::call::{call, jitter};
 use crate::client::{Client, Decision, fill_id, ledger};
 use crate::deadline::{Backoff, Deadline};
 use crate::error::{ClientError, Effect, Failure, History, Kind};
-use crate::v1;
-use crate::v1::evaluate_result::Result as Item;
 
 impl Client {
     /// Asks for several decisions; the result has one item per request, in the order of the requests. Empty request ids

@@ -3,12 +3,12 @@
 use assent_ledger::hash::leaf_hash;
 use assent_ledger::ids::Seq;
 use assent_ledger::tlog_proof::TlogProof;
+use assent_proto::v1;
 
 use crate::client::Client;
 use crate::deadline::Deadline;
 use crate::error::ClientError;
 use crate::trust::{CheckedCheckpoint, Trust, hash, hashes};
-use crate::v1;
 
 /// An entry proven to be in the ledger under a co-signed checkpoint.
 #[derive(Debug, Clone)]

@@ -1,11 +1,12 @@
 //! Reading the ledger: payloads, checkpoints, proofs and seals, as the node gives them. Nothing here is
 //! verified; `Trust` is.
 
+use assent_proto::v1;
+
 use crate::call::call;
 use crate::client::{Client, ledger};
 use crate::deadline::Deadline;
 use crate::error::{ClientError, Kind};
-use crate::v1;
 
 impl Client {
     /// One payload's salt and bytes, decrypted by the node for its tenant.

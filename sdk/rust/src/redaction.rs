@@ -4,11 +4,11 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use assent_ledger::hash::sha256;
+use assent_proto::v1;
 use regex::Regex;
 
 use crate::escapes::replace_escaped;
 use crate::json::{self, TokenKind};
-use crate::v1;
 
 /// What the obligation is called.
 pub const REDACT: &str = "redact";

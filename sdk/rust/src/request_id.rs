@@ -4,7 +4,7 @@ use core::fmt;
 use core::str::FromStr;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use crate::ClientError;
+use crate::error::ClientError;
 
 /// A UUIDv7: 48 bits of Unix milliseconds, then random bits. Shown as 36 lower-case characters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -11,7 +11,10 @@ use rustix::process;
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
-use crate::{Client, ClientConfig, ClientError, RetryPolicy, Trust};
+use crate::client::Client;
+use crate::config::{ClientConfig, RetryPolicy};
+use crate::error::ClientError;
+use crate::trust::Trust;
 
 /// Why settings make no client.
 #[derive(Debug, thiserror::Error)]

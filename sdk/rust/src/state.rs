@@ -1,11 +1,12 @@
 //! What holds now, as the node that answers has applied it; and what a call would come to. Nothing here is recorded or verified.
 
+use assent_proto::v1;
+use assent_proto::v1::state_client::StateClient;
+
 use crate::call::call;
 use crate::client::{Client, ledger};
 use crate::deadline::Deadline;
 use crate::error::{ClientError, Kind};
-use crate::v1;
-use crate::v1::state_client::StateClient;
 
 macro_rules! lists {
     ($($(#[$doc:meta])* $name:ident: $method:ident -> $response:ident;)*) => {

@@ -1,5 +1,7 @@
 //! Decisions over one stream: answers come in the order of the requests, without a round trip in between.
 
+use assent_proto::v1;
+use assent_proto::v1::evaluate_result::Result as Item;
 use futures::{Stream, StreamExt};
 use tokio::sync::mpsc;
 use tonic::Streaming;
@@ -8,8 +10,6 @@ use crate::call::authorized;
 use crate::client::{Client, Decision, fill_id, ledger};
 use crate::deadline::Deadline;
 use crate::error::{ClientError, Effect, Failure, History, Kind};
-use crate::v1;
-use crate::v1::evaluate_result::Result as Item;
 
 /// Requests that may be under way at once; sending waits when as many are unanswered.
 const UNANSWERED_MAX: usize = 4096;

@@ -1,7 +1,8 @@
 //! What a model is told of a call that did not run: why, and what it can do.
 
-use crate::Decision;
-use crate::v1;
+use assent_proto::v1;
+
+use crate::client::Decision;
 
 /// Reasons by number and name.
 pub fn codes(codes: &[v1::ReasonCode]) -> String {

@@ -2,9 +2,11 @@
 
 use std::time::Instant;
 
+use assent_proto::v1;
+
+use crate::error::ClientError;
 use crate::json::{self, Ambiguity};
 use crate::redaction::Redaction;
-use crate::{ClientError, v1};
 
 /// Longest arguments that the ledger decides, in bytes.
 pub const ARGUMENTS_BYTES_MAX: usize = 256 << 10;

@@ -14,14 +14,19 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::payload::digest_of_long;
 use assent_ledger::receipt::Receipt;
 use assent_ledger::token::Token;
+use assent_proto::v1;
 use futures::future::BoxFuture;
 
 pub use call::{ARGUMENTS_BYTES_MAX, CallRequest, Outcome, Permit, Reader, Rejection, Scope, Unrecorded};
 pub use names::{descriptive_name, is_name, label, policy_name, tool_name};
 
+use crate::client::{Client, Decision};
+use crate::deadline::Deadline;
+use crate::error::ClientError;
+use crate::json;
 use crate::redaction::{REDACT, Redaction};
 use crate::settings::ReloadingClient;
-use crate::{Client, ClientError, Deadline, Decision, json, told, v1};
+use crate::told;
 
 /// How long a configured ledger may take for one request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);

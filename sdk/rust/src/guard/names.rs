@@ -3,8 +3,7 @@
 use std::borrow::Cow;
 
 use assent_ledger::hash::sha256;
-
-use crate::v1;
+use assent_proto::v1;
 
 /// Longest name in the ledger, in bytes.
 const NAME_BYTES_MAX: usize = 128;

@@ -3,9 +3,9 @@
 use assent_ledger::entry::EntryView;
 use assent_ledger::json::Value;
 use assent_ledger::receipt::VerifiedReceipt;
+use assent_proto::v1;
 
-use super::TrustError;
-use crate::v1;
+use super::error::TrustError;
 
 /// The entry type of decisions.
 const DECISION_KIND: &str = "dare.policy.decision";

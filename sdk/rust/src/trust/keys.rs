@@ -15,12 +15,12 @@ use assent_ledger::keys::PublicKey;
 use assent_ledger::proof::{verify_consistency, verify_inclusion};
 use assent_ledger::receipt::{Receipt, ReceiptError, VerifiedReceipt};
 use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated};
+use assent_proto::v1;
 use tokio::sync::{Mutex, RwLock};
 
 use super::{CheckedCheckpoint, TrustError, hashes};
 use crate::client::Client;
 use crate::error::ClientError;
-use crate::v1;
 
 /// A pinned root key and origin, and the keys that follow from them. Shared by all clones of a client.
 #[derive(Debug)]
