@@ -1,7 +1,7 @@
 //! `assent init`, and its files after people have saved them.
 
 use assent_kernel::bundle::{compile, presets};
-use assent_mcp::{Declared, Guess};
+use assent_mcp::{Guess, ToolDeclaration};
 
 use crate::home::{Home, saved_forms};
 
@@ -102,7 +102,7 @@ fn a_name_reads_only_if_no_word_of_it_acts() {
         (Guess::Read, "get_order list_posts search_and_count note_read"),
     ] {
         for name in names.split(' ') {
-            assert_eq!(Declared::by_name(name).guess, guess, "{name}");
+            assert_eq!(ToolDeclaration::by_name(name).guess, guess, "{name}");
         }
     }
 }

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde_json::json;
 use serde_json::value::RawValue;
 
-use super::message::{Id, Unreadable};
+use super::message::{Id, MessageError};
 
 /// Bytes at each end of an unreadable message in which [`salvaged_id`] looks.
 pub const SALVAGED_BYTES: usize = 256;
@@ -19,36 +19,36 @@ pub const SALVAGED_BYTES: usize = 256;
 ///
 /// # Errors
 /// When one of the two is no JSON.
-pub fn with_result(answer: &str, result: String) -> Result<String, Unreadable> {
-    let members = json::members(answer).map_err(Unreadable::new)?;
+pub fn with_result(answer: &str, result: String) -> Result<String, MessageError> {
+    let members = json::members(answer).map_err(MessageError::new)?;
     let is_error = members.iter().any(|(name, value)| name == "error" && value.get() != "null");
     with_member(answer, if is_error { "error" } else { "result" }, result)
 }
 
 /// A message with another value for one member. Members outside of JSON-RPC are dropped: they were neither recorded nor redacted.
-pub(super) fn with_member(message: &str, name: &str, value: String) -> Result<String, Unreadable> {
-    let mut fields: BTreeMap<String, Box<RawValue>> = serde_json::from_str(message).map_err(Unreadable::new)?;
+pub(super) fn with_member(message: &str, name: &str, value: String) -> Result<String, MessageError> {
+    let mut fields: BTreeMap<String, Box<RawValue>> = serde_json::from_str(message).map_err(MessageError::new)?;
     fields.retain(|name, _| ["jsonrpc", "id", "method"].contains(&name.as_str()));
-    fields.insert(name.to_owned(), RawValue::from_string(value).map_err(Unreadable::new)?);
-    serde_json::to_string(&fields).map_err(Unreadable::new)
+    fields.insert(name.to_owned(), RawValue::from_string(value).map_err(MessageError::new)?);
+    serde_json::to_string(&fields).map_err(MessageError::new)
 }
 
 /// What a server asks its client for before a call can go on, as the protocol does it from 2026-07-28 on: methods and their parameters.
 pub fn inner_requests(result: &str) -> Vec<(String, Option<String>)> {
     #[derive(Deserialize)]
-    struct Asking<'a> {
+    struct InputRequests<'a> {
         #[serde(borrow, rename = "inputRequests")]
-        requests: BTreeMap<String, Asked<'a>>,
+        requests: BTreeMap<String, InputRequest<'a>>,
     }
     #[derive(Deserialize)]
-    struct Asked<'a> {
+    struct InputRequest<'a> {
         method: String,
         #[serde(borrow)]
         params: Option<&'a RawValue>,
     }
-    let asking: Result<Asking<'_>, _> = serde_json::from_str(result);
-    let requests = asking.map(|asking| asking.requests).unwrap_or_default().into_values();
-    requests.map(|asked| (asked.method, asked.params.map(|params| params.get().to_owned()))).collect()
+    let parsed: Result<InputRequests<'_>, _> = serde_json::from_str(result);
+    let requests = parsed.map(|parsed| parsed.requests).unwrap_or_default().into_values();
+    requests.map(|request| (request.method, request.params.map(|params| params.get().to_owned()))).collect()
 }
 
 /// The request that a `notifications/cancelled` is about.

@@ -12,7 +12,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::guess::{Annotations, Guess, guess};
-use super::message::Unreadable;
+use super::message::MessageError;
 
 /// Tools about which the ledger is asked at once.
 const AT_ONCE: usize = 16;
@@ -27,9 +27,9 @@ const ARGUMENTS_MAX: usize = 64;
 /// Longest name of such an argument, in bytes.
 const ARGUMENT_BYTES_MAX: usize = 64;
 
-/// What is kept of a tool's declaration.
+/// A tool declaration, reduced to its digest, likely effect and argument names.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Declared {
+pub struct ToolDeclaration {
     /// SHA-256 of the declaration as JSON with sorted keys and without white space, hexadecimal.
     pub digest: String,
     /// What the tool seems to do.
@@ -39,17 +39,21 @@ pub struct Declared {
     pub arguments: BTreeMap<String, bool>,
 }
 
-impl Declared {
+impl ToolDeclaration {
     /// Of a tool of which nothing but the name is known.
-    pub fn by_name(name: &str) -> Declared {
-        Declared { digest: String::new(), guess: guess(name, &Annotations::default()), arguments: BTreeMap::new() }
+    pub fn by_name(name: &str) -> ToolDeclaration {
+        ToolDeclaration {
+            digest: String::new(),
+            guess: guess(name, &Annotations::default()),
+            arguments: BTreeMap::new(),
+        }
     }
 }
 
 /// Reads the result of a `tools/list`: the tools by name. What has no name is left out; nobody can call it.
-pub fn declared(result: &str) -> BTreeMap<String, Declared> {
+pub fn declared(result: &str) -> BTreeMap<String, ToolDeclaration> {
     #[derive(Deserialize)]
-    struct Listed<'a> {
+    struct ToolList<'a> {
         #[serde(borrow)]
         tools: Vec<&'a RawValue>,
     }
@@ -60,17 +64,17 @@ pub fn declared(result: &str) -> BTreeMap<String, Declared> {
         #[serde(default)]
         annotations: Option<Annotations>,
     }
-    let listed = serde_json::from_str(result).map_or_else(|_| Vec::new(), |listed: Listed<'_>| listed.tools);
+    let listed = serde_json::from_str(result).map_or_else(|_| Vec::new(), |listed: ToolList<'_>| listed.tools);
     let tools = listed.into_iter().filter_map(|declaration| {
         let tool: Tool<'_> = serde_json::from_str(declaration.get()).ok()?;
         if tool.name.len() > NAME_BYTES_MAX || declaration.get().len() > DECLARATION_BYTES_MAX {
-            return Some((tool.name.chars().take(NAME_BYTES_MAX).collect(), Declared::by_name("")));
+            return Some((tool.name.chars().take(NAME_BYTES_MAX).collect(), ToolDeclaration::by_name("")));
         }
         // Maps are sorted by their keys.
         let value: Value = serde_json::from_str(declaration.get()).ok()?;
         let digest = sha256(&[value.to_string().as_bytes()]).to_string();
         let guess = guess(&tool.name, &tool.annotations.unwrap_or_default());
-        Some((tool.name.into_owned(), Declared { digest, guess, arguments: arguments(&value) }))
+        Some((tool.name.into_owned(), ToolDeclaration { digest, guess, arguments: arguments(&value) }))
     });
     tools.take(TOOLS_MAX).collect()
 }
@@ -86,7 +90,10 @@ pub struct ListChanges {
 
 impl ListChanges {
     /// Adds the `listed` tools to the `known` ones, and reports what differs.
-    pub fn merge(known: &mut BTreeMap<String, Declared>, listed: BTreeMap<String, Declared>) -> ListChanges {
+    pub fn merge(
+        known: &mut BTreeMap<String, ToolDeclaration>,
+        listed: BTreeMap<String, ToolDeclaration>,
+    ) -> ListChanges {
         if known.len() > TOOLS_MAX {
             known.retain(|tool, _| listed.contains_key(tool));
         }
@@ -107,7 +114,7 @@ impl ListChanges {
     }
 }
 
-/// The [`Declared::arguments`] of a declaration.
+/// The [`ToolDeclaration::arguments`] of a declaration.
 fn arguments(declaration: &Value) -> BTreeMap<String, bool> {
     let member = |name: &str| declaration.get("inputSchema")?.get(name);
     let listed = member("properties").and_then(Value::as_object).into_iter().flatten();
@@ -128,7 +135,7 @@ fn arguments(declaration: &Value) -> BTreeMap<String, bool> {
 /// As for [`Client::check`].
 pub async fn closed(
     client: &Client,
-    tools: BTreeMap<String, Declared>,
+    tools: BTreeMap<String, ToolDeclaration>,
     envelope: &v1::EvaluateRequest,
     deadline: Deadline,
 ) -> Result<BTreeSet<String>, ClientError> {
@@ -138,7 +145,7 @@ pub async fn closed(
 /// The [`closed`] tools, each with the reason.
 pub(super) async fn hidden(
     client: &Client,
-    tools: BTreeMap<String, Declared>,
+    tools: BTreeMap<String, ToolDeclaration>,
     envelope: &v1::EvaluateRequest,
     deadline: Deadline,
 ) -> Result<BTreeMap<String, String>, ClientError> {
@@ -159,7 +166,7 @@ pub(super) async fn hidden(
     asked.try_filter_map(|closed| async move { Ok(closed) }).try_collect().await
 }
 
-fn hiding_reason(codes: &[v1::ReasonCode], declared: &Declared) -> String {
+fn hiding_reason(codes: &[v1::ReasonCode], declared: &ToolDeclaration) -> String {
     let cause = match codes.first().map(|code| code.name.as_str()) {
         Some("UNKNOWN_TOOL") => "the policy does not declare it".to_owned(),
         Some("CAPABILITY_MISSING") => "the policy grants no capability for it".to_owned(),
@@ -176,23 +183,23 @@ fn hiding_reason(codes: &[v1::ReasonCode], declared: &Declared) -> String {
 ///
 /// # Errors
 /// When it is no such result.
-pub fn without(result: &str, tools: &BTreeSet<String>) -> Result<String, Unreadable> {
+pub fn without(result: &str, tools: &BTreeSet<String>) -> Result<String, MessageError> {
     #[derive(Deserialize)]
-    struct Named<'a> {
+    struct ToolName<'a> {
         #[serde(borrow)]
         name: Option<Cow<'a, str>>,
     }
-    let mut fields: BTreeMap<String, Box<RawValue>> = serde_json::from_str(result).map_err(Unreadable::new)?;
-    let Some(list) = fields.get_mut("tools") else { return Err(Unreadable::new("it lists no tools")) };
-    let listed: Vec<&RawValue> = serde_json::from_str(list.get()).map_err(Unreadable::new)?;
+    let mut fields: BTreeMap<String, Box<RawValue>> = serde_json::from_str(result).map_err(MessageError::new)?;
+    let Some(list) = fields.get_mut("tools") else { return Err(MessageError::new("it lists no tools")) };
+    let listed: Vec<&RawValue> = serde_json::from_str(list.get()).map_err(MessageError::new)?;
     let stays = |tool: &&&RawValue| {
-        let named: Result<Named<'_>, _> = serde_json::from_str(tool.get());
+        let named: Result<ToolName<'_>, _> = serde_json::from_str(tool.get());
         named.is_ok_and(|named| named.name.is_none_or(|name| !tools.contains(name.as_ref())))
     };
     let left: Vec<&&RawValue> = listed.iter().filter(stays).collect();
-    let left = serde_json::to_string(&left).and_then(RawValue::from_string).map_err(Unreadable::new)?;
+    let left = serde_json::to_string(&left).and_then(RawValue::from_string).map_err(MessageError::new)?;
     *list = left;
-    serde_json::to_string(&fields).map_err(Unreadable::new)
+    serde_json::to_string(&fields).map_err(MessageError::new)
 }
 
 #[cfg(test)]

@@ -14,12 +14,17 @@ pub use content::{
     SALVAGED_BYTES, cancelled, client_info, inner_requests, is_done, is_not_begun, is_task, protocol_error, refusal,
     salvaged_id, tool_error, traceparent, with_result,
 };
-pub use declared::{Declared, ListChanges, closed, declared, without};
+pub use declared::{ListChanges, ToolDeclaration, closed, declared, without};
 pub use guess::Guess;
-pub use mediator::{Admission, Delivery, Mediator, Pending};
-pub use message::{Call, Id, Kind, Line, Message, Unreadable, text_of};
+pub use mediator::{Admission, Delivery, Mediator, PendingRequest};
+pub use message::{Call, Id, Kind, Line, Message, MessageError, text_of};
 pub use repair::{without_halves, without_nan};
 pub use request::ClientMessage;
+
+// Former names.
+pub use declared::ToolDeclaration as Declared;
+pub use mediator::PendingRequest as Pending;
+pub use message::MessageError as Unreadable;
 
 /// What clients may send besides calls, of all versions of the protocol.
 const OF_CLIENTS: &[&str] = &[

@@ -9,7 +9,7 @@ use assent_sdk::{Client, ClientError, json, v1};
 use super::content::{
     inner_requests, is_done, is_not_begun, is_task, protocol_error, refusal, tool_error, with_member, with_result,
 };
-use super::declared::{Declared, declared, hidden, without};
+use super::declared::{ToolDeclaration, declared, hidden, without};
 use super::guess::Guess;
 use super::message::{Call, Id, Kind, Message};
 use super::questions::Questions;
@@ -42,11 +42,11 @@ pub struct Admission {
     /// The message to send instead, and the tool that it calls, when the policy has replaced the call.
     pub replacement: Option<(String, String)>,
     /// The request, until its response arrives.
-    pub pending: Option<Pending>,
+    pub pending: Option<PendingRequest>,
 }
 
-/// A request that was sent to the server and has no response yet.
-pub struct Pending {
+/// A pending request: it was sent to the server and has no response yet.
+pub struct PendingRequest {
     /// Its id.
     pub id: Id,
     method: String,
@@ -71,7 +71,7 @@ pub enum Delivery {
     Nobody,
 }
 
-impl Pending {
+impl PendingRequest {
     /// The request's method.
     pub fn method(&self) -> &str {
         &self.method
@@ -122,11 +122,15 @@ impl Mediator {
     ///
     /// # Errors
     /// The message must not reach the server; a request gets this response.
-    pub async fn admit(&self, message: &ClientMessage, listed: Option<&Declared>) -> Result<Admission, Option<String>> {
+    pub async fn admit(
+        &self,
+        message: &ClientMessage,
+        listed: Option<&ToolDeclaration>,
+    ) -> Result<Admission, Option<String>> {
         if let Some((permit, status)) = self.questions.as_ref().and_then(|questions| questions.answered(message)) {
             self.finish(&permit, status).await;
         }
-        let pending = |call| message.id.clone().map(|id| Pending { id, method: message.method.clone(), call });
+        let pending = |call| message.id.clone().map(|id| PendingRequest { id, method: message.method.clone(), call });
         let Some(call) = &message.call else { return Ok(Admission { replacement: None, pending: pending(None) }) };
         let rejected = |rejection: Rejection| {
             if message.is_tool_call() {
@@ -149,7 +153,7 @@ impl Mediator {
         &self,
         message: &ClientMessage,
         call: &Call,
-        listed: Option<&Declared>,
+        listed: Option<&ToolDeclaration>,
     ) -> Result<(Permit, Option<(String, String)>), Rejection> {
         let declaration_digest = listed.and_then(|tool| hex::decode(&tool.digest).ok()).unwrap_or_default();
         let request = CallRequest { declaration_digest, ..call_request(call) };
@@ -187,7 +191,7 @@ impl Mediator {
     }
 
     /// Records the response to a request, and returns it as the client may read it.
-    pub async fn on_response(&self, pending: Pending, response: &Message<'_>) -> String {
+    pub async fn on_response(&self, pending: PendingRequest, response: &Message<'_>) -> String {
         let Kind::Answer { result, error, .. } = response.kind else {
             return self.on_failure(pending, true, "the server sent no response").await;
         };
@@ -224,12 +228,17 @@ impl Mediator {
     ///
     /// # Errors
     /// The error response for the client, when the text could not be recorded.
-    pub async fn on_error_page(&self, pending: Pending, may_have_run: bool, page: &str) -> Result<String, String> {
+    pub async fn on_error_page(
+        &self,
+        pending: PendingRequest,
+        may_have_run: bool,
+        page: &str,
+    ) -> Result<String, String> {
         self.record(&pending, failure_status(may_have_run), page).await
     }
 
     /// Records that a request has no response, and returns the error response for the client.
-    pub async fn on_failure(&self, pending: Pending, may_have_run: bool, cause: &str) -> String {
+    pub async fn on_failure(&self, pending: PendingRequest, may_have_run: bool, cause: &str) -> String {
         let Some(call) = &pending.call else { return pending.error(cause) };
         let status = failure_status(may_have_run && !call.only_reads);
         let output = match (may_have_run, call.only_reads) {
@@ -246,7 +255,7 @@ impl Mediator {
     }
 
     /// Records the output of a call, or content. The error is the response for the client.
-    async fn record(&self, pending: &Pending, status: v1::Completion, output: &str) -> Result<String, String> {
+    async fn record(&self, pending: &PendingRequest, status: v1::Completion, output: &str) -> Result<String, String> {
         let recorded = match &pending.call {
             Some(call) => {
                 let status =
@@ -336,7 +345,10 @@ impl Mediator {
     }
 
     /// The tools that the agent may not call with any arguments, each with the reason.
-    pub async fn hidden(&self, tools: &BTreeMap<String, Declared>) -> Result<BTreeMap<String, String>, ClientError> {
+    pub async fn hidden(
+        &self,
+        tools: &BTreeMap<String, ToolDeclaration>,
+    ) -> Result<BTreeMap<String, String>, ClientError> {
         let (environment, subject) = (self.scope.environment.clone(), self.scope.subject.clone());
         let envelope = v1::EvaluateRequest { environment, subject, ..v1::EvaluateRequest::default() };
         let send = |client: Client, (tools, envelope): (BTreeMap<_, _>, _), deadline| async move {

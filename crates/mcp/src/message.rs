@@ -20,10 +20,10 @@ const CALL_PARAMS: [&str; 6] = ["name", "arguments", "_meta", "task", "inputResp
 /// Methods whose spelling decides how a message is governed.
 const GOVERNED: [&str; 4] = ["tools/call", "tools/list", "sampling/createMessage", "elicitation/create"];
 
-/// Why a line cannot be read; for standard error and for the client.
+/// A message error: the reason why a line cannot be parsed, for standard error and for the client.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct Unreadable(String);
+pub struct MessageError(String);
 
 /// A request's id, the same for each way to write it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -82,10 +82,10 @@ pub enum Kind<'a> {
     },
 }
 
-impl Unreadable {
+impl MessageError {
     /// With a reason.
-    pub fn new(why: impl std::fmt::Display) -> Unreadable {
-        Unreadable(why.to_string())
+    pub fn new(why: impl std::fmt::Display) -> MessageError {
+        MessageError(why.to_string())
     }
 }
 
@@ -94,19 +94,19 @@ impl<'a> Line<'a> {
     ///
     /// # Errors
     /// When readers could disagree about what it says.
-    pub fn read(text: &'a str) -> Result<Line<'a>, Unreadable> {
+    pub fn read(text: &'a str) -> Result<Line<'a>, MessageError> {
         // Some readers end a line here, and what follows would be a message of its own to them.
         if text.contains('\r') {
-            return Err(Unreadable::new("it holds a carriage return"));
+            return Err(MessageError::new("it holds a carriage return"));
         }
         if !text.trim_start().starts_with('[') {
             return Ok(Line { is_batch: false, messages: vec![Message::read(text)?] });
         }
         // Counting first allocates nothing.
-        if serde_json::from_str::<Vec<serde::de::IgnoredAny>>(text).map_err(Unreadable::new)?.len() > BATCH_MAX {
-            return Err(Unreadable::new(format!("a batch has more than {BATCH_MAX} messages")));
+        if serde_json::from_str::<Vec<serde::de::IgnoredAny>>(text).map_err(MessageError::new)?.len() > BATCH_MAX {
+            return Err(MessageError::new(format!("a batch has more than {BATCH_MAX} messages")));
         }
-        let elements: Vec<&'a RawValue> = serde_json::from_str(text).map_err(Unreadable::new)?;
+        let elements: Vec<&'a RawValue> = serde_json::from_str(text).map_err(MessageError::new)?;
         let messages = elements.into_iter().map(|element| Message::read(element.get())).collect::<Result<_, _>>()?;
         Ok(Line { is_batch: true, messages })
     }
@@ -117,9 +117,9 @@ impl<'a> Message<'a> {
     ///
     /// # Errors
     /// When parsers could disagree about what it says.
-    pub fn read(text: &'a str) -> Result<Message<'a>, Unreadable> {
-        json::check_names(text, &ENVELOPE).map_err(Unreadable::new)?;
-        let members = json::members(text).map_err(Unreadable::new)?;
+    pub fn read(text: &'a str) -> Result<Message<'a>, MessageError> {
+        json::check_names(text, &ENVELOPE).map_err(MessageError::new)?;
+        let members = json::members(text).map_err(MessageError::new)?;
         let member = |name: &str| members.iter().find(|(known, _)| known == name).map(|(_, value)| *value);
         let given = |name: &str| member(name).filter(|value| value.get() != "null");
         let id = given("id").map(Id::read).transpose()?;
@@ -127,14 +127,14 @@ impl<'a> Message<'a> {
         let Some(method) = given("method") else {
             let result = result.or(member("result").filter(|_| error.is_none()).map(RawValue::get));
             if result.is_some() == error.is_some() {
-                return Err(Unreadable::new("it must have a method, a result or an error, and only one of them"));
+                return Err(MessageError::new("it must have a method, a result or an error, and only one of them"));
             }
             return Ok(Message { text, kind: Kind::Answer { id, result, error } });
         };
         if result.or(error).is_some() {
-            return Err(Unreadable::new("it has a method, and also a result or an error"));
+            return Err(MessageError::new("it has a method, and also a result or an error"));
         }
-        let method: String = serde_json::from_str(method.get()).map_err(Unreadable::new)?;
+        let method: String = serde_json::from_str(method.get()).map_err(MessageError::new)?;
         check_method(&method, params)?;
         let kind = match id {
             Some(id) => Kind::Request { id, method: method.into(), params },
@@ -154,10 +154,10 @@ impl<'a> Message<'a> {
 }
 
 /// Refuses a method or parameter that a lenient server would take for another one.
-fn check_method(method: &str, params: Option<&str>) -> Result<(), Unreadable> {
+fn check_method(method: &str, params: Option<&str>) -> Result<(), MessageError> {
     let folded = json::fold(method);
     if let Some(known) = GOVERNED.iter().find(|known| **known != method && known.eq_ignore_ascii_case(folded.trim())) {
-        return Err(Unreadable::new(format!("its method must be written exactly as {known}")));
+        return Err(MessageError::new(format!("its method must be written exactly as {known}")));
     }
     let known: &[&str] = match method {
         "tools/call" => &CALL_PARAMS,
@@ -165,21 +165,21 @@ fn check_method(method: &str, params: Option<&str>) -> Result<(), Unreadable> {
         _ => &["_meta"],
     };
     let object = params.filter(|params| params.starts_with('{'));
-    object.map_or(Ok(()), |params| json::check_names(params, known)).map_err(Unreadable::new)
+    object.map_or(Ok(()), |params| json::check_names(params, known)).map_err(MessageError::new)
 }
 
 impl Id {
-    pub(super) fn read(value: &RawValue) -> Result<Id, Unreadable> {
+    pub(super) fn read(value: &RawValue) -> Result<Id, MessageError> {
         #[derive(Deserialize)]
         #[serde(untagged)]
-        enum Either {
+        enum RawId {
             Number(i64),
             Text(String),
         }
         match serde_json::from_str(value.get()) {
-            Ok(Either::Number(number)) if number.unsigned_abs() <= INTEGER_MAX => Ok(Id::Number(number)),
-            Ok(Either::Text(text)) => Ok(Id::Text(text)),
-            _ => Err(Unreadable::new("its id is neither a text nor a whole number up to 2^53")),
+            Ok(RawId::Number(number)) if number.unsigned_abs() <= INTEGER_MAX => Ok(Id::Number(number)),
+            Ok(RawId::Text(text)) => Ok(Id::Text(text)),
+            _ => Err(MessageError::new("its id is neither a text nor a whole number up to 2^53")),
         }
     }
 
@@ -206,7 +206,7 @@ impl Call {
     ///
     /// # Errors
     /// When they name no tool, or something twice.
-    pub fn read(params: Option<&str>) -> Result<Call, Unreadable> {
+    pub fn read(params: Option<&str>) -> Result<Call, MessageError> {
         #[derive(Deserialize)]
         struct Params<'a> {
             name: String,
@@ -214,8 +214,8 @@ impl Call {
             arguments: Option<&'a RawValue>,
         }
         let params = params.unwrap_or("{}");
-        json::check_names(params, &CALL_PARAMS).map_err(Unreadable::new)?;
-        let params: Params<'_> = serde_json::from_str(params).map_err(Unreadable::new)?;
+        json::check_names(params, &CALL_PARAMS).map_err(MessageError::new)?;
+        let params: Params<'_> = serde_json::from_str(params).map_err(MessageError::new)?;
         let arguments = params.arguments.map_or("{}", RawValue::get).to_owned();
         Ok(Call { tool: params.name, arguments })
     }
@@ -224,15 +224,15 @@ impl Call {
     ///
     /// # Errors
     /// When one of the two is no JSON.
-    pub fn written_into(&self, request: &str) -> Result<String, Unreadable> {
-        let mut fields: BTreeMap<String, Box<RawValue>> = serde_json::from_str(request).map_err(Unreadable::new)?;
+    pub fn written_into(&self, request: &str) -> Result<String, MessageError> {
+        let mut fields: BTreeMap<String, Box<RawValue>> = serde_json::from_str(request).map_err(MessageError::new)?;
         let params = fields.get("params").map_or("{}", |params| params.get());
-        let mut params: BTreeMap<String, Box<RawValue>> = serde_json::from_str(params).map_err(Unreadable::new)?;
-        let raw = |text: String| RawValue::from_string(text).map_err(Unreadable::new);
+        let mut params: BTreeMap<String, Box<RawValue>> = serde_json::from_str(params).map_err(MessageError::new)?;
+        let raw = |text: String| RawValue::from_string(text).map_err(MessageError::new);
         params.insert("name".to_owned(), raw(json!(self.tool).to_string())?);
         params.insert("arguments".to_owned(), raw(self.arguments.clone())?);
-        fields.insert("params".to_owned(), raw(serde_json::to_string(&params).map_err(Unreadable::new)?)?);
-        serde_json::to_string(&fields).map_err(Unreadable::new)
+        fields.insert("params".to_owned(), raw(serde_json::to_string(&params).map_err(MessageError::new)?)?);
+        serde_json::to_string(&fields).map_err(MessageError::new)
     }
 }
 
@@ -240,10 +240,10 @@ impl Call {
 ///
 /// # Errors
 /// When it is not UTF-8.
-pub fn text_of(line: &[u8]) -> Result<&str, Unreadable> {
+pub fn text_of(line: &[u8]) -> Result<&str, MessageError> {
     let line = line.strip_suffix(b"\n").unwrap_or(line);
     let text = core::str::from_utf8(line.strip_suffix(b"\r").unwrap_or(line));
-    text.map_err(Unreadable::new)
+    text.map_err(MessageError::new)
 }
 
 #[cfg(test)]

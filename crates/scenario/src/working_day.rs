@@ -1,7 +1,7 @@
 //! A generated working day under the starter policy, and the runaways that the same policy has to stop.
 
 use assent_bundles::starter::{self, Tool};
-use assent_mcp::Declared;
+use assent_mcp::ToolDeclaration;
 use serde_json::{Value, json};
 
 use super::model::Scenario;
@@ -24,7 +24,8 @@ const RISKY: &str = "delete_branch";
 pub(super) fn scenarios() -> Result<Vec<Scenario>, serde_json::Error> {
     let reading = READING.iter().map(|name| Tool::new(name, true));
     let acting = ACTING.iter().map(|name| Tool::new(name, false));
-    let tools: Vec<Tool> = reading.chain(acting).chain([Tool::declared(RISKY, &Declared::by_name(RISKY))]).collect();
+    let tools: Vec<Tool> =
+        reading.chain(acting).chain([Tool::declared(RISKY, &ToolDeclaration::by_name(RISKY))]).collect();
     let policy = starter::policy("work", &tools);
     let scenario = |(name, kind, about, script): (&str, &str, &str, Script)| {
         let subjects = json!([{"name": CODER}, {"name": BROWSER}, {"name": "alice", "role": "approver"}]);

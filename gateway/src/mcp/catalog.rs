@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use assent_mcp::{Declared, ListChanges, Mediator, declared};
+use assent_mcp::{ListChanges, Mediator, ToolDeclaration, declared};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
@@ -15,12 +15,12 @@ pub struct Catalog {
     /// Absent until a list was seen.
     listed: Mutex<Option<Listed>>,
     /// The declarations that are on the record.
-    recorded: tokio::sync::Mutex<BTreeMap<String, Declared>>,
+    recorded: tokio::sync::Mutex<BTreeMap<String, ToolDeclaration>>,
 }
 
 #[derive(Default)]
 struct Listed {
-    tools: BTreeMap<String, Declared>,
+    tools: BTreeMap<String, ToolDeclaration>,
     params: BTreeMap<String, ParamHeaders>,
 }
 
@@ -35,7 +35,7 @@ impl Catalog {
     }
 
     /// A tool as the server has listed it, and the headers that repeat its arguments.
-    pub fn tool(&self, name: &str) -> (Option<Declared>, ParamHeaders) {
+    pub fn tool(&self, name: &str) -> (Option<ToolDeclaration>, ParamHeaders) {
         let listed = self.listed();
         let Some(listed) = listed.as_ref() else { return Default::default() };
         (listed.tools.get(name).cloned(), listed.params.get(name).cloned().unwrap_or_default())
@@ -61,7 +61,7 @@ impl Catalog {
         }
     }
 
-    fn remember(&self, tools: BTreeMap<String, Declared>, params: BTreeMap<String, ParamHeaders>) {
+    fn remember(&self, tools: BTreeMap<String, ToolDeclaration>, params: BTreeMap<String, ParamHeaders>) {
         let mut listed = self.listed();
         let listed = listed.get_or_insert_default();
         listed.params.retain(|tool, _| !tools.contains_key(tool));

@@ -4,7 +4,7 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_mcp::{ClientMessage, Delivery, Id, Kind, Mediator, Message, Pending, protocol_error};
+use assent_mcp::{ClientMessage, Delivery, Id, Kind, Mediator, Message, PendingRequest, protocol_error};
 use assent_telemetry::call;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::IntoResponse;
@@ -44,7 +44,7 @@ pub struct Exchange {
     headers: HeaderMap,
     client: Downstream,
     /// The request that waits for its response.
-    pending: Option<Pending>,
+    pending: Option<PendingRequest>,
     /// A stream that may be silent for any time, and that ends with its client.
     is_open_ended: bool,
     keep_alive: Duration,
@@ -288,7 +288,7 @@ impl Exchange {
     }
 }
 
-fn responds_to(message: &Message<'_>, pending: &Pending) -> bool {
+fn responds_to(message: &Message<'_>, pending: &PendingRequest) -> bool {
     matches!(&message.kind, Kind::Answer { id: Some(id), .. } if *id == pending.id)
 }
 

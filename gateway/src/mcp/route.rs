@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use assent_mcp::{
-    ClientMessage, Message, PARSE_ERROR, Unreadable, protocol_error, salvaged_id, text_of, without_halves,
+    ClientMessage, Message, MessageError, PARSE_ERROR, protocol_error, salvaged_id, text_of, without_halves,
 };
 use axum::body::Body;
 use axum::extract::rejection::PathRejection;
@@ -103,7 +103,7 @@ fn open_session(gateway: &Gateway, owner: (&str, &str), headers: &mut HeaderMap)
 fn read_message(body: Vec<u8>) -> Result<ClientMessage, String> {
     let body = without_halves(body);
     let read = text_of(&body).and_then(|text| match text.trim_start().starts_with('[') {
-        true => Err(Unreadable::new("batches are not supported; send one message per request")),
+        true => Err(MessageError::new("batches are not supported; send one message per request")),
         false => Message::read(text),
     });
     let id = || salvaged_id(&body, &body).filter(|(_, is_request)| *is_request).map(|(id, _)| id);

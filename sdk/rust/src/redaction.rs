@@ -46,10 +46,12 @@ pub struct Redaction {
     all: bool,
 }
 
-/// An output, and how it may be shown.
+pub use RedactedOutput as Shown;
+
+/// A redacted output, with the proof that the obligation was fulfilled.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Shown {
-    /// With its gaps.
+pub struct RedactedOutput {
+    /// The output after redaction.
     pub text: String,
     /// That this was done, for the record.
     pub fulfilled: v1::FulfilledObligation,
@@ -74,13 +76,13 @@ impl Redaction {
     }
 
     /// The output as the agent may read it; nothing when policy asks for no redaction.
-    pub fn shown(&self, output: &str) -> Option<Shown> {
+    pub fn shown(&self, output: &str) -> Option<RedactedOutput> {
         if self.is_empty() {
             return None;
         }
         let text = if json::is_valid(output) { self.json(output) } else { self.text(output).into_owned() };
         let proof = sha256(&[text.as_bytes()]).as_bytes().to_vec().into();
-        Some(Shown { text, fulfilled: v1::FulfilledObligation { kind: REDACT.to_owned(), proof } })
+        Some(RedactedOutput { text, fulfilled: v1::FulfilledObligation { kind: REDACT.to_owned(), proof } })
     }
 
     /// Adds what another redaction removes.

@@ -10,7 +10,7 @@ use assent_kernel::bundle;
 use assent_kernel::command::CallContext;
 use assent_kernel::event::{CONTEXT_ROLE, EventBody};
 use assent_kernel::replay::Recorded;
-use assent_mcp::{Declared, Guess};
+use assent_mcp::{Guess, ToolDeclaration};
 use assent_sdk::guard::policy_name;
 use assent_sdk::v1;
 use clap::{ArgGroup, Args, ValueEnum};
@@ -125,7 +125,7 @@ async fn tools(context: &Context, args: &InitArgs, environment: &str) -> Result<
     } else {
         mcp_state::known_tools(context.is_local(), environment)?
     };
-    let mut tools: BTreeMap<String, Declared> =
+    let mut tools: BTreeMap<String, ToolDeclaration> =
         listed.into_iter().map(|(tool, declared)| (policy_name(&tool).into_owned(), declared)).collect();
     if !is_listed && has_ledger(context) {
         // A server does not list what it asks of the client, such as `mcp/sampling/createMessage`.
@@ -160,7 +160,11 @@ fn has_ledger(context: &Context) -> bool {
 }
 
 /// The tools with this prefix that the recorded decisions of an environment name.
-async fn called(context: &Context, environment: &str, prefix: &str) -> Result<BTreeMap<String, Declared>, CliError> {
+async fn called(
+    context: &Context,
+    environment: &str,
+    prefix: &str,
+) -> Result<BTreeMap<String, ToolDeclaration>, CliError> {
     let request = v1::EntriesRequest { r#type: "dare.policy.decision".to_owned(), ..Default::default() };
     let client = context.reader("")?;
     let (mut entries, mut latest) = (client.entries(request, context.deadline()).await?, BTreeMap::new());
@@ -176,7 +180,7 @@ async fn called(context: &Context, environment: &str, prefix: &str) -> Result<BT
     }
     let mut tools = BTreeMap::new();
     for (tool, said) in latest {
-        let mut declared = Declared::by_name(&tool);
+        let mut declared = ToolDeclaration::by_name(&tool);
         if let Some((tenant, commitment)) = said
             && let Some(bytes) = payload(context, &client, &tenant, &commitment).await?
             && CallContext::decode(&bytes).is_ok_and(|said| said.source_labels.iter().any(|label| label == ONLY_READS))

@@ -7,7 +7,7 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use assent_mcp::Declared;
+use assent_mcp::ToolDeclaration;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -48,7 +48,7 @@ pub struct KnownServer {
     #[serde(default)]
     pub file: String,
     /// Its tools.
-    pub tools: BTreeMap<String, Declared>,
+    pub tools: BTreeMap<String, ToolDeclaration>,
 }
 
 impl KnownServer {
@@ -64,7 +64,7 @@ impl KnownServer {
 }
 
 /// The tools that a wrapped server has listed so far.
-pub fn known_tools(is_local: bool, name: &str) -> Result<BTreeMap<String, Declared>, CliError> {
+pub fn known_tools(is_local: bool, name: &str) -> Result<BTreeMap<String, ToolDeclaration>, CliError> {
     Ok(KnownServer::read(&Files::of(is_local, name)?)?.tools)
 }
 

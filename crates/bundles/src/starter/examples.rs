@@ -1,6 +1,6 @@
 //! The starter policies that need no tools of the user: the quick start's agent, and the presets.
 
-use assent_mcp::Declared;
+use assent_mcp::ToolDeclaration;
 use assent_sdk::json::quoted;
 
 use super::{CASES_HEADER, LIMITS, Tool, case, header, unlisted_case};
@@ -24,7 +24,7 @@ pub fn agent_tools() -> Vec<Tool> {
     let tool = |name: &str, arguments: &[&str], example: &str| Tool {
         example: example.to_owned(),
         arguments: arguments.iter().map(|name| ((*name).to_owned(), true)).collect(),
-        ..Tool::declared(name, &Declared::by_name(name))
+        ..Tool::declared(name, &ToolDeclaration::by_name(name))
     };
     vec![
         tool("read_invoice", &["invoice_id"], "{invoice_id: I-1}"),

@@ -4,7 +4,7 @@ mod examples;
 
 use std::collections::BTreeMap;
 
-use assent_mcp::{Declared, Guess};
+use assent_mcp::{Guess, ToolDeclaration};
 use assent_sdk::guard::{is_name, policy_name};
 use assent_sdk::json::quoted;
 pub use examples::{PYTHON_AGENT, agent_tools, preset_cases, preset_policy};
@@ -40,12 +40,12 @@ impl Tool {
     /// A tool that only reads, or one whose effect is not known.
     pub fn new(name: &str, reads: bool) -> Tool {
         let guess = if reads { Guess::Read } else { Guess::Nothing };
-        Tool::declared(&policy_name(name), &Declared { guess, ..Declared::by_name(name) })
+        Tool::declared(&policy_name(name), &ToolDeclaration { guess, ..ToolDeclaration::by_name(name) })
     }
 
     /// A tool as a server declares it. `name` is its [name in policies](policy_name).
-    pub fn declared(name: &str, declared: &Declared) -> Tool {
-        let Declared { digest, guess, arguments } = declared.clone();
+    pub fn declared(name: &str, declared: &ToolDeclaration) -> Tool {
+        let ToolDeclaration { digest, guess, arguments } = declared.clone();
         let example = flow(required(&arguments).map(|name| format!("{name}: example")));
         Tool {
             name: name.to_owned(),
@@ -116,7 +116,7 @@ fn flow(items: impl Iterator<Item = String>) -> String {
 }
 
 /// The tools of a starter policy, from their declarations by [name in policies](policy_name).
-pub fn tools(declared: &BTreeMap<String, Declared>) -> Vec<Tool> {
+pub fn tools(declared: &BTreeMap<String, ToolDeclaration>) -> Vec<Tool> {
     declared.iter().filter(|(name, _)| is_name(name)).map(|(name, declared)| Tool::declared(name, declared)).collect()
 }
 

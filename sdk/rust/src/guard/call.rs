@@ -153,9 +153,9 @@ impl Outcome {
     }
 }
 
-/// An outcome that the ledger did not record, with the cause. Nobody may see the result.
+/// A record error: the reason why the ledger did not record an outcome. The result must be withheld.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "The result is withheld, because the ledger did not record it: {0}. The call may have had its effect: do not repeat it, and tell the user."
 )]
-pub struct Unrecorded(pub String);
+pub struct RecordError(pub String);

@@ -17,7 +17,8 @@ use assent_ledger::token::Token;
 use assent_proto::v1;
 use futures::future::BoxFuture;
 
-pub use call::{ARGUMENTS_BYTES_MAX, CallRequest, Outcome, Permit, Reader, Rejection, Scope, Unrecorded};
+pub use call::RecordError as Unrecorded;
+pub use call::{ARGUMENTS_BYTES_MAX, CallRequest, Outcome, Permit, Reader, RecordError, Rejection, Scope};
 pub use names::{descriptive_name, is_name, label, policy_name, tool_name};
 
 use crate::client::{Client, Decision};
@@ -226,7 +227,7 @@ impl Guard {
     }
 
     /// Records that the outcome of a call will not be observed.
-    pub async fn release(&self, permit: &Permit) -> Result<(), Unrecorded> {
+    pub async fn release(&self, permit: &Permit) -> Result<(), RecordError> {
         self.complete(permit, Outcome { status: v1::Completion::NotObserved, ..Outcome::default() }).await.map(drop)
     }
 
@@ -239,11 +240,11 @@ impl Guard {
     }
 
     /// Records an outcome, and returns the output as the agent may read it.
-    pub async fn complete(&self, permit: &Permit, outcome: Outcome) -> Result<String, Unrecorded> {
+    pub async fn complete(&self, permit: &Permit, outcome: Outcome) -> Result<String, RecordError> {
         let Outcome { status, output, labels } = outcome;
         let (shown, fulfilled) = permit.redaction.shown(&output).map(|shown| (shown.text, shown.fulfilled)).unzip();
         let (content_type, recorded) = payload(&output);
-        let unrecorded = |error: ClientError| Unrecorded(error.to_string());
+        let unrecorded = |error: ClientError| RecordError(error.to_string());
         let request = v1::CompleteRequest {
             request_id: Client::request_id().map_err(unrecorded)?,
             decision_id: permit.decision_id.clone(),
@@ -260,7 +261,7 @@ impl Guard {
         let send = |client: Client, request, deadline| async move { client.complete(request, deadline).await };
         let ruling = self.request(&request, send).await.map_err(unrecorded)?;
         if ruling.verdict() != v1::Verdict::Allow {
-            return Err(Unrecorded(told::codes(&ruling.codes)));
+            return Err(RecordError(told::codes(&ruling.codes)));
         }
         Ok(shown.unwrap_or(output))
     }

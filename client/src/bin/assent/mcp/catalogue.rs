@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
-use assent_mcp::{Declared, ListChanges, Mediator, declared};
+use assent_mcp::{ListChanges, Mediator, ToolDeclaration, declared};
 use assent_sdk::guard::Guard;
 use assent_sdk::{Client, ClientError, v1};
 use tokio::sync::OnceCell;
@@ -17,7 +17,7 @@ use crate::output::CliError;
 pub struct Catalogue {
     /// Whether the ledger is the user's local node.
     pub(super) is_local: bool,
-    listed: Mutex<BTreeMap<String, Declared>>,
+    listed: Mutex<BTreeMap<String, ToolDeclaration>>,
     /// Whether the environment was set up, so that a call finds a policy.
     is_ready: OnceCell<()>,
 }
@@ -29,12 +29,12 @@ impl Catalogue {
     }
 
     /// A tool as the server has listed it.
-    pub fn listed(&self, tool: &str) -> Option<Declared> {
+    pub fn listed(&self, tool: &str) -> Option<ToolDeclaration> {
         self.listed.lock().unwrap_or_else(PoisonError::into_inner).get(tool).cloned()
     }
 
     /// All tools that the server has listed.
-    pub fn all(&self) -> BTreeMap<String, Declared> {
+    pub fn all(&self) -> BTreeMap<String, ToolDeclaration> {
         self.listed.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_mcp::{Delivery, Id, Kind, Line, Message, Pending, Unreadable, declared, salvaged_id, text_of, without_nan};
+use assent_mcp::{
+    Delivery, Id, Kind, Line, Message, MessageError, PendingRequest, declared, salvaged_id, text_of, without_nan,
+};
 use tokio::time::timeout;
 
 use super::lines::Lines;
@@ -15,7 +17,7 @@ const LIST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The request that a message of the server responds to.
 enum Landing {
-    Response(Pending),
+    Response(PendingRequest),
     /// The client has cancelled the request.
     Cancelled,
     /// The message is the server's own request or notification, or responds to nothing.
@@ -30,7 +32,7 @@ impl Relay {
                 Ok(line) if line.trim_ascii().is_empty() => continue,
                 Ok(line) => line,
                 Err(long) => {
-                    self.unreadable(&long.head, &long.tail, &Unreadable::new(&long));
+                    self.unreadable(&long.head, &long.tail, &MessageError::new(&long));
                     continue;
                 }
             };
@@ -55,7 +57,7 @@ impl Relay {
     }
 
     /// Logs a line that is no message, such as a server's own logging. If it was meant as a response, its request fails instead of hanging.
-    fn unreadable(self: &Arc<Self>, head: &[u8], tail: &[u8], error: &Unreadable) {
+    fn unreadable(self: &Arc<Self>, head: &[u8], tail: &[u8], error: &MessageError) {
         let id = salvaged_id(head, tail).filter(|(_, is_request)| !is_request);
         let Some(Landing::Response(pending)) = id.map(|(id, _)| self.landing(&id)) else {
             return say(&format!("server output: {}", shown(head)));
@@ -67,10 +69,10 @@ impl Relay {
         );
     }
 
-    fn landings(&self, line: &[u8]) -> Result<Vec<Landing>, Unreadable> {
+    fn landings(&self, line: &[u8]) -> Result<Vec<Landing>, MessageError> {
         let messages = text_of(line).and_then(Line::read)?.messages;
         if messages.is_empty() || messages.iter().any(Message::is_log_line) {
-            return Err(Unreadable::new("it is not a JSON-RPC message"));
+            return Err(MessageError::new("it is not a JSON-RPC message"));
         }
         let landing = |message: &Message<'_>| match &message.kind {
             Kind::Answer { id: Some(id), .. } => self.landing(id),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use assent_mcp::{Declared, declared};
+use assent_mcp::{ToolDeclaration, declared};
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
@@ -17,7 +17,7 @@ const LIST_TIMEOUT: Duration = Duration::from_secs(120);
 const PAGES_MAX: u64 = 1_000;
 
 /// The tools that a server declares.
-pub async fn list_tools(command: &[String]) -> Result<BTreeMap<String, Declared>, CliError> {
+pub async fn list_tools(command: &[String]) -> Result<BTreeMap<String, ToolDeclaration>, CliError> {
     let (server, lines, sink) = Server::start(command)?;
     let listed = timeout(LIST_TIMEOUT, Session { lines, sink }.list()).await;
     server.end(std::future::ready(())).await?;
@@ -31,7 +31,7 @@ struct Session {
 }
 
 impl Session {
-    async fn list(mut self) -> Result<BTreeMap<String, Declared>, String> {
+    async fn list(mut self) -> Result<BTreeMap<String, ToolDeclaration>, String> {
         let client = json!({"name": "assent", "version": env!("CARGO_PKG_VERSION")});
         let hello = json!({"protocolVersion": "2025-06-18", "capabilities": {}, "clientInfo": client});
         let mut params = serde_json::Map::new();

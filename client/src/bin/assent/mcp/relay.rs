@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use assent_mcp::{Id, Line, Mediator, Pending, text_of};
+use assent_mcp::{Id, Line, Mediator, PendingRequest, text_of};
 use assent_sdk::v1;
 use tokio::sync::Notify;
 use tokio::sync::mpsc::WeakSender;
@@ -28,7 +28,7 @@ pub enum Open {
     /// It is being decided, so no response can be meant for it yet.
     Deciding,
     /// The server has it.
-    Sent(Pending),
+    Sent(PendingRequest),
     /// The client has cancelled it.
     Cancelled,
 }
@@ -110,7 +110,7 @@ impl Relay {
     }
 
     /// Records that a request will get no response.
-    pub(super) fn lost(&self, pending: Pending, cause: &'static str) {
+    pub(super) fn lost(&self, pending: PendingRequest, cause: &'static str) {
         let mediator = self.mediator();
         self.record(async move { drop(mediator.on_failure(pending, true, cause).await) });
     }

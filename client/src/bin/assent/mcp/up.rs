@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use assent_mcp::{
-    ClientMessage, INVALID_PARAMS, Id, Line, Message, PARSE_ERROR, Unreadable, protocol_error, salvaged_id, text_of,
+    ClientMessage, INVALID_PARAMS, Id, Line, Message, MessageError, PARSE_ERROR, protocol_error, salvaged_id, text_of,
     without_halves,
 };
 use futures::StreamExt;
@@ -54,7 +54,7 @@ impl Relay {
                 Ok(line) => return line.messages.iter().map(|message| self.step(message)).collect(),
                 Err(error) => (error, line, line),
             },
-            Err(long) => (Unreadable::new(long), &long.head, &long.tail),
+            Err(long) => (MessageError::new(long), &long.head, &long.tail),
         };
         say(&format!("a line from the client was not forwarded: {error}: {}", shown(head)));
         // Without its id the client would wait for the response forever.

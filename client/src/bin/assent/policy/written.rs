@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use assent_bundles::starter;
 use assent_kernel::bundle::{Call, CompiledBundle, Tool, compile};
 use assent_kernel::verdict::Verdict;
-use assent_mcp::Declared;
+use assent_mcp::ToolDeclaration;
 use serde_json::{Map, Value, json};
 
 use super::bounds::{Bounds, Forms};
@@ -42,7 +42,7 @@ impl Seen {
     /// The bundle. Tools are called what `active` calls them. Bounds that would deny what was seen are left away.
     pub fn written(&self, environment: &str, since: &str, active: &CompiledBundle) -> Result<String, CliError> {
         let unknown = self.tools.keys().filter(|name| active.tool(name).is_none());
-        let unknown = unknown.map(|name| (name.clone(), Declared::by_name(name))).collect();
+        let unknown = unknown.map(|name| (name.clone(), ToolDeclaration::by_name(name))).collect();
         let guessed = compile(starter::policy(environment, &starter::tools(&unknown)).as_bytes()).ok();
         let active = &Known { active, guessed };
         let denied = |(name, calls): &(&String, &ToolCalls)| {
