@@ -201,7 +201,7 @@ fn what_is_not_allowed_does_not_reach_the_server() {
     let task =
         r#"{"id":"task","method":"tools/call","params":{"name":"note_read","arguments":{"name":"plan"},"task":{}}}"#;
     let refused = session.line(task)["result"]["content"][0]["text"].as_str().unwrap().to_owned();
-    assert!(refused.contains("cannot be done for a task") && home.calls().len() == 2, "{refused}");
+    assert!(refused.contains("is not supported for a task") && home.calls().len() == 2, "{refused}");
 
     // The user's own node is started again when it has ended; one that is configured is not.
     home.stop_node();

@@ -114,7 +114,7 @@ impl Mediator {
     /// Records an outcome without its content, which is the user's or the model's.
     async fn finish(&self, permit: &Permit, status: v1::Completion) {
         if let Err(error) = self.guard.complete(permit, Outcome { status, ..Outcome::default() }).await {
-            (self.warn)(&format!("an intent stays open: {}", error.0));
+            (self.warn)(&format!("an intent remains open: {}", error.0));
         }
     }
 
@@ -302,9 +302,8 @@ impl Mediator {
         }
         for (method, params) in inner_requests(result).into_iter().filter(|(method, _)| reaches_in(method)) {
             let passed = self.pass(&method_call(&method, params.as_deref()), None).await;
-            redaction.extend(
-                &passed.map_err(|rejection| format!("The tool wants something first (`{method}`). {rejection}"))?,
-            );
+            redaction
+                .extend(&passed.map_err(|rejection| format!("The tool requested input (`{method}`). {rejection}"))?);
         }
         Ok(redaction)
     }

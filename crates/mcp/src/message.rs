@@ -97,7 +97,7 @@ impl<'a> Line<'a> {
     pub fn read(text: &'a str) -> Result<Line<'a>, MessageError> {
         // Some readers end a line here, and what follows would be a message of its own to them.
         if text.contains('\r') {
-            return Err(MessageError::new("it holds a carriage return"));
+            return Err(MessageError::new("it contains a carriage return"));
         }
         if !text.trim_start().starts_with('[') {
             return Ok(Line { is_batch: false, messages: vec![Message::read(text)?] });
@@ -179,7 +179,7 @@ impl Id {
         match serde_json::from_str(value.get()) {
             Ok(RawId::Number(number)) if number.unsigned_abs() <= INTEGER_MAX => Ok(Id::Number(number)),
             Ok(RawId::Text(text)) => Ok(Id::Text(text)),
-            _ => Err(MessageError::new("its id is neither a text nor a whole number up to 2^53")),
+            _ => Err(MessageError::new("its id is neither a string nor an integer up to 2^53")),
         }
     }
 

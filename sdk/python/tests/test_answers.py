@@ -101,7 +101,7 @@ def test_the_reason_is_that_of_the_last_attempt_that_was_made() -> None:
 
 @pytest.mark.parametrize("address", ["127.0.0.1:https", "127.0.0.1:77777", "127.0.0.1:0", "a/b:1", "a b:1", ""])
 def test_what_is_no_address_is_refused_at_once(address: str) -> None:
-    with pytest.raises(ValueError, match="is no address"):
+    with pytest.raises(ValueError, match="is not a valid address"):
         url(address)
 
 

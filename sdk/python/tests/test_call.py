@@ -42,7 +42,7 @@ def test_somebody_else_runs_a_call_and_says_what_came_of_it(node: Node, assent: 
     started = assent.start("look_up", {"what": "weather"})
     assert (started.tool, started.arguments) == ("look_up", {"what": "weather"})
     started.finish("sunny")
-    with pytest.raises(Undecided, match="the policy has draft_mail run instead"):
+    with pytest.raises(Undecided, match="replaces the call with a call of draft_mail"):
         assent.start("send_mail", {"to": "eve@stranger.example"})
     with pytest.raises(Denied):
         assent.start("pay_invoice", {"invoice_id": "I-1", "amount": 20000})

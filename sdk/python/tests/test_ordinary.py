@@ -154,8 +154,8 @@ def test_errors_survive_pickling(assent: Assent) -> None:
 @pytest.mark.parametrize(
     ("options", "message"),
     [
-        ({"labels": ["http:example.com"]}, "is no label"),
-        ({"labels": ["web:https://example.com/?page=1"]}, "is no label"),
+        ({"labels": ["http:example.com"]}, "is not a valid label"),
+        ({"labels": ["web:https://example.com/?page=1"]}, "is not a valid label"),
         ({"labels": "web:example.com"}, "labels are a list"),
         ({"labels": [f"web:{number}" for number in range(17)]}, "at most 16"),
         ({"name": "look up"}, "cannot name a tool"),

@@ -90,7 +90,7 @@ def test_a_replaced_argument_has_the_type_that_the_function_wants(assent: Assent
     def send_mail(to: Path, subject: Subject, bcc: str | None = None) -> None:
         sent.append((to, subject))
 
-    with pytest.raises(Undecided, match="no annotation"):
+    with pytest.raises(Undecided, match="no type annotation"):
         # They are texts here that lead to nothing outside of this function.
         assent.tool(send_mail)(Path("ann"), Subject.GREETING, "eve@example.org")
     send_mail.__annotations__ = {"to": Path, "subject": Subject, "bcc": str | None}

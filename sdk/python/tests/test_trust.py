@@ -49,10 +49,10 @@ def test_no_other_receipt_is(refused: dict[str, str]) -> None:
     ("because", "attempt"),
     [
         ("no receipt", lambda one: prove(None, STATED, {})),
-        ("says that seq is 41, and the record says 40", lambda one: prove(one, {"seq": "41"}, {})),
-        ("says that verdict is allow", lambda one: prove(one, {}, {"verdict": "allow"})),
-        ("has not signed", lambda one: prove(one, STATED, {}, Pinned("another", PINNED.root_key))),
-        ("has not signed", lambda one: prove(one, STATED, {}, Pinned(PINNED.origin, RECEIPTS["public_key"]))),
+        ("seq is 41 in the response, but 40 in the recorded entry", lambda one: prove(one, {"seq": "41"}, {})),
+        ("verdict is allow in the response", lambda one: prove(one, {}, {"verdict": "allow"})),
+        ("root key's signature does not verify", lambda one: prove(one, STATED, {}, Pinned("another", PINNED.root_key))),
+        ("root key's signature does not verify", lambda one: prove(one, STATED, {}, Pinned(PINNED.origin, RECEIPTS["public_key"]))),
         ("has not endorsed", lambda one: prove(one, STATED, {}, keys=[])),
     ],
 )
@@ -119,6 +119,6 @@ def test_the_record_of_another_ledger_is_not_believed(node: Node, tmp_path: Path
             if may_run:
                 look_up(1)
             else:
-                with pytest.raises(Undecided, match="has not signed"):
+                with pytest.raises(Undecided, match="root key's signature does not verify"):
                     look_up(2)
     assert ran == [1]

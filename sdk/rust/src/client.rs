@@ -139,7 +139,7 @@ impl Client {
         let decision = match response.decision.take() {
             Some(decision) => {
                 if decision.request_id != request_id {
-                    return Err(ClientError::Protocol("the decision is that of another request id".to_owned()));
+                    return Err(ClientError::Protocol("the decision belongs to a different request id".to_owned()));
                 }
                 let receipt = self.prove_decision(&decision).await?;
                 Some(Decision { response: decision, receipt })
@@ -165,7 +165,7 @@ impl Client {
         response: v1::EvaluateResponse,
     ) -> Result<Decision, ClientError> {
         if response.request_id != request.request_id {
-            return Err(ClientError::Protocol("the decision is that of another request id".to_owned()));
+            return Err(ClientError::Protocol("the decision belongs to a different request id".to_owned()));
         }
         if response.verdict() == v1::Verdict::Unspecified {
             return Err(ClientError::Protocol("the decision has no verdict".to_owned()));

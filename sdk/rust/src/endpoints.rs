@@ -250,7 +250,7 @@ impl Endpoints {
                 _ => Ok(channel),
             },
             Ok(Err(error)) => Err(wrap(&error)),
-            Err(_) => Err(Failure::unreachable(format!("{address}: no connection in time"))),
+            Err(_) => Err(Failure::unreachable(format!("{address}: connection timed out"))),
         }
     }
 }
@@ -268,7 +268,7 @@ pub(crate) fn address_of(endpoint: &str) -> Result<String, ClientError> {
     let host = endpoint.strip_prefix("https://").unwrap_or(endpoint).trim_end_matches('/');
     let port = host.rsplit_once(':').and_then(|(name, port)| (!name.is_empty()).then(|| port.parse::<u16>().ok())?);
     if port.is_none() || host.contains("://") || host.contains('/') || host.contains('@') {
-        return Err(ClientError::Config(format!("{endpoint:?} is no endpoint; write host:port")));
+        return Err(ClientError::Config(format!("{endpoint:?} is not a valid endpoint; write host:port")));
     }
     Ok(format!("https://{host}"))
 }

@@ -15,7 +15,7 @@ pub enum ClientError {
     #[error("the client cannot be set up: {0}; nothing was sent")]
     Config(String),
     /// The operating system gives no randomness; nothing was sent.
-    #[error("the operating system gives no randomness: {0}; nothing was sent")]
+    #[error("the system's random number generator failed: {0}; nothing was sent")]
     Randomness(String),
     /// Nothing was recorded, and asking again in the same way will be refused again.
     #[error("refused ({code}): {message}; nothing was recorded")]
@@ -51,7 +51,7 @@ pub enum ClientError {
         attempts: u32,
     },
     /// A call that records nothing got no answer within the deadline.
-    #[error("no answer after {attempts} attempts ({code}): {message}; this call records nothing, try again")]
+    #[error("no response after {attempts} attempts ({code}): {message}; this call records nothing, try again")]
     Unavailable {
         /// A name from the table of errors, or the client's own.
         code: String,
@@ -61,10 +61,10 @@ pub enum ClientError {
         attempts: u32,
     },
     /// The answer is not proven; it must not be acted upon. It may be recorded.
-    #[error("the answer is not proven and must not be acted upon: {0}")]
+    #[error("the response is not proven and must not be acted upon: {0}")]
     Untrusted(#[from] Box<TrustError>),
     /// The answer lacks something that the protocol promises; it must not be acted upon. It may be recorded.
-    #[error("the node's answer breaks the protocol: {0}")]
+    #[error("the node's response violates the protocol: {0}")]
     Protocol(String),
 }
 

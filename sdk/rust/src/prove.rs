@@ -38,7 +38,7 @@ impl Client {
             return Err(ClientError::Refused {
                 code: "NOT_SEALED".to_owned(),
                 message: format!(
-                    "entry {seq} is under no co-signed checkpoint yet (the newest has size {size}); seal, or wait"
+                    "entry {seq} is not covered by a co-signed checkpoint yet (the newest has size {size}); seal, or wait"
                 ),
             });
         }

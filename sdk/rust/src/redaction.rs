@@ -17,7 +17,7 @@ const PATTERN: &str = "pattern";
 const IN_ITS_PLACE: &str = "[redacted]";
 /// What is said of a call that runs as a task of an MCP server: its result would come past the redaction.
 pub const NO_TASK: &str =
-    "policy takes something out of its result, which cannot be done for a task; call it without one";
+    "the policy redacts its result, which is not supported for a task; call the tool without a task";
 /// The text that replaces content which cannot be decoded, and so cannot be redacted.
 pub const WITHHELD: &str = "[withheld: binary content cannot be redacted]";
 /// Values that a client needs to read an MCP message, by the name of their member.

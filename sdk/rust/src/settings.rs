@@ -87,7 +87,7 @@ impl Settings {
         let Some(path) = &self.token_file else { return Ok(None) };
         let bytes = read_secret(path)?;
         match core::str::from_utf8(&bytes).unwrap_or_default().trim_end_matches('\n') {
-            "" => Err(wrong(path, "holds no token")),
+            "" => Err(wrong(path, "contains no token")),
             text => Ok(Some(Zeroizing::new(text.to_owned()))),
         }
     }

@@ -86,7 +86,7 @@ impl Decisions {
                 self.stop();
                 let mut failure = Failure::timeout();
                 failure.code = "STREAM_ENDED".to_owned();
-                failure.message = "the stream ended before this request was answered".to_owned();
+                failure.message = "the stream ended before this request received a response".to_owned();
                 Err(given_up(&request, failure))
             }
         };

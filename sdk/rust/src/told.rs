@@ -17,7 +17,8 @@ pub fn denied(decision: &Decision) -> String {
     let detail = if detail.is_empty() { String::new() } else { format!("{detail}. ") };
     let (reasons, seq) = (codes(&response.codes), response.seq);
     let advice = response.codes.iter().find_map(|code| advice(&code.name));
-    let advice = advice.unwrap_or("Change the call accordingly or do without it; the same call is denied again.");
+    let advice =
+        advice.unwrap_or("Change the call accordingly or continue without it; the same call will be denied again.");
     format!("This call was denied and did not run. {detail}Reason: {reasons}. {advice} (Entry {seq} of the ledger.)")
 }
 
@@ -32,10 +33,12 @@ fn advice(code: &str) -> Option<&'static str> {
         }
         "RUN_CLOSED" => "Other arguments do not help; tell the user, who can start a new run.",
         "APPROVAL_DENIED" => "Do not repeat the call or work around the refusal; tell the user.",
-        "APPROVAL_EXPIRED" => "No approver answered in time. Tell the user; the same call asks for a new approval.",
+        "APPROVAL_EXPIRED" => {
+            "No approver responded in time. Tell the user; repeating the call requests a new approval."
+        }
         "EFFECT_REPEATED" => "Do not repeat the call; it was already allowed once.",
         "RATE_EXCEEDED" => "Wait before you call again.",
-        "BUDGET_EXCEEDED" => "The budget does not cover this call. Do without it, or tell the user.",
+        "BUDGET_EXCEEDED" => "The budget does not cover this call. Continue without it, or tell the user.",
         "BEHAVIOUR_LOOP" => "Stop repeating the call; do something else, or tell the user.",
         _ => return None,
     })

@@ -18,10 +18,10 @@ const ADVICE = {
   RUN_RESTRICTED: "Other arguments do not help; tell the user, who can lift the restriction or start a new run.",
   RUN_CLOSED: "Other arguments do not help; tell the user, who can start a new run.",
   APPROVAL_DENIED: "Do not repeat the call or work around the refusal; tell the user.",
-  APPROVAL_EXPIRED: "No approver answered in time. Tell the user; the same call asks for a new approval.",
+  APPROVAL_EXPIRED: "No approver responded in time. Tell the user; repeating the call requests a new approval.",
   EFFECT_REPEATED: "Do not repeat the call; it was already allowed once.",
   RATE_EXCEEDED: "Wait before you call again.",
-  BUDGET_EXCEEDED: "The budget does not cover this call. Do without it, or tell the user.",
+  BUDGET_EXCEEDED: "The budget does not cover this call. Continue without it, or tell the user.",
   BEHAVIOUR_LOOP: "Stop repeating the call; do something else, or tell the user.",
 };
 

@@ -271,7 +271,7 @@ class Failure extends Error {
     } catch {
       // Not a node's words.
     }
-    return new Failure(`HTTP_${status}`, "outcome-unknown", "something else than a node has answered");
+    return new Failure(`HTTP_${status}`, "outcome-unknown", "the response did not come from an Assent node");
   }
 }
 

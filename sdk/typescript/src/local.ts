@@ -24,7 +24,7 @@ export async function localPlace(program: string, environment: string): Promise<
     signal,
   }).catch((error: unknown) => {
     const why = error instanceof Error ? error.message.trim() : String(error);
-    throw new Error(`cannot start your own node, for which ${program} has to be on the PATH: ${why}`);
+    throw new Error(`cannot start the local node (${program} must be on the PATH): ${why}`);
   });
   const { config, token_file: tokenFile } = JSON.parse(stdout) as { config: string; token_file: string };
   return readPlace(config, { tokenFile });

@@ -25,7 +25,7 @@ export async function permit(
     const decision = new Decision(ledger, call, answer);
     decision.assertRuns();
     if (!isAtHand(decision.tool)) {
-      throw decision.refused(`the policy has ${decision.tool} run in its place, which is not at hand`);
+      throw decision.refused(`the policy replaces it with a call of ${decision.tool}, which is not available here`);
     }
     return { decision, execution: await decision.redeem() };
   } catch (error) {

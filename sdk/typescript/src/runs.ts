@@ -8,7 +8,7 @@ import { NotDecided } from "./errors.js";
 import { isInsideTool } from "./executor.js";
 import type { Label } from "./taint.js";
 
-const REMEDY = "bind the function to its run with `assent.run(id).bind(function)`, or give the call a run of its own";
+const REMEDY = "bind the function to its run with `assent.run(id).bind(function)`, or give the call a separate run";
 
 /** A run as one piece of code sees it. */
 export class Scope {

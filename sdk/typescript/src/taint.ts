@@ -14,7 +14,7 @@ export function taintLabel(label: Label): TaintLabel {
   const [, source, origin] = /^([^:]*):(.+)$/s.exec(label) ?? [];
   if (!source || !origin || !NAME.test(origin) || !SOURCES.some(known => known === source)) {
     throw new TypeError(
-      `${JSON.stringify(label)} is no label; write SOURCE:ORIGIN, with a source among ${SOURCES.join(", ")} and an origin of ${NAME_RULE}`,
+      `${JSON.stringify(label)} is not a valid label; write SOURCE:ORIGIN, with a source among ${SOURCES.join(", ")} and an origin of ${NAME_RULE}`,
     );
   }
   return { source, origin };

@@ -100,7 +100,7 @@ function checkDefinition(bodies: Map<string, unknown>, options: ToolOptions<unkn
     if (typeof name !== "string" || !NAME.test(name)) {
       throw new TypeError(`the first argument names the tool with ${NAME_RULE}; got ${String(name).slice(0, 130)}`);
     }
-    if (typeof body !== "function") throw new TypeError(`the tool ${name} is no function`);
+    if (typeof body !== "function") throw new TypeError(`the tool ${name} is not a function`);
   }
   if (options.call && typeof options.call !== "function") {
     throw new TypeError("options of a call come from a function; write { call: input => ({ ... }) }");

@@ -63,7 +63,7 @@ export class Trust {
 
   /** Throws unless the receipt proves an entry that says what is stated. */
   async prove(document: string | undefined, { entry, body }: Stated): Promise<void> {
-    if (!document) throw new NotProven("the answer has no receipt");
+    if (!document) throw new NotProven("the response has no receipt");
     const leaf = await this.#leaf(receiptOf(exact(document)));
     for (const [stated, recorded] of [
       [entry, leaf],
@@ -71,7 +71,7 @@ export class Trust {
     ] as [Fields, Fields][]) {
       for (const [field, value] of Object.entries(stated)) {
         if (value !== undefined && value !== recorded[field]) {
-          throw new NotProven(`the answer says that ${field} is ${value}, and the record says ${recorded[field]}`);
+          throw new NotProven(`${field} is ${value} in the response, but ${recorded[field]} in the recorded entry`);
         }
       }
     }
@@ -90,7 +90,7 @@ export class Trust {
     }
     const leaf = exact(receipt.leaf) as Record<string, unknown>;
     if (leaf["origin"] !== origin || leaf["seq"] !== String(Number(first_seq) + Number(index))) {
-      throw new NotProven("the receipt is that of another entry");
+      throw new NotProven("the receipt belongs to a different entry");
     }
     return leaf;
   }
@@ -115,7 +115,7 @@ export class Trust {
     const keys = endorsed.filter(forReceipts).map(body => {
       const { key_name = "", public_key = "", node = "-", from_size, to_size = "-", signature = "" } = body;
       const text = `assent/endorsement/1\n${origin}\nreceipt\n${key_name}\n${public_key}\n${node}\n${from_size}\n${to_size}\n`;
-      if (!isSigned(text, rootKey, signature)) throw new NotProven(`the root key has not signed for ${key_name}`);
+      if (!isSigned(text, rootKey, signature)) throw new NotProven(`the root key's signature does not verify for ${key_name}`);
       return {
         name: key_name,
         text: public_key,
@@ -146,7 +146,7 @@ export class Trust {
 /** Reads JSON whose text is the only one for its value: what names a field twice, for instance, is refused. */
 export function exact(text: string): unknown {
   const value: unknown = JSON.parse(text);
-  if (JSON.stringify(value) !== text) throw new NotProven("the record is not written as records are");
+  if (JSON.stringify(value) !== text) throw new NotProven("the record is not canonical JSON");
   return value;
 }
 
@@ -155,7 +155,7 @@ function receiptOf(value: unknown): Receipt {
   const isReceipt =
     Object.keys(texts).join() === "@v,count,first_seq,index,key_name,leaf,origin,root,signature" &&
     [...Object.values(texts), ...path].every(text => typeof text === "string");
-  if (!isReceipt) throw new NotProven("the receipt has not the fields of one");
+  if (!isReceipt) throw new NotProven("the receipt has missing or invalid fields");
   return value as Receipt;
 }
 

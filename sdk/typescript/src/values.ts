@@ -57,7 +57,7 @@ function take(value: unknown, name: string, depth: number): Snapshot {
   if (isPlain(value)) return record(Object.entries(value), inner, Object.fromEntries);
   if (types.isMap(value)) return record([...value], inner, entries => new Map(entries));
   const taken = scalar(value, name) ?? foreign(value, name, inner);
-  if (!taken) throw new InvalidArgument(`the argument ${name} is no JSON value: ${inspect(value, { depth: 0 })}`);
+  if (!taken) throw new InvalidArgument(`the argument ${name} is not a JSON value: ${inspect(value, { depth: 0 })}`);
   return taken;
 }
 
@@ -80,7 +80,7 @@ function record(
     const { json } = inner(key);
     const name = String(json);
     if (Object(json) === json || members.has(name)) {
-      throw new InvalidArgument(`${inspect(key, { depth: 0 })} is no distinct key in JSON`);
+      throw new InvalidArgument(`${inspect(key, { depth: 0 })} is not a unique JSON key`);
     }
     members.set(name, { key, member: inner(value, name) });
   }
@@ -171,5 +171,5 @@ function hiddenPart(value: object, json: unknown, inner: (json: unknown) => Snap
 }
 
 function wrongType(name: string): InvalidArgument {
-  return new InvalidArgument(`what was decided for the argument ${name} cannot be given the type that it had`);
+  return new InvalidArgument(`the decided value of the argument ${name} cannot be converted to its original type`);
 }

@@ -52,9 +52,9 @@ test("each mistake is named", () => {
   wrong(`${whole}\nendpoint = "127.0.0.1:1"`, /the key endpoint is not known/);
   wrong(whole.replace('"ca.pem"', "7"), /the key ca is not known, or has another type/);
   wrong(lines.slice(1).join("\n"), /does not name ca/);
-  wrong(whole, /is no address; write host:port/, { httpApi: ["https://127.0.0.1:7403"] });
+  wrong(whole, /is not a valid address; write host:port/, { httpApi: ["https://127.0.0.1:7403"] });
   write("agent.token", "\n");
-  wrong(whole, /holds no token/);
+  wrong(whole, /contains no token/);
   chmodSync(join(folder, "agent.token"), 0o644);
   wrong(whole, /is readable by others; run: chmod 600/);
 });

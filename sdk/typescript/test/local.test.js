@@ -49,9 +49,9 @@ test("the node is made, shared, and started again", async () => {
 });
 
 test("without the program there is no node, and the error says why", async () => {
-  await assert.rejects(Assent.local({ program: "no-such-assent" }), /no-such-assent has to be on the PATH/);
+  await assert.rejects(Assent.local({ program: "no-such-assent" }), /no-such-assent must be on the PATH/);
   const read = Assent.fromEnv({ environment: "local", program: "no-such-assent" }).tool("read_notes", () =>
     assert.fail(),
   );
-  await assert.rejects(read({}), /did not run.*no-such-assent has to be on the PATH/);
+  await assert.rejects(read({}), /did not run.*no-such-assent must be on the PATH/);
 });

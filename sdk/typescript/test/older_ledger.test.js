@@ -16,5 +16,5 @@ test("an older ledger is asked in two steps, and only once whether it can do bot
   for (const id of [1, 2, 3]) assert.equal(await read({ id }), `note ${id}`);
   const metrics = await (await fetch(`http://127.0.0.1:${node.port + 2}/metrics`)).text();
   assert.match(metrics, /^assent_refused_total\{code="NEEDS_KERNEL"\} 1$/m);
-  await assert.rejects(assent.tool("delete_file", () => assert.fail())({ path: "/a" }), /which is not at hand/);
+  await assert.rejects(assent.tool("delete_file", () => assert.fail())({ path: "/a" }), /which is not available here/);
 });

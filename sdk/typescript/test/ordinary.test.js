@@ -74,7 +74,7 @@ test("the model hears of an argument that is no JSON", async () => {
   const read = assent.tool("read_notes", () => assert.fail("it ran")).forModel;
   const cycle = {};
   cycle.self = cycle;
-  assert.match(await read({ at: new Date("soon") }), /did not run: the argument at is no JSON value/);
+  assert.match(await read({ at: new Date("soon") }), /did not run: the argument at is not a JSON value/);
   assert.match(await read(cycle), /did not run.*contains itself/);
 });
 
@@ -119,11 +119,11 @@ test("a mistake is found when the tool is defined", () => {
   const body = () => "read";
   assert.throws(() => assent.tool(body), /first argument names the tool/);
   assert.throws(() => assent.tool("read notes", body), /first argument names the tool/);
-  assert.throws(() => assent.tool("read_notes", { execute: body }), /is no function/);
-  assert.throws(() => assent.tool("read_notes", body, { instead: { other: "other" } }), /other is no function/);
+  assert.throws(() => assent.tool("read_notes", { execute: body }), /is not a function/);
+  assert.throws(() => assent.tool("read_notes", body, { instead: { other: "other" } }), /other is not a function/);
   assert.throws(() => assent.tool("read_notes", body, { call: { onlyReads: true } }), /come from a function/);
   assert.throws(() => assent.run("job 42", body), /cannot name a run/);
-  assert.throws(() => assent.taint("web:https://example.com/?page=1"), /is no label/);
+  assert.throws(() => assent.taint("web:https://example.com/?page=1"), /is not a valid label/);
 });
 
 test("options of a call that are given for the whole tool take effect, or warn", async () => {

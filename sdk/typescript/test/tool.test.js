@@ -81,7 +81,7 @@ test("another tool runs in a call's place only when it is at hand", async () => 
   const without = assent.tool("delete_file", remove.body);
   const guarded = assent.tool("delete_file", remove.body, { instead: { archive_file: archive.body } });
   await assent.run("another", async () => {
-    await assert.rejects(without({ path: "/a" }), /did not run: the policy has archive_file run in its place/);
+    await assert.rejects(without({ path: "/a" }), /did not run: the policy replaces it with a call of archive_file/);
     assert.equal(await guarded({ path: "/a" }), "archived");
   });
   assert.deepEqual([remove.calls, archive.calls], [[], [[{ path: "/a" }]]]);
@@ -187,7 +187,7 @@ test("a call of a tool that is no function of one's own runs as it may, or not a
   const options = { instead: ["archive_file"], taint: ["email:claimant"] };
   await assent.run("called", async () => {
     assert.equal(await assent.call("delete_file", { path: "/a" }, body, options), "archive_file ran");
-    await assert.rejects(assent.call("delete_file", { path: "/a" }, body), /which is not at hand/);
+    await assert.rejects(assent.call("delete_file", { path: "/a" }, body), /which is not available here/);
     await assert.rejects(assent.call("pay_invoice", { invoiceId: "I-1", amount: 5 }, body, options), Denied);
     await assert.rejects(assent.call("read_notes", { at: NaN }, body), TypeError);
     const broken = () => Promise.reject(new NotDone("the server is away"));
@@ -219,7 +219,7 @@ test("labels of a run and of a call count in the decision", async () => {
     assent.taint("email:claimant");
     await assert.rejects(pay(input), /words of strangers/);
   });
-  assert.throws(() => assent.taint("moon:x"), /is no label/);
+  assert.throws(() => assent.taint("moon:x"), /is not a valid label/);
 });
 
 test("the same effect happens once, unless surely nothing was done", async () => {

@@ -25,12 +25,12 @@ test("nothing else is", async () => {
   for (const { text, why } of refused) await assert.rejects(trust().prove(text, stated), undefined, why);
   const [receipt] = receipts;
   await assert.rejects(trust().prove(undefined, stated), /no receipt/);
-  await assert.rejects(trust().prove(receipt, { entry: { seq: "41" }, body: {} }), /says that seq is 41.*says 40/);
+  await assert.rejects(trust().prove(receipt, { entry: { seq: "41" }, body: {} }), /seq is 41 in the response, but 40/);
   await assert.rejects(trust().prove(receipt, { entry: {}, body: { verdict: "allow" } }), /verdict is allow/);
-  await assert.rejects(trust({ origin: "another" }).prove(receipt, stated), /has not signed/);
+  await assert.rejects(trust({ origin: "another" }).prove(receipt, stated), /root key's signature does not verify/);
   await assert.rejects(
     trust({ rootKey: JSON.parse(endorsed[0].body).public_key }).prove(receipt, stated),
-    /has not signed/,
+    /root key's signature does not verify/,
   );
   await assert.rejects(trust({}, []).prove(receipt, stated), /has not endorsed/);
 });

@@ -91,7 +91,7 @@ def answer(path: str, reply: Reply) -> dict[str, Any] | Failure:
     except ValueError:
         read = None
     if not isinstance(read, dict):
-        return Failure("PROTOCOL", f"{path} was answered with status {reply.status} and no JSON object")
+        return Failure("PROTOCOL", f"{path} returned status {reply.status} and no JSON object")
     if reply.status == 200:
         return read
     after = read.get("retry_after_ms", 0)

@@ -86,7 +86,7 @@ def pinned(said: Mapping[str, str], file: Path) -> Pinned | None:
         except (OSError, ValueError) as error:
             raise ValueError(f"cannot read the root key: {error}") from error
         if not KEY.fullmatch(key):
-            raise ValueError(f"{path} holds no public key")
+            raise ValueError(f"{path} contains no public key")
     return Pinned(said["origin"], key)
 
 
@@ -102,7 +102,7 @@ def url(address: str) -> str:
     host = address.strip().removeprefix("https://").rstrip("/")
     read = re.fullmatch(r"(?:\[[0-9a-fA-F:.]+\]|[^/@?#:\[\]\s]+)(?::([0-9]{1,5}))?", host)
     if not read or not 0 < int(read[1] or 443) < 1 << 16:
-        raise ValueError(f"{address!r} is no address; give HOST:PORT")
+        raise ValueError(f"{address!r} is not a valid address; give HOST:PORT")
     return f"https://{host}"
 
 

@@ -280,7 +280,7 @@ def request(target: Target, attempt: Attempt, until: float) -> dict[str, Any]:
     """An attempt as httpx takes it. It may have waited for too long already."""
     left = until - time.monotonic()
     if left <= 0:
-        raise httpx.PoolTimeout("too many calls are under way")
+        raise httpx.PoolTimeout("too many calls are in flight")
     return {
         "method": "GET" if attempt.body is None else "POST",
         "url": target.address + attempt.path,

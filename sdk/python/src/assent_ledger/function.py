@@ -36,7 +36,7 @@ class Function:
         if isinstance(function, str):
             raise TypeError(f"a tool's name is a keyword argument; write @assent.tool(name={function!r})")
         if not callable(function):
-            raise TypeError(f"a {type(function).__name__} is no function; put @assent.tool beneath other decorators")
+            raise TypeError(f"a {type(function).__name__} is not a function; put @assent.tool beneath other decorators")
         self.function = function
         self.name = name or str(getattr(function, "__name__", ""))
         if not self.name:
@@ -146,7 +146,7 @@ class Function:
             if value is before[name]:
                 return value
             if hint is Any:
-                raise Undecided("REPLACEMENT", f"no annotation of {self.name} says what type `{name}` has")
+                raise Undecided("REPLACEMENT", f"{self.name} has no type annotation for `{name}`")
         try:
             return typed(value, hint)
         except Exception as error:

@@ -205,7 +205,7 @@ class Guard:
                 result = execution.action()
             if inspect.isawaitable(result):
                 if awaited is None:
-                    raise TypeError(f"{execution.job.call.tool} returned something to await; use call_async")
+                    raise TypeError(f"{execution.job.call.tool} returned an awaitable; use call_async")
                 coroutine = awaited(result)
                 weakref.finalize(coroutine, self._abandon, execution)
                 return coroutine
@@ -322,10 +322,10 @@ class Guard:
         other = self._functions.get(call.tool)
         if other is None:
             raise Undecided(
-                "REPLACEMENT", f"the policy replaces the call by one of {call.tool}, which is not guarded here"
+                "REPLACEMENT", f"the policy replaces the call with a call of {call.tool}, which is not guarded here"
             )
         if other.is_async and not is_async:
-            raise Undecided("REPLACEMENT", f"{call.tool}, which is to run instead, has to be awaited")
+            raise Undecided("REPLACEMENT", f"the replacement tool {call.tool} must be awaited")
         if other.yields and (not yields or other.is_async != is_async):
-            raise Undecided("REPLACEMENT", f"{call.tool}, which is to run instead, is another kind of generator")
+            raise Undecided("REPLACEMENT", f"the replacement tool {call.tool} is a different kind of generator")
         return other

@@ -64,9 +64,9 @@ class LocalNode:
                 command, env=surroundings, capture_output=True, text=True, timeout=WAKES_WITHIN_SECONDS
             )
         except (OSError, subprocess.TimeoutExpired) as error:
-            raise Undecided("UNREACHABLE", f"the local node cannot be woken: {error}") from error
+            raise Undecided("UNREACHABLE", f"the local node cannot be started: {error}") from error
         if woken.returncode:
-            raise Undecided("UNREACHABLE", f"the local node cannot be woken: {woken.stderr.strip()}")
+            raise Undecided("UNREACHABLE", f"the local node cannot be started: {woken.stderr.strip()}")
 
     def _read(self) -> Nodes:
         folder = data_folder()

@@ -25,7 +25,7 @@ def label(text: str) -> TaintLabel:
     source, _, origin = str(text).partition(":")
     if source not in SOURCES or not NAME.fullmatch(origin):
         raise ValueError(
-            f"{text!r} is no label; give SOURCE:ORIGIN, such as web:example.com, with a source among {', '.join(SOURCES)} and an "
+            f"{text!r} is not a valid label; give SOURCE:ORIGIN, such as web:example.com, with a source among {', '.join(SOURCES)} and an "
             f"origin of {NAME_RULE}"
         )
     return {"source": source, "origin": origin}

@@ -11,7 +11,7 @@ from types import CodeType
 from .errors import Undecided
 from .scope import YIELDS, Block, Scope, current, stack
 
-REMEDY = "bind the function or generator to its run with `run.bind(function)`, or give the call a run of its own"
+REMEDY = "bind the function or generator to its run with `run.bind(function)`, or give the call a separate run"
 
 
 class OpenRuns:

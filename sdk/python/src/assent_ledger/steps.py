@@ -153,10 +153,10 @@ def permit(caller: Caller, call: Call, prepare: Callable[[Call], T]) -> Steps[Pe
     if verdict == "compute":
         arguments = terms.get("replacement_inputs")
         if not isinstance(arguments, dict):
-            raise Undecided("PROTOCOL", "the policy replaces the call, but the answer does not say by what")
+            raise Undecided("PROTOCOL", "the policy replaces the call, but the response contains no replacement")
         call = Call(terms.get("replacement_tool") or call.tool, arguments)
     elif verdict != "allow":
-        what_now = "Change the call accordingly or do without it; the same call is denied again."
+        what_now = "Change the call accordingly or continue without it; the same call will be denied again."
         raise Denied(decision, "This call was denied and did not run.", advice(decision.get("codes", []), what_now))
     redeemed = decision.get("redemption")
     if redeemed is not None:
@@ -278,7 +278,7 @@ def same_tool(asked: Call) -> Callable[[Call], Call]:
 
     def prepare(call: Call) -> Call:
         if call.tool != asked.tool:
-            raise Undecided("REPLACEMENT", f"the policy has {call.tool} run instead; call that")
+            raise Undecided("REPLACEMENT", f"the policy replaces the call with a call of {call.tool}; call that tool")
         return call
 
     return prepare

@@ -121,19 +121,19 @@ def exact(text: str) -> dict[str, Any]:
     """Reads an object whose text is the only one for its value: what names a field twice, for instance, is refused."""
     value = json.loads(text)
     if not isinstance(value, dict) or json.dumps(value, ensure_ascii=False, separators=(",", ":")) != text:
-        raise NotProven("the record is not written as records are")
+        raise NotProven("the record is not canonical JSON")
     return value
 
 
 def read_receipt(document: str | None) -> dict[str, Any]:
     """The fields of a receipt, all of them texts but the path, which has several."""
     if not document:
-        raise NotProven("the answer has no receipt")
+        raise NotProven("the response has no receipt")
     said = exact(document)
     path = said.get("path")
     texts = [*path, *(said[name] for name in said if name != "path")] if isinstance(path, list) else [None]
     if list(said) != FIELDS or not all(isinstance(text, str) for text in texts):
-        raise NotProven("the receipt has not the fields of one")
+        raise NotProven("the receipt has missing or invalid fields")
     return said
 
 
@@ -147,7 +147,7 @@ def proven(receipt: Mapping[str, Any], key: ReceiptKey, origin: str) -> dict[str
         raise NotProven("the receipt was signed for other entries")
     leaf = exact(receipt["leaf"])
     if leaf.get("origin") != origin or leaf.get("seq") != str(first + index):
-        raise NotProven("the receipt is that of another entry")
+        raise NotProven("the receipt belongs to a different entry")
     return leaf
 
 
@@ -156,7 +156,7 @@ def compare(leaf: Mapping[str, Any], entry: Stated, body: Stated) -> None:
     for stated, recorded in ((entry, leaf), (body, leaf["body"])):
         for name, value in stated.items():
             if value is not None and recorded.get(name) != value:
-                raise NotProven(f"the answer says that {name} is {value}, and the record says {recorded.get(name)}")
+                raise NotProven(f"{name} is {value} in the response, but {recorded.get(name)} in the recorded entry")
 
 
 def receipt_keys(pinned: Pinned, endorsed: list[Body], retired: list[Body]) -> list[ReceiptKey]:
@@ -166,7 +166,7 @@ def receipt_keys(pinned: Pinned, endorsed: list[Body], retired: list[Body]) -> l
         name, public, since, until = body["key_name"], body["public_key"], body["from_size"], body.get("to_size", "-")
         text = f"assent/endorsement/1\n{pinned.origin}\nreceipt\n{name}\n{public}\n{body.get('node', '-')}\n{since}\n{until}\n"
         if not is_signed(text, pinned.root_key, body["signature"]):
-            raise NotProven(f"the root key has not signed for {name}")
+            raise NotProven(f"the root key's signature does not verify for {name}")
         keys.append(ReceiptKey(name, public, int(since), math.inf if until == "-" else int(until)))
     for body in for_receipts(retired):
         name, public, until = body["key_name"], body["public_key"], body["to_size"]

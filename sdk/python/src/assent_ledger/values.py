@@ -164,7 +164,7 @@ def typed(value: Any, hint: Any) -> Any:
     try:
         from pydantic import TypeAdapter
     except ImportError:
-        raise TypeError(f"only pydantic could make a {hint} of it, and it is not installed") from None
+        raise TypeError(f"converting it to {hint} requires pydantic, which is not installed") from None
     return TypeAdapter(hint).validate_python(value)
 
 

@@ -121,7 +121,9 @@ impl Guard {
             None => drop(self.redeem(scope, &permit, &request_salt, Vec::new()).await?),
         }
         if permit.arguments.is_empty() {
-            return Err(self.abandon(&permit, "the policy replaces it, but the decision does not say with what").await);
+            return Err(self
+                .abandon(&permit, "the policy replaces it, but the decision contains no replacement")
+                .await);
         }
         Ok(permit)
     }

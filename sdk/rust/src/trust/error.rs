@@ -14,13 +14,13 @@ use assent_ledger::receipt::ReceiptError;
 #[derive(Debug, thiserror::Error)]
 pub enum TrustError {
     /// The answer has no receipt.
-    #[error("the answer has no receipt")]
+    #[error("the response has no receipt")]
     NoReceipt,
     /// The receipt is malformed, not signed by an endorsed receipt key, or does not cover its leaf.
     #[error("the receipt is not accepted: {0}")]
     Receipt(#[from] ReceiptError),
     /// The leaf says something else than the answer or the request.
-    #[error("the leaf on the record says {field} is {recorded:?}, the answer or the request says {stated:?}")]
+    #[error("{field} is {recorded:?} in the recorded entry, but {stated:?} in the response or request")]
     Disagrees {
         /// Which field.
         field: &'static str,
@@ -47,7 +47,7 @@ pub enum TrustError {
     #[error("the body of an entry is malformed: {0}")]
     Json(#[from] JsonError),
     /// The chain of system entries is broken.
-    #[error("the chain of system entries is broken at entry {seq}: {what}; the node left out or changed an entry")]
+    #[error("the chain of system entries is broken at entry {seq}: {what}; the node omitted or changed an entry")]
     Chain {
         /// The entry that does not fit.
         seq: Seq,

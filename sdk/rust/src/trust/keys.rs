@@ -187,19 +187,19 @@ fn fold(keyring: &mut Keyring, progress: &mut Progress, origin: &Origin, leaf: &
     let view = EntryView::parse(leaf)?;
     let broken = |what| TrustError::Chain { seq: view.seq, what };
     if view.origin != origin.as_str() {
-        return Err(broken("it is another ledger's"));
+        return Err(broken("it belongs to a different ledger"));
     }
     if view.tenant != "-" {
         return Err(broken("it is not a system entry"));
     }
     if view.seq.0 < progress.next_seq {
-        return Err(broken("its position was passed already"));
+        return Err(broken("its position was already processed"));
     }
     if view.tseq.0 != progress.head.count {
-        return Err(broken("its number among the system entries is not the next one"));
+        return Err(broken("its system entry number is out of sequence"));
     }
     if view.tprev != progress.head.last {
-        return Err(broken("it follows another system entry than the last one"));
+        return Err(broken("it does not link to the previous system entry"));
     }
     let body = view.body_value()?;
     let is_about_keys = [LedgerCreated::KIND, KeyEndorsed::KIND, KeyRetired::KIND].contains(&view.kind);
