@@ -11,7 +11,7 @@ use super::content::{
 };
 use super::declared::{ToolDeclaration, declared, hidden, without};
 use super::guess::Guess;
-use super::message::{Call, Id, Kind, Message};
+use super::message::{Call, Id, Kind, Message, MessageError};
 use super::questions::Questions;
 use super::redactions::{RedactionHold, Redactions};
 use super::request::{ClientMessage, method_call};
@@ -69,6 +69,21 @@ pub enum Delivery {
     Server(String),
     /// The message is dropped.
     Nobody,
+}
+
+/// An error in the input requests of a result, which is then withheld. Each message is written for the model.
+#[derive(Debug, thiserror::Error)]
+enum InputRequestError {
+    #[error("The result is withheld, because it is ambiguous: {0}.")]
+    Ambiguous(#[from] json::Ambiguity),
+    #[error("The result is withheld, because it is ambiguous: {0}.")]
+    Json(#[from] serde_json::Error),
+    #[error("The result is withheld, because it is ambiguous: {0}.")]
+    Message(#[from] MessageError),
+    #[error("The result is withheld, because it is ambiguous: an input request has no method.")]
+    NoMethod,
+    #[error("The tool requested input (`{method}`). {rejection}")]
+    Rejected { method: String, rejection: Rejection },
 }
 
 impl PendingRequest {
@@ -209,7 +224,7 @@ impl Mediator {
         };
         let more = match self.admit_input_requests(result.unwrap_or_default()).await {
             Ok(more) => more,
-            Err(cause) => return pending.error(&cause),
+            Err(cause) => return pending.error(&cause.to_string()),
         };
         let shown = more.shown(&shown).map_or(shown, |shown| shown.text);
         let is_redacted =
@@ -281,29 +296,26 @@ impl Mediator {
     }
 
     /// A result that asks the model or the user for input passes only if the policy lets the server ask. Returns the redaction of those requests.
-    async fn admit_input_requests(&self, result: &str) -> Result<Redaction, String> {
+    async fn admit_input_requests(&self, result: &str) -> Result<Redaction, InputRequestError> {
         let mut redaction = Redaction::default();
         if !result.starts_with('{') {
             return Ok(redaction);
         }
-        let withheld =
-            |cause: &dyn std::fmt::Display| format!("The result is withheld, because it is ambiguous: {cause}.");
-        json::check_names(result, &RESULT_MEMBERS).map_err(|error| withheld(&error))?;
-        let members = json::members(result).map_err(|error| withheld(&error))?;
+        json::check_names(result, &RESULT_MEMBERS)?;
+        let members = json::members(result)?;
         let Some((_, requests)) = members.iter().find(|(name, value)| name == "inputRequests" && value.get() != "null")
         else {
             return Ok(redaction);
         };
-        json::check_duplicates(requests.get()).map_err(|error| withheld(&error))?;
-        for (_, request) in json::members(requests.get()).map_err(|error| withheld(&error))? {
-            if matches!(Message::read(request.get()).map_err(|error| withheld(&error))?.kind, Kind::Answer { .. }) {
-                return Err(withheld(&"an input request has no method"));
+        json::check_duplicates(requests.get())?;
+        for (_, request) in json::members(requests.get())? {
+            if matches!(Message::read(request.get())?.kind, Kind::Answer { .. }) {
+                return Err(InputRequestError::NoMethod);
             }
         }
         for (method, params) in inner_requests(result).into_iter().filter(|(method, _)| reaches_in(method)) {
             let passed = self.pass(&method_call(&method, params.as_deref()), None).await;
-            redaction
-                .extend(&passed.map_err(|rejection| format!("The tool requested input (`{method}`). {rejection}"))?);
+            redaction.extend(&passed.map_err(|rejection| InputRequestError::Rejected { method, rejection })?);
         }
         Ok(redaction)
     }
