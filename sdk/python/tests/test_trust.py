@@ -51,8 +51,14 @@ def test_no_other_receipt_is(refused: dict[str, str]) -> None:
         ("no receipt", lambda one: prove(None, STATED, {})),
         ("seq is 41 in the response, but 40 in the recorded entry", lambda one: prove(one, {"seq": "41"}, {})),
         ("verdict is allow in the response", lambda one: prove(one, {}, {"verdict": "allow"})),
-        ("root key's signature does not verify", lambda one: prove(one, STATED, {}, Pinned("another", PINNED.root_key))),
-        ("root key's signature does not verify", lambda one: prove(one, STATED, {}, Pinned(PINNED.origin, RECEIPTS["public_key"]))),
+        (
+            "root key's signature does not verify",
+            lambda one: prove(one, STATED, {}, Pinned("another", PINNED.root_key)),
+        ),
+        (
+            "root key's signature does not verify",
+            lambda one: prove(one, STATED, {}, Pinned(PINNED.origin, RECEIPTS["public_key"])),
+        ),
         ("has not endorsed", lambda one: prove(one, STATED, {}, keys=[])),
     ],
 )

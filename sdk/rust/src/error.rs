@@ -131,7 +131,7 @@ impl Failure {
 
     /// No answer came in time.
     pub(crate) fn timeout() -> Self {
-        let message = "no answer in time".to_owned();
+        let message = "no response in time".to_owned();
         let (effect, code) = (Effect::Unknown, "TIMEOUT".to_owned());
         Failure { effect, code, message, retry_after: Duration::ZERO, answered: false }
     }

@@ -47,7 +47,8 @@ export function readPlace(path: string, given: Pick<PlaceOptions, "httpApi" | "t
     throw new Error(`set ASSENT_HTTP_API to the node's HTTP/JSON address, such as 127.0.0.1:7403; ${path} has none`);
   }
   for (const address of addresses) {
-    if (!/^[^\s/@?#]+:\d+$/.test(address)) throw new Error(`${JSON.stringify(address)} is not a valid address; write host:port`);
+    if (!/^[^\s/@?#]+:\d+$/.test(address))
+      throw new Error(`${JSON.stringify(address)} is not a valid address; write host:port`);
   }
   return {
     addresses,

@@ -46,9 +46,7 @@ export class Decision {
   #replacement(call: Call, text: string): Call {
     const inputs = memberText(memberText(text, "terms") ?? "{}", "replacement_inputs");
     if (!inputs || !isExact(inputs)) {
-      throw this.refused(
-        "the policy's replacement arguments are missing, or contain numbers too large for JavaScript",
-      );
+      throw this.refused("the policy's replacement arguments are missing, or contain numbers too large for JavaScript");
     }
     return { ...call, tool: this.answer.terms?.replacement_tool || call.tool, inputs_base64: base64(inputs) };
   }
@@ -66,7 +64,10 @@ export class Decision {
       const id = terms?.approval_id ?? "";
       throw new WaitsForApproval(id, options => waitForApproval(this.#ledger, id, options));
     }
-    const whatNow = advice(codes, "Change the call accordingly or continue without it; the same call will be denied again.");
+    const whatNow = advice(
+      codes,
+      "Change the call accordingly or continue without it; the same call will be denied again.",
+    );
     const because = detail ? `${detail.replace(/\.$/, "")}. ` : "";
     throw new Denied(
       `This call was denied and did not run. ${because}Reason: ${named(codes)}. ${whatNow} (Entry ${seq} of the ledger.)`,

@@ -115,7 +115,8 @@ export class Trust {
     const keys = endorsed.filter(forReceipts).map(body => {
       const { key_name = "", public_key = "", node = "-", from_size, to_size = "-", signature = "" } = body;
       const text = `assent/endorsement/1\n${origin}\nreceipt\n${key_name}\n${public_key}\n${node}\n${from_size}\n${to_size}\n`;
-      if (!isSigned(text, rootKey, signature)) throw new NotProven(`the root key's signature does not verify for ${key_name}`);
+      if (!isSigned(text, rootKey, signature))
+        throw new NotProven(`the root key's signature does not verify for ${key_name}`);
       return {
         name: key_name,
         text: public_key,
