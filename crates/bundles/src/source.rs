@@ -38,7 +38,10 @@ impl BundleSource {
             return Ok(BundleSource { bytes: without_utf16(fs::read(path)?), ignored: Vec::new() });
         }
         let Some(own) = OWN_FILES.iter().find(|name| path.join(name).is_file()) else {
-            return Err(io::Error::new(ErrorKind::NotFound, "the folder has neither a bundle.yaml nor an assent.yaml"));
+            return Err(io::Error::new(
+                ErrorKind::NotFound,
+                "the directory has neither a bundle.yaml nor an assent.yaml",
+            ));
         };
         let (mut files, mut ignored) = (Vec::new(), Vec::new());
         collect(path, Path::new(""), &mut files, &mut ignored)?;

@@ -43,7 +43,7 @@ impl Ask for RedeemEvaluated {
             audience: text_opt(self.redeem.audience),
         };
         if self.evaluated == self.redeem.request_id {
-            return Err(wrong("redeem.request_id", "is that of the evaluation", "one of its own"));
+            return Err(wrong("redeem.request_id", "equals the evaluation's request id", "a different id"));
         }
         Ok((request_id(&self.redeem.request_id)?, CommandBody::Execution(Box::new(asked))))
     }
@@ -51,7 +51,7 @@ impl Ask for RedeemEvaluated {
 
 /// The position of a decision: the first entry creates the ledger, so that zero is a field that was left out.
 pub fn decisions_seq(seq: u64) -> Result<(), Malformed> {
-    if seq > 0 { Ok(()) } else { Err(wrong("seq", "is missing", "the position that came with the decision")) }
+    if seq > 0 { Ok(()) } else { Err(wrong("seq", "is missing", "the sequence number returned with the decision")) }
 }
 
 impl Ask for v1::CompleteRequest {

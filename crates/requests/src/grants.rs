@@ -68,10 +68,10 @@ impl Ask for v1::ResolveApprovalRequest {
             }
         };
         if !self.inputs.is_empty() && self.action() != v1::ApprovalAction::Modify {
-            return Err(wrong("inputs", "come with another action", "sent with modify only"));
+            return Err(wrong("inputs", "is set for another action", "sent with modify only"));
         }
         if !self.tell_agent.is_empty() && self.action() != v1::ApprovalAction::Deny {
-            return Err(wrong("tell_agent", "comes with another action", "sent with deny only"));
+            return Err(wrong("tell_agent", "is set for another action", "sent with deny only"));
         }
         let command = ApprovalCommand {
             approval: self.approval_id,

@@ -58,7 +58,7 @@ impl Ask for v1::MemoryReadRequest {
             (true, false) => {
                 MemoryTarget::Query { content_type: media_type(self.content_type), query: self.query.to_vec() }
             }
-            _ => return Err(wrong("key", "and query are both there or both missing", "one of the two")),
+            _ => return Err(wrong("key", "and query are both set or both missing", "exactly one of the two")),
         };
         let read = MemoryRead { act: act(self.act), target, clearance: level("clearance", &self.clearance)? };
         asked(&self.request_id, MemoryCommand::Read(Box::new(read)))

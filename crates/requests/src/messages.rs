@@ -13,7 +13,7 @@ fn asked(id: &str, command: MessageCommand) -> CommandParts {
 }
 
 fn time(field: &str, text: &str) -> Result<Time, Malformed> {
-    let right = "a time as entries state it, such as 2026-01-02T03:04:05.000006Z";
+    let right = "a time in the format of ledger entries, such as 2026-01-02T03:04:05.000006Z";
     Time::parse(text.as_bytes()).ok_or_else(|| wrong(field, "does not parse", right))
 }
 

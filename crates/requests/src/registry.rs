@@ -13,7 +13,7 @@ impl Ask for v1::CreateTenantRequest {
     fn ask(self) -> CommandParts {
         let new = tenant("tenant", &self.tenant)?;
         if new.is_system() {
-            return Err(wrong("tenant", "is the ledger's own", "another name than -"));
+            return Err(wrong("tenant", "is reserved for the ledger", "a name other than -"));
         }
         // Whoever makes the command draws the keys, which is the leader; they never enter an entry.
         let new = NewTenant { tenant: new, tenant_key: drawn()?, blind: drawn()? };
@@ -126,7 +126,8 @@ pub fn created(field: &str, bytes: &[u8]) -> Result<LedgerCreated, Malformed> {
 
 fn drawn() -> Result<[u8; 32], Malformed> {
     let mut bytes = [0; 32];
-    getrandom::fill(&mut bytes).map_err(|e| Malformed(format!("the operating system gives no randomness: {e}")))?;
+    getrandom::fill(&mut bytes)
+        .map_err(|e| Malformed(format!("cannot get random bytes from the operating system: {e}")))?;
     Ok(bytes)
 }
 

@@ -21,7 +21,7 @@ impl Ask for v1::ReportSignalRequest {
             return Err(wrong(
                 "risk_milli",
                 "and every other signal is missing",
-                "there, or queue_depth or budget_use_milli",
+                "set, unless queue_depth or budget_use_milli is set",
             ));
         }
         let command = ReportSignal { scope, signals, valid_seconds: self.valid_seconds };

@@ -116,7 +116,7 @@ impl Library {
         let batch = Batch::decode(&batch).map_err(|e| e.to_string())?;
         let mut applied = self.machine.apply(&self.state, &batch, &at);
         self.state.commit(&applied.state, &applied.dropped_buckets);
-        let answer = applied.answers.pop().ok_or("the kernel gave no answer".to_owned())?;
+        let answer = applied.answers.pop().ok_or("the kernel returned no result".to_owned())?;
         for entry in applied.entries {
             self.payloads.keep(&entry);
             self.leaves.push(entry.leaf);
@@ -198,12 +198,12 @@ impl Library {
             Ok(decided) => decided,
             Err(refusal) => return Ok(Answer { at, ..Answer::refused(refusal.name(), &refusal.to_string()) }),
         };
-        let Decision::Events(events) = &decided else { return Err("a check was no decision".to_owned()) };
+        let Decision::Events(events) = &decided else { return Err("the kernel did not evaluate the check".to_owned()) };
         let found = events.iter().rev().find_map(|event| match &event.body {
             EventBody::Decision(decision) => Some(decision),
             _ => None,
         });
-        let found = found.ok_or("a check made no decision")?;
+        let found = found.ok_or("the check produced no decision")?;
         Ok(Answer {
             verdict: Some(found.verdict.name().to_owned()),
             effective: Some(found.effective.name().to_owned()),

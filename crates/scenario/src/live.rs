@@ -61,20 +61,20 @@ impl Live {
     pub fn left_out(scenario: &Scenario, clock: &dyn Clock) -> Option<&'static str> {
         let does = |what: fn(Action<'_>) -> bool| scenario.steps.iter().any(|step| step.action().is_ok_and(what));
         if does(|action| action.who() == Some("node")) {
-            return Some("somebody acts as a node, which only nodes do");
+            return Some("a step acts as a node, which a client cannot do");
         }
         if clock.is_movable() {
             return None;
         }
         if does(|action| matches!(action, Action::Advance(_) | Action::Tick(_))) {
-            return Some("it lets time pass, which needs a clock that can be moved");
+            return Some("it advances time, which needs an adjustable clock");
         }
         // Not everything is a tenant's own.
         if does(|action| matches!(action, Action::KernelVersion(_))) {
-            return Some("it sets the kernel's version, which is that of every tenant");
+            return Some("it sets the kernel's version, which applies to every tenant");
         }
         if scenario.baseline_text.is_some() {
-            return Some("it sets the operator's baseline, which is that of every tenant");
+            return Some("it sets the operator's baseline, which applies to every tenant");
         }
         None
     }
@@ -95,14 +95,14 @@ impl Live {
         match answer.refusal.as_deref() {
             // The scenario itself may have done so, or may never have got as far as having a tenant.
             None | Some("UNCHANGED" | "TENANT_UNKNOWN") => Ok(()),
-            Some(refusal) => Err(format!("the tenant {} stays: {refusal}", self.tenant)),
+            Some(refusal) => Err(format!("cannot clean up tenant {}: {refusal}", self.tenant)),
         }
     }
 
     fn client(&self, who: &StepCredential) -> Result<&Client, String> {
         match who {
             StepCredential::Operator => Ok(&self.operator),
-            StepCredential::Node => Err("nobody but a node acts as a node".to_owned()),
+            StepCredential::Node => Err("a client cannot act as a node".to_owned()),
             StepCredential::Admin | StepCredential::Subject(..) | StepCredential::Wide(..) => {
                 let name = credential(who);
                 self.clients.get(&name).ok_or_else(|| format!("{name} has no credential"))
@@ -194,7 +194,7 @@ impl Live {
         let (_, answer) = self.ask(who, Box::new(offer)).await?;
         match answer.refusal.as_deref() {
             None | Some("BUNDLE_EXISTS") => {}
-            Some(refusal) => return Err(format!("offering the bundle: {refusal}")),
+            Some(refusal) => return Err(format!("cannot submit the bundle: {refusal}")),
         }
         let activate = v1::ActivateBundleRequest { tenant, environment, bundle_hash, ..Default::default() };
         self.must(who, Box::new(activate)).await
@@ -213,7 +213,7 @@ fn credential(who: &StepCredential) -> String {
 
 fn drawn<const N: usize>() -> Result<[u8; N], String> {
     let mut bytes = [0; N];
-    getrandom::fill(&mut bytes).map_err(|e| format!("the operating system gives no randomness: {e}"))?;
+    getrandom::fill(&mut bytes).map_err(|e| format!("cannot get random bytes from the operating system: {e}"))?;
     Ok(bytes)
 }
 
@@ -223,7 +223,7 @@ impl Driver for Live {
         let request = v1::CreateTenantRequest { tenant: tenant.to_string(), ..v1::CreateTenantRequest::default() };
         let made = self.ask(&StepCredential::Operator, Box::new(request)).await?.1;
         if let Some(refusal) = made.refusal {
-            return Err(format!("a tenant cannot be made ({refusal}); use the token of an operator of the ledger"));
+            return Err(format!("cannot create a tenant ({refusal}); use the token of an operator of the ledger"));
         }
         self.register(&StepCredential::Admin).await?;
         for subject in &scenario.subjects {
@@ -303,7 +303,7 @@ impl Driver for Live {
         let mut entries = self.operator.entries(request, Deadline::after(CALL_MAX)).await.map_err(|e| e.to_string())?;
         match entries.next().await.map_err(|e| e.to_string())? {
             Some(entry) if entry.seq == seq && !entry.leaf.is_empty() => Ok(entry.leaf.to_vec()),
-            _ => Err(format!("entry {seq} is not shown")),
+            _ => Err(format!("the node did not return entry {seq}")),
         }
     }
 

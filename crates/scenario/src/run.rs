@@ -110,13 +110,13 @@ async fn of_run<D: Driver>(driver: &mut D, step: &Step, answer: &Answer) -> Resu
             Some(run) => expected.differences(&run),
             None => vec![format!("run: there is no run `{run_id}`")],
         }),
-        None => Ok(vec!["run: the answer names none, and neither does the expectation".to_owned()]),
+        None => Ok(vec!["run: neither the response nor the expectation specifies a run".to_owned()]),
     }
 }
 
 async fn of_entry<D: Driver>(driver: &mut D, step: &Step, answer: &Answer) -> Result<Vec<String>, String> {
     let Some(expected) = &step.expect.recorded else { return Ok(Vec::new()) };
-    let Some(seq) = answer.seq else { return Ok(vec!["recorded: the answer names no entry".to_owned()]) };
+    let Some(seq) = answer.seq else { return Ok(vec!["recorded: the response refers to no entry".to_owned()]) };
     let leaf = driver.leaf(seq).await?;
     let recorded = serde_json::from_slice(&leaf).map_err(|error| format!("entry {seq}: {error}"))?;
     Ok(recorded::differences(expected, &recorded))

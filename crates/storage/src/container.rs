@@ -31,7 +31,7 @@ impl Container {
         let builder = MicrosoftAzureBuilder::from_env();
         let account = bucket.option("account").or_else(|| builder.get_config_value(&AzureConfigKey::AccountName));
         let account =
-            account.ok_or_else(|| StorageError::Failed("name the storage account with ?account=".to_owned()))?;
+            account.ok_or_else(|| StorageError::Failed("specify the storage account with ?account=".to_owned()))?;
         let server = bucket.option("endpoint").or_else(|| builder.get_config_value(&AzureConfigKey::Endpoint));
         let server = server.unwrap_or_else(|| format!("https://{account}.blob.core.windows.net"));
         let server = endpoint(&server).map_err(StorageError::Failed)?;

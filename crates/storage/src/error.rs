@@ -9,7 +9,7 @@ pub enum StorageError {
     #[error("write-once storage: {0}")]
     Failed(String),
     /// It answered with an error.
-    #[error("write-once storage answers {status} {code}{}", advice(*status, code))]
+    #[error("write-once storage returned {status} {code}{}", advice(*status, code))]
     Refused {
         /// HTTP's status.
         status: u16,
@@ -17,7 +17,7 @@ pub enum StorageError {
         code: String,
     },
     /// Its clock is not this machine's.
-    #[error("the storage's clock is {} s {} this machine's, and locks end by it: check the time servers of both",
+    #[error("the storage's clock is {} s {} this machine's, and it determines when locks expire: check the time servers of both",
         ahead_seconds.abs(), if *ahead_seconds > 0 { "ahead of" } else { "behind" })]
     Clock {
         /// Negative when it is behind.
@@ -27,13 +27,13 @@ pub enum StorageError {
     #[error("the storage is not write-once: {0}")]
     NotLocked(String),
     /// Something else lies where the object belongs.
-    #[error("{path} exists with other content; it was left alone: find out who wrote it")]
+    #[error("{path} exists with different content and was not overwritten: find out who wrote it")]
     Conflict {
         /// The object.
         path: String,
     },
     /// What was read back is not what was written.
-    #[error("{path} reads back with other content than was written")]
+    #[error("{path} was read back with content that differs from what was written")]
     ReadBack {
         /// The object.
         path: String,
@@ -45,10 +45,10 @@ fn advice(status: u16, code: &str) -> &'static str {
         (_, "ExpiredToken" | "InvalidToken" | "InvalidTokenId" | "InvalidAccessKeyId" | "SignatureDoesNotMatch") => {
             ": the credentials have expired or are wrong; renew them"
         }
-        (301, _) | (_, "AuthorizationHeaderMalformed") => ": name the bucket's region with ?region=",
-        (_, "NoSuchBucket" | "ContainerNotFound") => ": create it, or mend the URL",
-        (401 | 403, _) => ": the credentials have expired, or may not do this",
-        (429 | 503, _) => ": it is busy",
+        (301, _) | (_, "AuthorizationHeaderMalformed") => ": specify the bucket's region with ?region=",
+        (_, "NoSuchBucket" | "ContainerNotFound") => ": create it, or fix the URL",
+        (401 | 403, _) => ": the credentials have expired, or lack permission for this operation",
+        (429 | 503, _) => ": the service is busy",
         _ => "",
     }
 }

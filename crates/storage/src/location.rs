@@ -96,10 +96,12 @@ impl FromStr for Location {
         for (option, value) in &options {
             match option.as_str() {
                 other if !known.contains(&other) => {
-                    return Err(format!("unknown option {other:?}; there are {}", known.join(", ")));
+                    return Err(format!("unknown option {other:?}; valid options are {}", known.join(", ")));
                 }
                 "endpoint" => drop(endpoint(value)?),
-                "region" | "account" if !crate::is_plain(value) => return Err(format!("{value:?} is no {option}")),
+                "region" | "account" if !crate::is_plain(value) => {
+                    return Err(format!("{value:?} is not a valid {option}"));
+                }
                 _ => {}
             }
         }

@@ -95,7 +95,7 @@ async fn once(client: &HttpClient, request: HttpRequest) -> Result<Answer> {
     while let Some(bytes) = body.try_next().await.map_err(StorageError::failed)? {
         answer.body.extend_from_slice(&bytes);
         if answer.body.len() > ANSWER_BYTES_MAX {
-            return Err(StorageError::Failed(format!("an answer is longer than {ANSWER_BYTES_MAX} bytes")));
+            return Err(StorageError::Failed(format!("a response is longer than {ANSWER_BYTES_MAX} bytes")));
         }
     }
     if head.status.is_success() {

@@ -101,12 +101,12 @@ impl SpanExporter for Collector {
                 tracing::warn!(
                     collector = self.url,
                     why,
-                    "the collector takes no traces: they are dropped until it does"
+                    "the collector is not accepting traces; they are dropped until it recovers"
                 );
             }
             Ok(_) if was_away => {
                 let dropped = self.counts.dropped.load(Ordering::Relaxed);
-                tracing::info!(collector = self.url, dropped, "the collector takes traces again");
+                tracing::info!(collector = self.url, dropped, "the collector is accepting traces again");
             }
             _ => {}
         }

@@ -51,7 +51,7 @@ impl Settings {
     /// Looks at the values; nothing is read or connected to.
     pub fn check(&self) -> Result<(), SettingsError> {
         if !(0.0..=1.0).contains(&self.sample) {
-            return Err(wrong("telemetry.sample", format!("is {}; it must be a share from 0 to 1", self.sample)));
+            return Err(wrong("telemetry.sample", format!("is {}; it must be a fraction from 0 to 1", self.sample)));
         }
         self.endpoint().map(drop)
     }
@@ -59,7 +59,7 @@ impl Settings {
     fn endpoint(&self) -> Result<Option<Endpoint>, SettingsError> {
         const OTLP: &str = "telemetry.otlp";
         let Some(url) = &self.otlp else { return Ok(None) };
-        let shape = || wrong(OTLP, format!("{url:?} is no URL of a collector, such as http://127.0.0.1:4317"));
+        let shape = || wrong(OTLP, format!("{url:?} is not a collector URL, such as http://127.0.0.1:4317"));
         let endpoint = Endpoint::from_shared(url.clone()).map_err(|_| shape())?;
         let (scheme, path) = (endpoint.uri().scheme_str(), endpoint.uri().path());
         if !path.trim_matches('/').is_empty() {
@@ -68,11 +68,12 @@ impl Settings {
         }
         match (scheme, &self.ca) {
             (Some("http"), None) | (Some("https"), Some(_)) => Ok(Some(endpoint)),
-            (Some("https"), None) => {
-                Err(wrong("telemetry.ca", "is missing: who vouches for the collector's certificate?".to_owned()))
-            }
+            (Some("https"), None) => Err(wrong(
+                "telemetry.ca",
+                "is missing; specify the CA that issued the collector's certificate".to_owned(),
+            )),
             (Some("http"), Some(_)) => {
-                Err(wrong("telemetry.ca", "is there, and telemetry.otlp is not encrypted; write https".to_owned()))
+                Err(wrong("telemetry.ca", "is set, but telemetry.otlp is not encrypted; use https".to_owned()))
             }
             _ => Err(shape()),
         }

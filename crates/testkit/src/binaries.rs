@@ -19,7 +19,7 @@ impl Binaries {
     /// The programs beside the running one. A test binary lies one folder deeper, in `deps`.
     pub fn find() -> Result<Self> {
         let own = std::env::current_exe()
-            .map_err(|e| HarnessError::new(format!("cannot tell where this program lies: {e}")))?;
+            .map_err(|e| HarnessError::new(format!("cannot determine the path of this executable: {e}")))?;
         let folder = own.parent().unwrap_or(Path::new("."));
         let folder = if folder.ends_with("deps") { folder.parent().unwrap_or(folder) } else { folder };
         Self::in_folder(folder)

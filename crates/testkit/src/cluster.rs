@@ -371,7 +371,7 @@ impl Cluster {
 
     fn signal(&mut self, index: usize, name: &str) -> Result<()> {
         let node = self.node_mut(index)?;
-        let pid = node.pid().ok_or_else(|| HarnessError::new(format!("node {} does not run", node.name)))?;
+        let pid = node.pid().ok_or_else(|| HarnessError::new(format!("node {} is not running", node.name)))?;
         process::signal(pid, name)
     }
 

@@ -124,7 +124,7 @@ impl Commands {
             code => {
                 let code = code.map_or("a signal".to_owned(), |code| format!("exit code {code}"));
                 let line = line(program, args);
-                Err(HarnessError::new(format!("{line}\n    ended with {code}: {}", output.err.trim_end())))
+                Err(HarnessError::new(format!("{line}\n    failed with {code}: {}", output.err.trim_end())))
             }
         }
     }
@@ -168,6 +168,6 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let error = commands(folder.path(), "ls", None).run(Program::Assentd, &["no-such-file"]).await.unwrap_err();
         let text = error.to_string();
-        assert!(text.starts_with("assentd no-such-file\n    ended with exit code 2: "), "{text}");
+        assert!(text.starts_with("assentd no-such-file\n    failed with exit code 2: "), "{text}");
     }
 }

@@ -81,7 +81,7 @@ impl Process {
             if Instant::now() >= deadline {
                 let seconds = limit.as_secs();
                 return Err(HarnessError::new(format!(
-                    "{} did not end within {seconds} s{}",
+                    "{} did not exit within {seconds} s{}",
                     self.name,
                     self.log_tail()
                 )));
@@ -192,7 +192,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let mut process = sleeper(folder.path());
         let error = process.wait(Duration::ZERO).await.unwrap_err().to_string();
-        assert!(error.contains("did not end within 0 s; see "), "{error}");
+        assert!(error.contains("did not exit within 0 s; see "), "{error}");
         let status = process.terminate(Duration::from_secs(20)).await.unwrap();
         assert!(!status.success());
         assert!(process.terminate(Duration::ZERO).await.is_ok(), "it has ended already");

@@ -121,7 +121,7 @@ async fn run(commands: &Commands, what: &str, args: &[&str]) -> Result<(Output, 
         Some(code) if ANSWERS.contains(&code) => Ok((output, code)),
         code => {
             let said = format!("{}{}", output.err.trim_end(), output.out.trim_end());
-            Err(HarnessError::new(format!("assent-verify {what} ended with {code:?}: {said}")))
+            Err(HarnessError::new(format!("assent-verify {what} exited with {code:?}: {said}")))
         }
     }
 }
@@ -129,10 +129,10 @@ async fn run(commands: &Commands, what: &str, args: &[&str]) -> Result<(Output, 
 /// The last line, and those before it.
 fn lines(output: &Output) -> Result<(&str, Vec<&str>)> {
     let mut lines: Vec<&str> = output.out.lines().collect();
-    let last = lines.pop().ok_or_else(|| HarnessError::new("assent-verify said nothing"))?;
+    let last = lines.pop().ok_or_else(|| HarnessError::new("assent-verify printed nothing"))?;
     Ok((last, lines))
 }
 
 fn parse<'a, T: Deserialize<'a>>(line: &'a str) -> Result<T> {
-    serde_json::from_str(line).map_err(|e| HarnessError::new(format!("assent-verify said {line:?}: {e}")))
+    serde_json::from_str(line).map_err(|e| HarnessError::new(format!("assent-verify printed {line:?}: {e}")))
 }

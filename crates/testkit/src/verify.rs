@@ -74,10 +74,10 @@ pub async fn verify(commands: &Commands, args: &[&str]) -> Result<Verification> 
     let output = commands.output(Program::AssentVerify, &args).await?;
     let wrong = |what: String| HarnessError::new(format!("assent-verify {what}: {}", output.err.trim_end()));
     let verification: Verification =
-        serde_json::from_str(&output.out).map_err(|e| wrong(format!("gave no verdict ({e})")))?;
+        serde_json::from_str(&output.out).map_err(|e| wrong(format!("printed no verdict ({e})")))?;
     match output.code {
         Some(code) if code == verification.exit_code => Ok(verification),
-        code => Err(wrong(format!("ended with {code:?} and wrote exit code {}", verification.exit_code))),
+        code => Err(wrong(format!("exited with {code:?} but reported exit code {}", verification.exit_code))),
     }
 }
 

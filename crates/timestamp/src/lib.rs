@@ -29,7 +29,7 @@ pub enum TimestampError {
     #[error("it is not a well-formed RFC 3161 response over a SHA-256 digest")]
     Malformed,
     /// The authority returned no timestamp.
-    #[error("the authority refused, with status {0}")]
+    #[error("the timestamp authority refused the request with status {0}")]
     Refused(u8),
     /// The signature is wrong.
     #[error("its signature is invalid")]

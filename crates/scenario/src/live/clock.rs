@@ -26,7 +26,7 @@ impl Clock for WallClock {
     }
 
     fn advance(&self, _: u64) -> BoxFuture<'_, Result<(), String>> {
-        Box::pin(async { Err("the clock of a deployment cannot be moved".to_owned()) })
+        Box::pin(async { Err("the clock of a deployment cannot be advanced".to_owned()) })
     }
 
     fn is_movable(&self) -> bool {

@@ -99,7 +99,11 @@ impl S3 {
         struct Configuration {
             object_lock_enabled: Option<String>,
         }
-        let off = || StorageError::NotLocked("the bucket has no Object Lock; create one that has".to_owned());
+        let off = || {
+            StorageError::NotLocked(
+                "the bucket has no Object Lock; create a bucket with Object Lock enabled".to_owned(),
+            )
+        };
         let answer = match self.send(Method::GET, "", &[("object-lock", "")], Vec::new(), Bytes::new()).await {
             Err(StorageError::Refused { status: 404 | 501, code }) if code != "NoSuchBucket" => return Err(off()),
             answer => answer?,

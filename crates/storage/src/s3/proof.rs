@@ -52,7 +52,7 @@ impl S3 {
         let (short, long) = (Lock::new(mode, began, LOCKED_SECONDS / 2), Lock::new(mode, began, LOCKED_SECONDS));
         let locked = self.write(&path, &FIRST, short.headers()).await?;
         if locked.version.is_none() {
-            return failed("no-versions", "the server gives objects no versions");
+            return failed("no-versions", "the server does not version objects");
         }
         // The credentials may change a date, and delete a version.
         self.retain(&locked, long, Vec::new()).await?;
@@ -66,7 +66,7 @@ impl S3 {
             }
             let weaker = Lock { mode: Mode::Governance, ..long };
             if weaker != long && is_done(self.retain(&locked, weaker, headers.clone()).await)? {
-                return failed("weakened", "the server let a compliance lock become one of governance");
+                return failed("weakened", "the server let a compliance lock be downgraded to governance mode");
             }
             if is_done(self.send_to(Method::DELETE, &locked, None, headers).await)? {
                 return failed("deleted", "the server let a locked version be deleted");

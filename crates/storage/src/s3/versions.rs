@@ -92,7 +92,7 @@ impl Cursor {
         }
         let marker = (page.next_key_marker.unwrap_or_default(), page.next_version_id_marker.unwrap_or_default());
         if marker.0.is_empty() || marker == self.marker {
-            return Err(StorageError::Failed("a listing does not say where it goes on".to_owned()));
+            return Err(StorageError::Failed("a truncated listing has no continuation marker".to_owned()));
         }
         let open = objects.pop();
         Ok((objects, Some(Cursor { marker, open })))

@@ -17,7 +17,7 @@ impl Cluster {
         let node = self.node_mut(index)?;
         if node.pid().is_some() {
             return Err(HarnessError::new(format!(
-                "node {} runs; kill or stop it before its data is wiped",
+                "node {} is running; kill or stop it before its data is wiped",
                 node.name
             )));
         }
@@ -30,7 +30,7 @@ impl Cluster {
     /// Adds a node, for which the specification reserved a certificate, as a voter. Returns its position.
     pub async fn add_node(&mut self) -> Result<usize> {
         if self.spares.is_empty() {
-            return Err(HarnessError::new("no certificate is left for another node; ask for more spare_nodes"));
+            return Err(HarnessError::new("no certificate is left for another node; increase spare_nodes"));
         }
         let name = self.spares.remove(0);
         let index = self.new_node(&name).await?;

@@ -72,7 +72,7 @@ impl Cluster {
             }
             match newest {
                 Some(info) if is_leader(&info) => return Ok(info),
-                Some(info) => wait.saw(format!("term {} has no leader that answers", info.term)),
+                Some(info) => wait.saw(format!("term {} has no responding leader", info.term)),
                 None => {}
             }
             wait.pause(self).await?;
@@ -83,7 +83,7 @@ impl Cluster {
     pub async fn wait_node_answering(&mut self, index: usize) -> Result<()> {
         let client = self.client()?;
         let name = self.node(index)?.name.clone();
-        let mut wait = Wait::new(format!("an answer of {name}"), self.patience);
+        let mut wait = Wait::new(format!("a response from {name}"), self.patience);
         loop {
             match self.info_with(&client, index).await {
                 Ok(_) => return Ok(()),
@@ -111,7 +111,7 @@ impl Cluster {
                     let behind = infos.iter().find(|(_, info)| info.size == 0 || info.leader_id.is_empty());
                     match behind {
                         None if !infos.is_empty() => return Ok(()),
-                        None => return Err(HarnessError::new("no node runs")),
+                        None => return Err(HarnessError::new("no node is running")),
                         Some((index, info)) => {
                             let name = &self.node(*index)?.name;
                             wait.saw(format!("{name} has size {}, leader {:?}", info.size, info.leader_id));
@@ -201,7 +201,9 @@ impl Wait {
             if let Some(status) = ended {
                 let tail = log_tail(&node.log());
                 let (what, name) = (&self.what, &node.name);
-                return Err(HarnessError::new(format!("waiting for {what}: {name} ended by itself ({status}){tail}")));
+                return Err(HarnessError::new(format!(
+                    "waiting for {what}: {name} exited unexpectedly ({status}){tail}"
+                )));
             }
         }
         if Instant::now() >= self.deadline {
