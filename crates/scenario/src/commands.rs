@@ -37,8 +37,8 @@ pub(super) enum StepCredential {
     Wide(String, Role),
 }
 
-/// A request, and whose it is.
-pub(super) type Asked = Result<(StepCredential, Box<dyn StepRequest>), String>;
+/// Result of building a step's request: the credential that sends it, and the request.
+pub(super) type RequestResult = Result<(StepCredential, Box<dyn StepRequest>), String>;
 
 /// Resolves a step's `as`: a subject of the scenario, `operator`, `node` or `admin`; the first subject when absent.
 pub(super) fn who_of(scenario: &Scenario, who: Option<&str>) -> Result<StepCredential, String> {
@@ -98,7 +98,7 @@ pub(super) struct Moment<'a> {
 }
 
 /// The request of a step, and whose it is.
-pub(super) fn request(scenario: &Scenario, action: Action<'_>, moment: &Moment<'_>) -> Asked {
+pub(super) fn request(scenario: &Scenario, action: Action<'_>, moment: &Moment<'_>) -> RequestResult {
     let Moment { saved, .. } = *moment;
     let by = |who: &Option<String>| who_of(scenario, who.as_deref());
     match action {
@@ -128,7 +128,7 @@ pub(super) fn request(scenario: &Scenario, action: Action<'_>, moment: &Moment<'
 }
 
 /// Requests of those who run the tenant or the ledger.
-fn administration(scenario: &Scenario, action: Action<'_>, moment: &Moment<'_>) -> Asked {
+fn administration(scenario: &Scenario, action: Action<'_>, moment: &Moment<'_>) -> RequestResult {
     let tenant = moment.tenant.to_string();
     let by = |who: &Option<String>| match who {
         Some(who) => who_of(scenario, Some(who)),

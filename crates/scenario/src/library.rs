@@ -31,8 +31,8 @@ use super::run::Driver;
 /// The time at which every scenario starts, in microseconds: 2030-01-01.
 const START_MICROS: u64 = 1_893_456_000_000_000;
 
-/// A request, and whose it is.
-type Asked = (StepCredential, Arc<dyn StepRequest>);
+/// A sent request and its credential, kept for `repeat` steps.
+type SentRequest = (StepCredential, Arc<dyn StepRequest>);
 
 /// A kernel in this process. A copy goes its own way from where it was made.
 #[derive(Clone)]
@@ -42,8 +42,8 @@ pub struct Library {
     clock: u64,
     counter: u64,
     index: u64,
-    last: Option<Asked>,
-    saved: BTreeMap<String, Asked>,
+    last: Option<SentRequest>,
+    saved: BTreeMap<String, SentRequest>,
     tenant: TenantId,
     ticks: bool,
     payloads: Payloads,

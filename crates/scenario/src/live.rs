@@ -33,8 +33,8 @@ const CALL_MAX: Duration = Duration::from_secs(30);
 /// Runs asked for at once.
 const PAGE: u32 = 500;
 
-/// A request that was sent, and whose it is: it can be sent again as it is.
-type Sent = (StepCredential, Arc<dyn StepRequest>);
+/// A sent request and its credential, kept for `repeat` steps.
+type SentRequest = (StepCredential, Arc<dyn StepRequest>);
 
 /// A live cluster.
 pub struct Live {
@@ -43,8 +43,8 @@ pub struct Live {
     origin: Origin,
     tenant: TenantId,
     clients: BTreeMap<String, Client>,
-    last: Option<Sent>,
-    saved: BTreeMap<String, Sent>,
+    last: Option<SentRequest>,
+    saved: BTreeMap<String, SentRequest>,
 }
 
 impl Live {

@@ -126,19 +126,19 @@ pub struct SubjectSpec {
     pub wide: bool,
 }
 
-/// What a step says about who does it.
-trait Acting {
+/// The actor of a step: who performs it.
+trait StepActor {
     /// Its `as`.
     fn named(&self) -> Option<&str> {
         None
     }
 }
 
-impl Acting for Empty {}
+impl StepActor for Empty {}
 
-impl Acting for Named {}
+impl StepActor for StepReference {}
 
-impl Acting for EvaluateStep {
+impl StepActor for EvaluateStep {
     fn named(&self) -> Option<&str> {
         self.who.as_deref()
     }
@@ -201,7 +201,7 @@ actions! {
     /// Asks for a decision.
     Evaluate(EvaluateStep) = evaluate;
     /// Sends the request of a saved step once more, with the same id and content.
-    Repeat(Named) = repeat;
+    Repeat(StepReference) = repeat;
     /// Opens a run.
     OpenRun(RunStep) = open_run;
     /// Closes a run.
@@ -269,10 +269,10 @@ actions! {
 #[serde(deny_unknown_fields)]
 pub struct Empty {}
 
-/// A saved step.
+/// A reference to a saved step, by name.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Named {
+pub struct StepReference {
     /// Its name.
     pub step: String,
 }

@@ -9,7 +9,8 @@ use assent_sdk::{Client, ClientError, CommandRequest, Deadline, v1};
 
 use super::answer::Answer;
 
-type Answering<'a> = Pin<Box<dyn Future<Output = Result<Answer, ClientError>> + Send + 'a>>;
+/// A future that resolves to a node's response.
+type AnswerFuture<'a> = Pin<Box<dyn Future<Output = Result<Answer, ClientError>> + Send + 'a>>;
 
 /// What a step asks for.
 pub(super) trait StepRequest: Send + Sync {
@@ -20,7 +21,7 @@ pub(super) trait StepRequest: Send + Sync {
     /// Makes the command.
     fn ask(&self) -> CommandParts;
     /// Sends it.
-    fn send<'a>(&self, client: &'a Client, deadline: Deadline) -> Answering<'a>;
+    fn send<'a>(&self, client: &'a Client, deadline: Deadline) -> AnswerFuture<'a>;
     /// The call that it asks about, if it does.
     fn call(&self) -> Option<&v1::EvaluateRequest>;
 }
@@ -41,7 +42,7 @@ where
         Ask::ask(self.clone())
     }
 
-    fn send<'a>(&self, client: &'a Client, deadline: Deadline) -> Answering<'a> {
+    fn send<'a>(&self, client: &'a Client, deadline: Deadline) -> AnswerFuture<'a> {
         let request = self.clone();
         Box::pin(async move { CommandRequest::send(request, client, deadline).await.map(Answer::from) })
     }

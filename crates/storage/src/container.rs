@@ -11,7 +11,7 @@ use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
 
 use crate::location::endpoint;
 use crate::transport::{self, Answer};
-use crate::{Bucket, Result, StorageError, Stored, join, key, time_of};
+use crate::{Bucket, Result, StorageError, StoredObject, join, key, time_of};
 
 pub struct Container {
     pub store: Box<dyn ObjectStore>,
@@ -63,7 +63,7 @@ impl Container {
         })
     }
 
-    pub fn list(&self, folder: &str, from: &str) -> BoxStream<'_, Result<Stored>> {
+    pub fn list(&self, folder: &str, from: &str) -> BoxStream<'_, Result<StoredObject>> {
         let folder = Path::from(join(&self.prefix, folder));
         let first = folder.clone().join(from);
         let all = match from {
@@ -77,16 +77,16 @@ impl Container {
         all.map_ok(|found| self.stored(found)).err_into().boxed()
     }
 
-    pub async fn find(&self, path: &str) -> Result<Option<Stored>> {
+    pub async fn find(&self, path: &str) -> Result<Option<StoredObject>> {
         match self.store.head(&key(&self.prefix, path)?).await {
             Err(object_store::Error::NotFound { .. }) => Ok(None),
             found => Ok(Some(self.stored(found?))),
         }
     }
 
-    fn stored(&self, found: ObjectMeta) -> Stored {
+    fn stored(&self, found: ObjectMeta) -> StoredObject {
         let path = found.location.as_ref().strip_prefix(&join(&self.prefix, "")).unwrap_or_default().to_owned();
-        Stored {
+        StoredObject {
             path,
             version: found.version,
             length: found.size,

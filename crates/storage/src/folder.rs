@@ -6,7 +6,7 @@ use std::{fs, io};
 use futures::stream::{self, BoxStream, StreamExt};
 use object_store::local::LocalFileSystem;
 
-use crate::{Location, Result, Stored, blocking, is_plain, join, time_of};
+use crate::{Location, Result, StoredObject, blocking, is_plain, join, time_of};
 
 /// No object lies deeper; a loop of links would.
 const DEPTH_MAX: usize = 8;
@@ -28,14 +28,14 @@ impl Folder {
     }
 
     /// Opens only the folders that the reader gets to, so that the end of a long archive costs one listing.
-    pub fn list(&self, folder: &str, from: &str) -> BoxStream<'_, Result<Stored>> {
+    pub fn list(&self, folder: &str, from: &str) -> BoxStream<'_, Result<StoredObject>> {
         let walk =
             Walk { root: self.root.clone(), first: Some((folder.to_owned(), from.to_owned())), left: Vec::new() };
         let next = |mut walk: Walk| blocking(move || Ok(walk.next_file()?.map(|file| (file, walk))));
         stream::try_unfold(walk, next).boxed()
     }
 
-    pub async fn find(&self, path: &str) -> Result<Option<Stored>> {
+    pub async fn find(&self, path: &str) -> Result<Option<StoredObject>> {
         let (file, path) = (self.root.join(path), path.to_owned());
         blocking(move || Ok(metadata(&file)?.and_then(|found| stored(path, &found)))).await
     }
@@ -56,7 +56,7 @@ struct Walk {
 }
 
 impl Walk {
-    fn next_file(&mut self) -> io::Result<Option<Stored>> {
+    fn next_file(&mut self) -> io::Result<Option<StoredObject>> {
         if let Some((folder, from)) = self.first.take() {
             self.enter(&folder, &from)?;
         }
@@ -94,9 +94,9 @@ fn metadata(path: &Path) -> io::Result<Option<fs::Metadata>> {
 }
 
 /// Only a file is an object: a pipe would hold its reader for ever.
-fn stored(path: String, found: &fs::Metadata) -> Option<Stored> {
+fn stored(path: String, found: &fs::Metadata) -> Option<StoredObject> {
     let written = found.modified().map(time_of).unwrap_or_default();
-    found.is_file().then(|| Stored { path, length: found.len(), written, ..Stored::default() })
+    found.is_file().then(|| StoredObject { path, length: found.len(), written, ..StoredObject::default() })
 }
 
 fn remove_leftovers(folder: &Path) -> io::Result<()> {

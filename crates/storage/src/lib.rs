@@ -31,9 +31,9 @@ const PROBES: &str = "~probes";
 
 type Result<T> = std::result::Result<T, StorageError>;
 
-/// An object that is there.
+/// An object that exists in storage.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Stored {
+pub struct StoredObject {
     /// Below the storage's root.
     pub path: String,
     /// Of its first version, where storage keeps versions.
@@ -46,14 +46,20 @@ pub struct Stored {
     pub covered: bool,
 }
 
-/// What storage said when an object was read back.
+/// Former name of [`StoredObject`].
+pub use StoredObject as Stored;
+
+/// Confirmation of a write: the version and lock that storage reported on read-back.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Kept {
+pub struct WriteConfirmation {
     /// Its version.
     pub version: Option<String>,
     /// Until when it is locked.
     pub until: Option<Time>,
 }
+
+/// Former name of [`WriteConfirmation`].
+pub use WriteConfirmation as Kept;
 
 /// Storage at one location. Paths are relative to it.
 pub struct Storage {
@@ -97,7 +103,7 @@ impl Storage {
     }
 
     /// The objects below a folder in the order of their paths, from the name `from` in it on. Paths that are not plain are passed over.
-    pub fn list(&self, folder: &str, from: &str) -> BoxStream<'_, Result<Stored>> {
+    pub fn list(&self, folder: &str, from: &str) -> BoxStream<'_, Result<StoredObject>> {
         let all = match &self.backend {
             Backend::Folder(local) => local.list(folder, from),
             Backend::S3(s3) => s3.list(join(folder, ""), from),
@@ -107,7 +113,7 @@ impl Storage {
     }
 
     /// The object of a name.
-    pub async fn find(&self, path: &str) -> Result<Option<Stored>> {
+    pub async fn find(&self, path: &str) -> Result<Option<StoredObject>> {
         match &self.backend {
             Backend::Folder(folder) => folder.find(path).await,
             Backend::S3(s3) => s3.find(path).await,
@@ -116,7 +122,7 @@ impl Storage {
     }
 
     /// An object's bytes, or a part of them that is not empty.
-    pub async fn read(&self, object: &Stored, part: Option<Range<u64>>) -> Result<Bytes> {
+    pub async fn read(&self, object: &StoredObject, part: Option<Range<u64>>) -> Result<Bytes> {
         let (store, path) = self.place(&object.path)?;
         let options = object_store::GetOptions::new().with_range(part).with_version(object.version.clone());
         Ok(store.get_opts(&path, options).await?.bytes().await?)
@@ -125,7 +131,13 @@ impl Storage {
     /// Writes an object, or makes sure that the same bytes are `there`, as a listing has just found it. Reads bytes and lock back either way.
     ///
     /// A crash leaves the whole object or none, and the retry compares it. In a folder it may leave a file for [`Storage::sweep`] as well.
-    pub async fn put(&self, path: &str, there: Option<Stored>, bytes: Bytes, lock: Option<Lock>) -> Result<Kept> {
+    pub async fn put(
+        &self,
+        path: &str,
+        there: Option<StoredObject>,
+        bytes: Bytes,
+        lock: Option<Lock>,
+    ) -> Result<WriteConfirmation> {
         let made = if there.is_none() { self.create(path, &bytes, lock).await? } else { None };
         let is_new = made.is_some();
         let differs = || match is_new {
@@ -143,7 +155,7 @@ impl Storage {
             Some((s3, lock)) => Some(s3.ensure_locked(&object, lock).await?),
             None => None,
         };
-        Ok(Kept { version: object.version, until })
+        Ok(WriteConfirmation { version: object.version, until })
     }
 
     /// Deletes what interrupted puts left below a folder, once its objects are all there.
@@ -168,13 +180,13 @@ impl Storage {
     }
 
     /// `None` when the name is taken.
-    async fn create(&self, path: &str, bytes: &Bytes, lock: Option<Lock>) -> Result<Option<Stored>> {
+    async fn create(&self, path: &str, bytes: &Bytes, lock: Option<Lock>) -> Result<Option<StoredObject>> {
         if let Some(s3) = self.s3() {
             return s3.create(path, bytes, lock).await;
         }
         let (store, place) = self.place(path)?;
         match store.put_opts(&place, bytes.clone().into(), PutMode::Create.into()).await {
-            Ok(made) => Ok(Some(Stored::new(path, made.version, bytes))),
+            Ok(made) => Ok(Some(StoredObject::new(path, made.version, bytes))),
             Err(object_store::Error::AlreadyExists { .. }) => Ok(None),
             Err(error) => Err(error.into()),
         }
@@ -190,9 +202,9 @@ impl Storage {
     }
 }
 
-impl Stored {
-    fn new(path: &str, version: Option<String>, bytes: &[u8]) -> Stored {
-        Stored { path: path.to_owned(), version, length: bytes.len() as u64, written: now(), covered: false }
+impl StoredObject {
+    fn new(path: &str, version: Option<String>, bytes: &[u8]) -> StoredObject {
+        StoredObject { path: path.to_owned(), version, length: bytes.len() as u64, written: now(), covered: false }
     }
 }
 

@@ -12,9 +12,9 @@ use tonic::transport::Server;
 use tonic::transport::server::TcpIncoming;
 use tonic::{Request, Response, Status};
 
-/// A span that has come. Ids are hexadecimal digits.
+/// A span that the receiver collected. Ids are hexadecimal.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Received {
+pub struct ReceivedSpan {
     /// Which program of which service sent it.
     pub instance: String,
     /// Its name.
@@ -31,10 +31,13 @@ pub struct Received {
     pub attributes: BTreeMap<String, String>,
 }
 
+/// Former name of [`ReceivedSpan`].
+pub use ReceivedSpan as Received;
+
 /// The collector.
 #[derive(Clone, Default)]
 pub struct Receiver {
-    spans: Arc<Mutex<Vec<Received>>>,
+    spans: Arc<Mutex<Vec<ReceivedSpan>>>,
 }
 
 impl Receiver {
@@ -52,7 +55,7 @@ impl Receiver {
     }
 
     /// Everything so far.
-    pub fn spans(&self) -> Vec<Received> {
+    pub fn spans(&self) -> Vec<ReceivedSpan> {
         self.spans.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
@@ -68,7 +71,7 @@ impl TraceService for Receiver {
             let about = texts(resource.resource.unwrap_or_default().attributes);
             let instance =
                 ["service.name", "service.instance.id"].map(|name| about.get(name).cloned().unwrap_or_default());
-            spans.extend(resource.scope_spans.into_iter().flat_map(|scope| scope.spans).map(|span| Received {
+            spans.extend(resource.scope_spans.into_iter().flat_map(|scope| scope.spans).map(|span| ReceivedSpan {
                 instance: instance.join(" "),
                 name: span.name,
                 trace_id: hex::encode(span.trace_id),

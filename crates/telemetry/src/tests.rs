@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::receiver::{Received, Receiver};
+use crate::receiver::{ReceivedSpan, Receiver};
 use crate::{Settings, TraceContext, Tracer, call};
 
 const PARENT: &str = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
@@ -34,7 +34,7 @@ async fn a_call_goes_on_with_its_callers_trace() {
     finish(&tracer).await;
 
     let spans = receiver.spans();
-    let of = |name: &str| -> &Received { spans.iter().find(|span| span.name == name).unwrap() };
+    let of = |name: &str| -> &ReceivedSpan { spans.iter().find(|span| span.name == name).unwrap() };
     let whole = of("call");
     assert_eq!(context.to_string(), format!("00-{}-{}-01", whole.trace_id, whole.span_id));
     assert_eq!((whole.instance.as_str(), whole.parent_id.as_str()), ("test one", "00f067aa0ba902b7"));

@@ -157,9 +157,9 @@ impl NodeHandle {
     }
 }
 
-/// What is kept about a cluster between two runs of this program.
+/// Cluster state that persists between runs of this program.
 #[derive(Serialize, Deserialize)]
-struct Saved {
+struct SavedCluster {
     origin: String,
     nodes: Vec<SavedNode>,
     spares: Vec<String>,
@@ -205,7 +205,7 @@ impl Cluster {
         let dir = absolute(&spec.dir)?;
         let file = dir.join("cluster.json");
         let bytes = fs::read(&file).map_err(|e| HarnessError::at(&file, e))?;
-        let saved: Saved = serde_json::from_slice(&bytes).map_err(|e| HarnessError::at(&file, e))?;
+        let saved: SavedCluster = serde_json::from_slice(&bytes).map_err(|e| HarnessError::at(&file, e))?;
         let mut nodes = Vec::new();
         for SavedNode { name, id, ports } in saved.nodes {
             let id = id.parse().map_err(|e| HarnessError::at(&file, e))?;

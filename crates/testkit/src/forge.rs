@@ -16,9 +16,9 @@ const LENGTH_BYTES: usize = 2;
 /// What stands before a decision's tool in its leaf.
 const TOOL_KEY: &[u8] = b"\"tool\":\"";
 
-/// What was changed.
+/// A forgery: the record that was changed, before and after.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Forged {
+pub struct Forgery {
     /// The record.
     pub seq: u64,
     /// The file, relative to the copy.
@@ -28,6 +28,9 @@ pub struct Forged {
     /// The tool that it names now.
     pub after: String,
 }
+
+/// Former name of [`Forgery`].
+pub use Forgery as Forged;
 
 /// Copies a folder with everything in it.
 pub fn copy(from: &Path, to: &Path) -> Result<()> {
@@ -46,7 +49,7 @@ pub fn copy(from: &Path, to: &Path) -> Result<()> {
 }
 
 /// Changes one byte of one recorded decision, in the middle of the archive: the first letter of its tool.
-pub fn change_one_record(archive: &Path) -> Result<Forged> {
+pub fn change_one_record(archive: &Path) -> Result<Forgery> {
     let spans = spans(archive)?;
     let middle = spans.len() / 2;
     // From the middle on, then from the start: any span with a decision will do.
@@ -60,7 +63,7 @@ pub fn change_one_record(archive: &Path) -> Result<Forged> {
             if let Some((seq, before, after)) = bundle.and_then(change_decision) {
                 fs::write(&file, &bytes).map_err(|e| HarnessError::at(&file, e))?;
                 let file = file.strip_prefix(archive).unwrap_or(&file).to_owned();
-                return Ok(Forged { seq, file, before, after });
+                return Ok(Forgery { seq, file, before, after });
             }
         }
     }

@@ -10,9 +10,9 @@ use crate::error::{HarnessError, Result};
 /// Exit codes that are answers: it agrees, it contradicts, some could not be decided again, some come out differently.
 const ANSWERS: [i32; 4] = [0, 20, 21, 22];
 
-/// What a replay came to.
+/// Report of a replay.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Replayed {
+pub struct ReplayReport {
     /// The archive's verification, in one line.
     pub verified: String,
     /// Commands decided again.
@@ -30,16 +30,19 @@ pub struct Replayed {
     code: i32,
 }
 
-impl Replayed {
+/// Former name of [`ReplayReport`].
+pub use ReplayReport as Replayed;
+
+impl ReplayReport {
     /// Whether everything was decided again, and agrees.
     pub fn agrees(&self) -> bool {
         self.code == 0 && self.contradictions == 0 && self.not_replayable == 0 && self.decisions > 0
     }
 }
 
-/// What asking under another bundle came to.
+/// Report of re-evaluating recorded calls under another bundle.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Asked {
+pub struct WhatIfReport {
     /// Calls that were asked again.
     pub asked: u64,
     /// Calls with another verdict.
@@ -49,6 +52,9 @@ pub struct Asked {
     /// How many, by the recorded verdict, the other one, and the first rule or reason that it rests on.
     pub flips: BTreeMap<(String, String, String), u64>,
 }
+
+/// Former name of [`WhatIfReport`].
+pub use WhatIfReport as Asked;
 
 #[derive(Deserialize)]
 struct Finding {
@@ -87,7 +93,7 @@ struct Counts {
 }
 
 /// Runs a replay in the commands' folder. What it finds is no error here.
-pub async fn replay(commands: &Commands, args: &[&str]) -> Result<Replayed> {
+pub async fn replay(commands: &Commands, args: &[&str]) -> Result<ReplayReport> {
     let (output, code) = run(commands, "replay", args).await?;
     let (last, before) = lines(&output)?;
     let Summary { verified, commands, decisions, contradictions, not_replayable } = parse(last)?;
@@ -97,11 +103,11 @@ pub async fn replay(commands: &Commands, args: &[&str]) -> Result<Replayed> {
         "{commands} commands decided again, {decisions} calls among them; {contradictions} differences, {not_replayable} \
          not replayable (exit code {code})"
     );
-    Ok(Replayed { verified, commands, decisions, contradictions, not_replayable, findings, said, code })
+    Ok(ReplayReport { verified, commands, decisions, contradictions, not_replayable, findings, said, code })
 }
 
 /// Asks the recorded calls under another bundle. Calls that come out differently are no error here.
-pub async fn what_if(commands: &Commands, args: &[&str]) -> Result<Asked> {
+pub async fn what_if(commands: &Commands, args: &[&str]) -> Result<WhatIfReport> {
     let (output, _) = run(commands, "what-if", args).await?;
     let (last, before) = lines(&output)?;
     let Counts { asked, flipped, not_replayable } = parse(last)?;
@@ -111,7 +117,7 @@ pub async fn what_if(commands: &Commands, args: &[&str]) -> Result<Asked> {
         let by = computed.rules.first().or(computed.reason_codes.first()).cloned().unwrap_or_default();
         *flips.entry((recorded.verdict, computed.verdict, by)).or_default() += 1;
     }
-    Ok(Asked { asked, flipped, not_replayable, flips })
+    Ok(WhatIfReport { asked, flipped, not_replayable, flips })
 }
 
 async fn run(commands: &Commands, what: &str, args: &[&str]) -> Result<(Output, i32)> {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::leaf_hash;
-use assent_telemetry::receiver::{Received, Receiver};
+use assent_telemetry::receiver::{ReceivedSpan, Receiver};
 use assent_telemetry::{Settings, Tracer, call};
 
 use super::*;
@@ -32,7 +32,7 @@ impl Collector {
         }
     }
 
-    fn spans(&self) -> Vec<Received> {
+    fn spans(&self) -> Vec<ReceivedSpan> {
         match self {
             Collector::Own(receiver) => receiver.spans(),
             Collector::File(path) => {
@@ -44,13 +44,13 @@ impl Collector {
     }
 
     /// The spans of a trace, once each node has synced and applied, and what is above each of them has come.
-    fn trace(&self, trace_id: &str) -> Vec<Received> {
+    fn trace(&self, trace_id: &str) -> Vec<ReceivedSpan> {
         let until = Instant::now() + Duration::from_secs(30);
         loop {
             let mut spans = self.spans();
             spans.retain(|span| span.trace_id == trace_id);
             let done = |name: &str| spans.iter().filter(|span| span.name == name).count();
-            let is_hung = |span: &Received| spans.iter().any(|above| above.span_id == span.parent_id);
+            let is_hung = |span: &ReceivedSpan| spans.iter().any(|above| above.span_id == span.parent_id);
             let roots: Vec<&str> = spans.iter().filter(|s| !is_hung(s)).map(|span| span.name.as_str()).collect();
             // The decision and what came of it, on three nodes each.
             if done("apply") == 6 && done("fsync") == 6 && roots == ["agent"] {
@@ -63,7 +63,7 @@ impl Collector {
 }
 
 /// A line of the collector's file: OTLP in JSON.
-fn read(line: &Value) -> Vec<Received> {
+fn read(line: &Value) -> Vec<ReceivedSpan> {
     let list = |value: &Value, name: &str| value[name].as_array().cloned().unwrap_or_default();
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let texts = |value: &Value| -> BTreeMap<String, String> {
@@ -79,7 +79,7 @@ fn read(line: &Value) -> Vec<Received> {
         let instance = format!("{} {}", about["service.name"], about["service.instance.id"]);
         for span in list(&resource, "scopeSpans").iter().flat_map(|scope| list(scope, "spans")) {
             let nanos = |name: &str| text(&span[name]).parse().unwrap();
-            spans.push(Received {
+            spans.push(ReceivedSpan {
                 instance: instance.clone(),
                 name: text(&span["name"]),
                 trace_id: text(&span["traceId"]),
@@ -94,8 +94,8 @@ fn read(line: &Value) -> Vec<Received> {
 }
 
 /// The trace as a tree, with microseconds from its beginning.
-fn print(spans: &[Received], above: &str, depth: usize, began: u64) {
-    let mut below: Vec<&Received> = spans.iter().filter(|span| span.parent_id == above).collect();
+fn print(spans: &[ReceivedSpan], above: &str, depth: usize, began: u64) {
+    let mut below: Vec<&ReceivedSpan> = spans.iter().filter(|span| span.parent_id == above).collect();
     below.sort_by_key(|span| span.nanos);
     for span in below {
         let (from, took) = ((span.nanos.0 - began) / 1000, (span.nanos.1 - span.nanos.0) / 1000);
@@ -106,8 +106,8 @@ fn print(spans: &[Received], above: &str, depth: usize, began: u64) {
 }
 
 /// The names of a span and of all above it.
-fn way<'a>(spans: &'a [Received], span: &'a Received) -> Vec<&'a str> {
-    let above = |span: &&Received| spans.iter().find(|above| above.span_id == span.parent_id);
+fn way<'a>(spans: &'a [ReceivedSpan], span: &'a ReceivedSpan) -> Vec<&'a str> {
+    let above = |span: &&ReceivedSpan| spans.iter().find(|above| above.span_id == span.parent_id);
     std::iter::successors(Some(span), above).map(|span| span.name.as_str()).collect()
 }
 
@@ -169,9 +169,10 @@ async fn a_call_can_be_followed_to_the_followers_disks() {
     println!("trace {trace_id}");
     print(&spans, "", 0, spans.iter().map(|span| span.nanos.0).min().unwrap());
 
-    let of = |name: &str| -> Vec<&Received> { spans.iter().filter(|span| span.name == name).collect() };
+    let of = |name: &str| -> Vec<&ReceivedSpan> { spans.iter().filter(|span| span.name == name).collect() };
     let decided = "assent.v1.Ledger/Evaluate";
-    let synced: Vec<&Received> = of("fsync").into_iter().filter(|span| way(&spans, span).contains(&decided)).collect();
+    let synced: Vec<&ReceivedSpan> =
+        of("fsync").into_iter().filter(|span| way(&spans, span).contains(&decided)).collect();
     assert_eq!(way(&spans, synced[0]), ["fsync", "raft", decided, "execute_tool web", "agent"]);
     let mut nodes: Vec<&str> = synced.iter().map(|span| span.instance.as_str()).collect();
     nodes.sort_unstable();

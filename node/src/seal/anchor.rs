@@ -16,7 +16,7 @@ use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::{Origin, Seq, Time};
 use assent_ledger::limits::{NOTE_BYTES_MAX, SPAN_TENANTS_MAX};
 use assent_ledger::lineage::LineageError;
-use assent_storage::{Kept, Location, Lock, Storage, StorageError, Stored};
+use assent_storage::{Location, Lock, Storage, StorageError, StoredObject, WriteConfirmation};
 use bytes::Bytes;
 use futures::TryStreamExt;
 use tokio::sync::OnceCell;
@@ -76,12 +76,12 @@ pub struct SpanUpload<'a> {
     sealed: Time,
     shared: Option<Lock>,
     /// What an earlier attempt has written.
-    there: BTreeMap<SpanObject, Stored>,
+    there: BTreeMap<SpanObject, StoredObject>,
 }
 
 impl SpanUpload<'_> {
     /// Writes one object, or makes sure that the same bytes are there, under its lock.
-    pub async fn put(&mut self, object: SpanObject, bytes: Bytes) -> Result<Kept, AnchorError> {
+    pub async fn put(&mut self, object: SpanObject, bytes: Bytes) -> Result<WriteConfirmation, AnchorError> {
         let lock = match (object, &self.target.locks) {
             // Pack 0 holds the seal and the keys.
             (SpanObject::Pack(class @ 1..), Some(locks)) => locks.of_class(class, self.sealed),
@@ -93,7 +93,7 @@ impl SpanUpload<'_> {
 
     /// Makes sure that what was written are the first versions, which readers take. Where conditions are ignored, a leader that has just been
     /// replaced may have been quicker: the retry then compares its versions.
-    pub async fn finish(self, kept: &[(SpanObject, Kept)]) -> Result<(), AnchorError> {
+    pub async fn finish(self, kept: &[(SpanObject, WriteConfirmation)]) -> Result<(), AnchorError> {
         if self.target.storage().await?.s3().is_some() {
             let first = self.target.objects(self.folder).await?;
             if kept.iter().any(|(object, kept)| first.get(object).is_none_or(|first| first.version != kept.version)) {
@@ -189,12 +189,12 @@ impl AnchorTarget {
     }
 
     /// The objects of a span that are there.
-    pub async fn objects(&self, folder: SpanFolder) -> Result<BTreeMap<SpanObject, Stored>, AnchorError> {
+    pub async fn objects(&self, folder: SpanFolder) -> Result<BTreeMap<SpanObject, StoredObject>, AnchorError> {
         self.named(&format!("{}/{folder}", self.prefix)).await
     }
 
     /// The same in whichever layout the span has.
-    pub async fn objects_of(&self, span: SpanName) -> Result<BTreeMap<SpanObject, Stored>, AnchorError> {
+    pub async fn objects_of(&self, span: SpanName) -> Result<BTreeMap<SpanObject, StoredObject>, AnchorError> {
         match self.objects(SpanFolder { span, layout: Layout::Packed }).await? {
             objects if objects.is_empty() => self.objects(SpanFolder { span, layout: Layout::PerTenant }).await,
             objects => Ok(objects),
@@ -258,8 +258,8 @@ impl AnchorTarget {
     }
 
     /// The objects below a folder whose names are those of a `T`.
-    async fn named<T: Ord + core::str::FromStr>(&self, place: &str) -> Result<BTreeMap<T, Stored>, AnchorError> {
-        let found: Vec<Stored> = self.storage().await?.list(place, "").try_collect().await?;
+    async fn named<T: Ord + core::str::FromStr>(&self, place: &str) -> Result<BTreeMap<T, StoredObject>, AnchorError> {
+        let found: Vec<StoredObject> = self.storage().await?.list(place, "").try_collect().await?;
         Ok(found.into_iter().filter_map(|object| Some((below(place, &object).parse().ok()?, object))).collect())
     }
 
@@ -279,7 +279,7 @@ impl AnchorTarget {
 }
 
 /// The path of a listed object within the folder that was listed.
-fn below<'a>(folder: &str, object: &'a Stored) -> &'a str {
+fn below<'a>(folder: &str, object: &'a StoredObject) -> &'a str {
     object.path.get(folder.len() + 1..).unwrap_or_default()
 }
 

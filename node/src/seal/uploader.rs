@@ -12,7 +12,7 @@ use assent_kernel::decide::awaiting_anchor;
 use assent_ledger::archive::{SpanName, SpanObject};
 use assent_ledger::ids::TreeSize;
 use assent_ledger::seal::{SpanAnchored, is_sink_text};
-use assent_storage::Kept;
+use assent_storage::WriteConfirmation;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -254,7 +254,7 @@ async fn upload(
 }
 
 /// `<object>=<version id>` in the order of the paths, as many as fit. The manifest is among the first, and names the others by digest.
-fn version_ids(mut kept: Vec<(SpanObject, Kept)>) -> Vec<String> {
+fn version_ids(mut kept: Vec<(SpanObject, WriteConfirmation)>) -> Vec<String> {
     kept.sort_by_key(|(object, _)| *object);
     let ids = kept.into_iter().filter_map(|(object, kept)| Some(format!("{object}={}", kept.version?)));
     let mut bytes = 0;

@@ -18,7 +18,7 @@ use v1::{ApprovalAction, Verdict};
 
 use crate::one_of_many_nodes::names;
 use crate::one_of_many_nodes::world::World;
-use asked::Asked;
+use asked::RepeatedCall;
 use record::TenantRecord;
 use redemption::Redemption;
 
@@ -36,7 +36,7 @@ const REFUSED: &str = "escalated, then refused";
 struct Story {
     world: World,
     payer: Client,
-    calls: BTreeMap<&'static str, Asked>,
+    calls: BTreeMap<&'static str, RepeatedCall>,
     redemption: Option<Redemption>,
     began: Instant,
 }
@@ -100,7 +100,7 @@ impl Story {
         for (run, (name, tool, inputs, verdict)) in calls.into_iter().enumerate() {
             let request = story.world.call(tool, &format!("run-{run}"), &inputs);
             let other_inputs = if tool == "file.read" { r#"{"path":"/srv/work/b.md"}"# } else { "{}" };
-            let asked = Asked::first(&story.payer, request, other_inputs).await;
+            let asked = RepeatedCall::first(&story.payer, request, other_inputs).await;
             assert_eq!(asked.answer().verdict(), verdict, "{name}: {:?}", asked.answer());
             story.calls.insert(name, asked);
         }

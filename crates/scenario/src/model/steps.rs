@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use super::{Acting, TaintSpec};
+use super::{StepActor, TaintSpec};
 
 macro_rules! steps {
     ($($(#[$doc:meta])* $name:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* })*) => {
@@ -19,7 +19,7 @@ macro_rules! steps {
                 $($(#[$field_doc])* pub $field: $type,)*
             }
 
-            impl Acting for $name {
+            impl StepActor for $name {
                 fn named(&self) -> Option<&str> {
                     self.who.as_deref()
                 }

@@ -40,15 +40,15 @@ const NO_RULE: &[(u16, u16, &str)] = &[
     (906, 910, "leases, tokens, memory and messages are not up to rules"),
 ];
 
-/// What the cases assert: codes by mode.
+/// Coverage of the cases: the reason codes that they assert, by mode.
 #[derive(Debug, Default)]
-pub struct Asserted {
+pub struct Coverage {
     codes: BTreeSet<(Mode, ReasonCode)>,
     /// Codes of the last step of every case without a variant mark, by the case's name.
     last: BTreeMap<String, BTreeSet<ReasonCode>>,
 }
 
-impl Asserted {
+impl Coverage {
     /// Takes in a scenario that was played and came to what it says.
     pub fn add(&mut self, scenario: &Scenario) {
         let last = scenario.steps.last().map(codes_of).unwrap_or_default();

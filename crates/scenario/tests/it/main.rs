@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use assent_scenario::{Action, Kind, Library, Outcome, Scenario, attack_range, load_file, load_folder, run, variants};
 
-use coverage::Asserted;
+use coverage::Coverage;
 
 fn testdata(folder: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata").join(folder)
@@ -87,7 +87,7 @@ fn the_decision_table_holds() {
         "cases that expect nothing: {:?}",
         silent.iter().map(|(s, _)| &s.name).collect::<Vec<_>>()
     );
-    let mut asserted = Asserted::default();
+    let mut asserted = Coverage::default();
     played.iter().for_each(|(scenario, _)| asserted.add(scenario));
     let gaps = asserted.gaps();
     assert!(gaps.is_empty(), "{} gaps:\n{}", gaps.len(), gaps.join("\n"));
@@ -104,7 +104,7 @@ fn says_something(scenario: &Scenario) -> bool {
 /// A table with a hole is noticed: one case alone leaves nearly everything open.
 #[test]
 fn a_code_that_no_case_has_is_noticed() {
-    let mut asserted = Asserted::default();
+    let mut asserted = Coverage::default();
     let cases = load_file(&testdata("decisions/structure.yaml")).unwrap();
     cases.iter().for_each(|scenario| asserted.add(scenario));
     let gaps = asserted.gaps();

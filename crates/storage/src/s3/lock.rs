@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use super::{Headers, S3};
 use crate::transport::Answer;
-use crate::{Result, StorageError, Stored, now, time_of};
+use crate::{Result, StorageError, StoredObject, now, time_of};
 
 const MODE: &str = "x-amz-object-lock-mode";
 const UNTIL: &str = "x-amz-object-lock-retain-until-date";
@@ -114,7 +114,7 @@ impl S3 {
     }
 
     /// Reads a version's lock back, and says when it ends. A weaker one is raised first: the server dropped it, or the object was written under other settings.
-    pub(crate) async fn ensure_locked(&self, object: &Stored, wanted: Lock) -> Result<Time> {
+    pub(crate) async fn ensure_locked(&self, object: &StoredObject, wanted: Lock) -> Result<Time> {
         let found = self.lock_of(object).await?;
         if let Some(found) = found.filter(|found| found.covers(wanted)) {
             return Ok(found.until);
@@ -135,7 +135,7 @@ impl S3 {
     }
 
     /// Sets or releases a version's legal hold, and reads it back.
-    pub async fn hold(&self, object: &Stored, held: bool) -> Result<()> {
+    pub async fn hold(&self, object: &StoredObject, held: bool) -> Result<()> {
         let xml = format!("<LegalHold {XMLNS}><Status>{}</Status></LegalHold>", if held { "ON" } else { "OFF" });
         self.send_to(Method::PUT, object, Some(("legal-hold", xml)), Vec::new()).await?;
         if is_held(&self.send_to(Method::HEAD, object, None, Vec::new()).await?) == held {
@@ -147,12 +147,12 @@ impl S3 {
         )))
     }
 
-    pub(super) async fn lock_of(&self, object: &Stored) -> Result<Option<Lock>> {
+    pub(super) async fn lock_of(&self, object: &StoredObject) -> Result<Option<Lock>> {
         let answer = self.send_to(Method::HEAD, object, None, Vec::new()).await?;
         Ok(Lock::of(&answer).filter(|_| object.version.is_some()))
     }
 
-    pub(super) async fn retain(&self, object: &Stored, lock: Lock, headers: Headers) -> Result<Answer> {
+    pub(super) async fn retain(&self, object: &StoredObject, lock: Lock, headers: Headers) -> Result<Answer> {
         let (mode, date) = (lock.mode.name().to_uppercase(), lock.date());
         let xml =
             format!("<Retention {XMLNS}><Mode>{mode}</Mode><RetainUntilDate>{date}</RetainUntilDate></Retention>");

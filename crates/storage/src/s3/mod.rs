@@ -27,7 +27,7 @@ pub use proof::Proof;
 
 use crate::location::endpoint;
 use crate::transport::{self, Answer};
-use crate::{Bucket, Result, StorageError, Stored, join, key};
+use crate::{Bucket, Result, StorageError, StoredObject, join, key};
 
 /// A longer object goes in parts of this size, so that no request takes long and S3's 5 GiB for one are no limit.
 const PART_BYTES: usize = 32 << 20;
@@ -98,7 +98,7 @@ impl S3 {
     }
 
     /// A URL that reads this version for a while, and only with this header `Range` if there is one.
-    pub async fn link(&self, object: &Stored, range: Option<&str>) -> Result<String> {
+    pub async fn link(&self, object: &StoredObject, range: Option<&str>) -> Result<String> {
         let mut options =
             SignedUrlOptions::new().with_query(object.version.iter().map(|id| ("versionId", id.as_str())));
         if let Some(range) = range {
@@ -109,10 +109,10 @@ impl S3 {
     }
 
     /// `None` when the name is taken.
-    pub(crate) async fn create(&self, path: &str, bytes: &Bytes, lock: Option<Lock>) -> Result<Option<Stored>> {
+    pub(crate) async fn create(&self, path: &str, bytes: &Bytes, lock: Option<Lock>) -> Result<Option<StoredObject>> {
         let mut headers = lock.map(|lock| lock.not_over().headers()).unwrap_or_default();
         if bytes.len() > PART_BYTES {
-            return Ok(Some(Stored::new(path, self.write_parts(path, bytes, headers).await?.version, bytes)));
+            return Ok(Some(StoredObject::new(path, self.write_parts(path, bytes, headers).await?.version, bytes)));
         }
         headers.push(("if-none-match", "*".to_owned()));
         match self.write(path, bytes, headers).await {
@@ -121,10 +121,10 @@ impl S3 {
         }
     }
 
-    async fn write(&self, path: &str, bytes: &Bytes, mut headers: Headers) -> Result<Stored> {
+    async fn write(&self, path: &str, bytes: &Bytes, mut headers: Headers) -> Result<StoredObject> {
         headers.push(("x-amz-checksum-sha256", STANDARD.encode(sha256(&[bytes]).0)));
         let answer = self.send(Method::PUT, &join(&self.prefix, path), &[], headers, bytes.clone()).await?;
-        Ok(Stored::new(path, answer.header("x-amz-version-id").and_then(versions::id), bytes))
+        Ok(StoredObject::new(path, answer.header("x-amz-version-id").and_then(versions::id), bytes))
     }
 
     /// A multipart upload. The lock `headers` go with its first request: without them the object would get the bucket's default retention,
@@ -157,7 +157,7 @@ impl S3 {
     async fn send_to(
         &self,
         method: Method,
-        object: &Stored,
+        object: &StoredObject,
         resource: Option<(&str, String)>,
         headers: Headers,
     ) -> Result<Answer> {

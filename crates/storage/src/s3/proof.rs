@@ -8,7 +8,7 @@ use http::Method;
 
 use super::{Lock, Mode, S3};
 use crate::transport::Answer;
-use crate::{PROBES, Result, StorageError, Stored, now};
+use crate::{PROBES, Result, StorageError, StoredObject, now};
 
 /// How long the trial's objects stay locked.
 const LOCKED_SECONDS: u64 = 600;
@@ -84,7 +84,7 @@ impl S3 {
         Ok(Proof::Proven(mode.name(), why))
     }
 
-    async fn is_whole(&self, object: &Stored) -> Result<bool> {
+    async fn is_whole(&self, object: &StoredObject) -> Result<bool> {
         match self.send_to(Method::GET, object, None, Vec::new()).await {
             Err(StorageError::Refused { status: 404, .. }) => Ok(false),
             answer => Ok(answer?.body == FIRST),

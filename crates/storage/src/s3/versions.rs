@@ -6,7 +6,7 @@ use http::Method;
 use serde::Deserialize;
 
 use super::S3;
-use crate::{Result, StorageError, Stored, join, time_of};
+use crate::{Result, StorageError, StoredObject, join, time_of};
 
 /// An answer of ListObjectVersions: names ascend, and the versions of a name come newest first.
 #[derive(Deserialize)]
@@ -35,7 +35,7 @@ struct Cursor {
     /// Key and version after which the next page begins.
     marker: (String, String),
     /// The last name so far: the next page may have older versions of it.
-    open: Option<Stored>,
+    open: Option<StoredObject>,
 }
 
 /// A bucket without versioning calls every version `null`.
@@ -45,7 +45,7 @@ pub fn id(text: &str) -> Option<String> {
 
 impl S3 {
     /// The objects whose paths begin with `start`, after `start` + `from`.
-    pub(crate) fn list(&self, start: String, from: &str) -> BoxStream<'_, Result<Stored>> {
+    pub(crate) fn list(&self, start: String, from: &str) -> BoxStream<'_, Result<StoredObject>> {
         let start = join(&self.prefix, &start);
         let key = if from.is_empty() { String::new() } else { format!("{start}{from}") };
         let pages = stream::try_unfold(Some(Cursor { marker: (key, String::new()), open: None }), move |cursor| {
@@ -59,7 +59,7 @@ impl S3 {
         pages.map_ok(|objects| stream::iter(objects.into_iter().map(Ok))).try_flatten().boxed()
     }
 
-    pub(crate) async fn find(&self, path: &str) -> Result<Option<Stored>> {
+    pub(crate) async fn find(&self, path: &str) -> Result<Option<StoredObject>> {
         Ok(self.list(path.to_owned(), "").try_next().await?.filter(|first| first.path == path))
     }
 
@@ -74,12 +74,12 @@ impl S3 {
 
 impl Cursor {
     /// The names that end on this page, and where to go on.
-    fn read(self, page: Page, root: &str) -> Result<(Vec<Stored>, Option<Cursor>)> {
-        let mut objects: Vec<Stored> = self.open.into_iter().collect();
+    fn read(self, page: Page, root: &str) -> Result<(Vec<StoredObject>, Option<Cursor>)> {
+        let mut objects: Vec<StoredObject> = self.open.into_iter().collect();
         for version in page.version {
             let Some(path) = version.key.strip_prefix(root) else { continue };
             objects.pop_if(|newer| newer.path == path);
-            objects.push(Stored {
+            objects.push(StoredObject {
                 path: path.to_owned(),
                 version: id(&version.version_id),
                 length: version.size,

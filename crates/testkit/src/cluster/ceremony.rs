@@ -12,7 +12,7 @@ use assent_ledger::seal::LedgerCreated;
 use serde::Deserialize;
 
 use super::config::{NodeConfig, client_text};
-use super::{Cluster, ClusterSpec, NodeHandle, Ports, Saved, SavedNode, absolute, handle};
+use super::{Cluster, ClusterSpec, NodeHandle, Ports, SavedCluster, SavedNode, absolute, handle};
 use crate::binaries::Binaries;
 use crate::commands::Program;
 use crate::error::{HarnessError, Result};
@@ -149,7 +149,7 @@ impl Cluster {
     /// Keeps what [`Cluster::open`] needs.
     pub(super) fn save(&self) -> Result<()> {
         let node = |n: &NodeHandle| SavedNode { name: n.name.clone(), id: n.id.to_string(), ports: n.ports };
-        let saved = Saved {
+        let saved = SavedCluster {
             origin: self.origin.to_string(),
             nodes: self.nodes.iter().map(node).collect(),
             spares: self.spares.clone(),

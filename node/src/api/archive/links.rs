@@ -5,7 +5,7 @@ use assent_ledger::archive::{Part, SpanName, SpanObject};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{TenantId, TreeSize};
 use assent_proto::v1;
-use assent_storage::{S3, Stored};
+use assent_storage::{S3, StoredObject};
 
 use super::{record_of, unusable};
 use crate::api::errors;
@@ -21,7 +21,7 @@ use crate::store::seals::SealRow;
 const SPANS_MAX: usize = 16;
 
 /// An object, or a part of it.
-type Piece = (Stored, Option<Part>);
+type Piece = (StoredObject, Option<Part>);
 
 /// The links of the next spans.
 pub async fn page(node: &Node, request: &v1::LinksRequest, caller: &Caller) -> Result<v1::LinksResponse, ApiError> {

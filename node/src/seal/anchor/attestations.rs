@@ -4,7 +4,7 @@ use assent_ledger::archive::{SpanName, SpanObject};
 use assent_ledger::ids::{Time, TreeSize};
 use assent_ledger::limits::ATTESTATION_BYTES_MAX;
 use assent_ledger::witness::{AttestationKind, AttestationName, FOLDER};
-use assent_storage::Stored;
+use assent_storage::StoredObject;
 use futures::TryStreamExt;
 
 use super::{AnchorError, AnchorTarget, below};
@@ -28,7 +28,7 @@ impl AnchorTarget {
         &self,
         from: TreeSize,
         mut to: Option<TreeSize>,
-    ) -> Result<Vec<(AttestationName, Stored)>, AnchorError> {
+    ) -> Result<Vec<(AttestationName, StoredObject)>, AnchorError> {
         let place = format!("{}/{FOLDER}", self.prefix);
         let (mut objects, mut found) = (self.storage().await?.list(&place, &format!("{:020}", from.0)), Vec::new());
         while let Some(object) = objects.try_next().await? {

@@ -6,7 +6,7 @@ use assent_ledger::archive::SpanObject;
 use assent_ledger::ids::{Seq, TreeSize};
 use assent_ledger::limits::LINEAGE_BYTES_MAX;
 use assent_ledger::lineage::{self, LineageNote};
-use assent_storage::{StorageError, Stored};
+use assent_storage::{StorageError, StoredObject};
 use futures::TryStreamExt;
 
 use super::{AnchorError, AnchorTarget};
@@ -68,7 +68,7 @@ impl AnchorTarget {
     }
 
     /// The notes of lineages by their numbers, whatever they say.
-    pub async fn lineages(&self) -> Result<BTreeMap<u32, Stored>, AnchorError> {
+    pub async fn lineages(&self) -> Result<BTreeMap<u32, StoredObject>, AnchorError> {
         self.named(&self.notes()).await
     }
 

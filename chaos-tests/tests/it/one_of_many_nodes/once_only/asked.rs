@@ -13,7 +13,7 @@ use v1::ledger_client::LedgerClient;
 use crate::one_of_many_nodes::world::{World, ask};
 
 /// A call and its answer.
-pub struct Asked {
+pub struct RepeatedCall {
     /// What is sent, every time.
     pub request: v1::EvaluateRequest,
     /// Other arguments for the same tool.
@@ -39,13 +39,13 @@ impl Told {
     }
 }
 
-impl Asked {
+impl RepeatedCall {
     /// Asks for the first time.
-    pub async fn first(client: &Client, request: v1::EvaluateRequest, other_inputs: &'static str) -> Asked {
+    pub async fn first(client: &Client, request: v1::EvaluateRequest, other_inputs: &'static str) -> RepeatedCall {
         let (told, receipt) = ask_library(client, &request).await;
         assert!(!told.answer.replayed && !receipt.is_empty(), "{told:?}");
         let receipts = [receipt].into();
-        Asked { request, other_inputs, told, repeated: BTreeMap::new(), receipts }
+        RepeatedCall { request, other_inputs, told, repeated: BTreeMap::new(), receipts }
     }
 
     /// What holds now.

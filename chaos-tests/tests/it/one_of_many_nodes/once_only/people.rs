@@ -4,14 +4,14 @@ use assent_sdk::{Client, v1};
 use v1::ApprovalAction;
 use v1::approvals_client::ApprovalsClient;
 
-use super::asked::Asked;
+use super::asked::RepeatedCall;
 use crate::one_of_many_nodes::world::{World, ask};
 
 /// Who answers; the bundle knows her as a treasurer.
 pub const TREASURER: &str = "alice";
 
 /// Answers, at every running node under one request id: the first one counts, the others repeat it.
-pub async fn resolve(world: &mut World, call: &Asked, action: ApprovalAction) {
+pub async fn resolve(world: &mut World, call: &RepeatedCall, action: ApprovalAction) {
     let terms = call.answer().terms.as_ref().unwrap();
     let request = v1::ResolveApprovalRequest {
         request_id: Client::request_id().unwrap(),

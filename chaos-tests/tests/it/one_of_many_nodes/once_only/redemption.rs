@@ -3,7 +3,7 @@
 use assent_sdk::{Client, v1};
 use v1::execution_client::ExecutionClient;
 
-use super::asked::Asked;
+use super::asked::RepeatedCall;
 use crate::one_of_many_nodes::names;
 use crate::one_of_many_nodes::world::{World, ask};
 
@@ -15,7 +15,7 @@ pub struct Redemption {
 
 impl Redemption {
     /// Redeems what was allowed, at one node.
-    pub async fn first(world: &World, node: usize, call: &Asked) -> Redemption {
+    pub async fn first(world: &World, node: usize, call: &RepeatedCall) -> Redemption {
         let answer = call.answer();
         let request = v1::RedeemRequest {
             request_id: Client::request_id().unwrap(),

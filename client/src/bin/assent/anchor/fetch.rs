@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use assent_ledger::witness::AttestationName;
-use assent_storage::{Location, Storage, Stored};
+use assent_storage::{Location, Storage, StoredObject};
 use clap::Args;
 use futures::{StreamExt, TryStreamExt};
 use serde_json::json;
@@ -66,7 +66,7 @@ pub async fn run(context: &Context, args: FetchArgs) -> Result<(), CliError> {
 async fn everything(storage: &Storage, out: &Path) -> Result<Fetched, CliError> {
     links::keep_for(out, "everybody")?;
     let (began, mut fetched) = (assent_storage::now(), Fetched::default());
-    let (mut objects, mut span) = (storage.list("", ""), Vec::<Stored>::new());
+    let (mut objects, mut span) = (storage.list("", ""), Vec::<StoredObject>::new());
     while let Some(object) = objects.try_next().await? {
         if span.first().is_some_and(|first| span_of(&first.path) != span_of(&object.path)) {
             fetched.span(storage, &std::mem::take(&mut span), out).await?;
@@ -84,7 +84,7 @@ async fn everything(storage: &Storage, out: &Path) -> Result<Fetched, CliError> 
 }
 
 impl Fetched {
-    async fn span(&mut self, storage: &Storage, objects: &[Stored], out: &Path) -> Result<(), CliError> {
+    async fn span(&mut self, storage: &Storage, objects: &[StoredObject], out: &Path) -> Result<(), CliError> {
         let Some((span, folder)) = objects.first().and_then(|first| span_of(&first.path)) else { return Ok(()) };
         if !objects.iter().any(|object| object.path.ends_with("/manifest")) {
             warn(&format!("{folder} was skipped: it has no manifest yet"));
@@ -94,13 +94,14 @@ impl Fetched {
         self.add(storage, objects, out).await
     }
 
-    async fn add(&mut self, storage: &Storage, objects: &[Stored], out: &Path) -> Result<(), CliError> {
+    async fn add(&mut self, storage: &Storage, objects: &[StoredObject], out: &Path) -> Result<(), CliError> {
         for object in objects.iter().filter(|object| object.covered) {
             warn(&format!("{} was overwritten or deleted; fetching its first version", object.path));
             self.covered += 1;
         }
-        let is_new =
-            |object: &&Stored| !fs::metadata(out.join(&object.path)).is_ok_and(|file| file.len() == object.length);
+        let is_new = |object: &&StoredObject| {
+            !fs::metadata(out.join(&object.path)).is_ok_and(|file| file.len() == object.length)
+        };
         let copies = futures::stream::iter(objects.iter().filter(is_new)).map(|object| copy(storage, object, out));
         let lengths: Vec<u64> = copies.buffer_unordered(AT_ONCE).try_collect().await?;
         self.objects += lengths.len() as u64;
@@ -109,7 +110,7 @@ impl Fetched {
     }
 }
 
-async fn copy(storage: &Storage, object: &Stored, out: &Path) -> Result<u64, CliError> {
+async fn copy(storage: &Storage, object: &StoredObject, out: &Path) -> Result<u64, CliError> {
     let mut download = Download::begin(out, &object.path)?;
     for offset in (0..object.length).step_by(READ_BYTES) {
         let bytes = storage.read(object, Some(offset..object.length.min(offset + READ_BYTES as u64))).await?;

@@ -10,7 +10,7 @@ use assent_ledger::hash::Hash;
 use assent_testkit::commands::Program;
 use assent_testkit::error::{HarnessError, Result};
 use assent_testkit::fleet::Fleet;
-use assent_testkit::replay::{self, Replayed};
+use assent_testkit::replay::{self, ReplayReport};
 use serde::Deserialize;
 
 use super::Demo;
@@ -104,7 +104,7 @@ impl Demo {
         Ok(())
     }
 
-    async fn replay(&self, tenant: &str) -> Result<Replayed> {
+    async fn replay(&self, tenant: &str) -> Result<ReplayReport> {
         let payloads = format!("{EXPORT}/payloads");
         let args = ["worm", "--root-key", "keys/root.pub", "--payloads", &payloads, "--tenant", tenant];
         let replayed = replay::replay(self.cluster.commands(), &args).await?;
