@@ -1,6 +1,7 @@
 //! From a scenario's steps to requests, and from the kernel's answers to the scenario's.
 
 mod answers;
+mod error;
 mod grants;
 mod memory;
 mod messages;
@@ -15,6 +16,7 @@ use assent_ledger::ids::{Origin, TenantId, Time};
 use assent_requests::Ask;
 
 pub(super) use answers::answer;
+use error::StepError;
 
 use assent_sdk::{RequestId, v1};
 
@@ -38,10 +40,10 @@ pub(super) enum StepCredential {
 }
 
 /// Result of building a step's request: the credential that sends it, and the request.
-pub(super) type RequestResult = Result<(StepCredential, Box<dyn StepRequest>), String>;
+pub(super) type RequestResult = Result<(StepCredential, Box<dyn StepRequest>), StepError>;
 
 /// Resolves a step's `as`: a subject of the scenario, `operator`, `node` or `admin`; the first subject when absent.
-pub(super) fn who_of(scenario: &Scenario, who: Option<&str>) -> Result<StepCredential, String> {
+pub(super) fn who_of(scenario: &Scenario, who: Option<&str>) -> Result<StepCredential, StepError> {
     match who {
         Some("operator") => Ok(StepCredential::Operator),
         Some("node") => Ok(StepCredential::Node),
@@ -52,9 +54,11 @@ pub(super) fn who_of(scenario: &Scenario, who: Option<&str>) -> Result<StepCrede
                 Some(name) => scenario.subjects.iter().find(|subject| subject.name == name),
                 None => first,
             };
-            let subject = found.ok_or_else(|| format!("no subject is called {}", named.unwrap_or("anything")))?;
+            let subject = found.ok_or_else(|| {
+                named.map_or(StepError::NoSubjects, |name| StepError::UnknownSubject(name.to_owned()))
+            })?;
             let role = subject.role.as_deref().unwrap_or("agent");
-            let role = Role::from_name(role).ok_or_else(|| format!("`{role}` is no role"))?;
+            let role = Role::from_name(role).ok_or_else(|| StepError::UnknownRole(role.to_owned()))?;
             let name = subject.name.clone();
             Ok(if subject.wide { StepCredential::Wide(name, role) } else { StepCredential::Subject(name, role) })
         }
@@ -62,21 +66,21 @@ pub(super) fn who_of(scenario: &Scenario, who: Option<&str>) -> Result<StepCrede
 }
 
 /// The text of the bundle that a step activates.
-pub(super) fn bundle_of_step(scenario: &Scenario, step: &BundleStep) -> Result<String, String> {
+pub(super) fn bundle_of_step(scenario: &Scenario, step: &BundleStep) -> Result<String, StepError> {
     match (&step.text, &step.append) {
         (Some(text), None) => Ok(text.clone()),
         (None, Some(more)) => Ok(format!("{}{more}", scenario.bundle_text.as_deref().unwrap_or_default())),
-        _ => Err("`activate` needs either `text` or `append`".to_owned()),
+        _ => Err(StepError::BundleSource),
     }
 }
 
 /// What the tenant's admin does after the bundle is active and before the first step.
-pub(super) fn set_up(scenario: &Scenario, tenant: &TenantId) -> Result<Vec<Box<dyn StepRequest>>, String> {
+pub(super) fn set_up(scenario: &Scenario, tenant: &TenantId) -> Result<Vec<Box<dyn StepRequest>>, StepError> {
     let mut requests = messages::registrations(scenario, tenant);
     let observe = match scenario.tenant_mode.as_deref() {
         None | Some("enforce") => return Ok(requests),
         Some("observe") => true,
-        Some(other) => return Err(format!("`{other}` is no mode of a tenant, use enforce or observe")),
+        Some(other) => return Err(StepError::UnknownTenantMode(other.to_owned())),
     };
     let tenant = tenant.to_string();
     requests.push(Box::new(v1::ConfigureTenantRequest { tenant, observe, ..Default::default() }));
@@ -182,7 +186,7 @@ fn administration(scenario: &Scenario, action: Action<'_>, moment: &Moment<'_>) 
         Action::MemoryQuarantine(step) => Ok((by(&step.who)?, memory::quarantine(scenario, tenant, step))),
         Action::SetRunMode(step) => Ok((by(&step.who)?, runs::set_mode(tenant, step))),
         Action::Release(step) => Ok((by(&step.who)?, runs::release(tenant, step))),
-        other => Err(format!("this driver cannot do {other:?}")),
+        other => Err(StepError::UnsupportedAction(format!("{other:?}"))),
     }
 }
 
@@ -190,14 +194,18 @@ fn administration(scenario: &Scenario, action: Action<'_>, moment: &Moment<'_>) 
 const JUSTIFICATION: &[u8] = b"scenario";
 
 /// A saved decision.
-pub(super) fn decided<'a>(saved: &'a BTreeMap<String, Answer>, name: &str) -> Result<&'a Answer, String> {
+pub(super) fn decided<'a>(saved: &'a BTreeMap<String, Answer>, name: &str) -> Result<&'a Answer, StepError> {
     let found = saved.get(name).filter(|answer| answer.id.is_some() && answer.seq.is_some());
-    found.ok_or_else(|| format!("no step with a decision was saved as `{name}`"))
+    found.ok_or_else(|| StepError::NoSavedDecision(name.to_owned()))
 }
 
-fn redeem(tenant: &TenantId, step: &RedeemStep, saved: &BTreeMap<String, Answer>) -> Result<v1::RedeemRequest, String> {
+fn redeem(
+    tenant: &TenantId,
+    step: &RedeemStep,
+    saved: &BTreeMap<String, Answer>,
+) -> Result<v1::RedeemRequest, StepError> {
     let decision = decided(saved, &step.decision)?;
-    let call = decision.call.as_ref().ok_or_else(|| format!("`{}` is no call", step.decision))?;
+    let call = decision.call.as_ref().ok_or_else(|| StepError::NotACall(step.decision.clone()))?;
     let inputs = step.inputs.as_ref().map_or_else(|| call.inputs.clone(), |text| text.clone().into_bytes());
     let request = v1::EvaluateRequest {
         // The digest does not depend on it.
@@ -211,7 +219,7 @@ fn redeem(tenant: &TenantId, step: &RedeemStep, saved: &BTreeMap<String, Answer>
     };
     let schema = <[u8; 32]>::try_from(decision.tool_schema.as_slice()).ok().map(Hash);
     let Ok((_, CommandBody::Evaluate(evaluate))) = request.ask() else {
-        return Err(format!("`{}` is no call that can be asked for", step.decision));
+        return Err(StepError::InvalidCall(step.decision.clone()));
     };
     Ok(v1::RedeemRequest {
         decision_id: decision.id.clone().unwrap_or_default(),
@@ -223,13 +231,13 @@ fn redeem(tenant: &TenantId, step: &RedeemStep, saved: &BTreeMap<String, Answer>
     })
 }
 
-fn complete(step: &CompleteStep, saved: &BTreeMap<String, Answer>) -> Result<v1::CompleteRequest, String> {
+fn complete(step: &CompleteStep, saved: &BTreeMap<String, Answer>) -> Result<v1::CompleteRequest, StepError> {
     let decision = decided(saved, &step.decision)?;
     let status = match step.status.as_deref() {
         None | Some("success") => v1::Completion::Success,
         Some("failure") => v1::Completion::Failure,
         Some("unknown") => v1::Completion::Unknown,
-        Some(_) => return Err("a status is success, failure or unknown".to_owned()),
+        Some(_) => return Err(StepError::UnknownStatus),
     };
     let fulfilled = |kind: &String| {
         let proof = sha256(&[b"proof of ", kind.as_bytes()]).0.to_vec().into();
@@ -291,9 +299,9 @@ fn evaluate(
     scenario: &Scenario,
     step: &EvaluateStep,
     saved: &BTreeMap<String, Answer>,
-) -> Result<v1::EvaluateRequest, String> {
+) -> Result<v1::EvaluateRequest, StepError> {
     let inputs = match (&step.inputs, &step.args) {
-        (Some(_), Some(_)) => return Err("give either `args` or `inputs`".to_owned()),
+        (Some(_), Some(_)) => return Err(StepError::ArgsAndInputs),
         (Some(text), None) => text.clone(),
         (None, Some(args)) => args.to_string(),
         (None, None) => "{}".to_owned(),
@@ -310,7 +318,7 @@ fn evaluate(
     })
 }
 
-fn context(step: &EvaluateStep, saved: &BTreeMap<String, Answer>) -> Result<v1::CallContext, String> {
+fn context(step: &EvaluateStep, saved: &BTreeMap<String, Answer>) -> Result<v1::CallContext, StepError> {
     let parent_decision = match &step.parent {
         Some(name) => decided(saved, name)?.id.clone().unwrap_or_default(),
         None => String::new(),

@@ -67,7 +67,7 @@ pub(super) fn load_text(
         serde_saphyr::from_str(text).map_err(|error| malformed(format!("{error}{}", paste_hint(text))))?;
     for scenario in &mut file.scenarios {
         scenario.path = path.to_owned();
-        let of_scenario = |what: String| malformed(format!("`{}`: {what}", scenario.name));
+        let of_scenario = |what: unheard::FieldError| malformed(format!("`{}`: {what}", scenario.name));
         unheard::beside_steps(scenario).map_err(of_scenario)?;
         if let Some(named) = scenario.bundle.take() {
             let read = bundle(&named);
@@ -80,7 +80,8 @@ pub(super) fn load_text(
             return Err(malformed(format!("`{}` needs `bundle` or `bundle_text`", scenario.name)));
         }
         for (number, step) in scenario.steps.iter().enumerate() {
-            let of_step = |what| malformed(format!("`{}`, step {}: {what}", scenario.name, number + 1));
+            let of_step =
+                |what: unheard::FieldError| malformed(format!("`{}`, step {}: {what}", scenario.name, number + 1));
             unheard::in_step(scenario, step).map_err(of_step)?;
         }
     }

@@ -9,37 +9,60 @@ const USAGE: [&str; 2] = ["tokens", "cost_micro_usd"];
 /// What a caller can say that it has left.
 const BUDGETS: [&str; 3] = ["tokens", "calls", "cost_micro_usd"];
 
+/// An error in the fields of a scenario or a step.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum FieldError {
+    #[error("give either `bundle` or `bundle_text`")]
+    TwoBundles,
+    #[error("`{0}` is `wide`, so it cannot have an owner: remove `owner`")]
+    OwnerOfWideSubject(String),
+    #[error("`in_observe` requires `observe` in the scenario")]
+    InObserveWithoutObserve,
+    #[error("`as: {0}` has no effect on this step: remove it")]
+    IgnoredActor(String),
+    #[error("`{field}` belongs to `{action}`")]
+    Misplaced { field: &'static str, action: &'static str },
+    #[error("a signal applies to either a `run` or a `subject`: specify only one")]
+    TwoSignalTargets,
+    #[error("`{field}` has no key `{key}`; valid keys are {}", .valid.join(", "))]
+    UnknownKey { field: &'static str, key: String, valid: &'static [&'static str] },
+    #[error("{0}")]
+    Action(String),
+}
+
 /// Refuses what a scenario says beside its steps and nothing reads.
-pub(super) fn beside_steps(scenario: &Scenario) -> Result<(), String> {
+pub(super) fn beside_steps(scenario: &Scenario) -> Result<(), FieldError> {
     if scenario.bundle.is_some() && scenario.bundle_text.is_some() {
-        return Err("give either `bundle` or `bundle_text`".to_owned());
+        return Err(FieldError::TwoBundles);
     }
     match scenario.subjects.iter().find(|subject| subject.wide && subject.owner.is_some()) {
-        Some(subject) => Err(format!("`{}` is wide and nobody's: leave `owner` out", subject.name)),
+        Some(subject) => Err(FieldError::OwnerOfWideSubject(subject.name.clone())),
         None => Ok(()),
     }
 }
 
 /// Refuses what a step says and nothing reads.
-pub(super) fn in_step(scenario: &Scenario, step: &Step) -> Result<(), String> {
+pub(super) fn in_step(scenario: &Scenario, step: &Step) -> Result<(), FieldError> {
     if step.in_observe.is_some() && scenario.observe.is_none() {
-        return Err("`in_observe` needs `observe` beside `steps`".to_owned());
+        return Err(FieldError::InObserveWithoutObserve);
     }
     let by = |who: &Option<String>, own: &str| match who {
-        Some(who) if who != own => Err(format!("`as: {who}` changes nothing here: leave it out")),
+        Some(who) if who != own => Err(FieldError::IgnoredActor(who.clone())),
         _ => Ok(()),
     };
-    match step.action()? {
+    match step.action().map_err(FieldError::Action)? {
         Action::Evaluate(call) => {
             known("usage", &call.usage, &USAGE)?;
             known("budgets", &call.budgets, &BUDGETS)
         }
         Action::Complete(outcome) => known("usage", &outcome.usage, &USAGE),
-        Action::CloseRun(run) if run.parent.is_some() => Err("`parent` belongs to `open_run`".to_owned()),
-        Action::MemoryForget(key) if key.clearance.is_some() => Err("`clearance` belongs to `memory_read`".to_owned()),
-        Action::Signal(signal) if signal.run.is_some() && signal.subject.is_some() => {
-            Err("a signal is about a `run` or a `subject`: name one".to_owned())
+        Action::CloseRun(run) if run.parent.is_some() => {
+            Err(FieldError::Misplaced { field: "parent", action: "open_run" })
         }
+        Action::MemoryForget(key) if key.clearance.is_some() => {
+            Err(FieldError::Misplaced { field: "clearance", action: "memory_read" })
+        }
+        Action::Signal(signal) if signal.run.is_some() && signal.subject.is_some() => Err(FieldError::TwoSignalTargets),
         Action::Activate(bundle) => by(&bundle.who, "admin"),
         Action::TenantDisabled(tenant) => by(&tenant.who, "operator"),
         Action::KernelVersion(version) => by(&version.who, "operator"),
@@ -48,9 +71,9 @@ pub(super) fn in_step(scenario: &Scenario, step: &Step) -> Result<(), String> {
     }
 }
 
-fn known(what: &str, said: &BTreeMap<String, u64>, names: &[&str]) -> Result<(), String> {
-    match said.keys().find(|name| !names.contains(&name.as_str())) {
-        Some(name) => Err(format!("`{what}` has no `{name}`, it has {}", names.join(", "))),
+fn known(field: &'static str, given: &BTreeMap<String, u64>, valid: &'static [&'static str]) -> Result<(), FieldError> {
+    match given.keys().find(|key| !valid.contains(&key.as_str())) {
+        Some(key) => Err(FieldError::UnknownKey { field, key: key.clone(), valid }),
         None => Ok(()),
     }
 }

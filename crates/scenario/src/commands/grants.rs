@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use assent_sdk::v1;
 
-use super::{JUSTIFICATION, decided};
+use super::{JUSTIFICATION, StepError, decided};
 use crate::answer::Answer;
 use crate::model::{CapabilityStep, DelegateStep, ResolveStep, RevokeStep, Scenario};
 use crate::request::StepRequest;
 
 /// The request of a `request_capability` step.
-pub(super) fn request(scenario: &Scenario, step: &CapabilityStep) -> Result<Box<dyn StepRequest>, String> {
+pub(super) fn request(scenario: &Scenario, step: &CapabilityStep) -> Result<Box<dyn StepRequest>, StepError> {
     let terms = v1::GrantTerms {
         environment: scenario.environment.clone(),
         run_id: step.run.clone().unwrap_or_default(),
@@ -29,7 +29,7 @@ pub(super) fn delegate(
     scenario: &Scenario,
     step: &DelegateStep,
     saved: &BTreeMap<String, Answer>,
-) -> Result<Box<dyn StepRequest>, String> {
+) -> Result<Box<dyn StepRequest>, StepError> {
     let lease_id = match &step.lease {
         Some(name) => lease_of(saved, name)?,
         None => String::new(),
@@ -53,23 +53,23 @@ pub(super) fn revoke(
     tenant: String,
     step: &RevokeStep,
     saved: &BTreeMap<String, Answer>,
-) -> Result<Box<dyn StepRequest>, String> {
+) -> Result<Box<dyn StepRequest>, StepError> {
     let (lease_id, justification) = (lease_of(saved, &step.lease)?, JUSTIFICATION.into());
     Ok(Box::new(v1::RevokeCapabilityRequest { tenant, lease_id, justification, ..Default::default() }))
 }
 
 /// The request of a `resolve` step.
-pub(super) fn resolve(step: &ResolveStep, saved: &BTreeMap<String, Answer>) -> Result<Box<dyn StepRequest>, String> {
+pub(super) fn resolve(step: &ResolveStep, saved: &BTreeMap<String, Answer>) -> Result<Box<dyn StepRequest>, StepError> {
     let approval = decided(saved, &step.approval)?.approval.clone();
     let action = match (step.action.as_str(), &step.inputs) {
         ("approve", None) => v1::ApprovalAction::Approve,
         ("deny", None) => v1::ApprovalAction::Deny,
         ("request_more_info", None) => v1::ApprovalAction::RequestMoreInfo,
         ("modify", Some(_)) => v1::ApprovalAction::Modify,
-        (other, _) => return Err(format!("`{other}` is no action, or `inputs` is missing or too much")),
+        (other, _) => return Err(StepError::InvalidResolution(other.to_owned())),
     };
     Ok(Box::new(v1::ResolveApprovalRequest {
-        approval_id: approval.ok_or_else(|| format!("`{}` opened no approval", step.approval))?,
+        approval_id: approval.ok_or_else(|| StepError::NoApproval(step.approval.clone()))?,
         action: action.into(),
         inputs: step.inputs.clone().unwrap_or_default().into(),
         conditions: step.conditions.clone(),
@@ -79,11 +79,11 @@ pub(super) fn resolve(step: &ResolveStep, saved: &BTreeMap<String, Answer>) -> R
     }))
 }
 
-fn seconds(seconds: u64) -> Result<u32, String> {
-    u32::try_from(seconds).map_err(|_| "so many seconds are more than a lease can have".to_owned())
+fn seconds(seconds: u64) -> Result<u32, StepError> {
+    u32::try_from(seconds).map_err(|_| StepError::LeaseTooLong)
 }
 
-fn lease_of(saved: &BTreeMap<String, Answer>, name: &str) -> Result<String, String> {
+fn lease_of(saved: &BTreeMap<String, Answer>, name: &str) -> Result<String, StepError> {
     let lease = saved.get(name).and_then(|answer| answer.details.get("lease").or(answer.id.as_ref()));
-    lease.cloned().ok_or_else(|| format!("no step with a lease was saved as `{name}`"))
+    lease.cloned().ok_or_else(|| StepError::NoSavedLease(name.to_owned()))
 }

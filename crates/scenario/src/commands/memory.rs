@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use assent_sdk::v1;
 
-use super::{JUSTIFICATION, TEXT, labels};
+use super::{JUSTIFICATION, StepError, TEXT, labels};
 use crate::answer::Answer;
 use crate::model::{
     ItemSpec, MemoryKeyStep, MemoryMarkStep, MemoryQueryStep, MemoryReleaseStep, MemoryWriteStep, Scenario,
@@ -61,7 +61,7 @@ pub(super) fn release(
     scenario: &Scenario,
     step: &MemoryReleaseStep,
     saved: &BTreeMap<String, Answer>,
-) -> Result<Box<dyn StepRequest>, String> {
+) -> Result<Box<dyn StepRequest>, StepError> {
     let item = |item: &ItemSpec| v1::RetrievedItem {
         id: item.id.clone(),
         labels: labels(&item.taint),
@@ -70,7 +70,7 @@ pub(super) fn release(
     let query = saved.get(&step.query).and_then(|answer| answer.id.clone());
     Ok(Box::new(v1::MemoryReleaseRequest {
         act: act(scenario, &step.namespace, step.run.as_ref()),
-        query_decision: query.ok_or_else(|| format!("no query was saved as `{}`", step.query))?,
+        query_decision: query.ok_or_else(|| StepError::NoSavedQuery(step.query.clone()))?,
         items: step.items.iter().map(item).collect(),
         ..Default::default()
     }))

@@ -7,7 +7,7 @@ use assent_ledger::keys::SecretKey;
 use assent_requests::Ask;
 use assent_sdk::{RequestId, v1};
 
-use super::{Moment, StepCredential, TEXT};
+use super::{Moment, StepCredential, StepError, TEXT};
 use crate::model::{MessageStep, Scenario};
 use crate::request::StepRequest;
 
@@ -37,8 +37,8 @@ pub(super) fn message(
     step: &MessageStep,
     who: &StepCredential,
     moment: &Moment<'_>,
-) -> Result<Box<dyn StepRequest>, String> {
-    let StepCredential::Subject(own, _) = who else { return Err("only subjects send messages".to_owned()) };
+) -> Result<Box<dyn StepRequest>, StepError> {
+    let StepCredential::Subject(own, _) = who else { return Err(StepError::SenderNotSubject) };
     let expires_in = step.expires_in.unwrap_or(60).saturating_mul(SECOND_MICROS);
     let unsigned = v1::RecordMessageRequest {
         // The signature does not cover it.
@@ -61,9 +61,9 @@ pub(super) fn message(
         signature: vec![0; 64].into(),
         ..Default::default()
     };
-    let (_, body) = unsigned.clone().ask().map_err(|e| e.to_string())?;
-    let CommandBody::Message(command) = body else { return Err("a message became another command".to_owned()) };
-    let MessageCommand::Record(message) = *command else { return Err("a message became a key".to_owned()) };
+    let (_, body) = unsigned.clone().ask()?;
+    let CommandBody::Message(command) = body else { return Err(StepError::NotAMessage) };
+    let MessageCommand::Record(message) = *command else { return Err(StepError::NotAMessage) };
     let key = if step.wrong_key { key_of("nobody at all") } else { key_of(own) };
     let signature = key.sign(&message.text(moment.origin, moment.tenant).to_bytes()).to_vec().into();
     Ok(Box::new(v1::RecordMessageRequest { signature, ..unsigned }))
