@@ -9,4 +9,6 @@ mod init;
 mod key_kinds;
 mod mcp_install;
 #[cfg(feature = "policy")]
+mod old_paths;
+#[cfg(feature = "policy")]
 mod policy_cases;
