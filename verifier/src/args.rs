@@ -31,6 +31,7 @@ DIR is a copy of the write-once storage, or one ledger's directory in it (which 
   --json                    print the report as one line of JSON
   --quiet                   print only the verdict line
   --help                    print this help
+  --version                 print the version
 
 Other commands, each with its own --help:
   assent-verify show        print an archive's entries
@@ -38,6 +39,7 @@ Other commands, each with its own --help:
   assent-verify replay      re-evaluate the recorded commands (requires the `replay` build feature)
   assent-verify what-if     evaluate the recorded calls under another policy (requires the same feature)
 
+A time without an offset is UTC.
 The quorum and the seal interval come from entry 0, which the root key signed.
 Removal of the newest entries is detectable only with --known-checkpoint, --receipt or --as-of, so the verdict states
 its extent: `VALID up to size N, time T`.
@@ -141,6 +143,15 @@ pub(crate) fn time_of(words: &Words, option: &'static str) -> Result<Option<Time
     assent_time::parse_time(text, assent_time::now()).map(Some).map_err(|error| invalid(option, error.to_string()))
 }
 
+/// The time of `--until`, which must not be before that of `--since`.
+pub(crate) fn until_of(words: &Words) -> Result<Option<Time>, UsageError> {
+    let (since, until) = (time_of(words, "--since")?, time_of(words, "--until")?);
+    if since.zip(until).is_some_and(|(since, until)| since > until) {
+        return Err(invalid("--until", "must be later than --since".to_owned()));
+    }
+    Ok(until)
+}
+
 const fn invalid(option: &'static str, reason: String) -> UsageError {
     UsageError::Invalid { option, reason }
 }
@@ -170,7 +181,9 @@ fn is_digits(text: &str) -> bool {
 fn no_public_key(what: &str, error: KeyError) -> String {
     match error {
         KeyError::Text => format!("{what}: {error}"),
-        _ => format!("{what}: {error}; if this is the secret key, use the file that ends in .pub"),
+        _ => {
+            format!("{what}: this may be the secret key; use the file that ends in .pub (it is not a valid public key)")
+        }
     }
 }
 
@@ -245,8 +258,20 @@ mod tests {
         fs::write(&path, &secret).unwrap();
         for given in [secret.as_str(), path.to_str().unwrap()] {
             let error = public_key(given).unwrap_err();
-            assert!(error.contains("ends in .pub") && !error.contains(&secret), "{error}");
+            assert!(
+                error.contains("ends in .pub") && !error.contains("generate") && !error.contains(&secret),
+                "{error}"
+            );
         }
+    }
+
+    #[test]
+    fn a_reversed_period_is_refused() {
+        let show = |period: &str| {
+            crate::show::parse(format!("worm --root-key {} {period}", key()).split(' ').map(str::to_owned))
+        };
+        assert!(matches!(show("--since 1h --until 2h"), Err(UsageError::Invalid { option: "--until", .. })));
+        assert!(matches!(show("--since 2h --until 1h"), Ok(Some(_))));
     }
 
     #[test]

@@ -11,6 +11,9 @@ use assent_verifier::verify;
 /// Usage and I/O errors; no verdict.
 const EXIT_USAGE: u8 = 2;
 
+/// The verdict of a root key mismatch.
+const EXIT_UNTRUSTED: u8 = 14;
+
 fn main() -> ExitCode {
     let mut arguments: Vec<String> = std::env::args_os().skip(1).map(|a| a.to_string_lossy().into_owned()).collect();
     if arguments.first().is_some_and(|first| first == "show") {
@@ -22,10 +25,19 @@ fn main() -> ExitCode {
     if let Some(what_if) = is_replay(arguments.first().map(String::as_str)) {
         return replay(what_if, arguments.split_off(1));
     }
+    if arguments.first().is_some_and(|first| first == "--version" || first == "-V") {
+        return print(concat!("assent-verify ", env!("CARGO_PKG_VERSION"), "\n"), 0);
+    }
+    let may_be_secret = names_a_key_file(&arguments);
     match args::parse(arguments) {
         Ok(Command::Help) => print(args::HELP, 0),
         Ok(Command::Verify { options, json, quiet }) => match verify(&options) {
             Ok(report) => {
+                if may_be_secret && report.verdict.exit_code() == EXIT_UNTRUSTED {
+                    let note =
+                        "--root-key names a .key file, which may be a secret key; use the file that ends in .pub";
+                    let _ = writeln!(std::io::stderr(), "assent-verify: {note}");
+                }
                 let text = match (json, quiet) {
                     (true, _) => format!("{}\n", report.to_json()),
                     (false, true) => format!("{}\n", report.headline()),
@@ -37,6 +49,13 @@ fn main() -> ExitCode {
         },
         Err(error) => fail(&error.to_string()),
     }
+}
+
+/// Whether `--root-key` names a file with the extension of a secret key.
+fn names_a_key_file(arguments: &[String]) -> bool {
+    let separate = arguments.iter().skip_while(|word| *word != "--root-key").nth(1).map(String::as_str);
+    let given = separate.or_else(|| arguments.iter().find_map(|word| word.strip_prefix("--root-key=")));
+    given.is_some_and(|given| std::path::Path::new(given).extension().is_some_and(|extension| extension == "key"))
 }
 
 fn show(arguments: Vec<String>) -> ExitCode {

@@ -31,6 +31,7 @@ fn ambiguous_pair(directory: &Path) -> String {
 fn the_wrong_kind_of_key_is_named_and_never_printed() {
     let directory = tempfile::tempdir().unwrap();
     let secret = ambiguous_pair(directory.path());
+    fs::copy(directory.path().join("root.pub"), directory.path().join("copy")).unwrap();
     let endorse = "keys endorse --origin example.org/test --from 0 -o out.json";
     for (line, expected) in [
         (format!("{endorse} --root-secret root.pub --log root.pub"), "root.pub is a public key"),
@@ -39,6 +40,8 @@ fn the_wrong_kind_of_key_is_named_and_never_printed() {
             format!("{endorse} --root-secret root.key --log root.key"),
             "--log takes a public key, but root.key is a secret",
         ),
+        (format!("{endorse} --root-secret root.key --log {secret}"), "this is a secret key"),
+        (format!("{endorse} --root-secret copy --log root.pub"), "copy is a public key"),
         ("--root-key root.key checkpoint".to_owned(), "root.key is a secret key; use root.pub"),
         (format!("--root-key {} checkpoint", "02".repeat(32)), "they may be a secret key"),
     ] {
@@ -61,5 +64,18 @@ fn valid_hours_still_counts_hours() {
             serde_json::from_slice(&fs::read(directory.path().join(name)).unwrap()).unwrap();
         let expires = statement["expires"].as_str().unwrap().parse::<u64>().unwrap() / 1_000_000;
         assert!((before..=assent_time::now().unix_seconds()).contains(&(expires - 7_200)), "{flag}");
+    }
+}
+
+#[test]
+fn filters_that_can_match_nothing_are_usage_errors() {
+    let directory = tempfile::tempdir().unwrap();
+    for (line, expected) in [
+        ("credential list --status actve", "active, revoked"),
+        ("signal list --status active", "this list has no statuses"),
+        ("entries --since 1h --until 2h", "--until must be later than --since"),
+    ] {
+        let (code, error) = assent(directory.path(), line);
+        assert!(code == Some(2) && error.contains(expected), "{line}: {error}");
     }
 }

@@ -5,6 +5,7 @@ pub(crate) mod files;
 mod pki;
 
 use std::collections::BTreeMap;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -124,15 +125,19 @@ fn genesis(node: &Node, files: &DevFiles) -> Result<Genesis, StartError> {
 
 fn announce(files: &DevFiles, listen: &Listen) {
     let client = files.client_config();
-    println!("assent development node: one voter, ledger {ORIGIN}");
-    println!("  clients   https://{}", listen.client);
-    println!("  HTTP/JSON https://{}/v1/openapi.json", listen.http_api.as_deref().unwrap_or_default());
-    println!("  health    http://{}/health/ready", listen.http);
-    println!("  anchors   {}", shown(&files.anchors()));
-    println!("Talk to it:");
-    println!("  export ASSENT_CONFIG={}", quoted(&shown(&client)));
-    println!("  assent cluster info");
-    println!("Stop it with Ctrl-C. The data is kept for the next start.");
+    let lines = [
+        format!("assent development node: one voter, ledger {ORIGIN}"),
+        format!("  clients   https://{}", listen.client),
+        format!("  HTTP/JSON https://{}/v1/openapi.json", listen.http_api.as_deref().unwrap_or_default()),
+        format!("  health    http://{}/health/ready", listen.http),
+        format!("  anchors   {}", shown(&files.anchors())),
+        "Talk to it:".to_owned(),
+        format!("  export ASSENT_CONFIG={}", quoted(&shown(&client))),
+        "  assent cluster info".to_owned(),
+        "Stop it with Ctrl-C. The data is kept for the next start.".to_owned(),
+    ];
+    // A closed output must not stop the node.
+    let _ = writeln!(std::io::stdout(), "{}", lines.join("\n"));
 }
 
 fn shown(path: &Path) -> String {

@@ -99,7 +99,7 @@ fn build(what_if: bool, words: &Words) -> Result<Task, UsageError> {
             environment: words.get("--environment").map(str::to_owned),
             run: words.get("--run").map(str::to_owned),
             from: common::time_of(words, "--since")?,
-            until: common::time_of(words, "--until")?,
+            until: common::until_of(words)?,
         },
         json: words.has("--json"),
         dir,

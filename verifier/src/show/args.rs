@@ -20,7 +20,8 @@ Verifies an archive offline, then prints its entries.
   --tool TOOL               only decisions about this tool
   --text TEXT               only entries that contain this exact text, or whose decrypted payloads do
   --since TIME, --until TIME
-                            only entries in this period, end excluded: RFC 3339, a date, or an age such as 7d
+                            only entries in this period, end excluded: RFC 3339, a date, or an age such as 7d;
+                            a time without an offset is UTC
   --payload-keys FILE       decrypt payloads with the keys from `assent export --payload-keys`
   --json                    print one JSON object per line
   --help                    print this help
@@ -66,7 +67,7 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Option<Task>
         tool: text("--tool"),
         text: text("--text"),
         from: common::time_of(&words, "--since")?,
-        until: common::time_of(&words, "--until")?,
+        until: common::until_of(&words)?,
     };
     Ok(Some(Task { options: Box::new(common::options(&words)?), wanted, json: words.has("--json") }))
 }

@@ -103,6 +103,12 @@ impl Context {
         self.global.root_key.is_some()
     }
 
+    /// The configured root key, if the configuration can be read and has one.
+    pub fn configured_root_key(&self) -> Option<assent_ledger::keys::PublicKey> {
+        let given = self.global.root_key.clone().or_else(|| self.settings().ok()?.root_key)?;
+        assent_sdk::settings::public_key(&given).ok()
+    }
+
     /// Whether the command line names a token file.
     pub const fn names_a_token(&self) -> bool {
         self.global.token_file.is_some()

@@ -86,6 +86,9 @@ fn bound(text: &str) -> Result<String, ParseError> {
 }
 
 pub async fn list(context: &Context, args: EntriesArgs) -> Result<(), CliError> {
+    if clock::time(&args.since).ok().zip(clock::time(&args.until).ok()).is_some_and(|(since, until)| since > until) {
+        return Err(CliError::Usage("--until must be later than --since".to_owned()));
+    }
     // A run is looked up in a tenant, which the local operator does not have.
     let client = if args.run.is_empty() { context.client()? } else { context.reader(&args.tenant)? };
     let request = v1::EntriesRequest {

@@ -60,9 +60,11 @@ pub fn bytes_of(text: String) -> Result<Vec<u8>, CliError> {
 /// Reads a signing key: one line of 64 lower-case hexadecimal characters.
 pub fn read_signing_key(path: &Path) -> Result<SecretKey, CliError> {
     key_files::refuse_public(path)?;
-    key_files::secret_of(&settings::read_secret(path)?).ok_or_else(|| {
+    let key = key_files::secret_of(&settings::read_secret(path)?).ok_or_else(|| {
         CliError::Usage(format!("{} must contain one line of 64 lower-case hexadecimal characters", path.display()))
-    })
+    })?;
+    key_files::refuse_copy_of_public(&key, path, &[])?;
+    Ok(key)
 }
 
 /// The directory that `assent mcp --data-dir` has named.

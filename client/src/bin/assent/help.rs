@@ -20,6 +20,7 @@ Configuration: the first of --config, $ASSENT_CONFIG, ./.assent/client.toml and 
 http_api, ca, cert, key, token_file, root_key, origin, domain and tenant. Paths are relative to the file. Flags override it.
 
 TIME is RFC 3339 with any offset (2026-01-02T03:04:05+01:00), a date (2026-01-02, midnight UTC) or an age (90m, 7d).
+A time without an offset is UTC.
 DURATION is a number with a unit (45s, 90m, 1h30m, 7d, 2w), or a number of seconds.
 
 Exit codes: 0 success, 1 error, 2 invalid usage, 3 not allowed or a failed check, 141 output closed.

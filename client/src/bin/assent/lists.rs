@@ -1,5 +1,7 @@
 //! Lists of what holds now: runs, approvals, leases, principals, kill switches, signals, active bundles.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use assent_sdk::{Client, ClientError, v1};
 use clap::Args;
 use serde_json::{Value, json};
@@ -10,6 +12,8 @@ use crate::output::{CliError, fields, table, warn};
 /// Records asked for at once.
 const PAGE: u32 = 500;
 
+const OWN_TENANT: &str = "Only the credential's own tenant was listed; use --tenant for another.";
+
 /// What is listed.
 #[derive(Debug, Args)]
 pub struct ListArgs {
@@ -19,9 +23,31 @@ pub struct ListArgs {
     /// Only records of this subject
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
-    /// Only records in this state, such as pending or quarantined
+    /// Only records in this state; an invalid state is refused with the list's valid ones
     #[arg(long, value_name = "STATE", default_value = "", hide_default_value = true)]
     status: String,
+}
+
+impl ListArgs {
+    /// Checks `--status` against the statuses that the list can have, and converts it to lower case.
+    fn among(mut self, statuses: &[&str]) -> Result<Self, CliError> {
+        self.status.make_ascii_lowercase();
+        if self.status.is_empty() || statuses.contains(&self.status.as_str()) {
+            return Ok(self);
+        }
+        Err(CliError::Usage(if statuses.is_empty() {
+            "--status does not apply: this list has no statuses".to_owned()
+        } else {
+            format!("--status must be one of {}", statuses.join(", "))
+        }))
+    }
+
+    /// Selects by a flag's status, for lists that the node does not filter. `statuses` names the flag's two values, false first.
+    fn by_flag(self, statuses: [&str; 2]) -> Result<(Self, Option<bool>), CliError> {
+        let (args, [_, set]) = (self.among(&statuses)?, statuses);
+        let wanted = (!args.status.is_empty()).then(|| args.status == set);
+        Ok((args, wanted))
+    }
 }
 
 /// One row for people, and the same for machines.
@@ -45,7 +71,7 @@ where
     let (client, is_implicit) = (context.reader(&tenant)?, tenant.is_empty() && context.picking_node("").is_none());
     let request = v1::ListRequest { tenant, subject, status, ..Default::default() };
     if print(context, (client, request), heading, page, rows).await? && is_implicit {
-        warn("Only the credential's own tenant was listed; use --tenant for another.");
+        warn(OWN_TENANT);
     }
     Ok(())
 }
@@ -135,6 +161,7 @@ pub async fn started_intents(context: &Context, client: &Client) -> Result<Vec<v
 
 /// Runs.
 pub async fn runs(context: &Context, args: ListArgs) -> Result<(), CliError> {
+    let args = args.among(&["normal", "restricted", "quarantined", "closed"])?;
     let deadline = context.deadline();
     let page = |client: Client, request| async move { client.runs(request, deadline).await };
     let row = |run: v1::RunInfo| {
@@ -156,6 +183,7 @@ pub async fn runs(context: &Context, args: ListArgs) -> Result<(), CliError> {
 
 /// Approvals.
 pub async fn approvals(context: &Context, args: ListArgs) -> Result<(), CliError> {
+    let args = args.among(&["pending", "used", "denied", "expired", "void"])?;
     let deadline = context.deadline();
     let page = |client: Client, request| async move { client.approvals(request, deadline).await };
     let row = |approval: v1::ApprovalInfo| {
@@ -265,6 +293,7 @@ pub fn approval_text(found: &v1::ApprovalInfo) -> String {
 
 /// Leases.
 pub async fn leases(context: &Context, args: ListArgs) -> Result<(), CliError> {
+    let (args, wanted) = args.by_flag(["active", "revoked"])?;
     let deadline = context.deadline();
     let page = |client: Client, request| async move { client.leases(request, deadline).await };
     let row = |lease: v1::LeaseInfo| {
@@ -278,12 +307,18 @@ pub async fn leases(context: &Context, args: ListArgs) -> Result<(), CliError> {
         Row { cells: vec![lease.lease_id, lease.holder, what, left, lease.expires], value }
     };
     let heading = ["LEASE", "HOLDER", "CAPABILITY", "CALLS LEFT", "EXPIRES"];
-    let rows = |page: v1::LeasesResponse| (page.leases.into_iter().map(row).collect(), page.next_after);
+    let rows = |page: v1::LeasesResponse| {
+        (
+            page.leases.into_iter().filter(|one| wanted.is_none_or(|flag| one.revoked == flag)).map(row).collect(),
+            page.next_after,
+        )
+    };
     show(context, args, &heading, page, rows).await
 }
 
 /// Outstanding decisions.
 pub async fn intents(context: &Context, args: ListArgs) -> Result<(), CliError> {
+    let args = args.among(&["waiting", "redeemed", "void"])?;
     let deadline = context.deadline();
     let page = |client: Client, request| async move { client.intents(request, deadline).await };
     let row = |one: v1::IntentInfo| {
@@ -302,6 +337,7 @@ pub async fn intents(context: &Context, args: ListArgs) -> Result<(), CliError> 
 
 /// Principals.
 pub async fn principals(context: &Context, args: ListArgs) -> Result<(), CliError> {
+    let (args, wanted) = args.by_flag(["enabled", "disabled"])?;
     let deadline = context.deadline();
     let page = |client: Client, request| async move { client.principals(request, deadline).await };
     let row = |one: v1::PrincipalInfo| {
@@ -309,7 +345,12 @@ pub async fn principals(context: &Context, args: ListArgs) -> Result<(), CliErro
         let state = if one.disabled { "disabled" } else { "enabled" };
         Row { cells: vec![one.subject, state.to_owned(), one.owner], value }
     };
-    let rows = |page: v1::PrincipalsResponse| (page.principals.into_iter().map(row).collect(), page.next_after);
+    let rows = |page: v1::PrincipalsResponse| {
+        (
+            page.principals.into_iter().filter(|one| wanted.is_none_or(|flag| one.disabled == flag)).map(row).collect(),
+            page.next_after,
+        )
+    };
     show(context, args, &["PRINCIPAL", "STATE", "OWNER"], page, rows).await
 }
 
@@ -336,8 +377,11 @@ pub async fn tenants(context: &Context, status: String) -> Result<(), CliError> 
 
 /// Credentials.
 pub async fn credentials(context: &Context, args: ListArgs) -> Result<(), CliError> {
+    let args = args.among(&["active", "revoked"])?;
     let page = |client: Client, request| async move { client.credentials(request, context.deadline()).await };
+    let (is_implicit, is_system) = (args.tenant.is_empty(), AtomicBool::new(false));
     let row = |one: v1::CredentialInfo| {
+        is_system.store(one.tenant == "-", Ordering::Relaxed);
         let value = json!({
             "tenant": one.tenant, "name": one.name, "role": one.role, "subject": one.subject, "revoked": one.revoked,
         });
@@ -346,11 +390,17 @@ pub async fn credentials(context: &Context, args: ListArgs) -> Result<(), CliErr
         Row { cells: vec![one.tenant, one.name, one.role, state.to_owned(), subject], value }
     };
     let rows = |page: v1::CredentialsResponse| (page.credentials.into_iter().map(row).collect(), page.next_after);
-    show(context, args, &["TENANT", "NAME", "ROLE", "STATE", "SUBJECT"], page, rows).await
+    show(context, args, &["TENANT", "NAME", "ROLE", "STATE", "SUBJECT"], page, rows).await?;
+    // An operator's list is not empty, because it contains the operator.
+    if is_implicit && is_system.load(Ordering::Relaxed) && !context.out().is_json() {
+        warn(OWN_TENANT);
+    }
+    Ok(())
 }
 
 /// Kill switches.
 pub async fn kill_switches(context: &Context, args: ListArgs) -> Result<(), CliError> {
+    let (args, wanted) = args.by_flag(["released", "engaged"])?;
     let deadline = context.deadline();
     let page = |client: Client, request| async move { client.kill_switches(request, deadline).await };
     let row = |one: v1::KillSwitchInfo| {
@@ -358,12 +408,18 @@ pub async fn kill_switches(context: &Context, args: ListArgs) -> Result<(), CliE
         let state = if one.engaged { "engaged" } else { "released" };
         Row { cells: vec![one.target, one.name, state.to_owned(), one.changed], value }
     };
-    let rows = |page: v1::KillSwitchesResponse| (page.switches.into_iter().map(row).collect(), page.next_after);
+    let rows = |page: v1::KillSwitchesResponse| {
+        (
+            page.switches.into_iter().filter(|one| wanted.is_none_or(|flag| one.engaged == flag)).map(row).collect(),
+            page.next_after,
+        )
+    };
     show(context, args, &["TARGET", "NAME", "STATE", "SINCE"], page, rows).await
 }
 
 /// Active bundles.
 pub async fn active_bundles(context: &Context, args: ListArgs) -> Result<(), CliError> {
+    let args = args.among(&[])?;
     let deadline = context.deadline();
     let page = |client: Client, request| async move { client.active_bundles(request, deadline).await };
     let row = |one: v1::ActiveBundleInfo| {
@@ -376,6 +432,7 @@ pub async fn active_bundles(context: &Context, args: ListArgs) -> Result<(), Cli
 
 /// Signals that still hold.
 pub async fn signals(context: &Context, args: ListArgs) -> Result<(), CliError> {
+    let args = args.among(&[])?;
     let deadline = context.deadline();
     let page = |client: Client, request| async move { client.signals(request, deadline).await };
     let row = |one: v1::SignalInfo| {

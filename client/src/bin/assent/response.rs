@@ -16,7 +16,9 @@ pub fn recorded(context: &Context, answer: &v1::CommandResponse, text: &str) -> 
     });
     context.out().emit(&value, || {
         let again = if answer.replayed { ", already recorded" } else { "" };
-        format!("{text} (entry {}, {} in total{again})", answer.first_seq, answer.entries)
+        let more =
+            if answer.entries > 1 { format!(", the first of {} entries", answer.entries) } else { String::new() };
+        format!("{text} (entry {}{more}{again})", answer.first_seq)
     })
 }
 

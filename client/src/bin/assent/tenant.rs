@@ -61,7 +61,7 @@ pub enum Tenant {
     /// List tenants: all of them for the ledger's operators and auditors, otherwise the credential's own
     List {
         /// Only tenants in this state
-        #[arg(long, value_name = "STATE", value_parser = ["enabled", "disabled"])]
+        #[arg(long, value_name = "STATE", value_parser = ["enabled", "disabled"], ignore_case = true)]
         status: Option<String>,
     },
 }
@@ -177,7 +177,9 @@ pub struct IssueArgs {
 pub async fn run_tenant(context: &Context, command: Tenant) -> Result<(), CliError> {
     let request_id = context.request_id();
     let (answer, text) = match command {
-        Tenant::List { status } => return lists::tenants(context, status.unwrap_or_default()).await,
+        Tenant::List { status } => {
+            return lists::tenants(context, status.unwrap_or_default().to_ascii_lowercase()).await;
+        }
         Tenant::Create { tenant } => {
             let text = format!("tenant {tenant} created");
             let request = v1::CreateTenantRequest { request_id, tenant };
@@ -253,7 +255,8 @@ pub async fn run_credential(context: &Context, command: Credential) -> Result<()
             recorded(context, &answer, "operator registered")
         }
         Credential::Revoke { tenant, name } => {
-            let text = format!("credential {name} of {tenant} revoked");
+            let owner = if tenant == "-" { "the system tenant" } else { tenant.as_str() };
+            let text = format!("credential {name} of {owner} revoked");
             let request = v1::RevokeCredentialRequest { request_id: context.request_id(), tenant, name };
             let answer = context.client()?.revoke_credential(request, context.deadline()).await?;
             recorded(context, &answer, &text)

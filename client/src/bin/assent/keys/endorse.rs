@@ -13,11 +13,11 @@ use serde_json::Value;
 use serde_json::json;
 
 use super::genesis;
-use super::root::warn_root;
+use super::root::{read_root, warn_root};
 use crate::context::Context;
 use crate::files;
 use crate::identity::NodeIdentity;
-use crate::key_files::public_key;
+use crate::key_files::{public_file, public_key_beside};
 use crate::output::{CliError, table};
 
 /// Endorsements.
@@ -128,11 +128,12 @@ impl Statement {
 
 pub fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliError> {
     let origin = origin(&args.origin)?;
-    let root = files::read_signing_key(&args.root_secret)?;
+    let root = read_root(context, &args.root_secret, &args.out)?;
     let interval = (TreeSize(args.from), args.to.map(TreeSize));
     let mut statements = Vec::new();
     if let Some(log) = &args.log {
-        statements.push(sign(&origin, &root, public_key("--log", log)?, (Role::Log, None), interval)?);
+        let key = public_key_beside("--log", log, &[args.root_secret.as_path(), args.out.as_path()])?;
+        statements.push(sign(&origin, &root, key, (Role::Log, None), interval)?);
     }
     for file in &args.identities {
         statements.extend(endorse_node(&origin, &root, &NodeIdentity::read(file)?, interval)?);
@@ -174,8 +175,8 @@ fn sign(
 
 pub fn retire(context: &Context, args: &RetireArgs) -> Result<(), CliError> {
     let origin = origin(&args.origin)?;
-    let root = files::read_signing_key(&args.root_secret)?;
-    let key = public_key("--public-key", &args.public_key)?;
+    let root = read_root(context, &args.root_secret, &args.out)?;
+    let key = public_key_beside("--public-key", &args.public_key, &[args.root_secret.as_path(), args.out.as_path()])?;
     let name = args.role.key_name(&origin, args.node).ok_or_else(|| {
         CliError::Usage("give --node for cosigner and receipt keys, and none for the log key".to_owned())
     })?;
@@ -262,7 +263,12 @@ pub fn show(context: &Context, args: &ShowArgs) -> Result<(), CliError> {
             } else {
                 files::read_signing_key(&args.file)?.public()
             };
-            context.out().emit(&json!({"public": key.to_string()}), || format!("public key  {key}"))
+            context.out().emit(&json!({"public": key.to_string()}), || {
+                match public_file(&key, &[args.file.as_path()]).filter(|_| !is_public) {
+                    Some(file) => format!("public key  {key}\nThis file is the SECRET key of {}.", file.display()),
+                    None => format!("public key  {key}"),
+                }
+            })
         }
     }
 }

@@ -8,7 +8,7 @@ use assent_ledger::seal::LedgerCreated;
 use clap::Args;
 
 use super::endorse;
-use super::root::warn_root;
+use super::root::{read_root, warn_root};
 use crate::clock;
 use crate::context::Context;
 use crate::files;
@@ -60,7 +60,7 @@ pub fn genesis(context: &Context, args: &GenesisArgs) -> Result<(), CliError> {
         seal_seconds: args.seal_seconds,
         interval_max_seconds: interval_max,
     };
-    let created = sign_genesis(&files::read_signing_key(&args.root_secret)?, parameters);
+    let created = sign_genesis(&read_root(context, &args.root_secret, &args.out)?, parameters);
     warn_root(&args.root_secret);
     let mut bytes = canonical(&created)?;
     bytes.push(b'\n');

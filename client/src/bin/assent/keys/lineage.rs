@@ -6,7 +6,7 @@ use assent_ledger::lineage::LineageNote;
 use clap::Args;
 use serde_json::json;
 
-use super::root::warn_root;
+use super::root::{read_root, warn_root};
 use crate::context::Context;
 use crate::files;
 use crate::output::{CliError, fields};
@@ -31,7 +31,7 @@ pub fn run(context: &Context, args: &LineageArgs) -> Result<(), CliError> {
     if lineage.number == 0 {
         return Err(bad(&"this is the ledger's first lineage, which needs no signature"));
     }
-    let signed = lineage.clone().signed(&files::read_signing_key(&args.root_secret)?);
+    let signed = lineage.clone().signed(&read_root(context, &args.root_secret, &args.out)?);
     warn_root(&args.root_secret);
     files::write_public(&args.out, signed.to_string().as_bytes())?;
     let nodes: Vec<String> =

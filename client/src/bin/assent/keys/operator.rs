@@ -11,7 +11,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::endorse;
-use super::root::warn_root;
+use super::root::{read_root, warn_root};
 use crate::clock;
 use crate::context::Context;
 use crate::files;
@@ -50,7 +50,7 @@ pub struct OperatorArgs {
 
 pub fn run(context: &Context, args: &OperatorArgs) -> Result<(), CliError> {
     let origin = endorse::origin(&args.origin)?;
-    let root = files::read_signing_key(&args.root_secret)?;
+    let root = read_root(context, &args.root_secret, &args.out)?;
     if args.out == args.token_out {
         return Err(CliError::Usage("--out and --token-out must be different files".to_owned()));
     }

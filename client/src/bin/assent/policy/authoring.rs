@@ -189,7 +189,8 @@ fn check(context: &Context, source: &Path, strict: bool) -> Result<ExitCode, Cli
         out.emit(&value, || warning(&path, lint))?;
     }
     let hint = if errors.is_empty() { String::new() } else { hint(&bytes) };
-    warn(&format!("{path}: {} errors, {} warnings{hint}", errors.len(), lints.len()));
+    let counted = |count: usize, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
+    warn(&format!("{path}: {}, {}{hint}", counted(errors.len(), "error"), counted(lints.len(), "warning")));
     let found = !errors.is_empty() || (strict && !lints.is_empty());
     Ok(if found { ExitCode::from(FOUND) } else { ExitCode::SUCCESS })
 }
