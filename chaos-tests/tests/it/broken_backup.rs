@@ -240,7 +240,7 @@ async fn a_damaged_newer_copy_is_skipped_by_a_restore_and_replaced_by_the_next_l
     let (size, _) = shipped(&real, 0).await;
     eventually("the damaged copy to be replaced", || !newer.exists()).await;
     healthy(http).await;
-    assert!(real.log_of(0).contains("is damaged: copies/"));
+    assert!(real.log_of(0).contains("is damaged: cannot decrypt copies/"));
     assert!(older.exists() && files(&dir, "copies").len() == 2, "the intact copy was displaced");
     assert_restores(&real, size).await;
 }

@@ -151,7 +151,7 @@ impl Mediator {
             if message.is_tool_call() {
                 return message.id.as_ref().map(|id| tool_error(id, &rejection.to_string()));
             }
-            (self.warn)(&format!("`{}` is not passed on: {rejection}", message.method));
+            (self.warn)(&format!("`{}` is not forwarded: {rejection}", message.method));
             message.id.as_ref().map(|id| protocol_error(Some(id), METHOD_NOT_FOUND, &rejection.to_string()))
         };
         if message.id.is_none() {
@@ -327,7 +327,7 @@ impl Mediator {
             Kind::Notification { method, params } => (None, method.as_ref(), ("params", *params)),
             Kind::Answer { id: None, error: Some(error), .. } => (None, "error", ("error", Some(*error))),
             Kind::Answer { id, .. } => {
-                (self.warn)(&format!("a response of the server is not passed on: no open request has the id {id:?}"));
+                (self.warn)(&format!("a response of the server is not forwarded: no open request has the id {id:?}"));
                 return Delivery::Nobody;
             }
         };
@@ -345,7 +345,7 @@ impl Mediator {
             None => Ok(message.text.to_owned()),
         });
         shown.map(Delivery::Client).unwrap_or_else(|cause| {
-            (self.warn)(&format!("`{method}` of the server is not passed on: {cause}"));
+            (self.warn)(&format!("`{method}` of the server is not forwarded: {cause}"));
             id.map_or(Delivery::Nobody, |id| Delivery::Server(refusal(id, method, &cause)))
         })
     }

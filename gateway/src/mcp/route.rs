@@ -108,7 +108,7 @@ fn read_message(body: Vec<u8>) -> Result<ClientMessage, String> {
     });
     let id = || salvaged_id(&body, &body).filter(|(_, is_request)| *is_request).map(|(id, _)| id);
     let message =
-        read.map_err(|error| protocol_error(id().as_ref(), PARSE_ERROR, &format!("not passed on: {error}")))?;
+        read.map_err(|error| protocol_error(id().as_ref(), PARSE_ERROR, &format!("not forwarded: {error}")))?;
     // Line breaks are white space here, but a bridge to a stdio server would start a new message at each.
     ClientMessage::of(&message)
         .map(|message| ClientMessage { text: message.text.replace(['\r', '\n'], " "), ..message })

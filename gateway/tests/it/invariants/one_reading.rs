@@ -58,7 +58,7 @@ async fn an_ambiguous_envelope_reaches_no_server() {
         let (status, over_http) = rig.post("/mcp/t", message.clone()).await;
         for response in [over_http, relay.ask(&message)] {
             assert!(
-                status == 400 && response.contains("not passed on") && response.contains(r#""id":1"#),
+                status == 400 && response.contains("not forwarded") && response.contains(r#""id":1"#),
                 "{message}: {response}"
             );
         }
