@@ -224,9 +224,7 @@ origin = "{ORIGIN}"
         genesis = self.folder / "genesis.json"
         terms = ["--seal-entries", "1000", "--quorum", "2", "--seal-seconds", str(self.seal_seconds)]
         terms += ["--interval-max", str(self.interval_seconds)]
-        self.assent(
-            "keys", "genesis", "--root-secret", self.keys / "root.key", "--origin", ORIGIN, *terms, "--out", genesis
-        )
+        self.assent("keys", "genesis", "--root", self.keys / "root.key", "--origin", ORIGIN, *terms, "--out", genesis)
         files: list[str | Path] = ["--endorsements", self.folder / "endorsed.json", "--genesis", genesis]
         self.assent("cluster", "bootstrap", "--identities", *self.identities, *files)
         self.settle()
@@ -236,10 +234,11 @@ origin = "{ORIGIN}"
         self.assent(*issue, "--out", self.folder / "agent.token")
 
     def endorse(self, identities: list[Path], size: str, *more: str | Path) -> None:
-        nodes: list[str | Path] = [word for file in identities for word in ("--identities", file)]
+        nodes: list[str | Path] = [word for file in identities for word in ("--node", file)]
         out = self.folder / "endorsed.json"
         out.unlink(missing_ok=True)
-        root: list[str | Path] = ["--root-secret", self.keys / "root.key", "--origin", ORIGIN]
+        # The former spellings, because the alert suite also runs an older release.
+        root: list[str | Path] = ["--root", self.keys / "root.key", "--origin", ORIGIN]
         self.assent("keys", "endorse", *root, *more, "--from", size, *nodes, "--out", out)
 
     def info(self) -> dict[str, Any]:

@@ -158,8 +158,9 @@ class Ledger:
     def found(self, identities: list[Path]) -> None:
         """Creates the ledger of the nodes with these identities."""
         folder = self.folder
-        root = ("--root-secret", folder / "keys/root.key", "--origin", self.origin)
-        nodes = [word for file in identities for word in ("--identities", file)]
+        # The former spellings, because the upgrade test runs these commands with an older release.
+        root = ("--root", folder / "keys/root.key", "--origin", self.origin)
+        nodes = [word for file in identities for word in ("--node", file)]
         endorse = ("keys", "endorse", *root, "--log", folder / "keys/log.pub", "--from", "0")
         self.assent(*endorse, *nodes, "--out", folder / "endorsements.json")
         terms = ("--seal-entries", "1000", "--seal-seconds", "5", "--quorum", "2")
@@ -195,14 +196,14 @@ class Ledger:
             for name in tenant["credentials"]:
                 token = self.folder / "tokens" / f"{name.replace('/', '-')}.token"
                 self.assent("credential", "issue", *of, "--name", name, "--role", "agent", "--out", token)
-            self.assent("policy", "activate", FLEET / tenant["bundle"], *of, "--environment", tenant["environment"])
+            self.assent("bundle", "activate", FLEET / tenant["bundle"], *of, "--environment", tenant["environment"])
 
     def endorse(self, nodes: int = NODES) -> None:
         """Has the root key endorse nodes that came later, until all of them vote."""
 
         def all_vote() -> bool:
             voters = [node for node in self.nodes() if node["role"] != "learner"]
-            self.assent("cluster", "endorse", "--root-secret", self.folder / "keys/root.key")
+            self.assent("cluster", "endorse", "--root", self.folder / "keys/root.key")
             return len(voters) == nodes
 
         until(f"{nodes} voters", all_vote)
