@@ -207,3 +207,11 @@ fn an_approver_hears_of_a_restriction_and_sees_the_same_call_when_settling() {
     let seen = confirmed(&home, command_in(&home.assent(&["calls", "show", id])));
     assert!(seen.contains(&format!("\n{id} returned")) && seen.contains(" me "), "{seen}");
 }
+
+#[test]
+fn evaluate_uses_the_local_agents_credential() {
+    let home = Home::new();
+    let _session = session_under(&home, POLICY);
+    let (is_allowed, shown) = paste(&home, NO_TERMINAL, "assent evaluate --environment notes --tool undeclared");
+    assert!(!is_allowed && shown.contains("UNKNOWN_TOOL"), "{shown}");
+}

@@ -126,7 +126,7 @@ pub async fn run(context: &Context, args: Evaluate) -> Result<ExitCode, CliError
     }
     let (receipt_out, redeems) = (args.receipt_out.clone(), args.redeem);
     let request = request(context, args)?;
-    let client = context.client()?;
+    let client = context.client_as(LocalRole::Agent, "")?;
     let decision = client.evaluate(request, context.deadline()).await?;
     if let Some(path) = receipt_out {
         files::write_public(&path, &decision.response.receipt)?;
@@ -207,7 +207,7 @@ async fn many(context: &Context, file: &Path, environment: &str) -> Result<ExitC
     let text = String::from_utf8(files::read(file)?)
         .map_err(|_| CliError::Usage(format!("{} is not UTF-8", file.display())))?;
     let requests = parse_lines(&text, environment)?;
-    let client = context.client()?;
+    let client = context.client_as(LocalRole::Agent, "")?;
     let (mut allowed, mut other, mut failed) = (0usize, 0usize, 0usize);
     for chunk in requests.chunks(CHUNK) {
         let results = client.evaluate_many(chunk.to_vec(), context.deadline()).await?;

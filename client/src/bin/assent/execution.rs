@@ -8,6 +8,7 @@ use clap::{Args, Subcommand};
 
 use crate::clock;
 use crate::context::Context;
+use crate::credentials::LocalRole;
 use crate::files::bytes_of;
 use crate::label::LabelArgs;
 use crate::lists::{self, ListArgs};
@@ -138,7 +139,7 @@ pub async fn redeem(context: &Context, args: RedeemArgs) -> Result<ExitCode, Cli
         request_salt: salt.into(),
         audience: args.audience,
     };
-    ruling(context, &context.client()?.redeem(request, context.deadline()).await?)
+    ruling(context, &context.client_as(LocalRole::Agent, "")?.redeem(request, context.deadline()).await?)
 }
 
 pub async fn complete(context: &Context, args: CompleteArgs) -> Result<ExitCode, CliError> {
@@ -163,7 +164,7 @@ pub async fn complete(context: &Context, args: CompleteArgs) -> Result<ExitCode,
         fulfilled: args.fulfilled.iter().map(|text| fulfilled(text)).collect::<Result<_, _>>()?,
         usage: used,
     };
-    outcome(context, &context.client()?.complete(request, context.deadline()).await?)
+    outcome(context, &context.client_as(LocalRole::Agent, "")?.complete(request, context.deadline()).await?)
 }
 
 fn fulfilled(text: &str) -> Result<v1::FulfilledObligation, CliError> {
