@@ -10,6 +10,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ("assent-kernel", &["assent-ledger"], &[]),
     ("assent-requests", &["assent-kernel", "assent-ledger", "assent-proto"], &[]),
     ("assent-evidence", &["assent-ledger"], &[]),
+    ("assent-export", &["assent-evidence", "assent-ledger", "assent-sdk", "assent-time", "assent-timestamp"], &[]),
     ("assent-storage", &["assent-ledger"], &[]),
     ("assent-time", &["assent-ledger"], &[]),
     ("assent-timestamp", &["assent-ledger"], &[]),
@@ -42,6 +43,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
         &[
             "assent-bundles",
             "assent-evidence",
+            "assent-export",
             "assent-ledger",
             "assent-mcp",
             "assent-platform",
@@ -50,7 +52,6 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
             "assent-sdk",
             "assent-storage",
             "assent-time",
-            "assent-timestamp",
         ],
         &["assent-kernel"],
     ),

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use assent_evidence::{DecisionLinks, FILES_MAX, Record, Selector, Subject, kind};
+use assent_evidence::{DecisionLinks, Record, Selector, Subject, kind};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
-use assent_sdk::{Client, v1};
+use assent_sdk::v1;
 
-use crate::context::Context;
-use crate::output::CliError;
+use crate::entries::{TenantEntries, of_kind};
+use crate::error::ExportError;
 
 /// The entries of a directory.
 pub struct Selection {
@@ -18,24 +18,17 @@ pub struct Selection {
     pub bounds: Vec<Record>,
 }
 
-/// One tenant's entries on a node.
-pub struct TenantEntries<'a> {
-    pub context: &'a Context,
-    pub client: &'a Client,
-    pub tenant: &'a str,
-}
-
 impl TenantEntries<'_> {
     /// Resolves `--decision`: a number is an entry's position, and anything else is an event id.
-    pub async fn decision_id(&self, given: &str) -> Result<String, CliError> {
+    pub async fn decision_id(&self, given: &str) -> Result<String, ExportError> {
         let Ok(seq) = given.parse::<u64>() else { return Ok(given.to_owned()) };
         match self.first(v1::EntriesRequest { from_seq: seq, ..Default::default() }).await? {
             Some(record) if record.seq == seq && record.kind == kind::DECISION => Ok(record.event_id),
-            _ => Err(CliError::Failed(format!("entry {seq} is not a decision of tenant {}", self.tenant))),
+            _ => Err(ExportError::Failed(format!("entry {seq} is not a decision of tenant {}", self.tenant))),
         }
     }
 
-    pub async fn select(&self, selector: &Selector, with_policy: bool) -> Result<Selection, CliError> {
+    pub async fn select(&self, selector: &Selector, with_policy: bool) -> Result<Selection, ExportError> {
         let is_period = selector.subject == Subject::Period;
         // Fetched first: once an entry after the period exists, no entry can be added to the period.
         let after = match selector.until.filter(|_| is_period) {
@@ -46,7 +39,7 @@ impl TenantEntries<'_> {
         };
         let selected = self.selected(selector).await?;
         let Some(first) = selected.first().or(after.as_ref()) else {
-            return Err(CliError::Failed(format!("no entry of tenant {} matches", self.tenant)));
+            return Err(ExportError::Failed(format!("no entry of tenant {} matches", self.tenant)));
         };
         let before = if is_period && first.tseq > 0 { self.predecessor(first).await? } else { None };
         let mut erasures = self.erasures(&selected).await?;
@@ -59,30 +52,7 @@ impl TenantEntries<'_> {
         Ok(Selection { shown, bounds: before.into_iter().chain(after).collect() })
     }
 
-    /// The entries of a listing that pass a filter.
-    pub async fn list(
-        &self,
-        request: v1::EntriesRequest,
-        mut filter: impl FnMut(&Record) -> bool,
-    ) -> Result<Vec<Record>, CliError> {
-        let request = v1::EntriesRequest { tenant: self.tenant.to_owned(), ..request };
-        let (mut found, mut entries) = (Vec::new(), self.client.entries(request, self.context.deadline()).await?);
-        while let Some(entry) = entries.next().await? {
-            let record = Record::parse(&entry.leaf);
-            let record = record.map_err(|e| CliError::Failed(format!("entry {} is malformed: {e}", entry.seq)))?;
-            if filter(&record) {
-                found.push(record);
-            }
-            check_size(found.len())?;
-        }
-        Ok(found)
-    }
-
-    async fn first(&self, request: v1::EntriesRequest) -> Result<Option<Record>, CliError> {
-        Ok(self.list(v1::EntriesRequest { limit: 1, ..request }, |_| true).await?.pop())
-    }
-
-    async fn selected(&self, selector: &Selector) -> Result<Vec<Record>, CliError> {
+    async fn selected(&self, selector: &Selector) -> Result<Vec<Record>, ExportError> {
         let text = |time: Option<Time>| time.map(|time| time.to_string()).unwrap_or_default();
         let (from_time, until_time) = (text(selector.since), text(selector.until));
         let request = v1::EntriesRequest { from_time, until_time, ..Default::default() };
@@ -93,7 +63,7 @@ impl TenantEntries<'_> {
         }
     }
 
-    async fn linked(&self, id: &str, request: v1::EntriesRequest) -> Result<Vec<Record>, CliError> {
+    async fn linked(&self, id: &str, request: v1::EntriesRequest) -> Result<Vec<Record>, ExportError> {
         let mut links = DecisionLinks::new(id);
         loop {
             let known = links.clone();
@@ -101,7 +71,7 @@ impl TenantEntries<'_> {
             if !linked.iter().any(|record| record.kind == kind::DECISION && record.event_id == id) {
                 let text =
                     format!("tenant {} has no decision {id:?}; give its full id or its entry number", self.tenant);
-                return Err(CliError::Failed(text));
+                return Err(ExportError::Failed(text));
             }
             if links == known {
                 return Ok(linked);
@@ -110,7 +80,7 @@ impl TenantEntries<'_> {
     }
 
     /// The tenant's entry before this one, found by bisection over positions.
-    async fn predecessor(&self, record: &Record) -> Result<Option<Record>, CliError> {
+    async fn predecessor(&self, record: &Record) -> Result<Option<Record>, ExportError> {
         let (mut low, mut high) = (0, record.seq);
         while low < high {
             let from_seq = low.midpoint(high);
@@ -124,13 +94,13 @@ impl TenantEntries<'_> {
     }
 
     /// Erasures of the selected entries' payloads, which can be in any run or period.
-    async fn erasures(&self, selected: &[Record]) -> Result<Vec<Record>, CliError> {
+    async fn erasures(&self, selected: &[Record]) -> Result<Vec<Record>, ExportError> {
         let payloads: BTreeSet<Hash> = selected.iter().flat_map(|r| &r.payloads).map(|p| p.commitment).collect();
         self.list(of_kind(kind::ERASED), |r| r.hash("commitment").is_some_and(|hash| payloads.contains(&hash))).await
     }
 
     /// The activation behind each selected decision, and optionally the bundles' sources.
-    async fn policies(&self, selected: &[Record], with_source: bool) -> Result<Vec<Record>, CliError> {
+    async fn policies(&self, selected: &[Record], with_source: bool) -> Result<Vec<Record>, ExportError> {
         let decisions = || selected.iter().filter(|record| record.kind == kind::DECISION);
         let bundles: BTreeSet<Hash> = decisions().filter_map(|record| record.hash("bundle")).collect();
         let is_used = |record: &Record| record.hash("bundle").is_some_and(|bundle| bundles.contains(&bundle));
@@ -145,19 +115,4 @@ impl TenantEntries<'_> {
         }
         Ok(policies)
     }
-}
-
-/// A listing of one entry type.
-pub fn of_kind(kind: &str) -> v1::EntriesRequest {
-    v1::EntriesRequest { r#type: kind.to_owned(), ..Default::default() }
-}
-
-/// Rejects more entries and payloads than a directory can list.
-pub fn check_size(files: usize) -> Result<(), CliError> {
-    if files <= FILES_MAX {
-        return Ok(());
-    }
-    let text =
-        format!("a directory holds at most {FILES_MAX} entries and payloads; narrow it with --since and --until");
-    Err(CliError::Usage(text))
 }

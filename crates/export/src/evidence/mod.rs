@@ -1,0 +1,135 @@
+//! Builds an evidence directory in memory: entries, their payloads and proofs, and the page.
+
+mod selection;
+
+use std::collections::BTreeMap;
+
+use assent_evidence::{
+    Files, PAGE, Page, PageFormat, Proven, REASON_BYTES_MAX, Selector, Statement, Subject, file_bytes_max, render,
+    salts_file,
+};
+use assent_ledger::evidence::{CONTENTS, Contents, ENTRIES, KEYS, Listed, PAYLOADS, SALTS};
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::Time;
+use assent_ledger::keys::SecretKey;
+use assent_ledger::witness;
+
+use self::selection::Selection;
+use crate::attested;
+use crate::entries::check_size;
+use crate::error::ExportError;
+use crate::source::Source;
+
+/// The content of an evidence directory to build.
+#[derive(Debug, Clone)]
+pub struct EvidenceRequest {
+    /// The entries. A decision is given by its event id or its entry number.
+    pub selector: Selector,
+    /// Whether to include the original of each redacted tool result.
+    pub unredacted: bool,
+    /// Whether to include the source of each policy that made a decision.
+    pub with_policy: bool,
+    /// Who is preparing the evidence and why.
+    pub reason: String,
+    /// Name and version of the calling program.
+    pub program: String,
+}
+
+/// A verified and signed evidence directory.
+#[derive(Debug, Clone)]
+pub struct Evidence {
+    /// All files, including the page and the signed list.
+    pub files: Files,
+    /// The page's totals. Its HTML has moved to `files`.
+    pub page: Page,
+    /// Number of included payloads.
+    pub payloads: usize,
+    /// Size of the checkpoint that proves the entries.
+    pub size: u64,
+    /// Optional parts that are absent, and why.
+    pub warnings: Vec<String>,
+}
+
+/// Builds an evidence directory and signs it with `key`.
+pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey) -> Result<Evidence, ExportError> {
+    let mut statement = statement(&request)?;
+    let entries = source.entries(&request.selector.tenant);
+    if let Subject::Decision(id) = &mut statement.selector.subject {
+        *id = entries.decision_id(id).await?;
+    }
+    let selection = entries.select(&statement.selector, request.with_policy).await?;
+    let records = || selection.shown.values().chain(&selection.bounds);
+    let mut files = payloads(source, &request, &selection).await?;
+
+    let last = records().map(|record| record.seq).max().unwrap_or_default();
+    let proof = attested::covering(source, last).await?;
+    for record in records() {
+        files.insert(format!("{ENTRIES}/{}.tlog-proof", record.seq), source.prove(&proof.checkpoint, record).await?);
+    }
+    for attestation in proof.attestations {
+        statement.attestations.insert(attestation.name, attestation.time);
+        files.insert(format!("{}/{}", witness::FOLDER, attestation.name), attestation.bytes);
+    }
+    files.insert(KEYS.to_owned(), source.keys().await?);
+
+    // These are the verifier's own checks, so a directory that would not verify is never returned.
+    let (origin, root_key) = source.pinned().await?;
+    let proven = Proven::verify(&origin, &root_key, &files)?;
+    let mut page = render(&proven, &statement)?;
+    files.insert(PAGE.to_owned(), std::mem::take(&mut page.html).into_bytes());
+    if let Some((path, _)) = files.iter().find(|(path, bytes)| bytes.len() > file_bytes_max(path)) {
+        return Err(ExportError::Request(format!("{path} would be too large to verify; select fewer entries")));
+    }
+    let listed = files.iter().map(|(path, bytes)| Listed::new(path.clone(), bytes)).collect();
+    let signed = Contents { origin, signer: key.public(), about: statement.to_lines(), files: listed }.sign(key);
+    let signed = signed.map_err(|e| ExportError::Failed(format!("cannot sign the directory: {e}")))?;
+    files.insert(CONTENTS.to_owned(), signed);
+    let (payloads, size) = (proven.payloads.len(), proven.checkpoint.size.0);
+    Ok(Evidence { files, page, payloads, size, warnings: proof.warning.into_iter().collect() })
+}
+
+fn statement(request: &EvidenceRequest) -> Result<Statement, ExportError> {
+    let Selector { tenant, subject, since, until } = &request.selector;
+    if since.zip(*until).is_some_and(|(since, until)| since >= until) {
+        return Err(ExportError::Request("--until must be later than --since".to_owned()));
+    }
+    // The node reads an empty filter as no filter, which would disclose more than was asked for.
+    if tenant.is_empty() || matches!(subject, Subject::Run(id) | Subject::Decision(id) if id.is_empty()) {
+        return Err(ExportError::Request("--tenant, --run and --decision must not be empty".to_owned()));
+    }
+    if request.reason.len() > REASON_BYTES_MAX {
+        return Err(ExportError::Request(format!("--because is longer than {REASON_BYTES_MAX} bytes")));
+    }
+    Ok(Statement {
+        format: PageFormat::EvidenceV1,
+        selector: request.selector.clone(),
+        made: Time(assent_time::now().0 / 1_000_000 * 1_000_000),
+        // The signed list has one line per value.
+        reason: request.reason.replace(char::is_control, " "),
+        program: request.program.clone(),
+        attestations: BTreeMap::new(),
+    })
+}
+
+/// The payload files and their salts. Erased payloads and those that the credential cannot read are left out.
+async fn payloads(source: &Source, request: &EvidenceRequest, selection: &Selection) -> Result<Files, ExportError> {
+    let wanted = selection.shown.values().flat_map(|record| {
+        let withholds_output = !request.unredacted && record.has_payload("output_redacted");
+        record.payloads.iter().filter(move |payload| !(withholds_output && payload.role == "output"))
+    });
+    let wanted: Vec<Hash> = wanted.map(|payload| payload.commitment).collect();
+    let (mut files, mut salts) = (Files::new(), BTreeMap::new());
+    for commitment in wanted {
+        let Some(payload) = source.payload(&request.selector.tenant, commitment).await? else { continue };
+        salts.insert(commitment, payload.salt);
+        files.insert(format!("{PAYLOADS}/{commitment}"), payload.content);
+        check_size(selection.shown.len() + files.len())?;
+    }
+    files.insert(SALTS.to_owned(), salts_file(&salts));
+    Ok(files)
+}
+
+// The console awaits the export in a request handler, which requires `Send`.
+const _: fn(&Source, EvidenceRequest, &SecretKey) = |source, request, key| {
+    let _: &dyn Send = &evidence(source, request, key);
+};

@@ -1,0 +1,111 @@
+//! The ledger that an export reads: its checkpoints, proofs, keys and payloads.
+
+use std::time::Duration;
+
+use assent_evidence::{Record, kind};
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::{Origin, Seq};
+use assent_ledger::keys::PublicKey;
+use assent_ledger::payload::commit;
+use assent_sdk::{CheckedCheckpoint, Client, ClientError, Deadline, TlogProof, Trust, v1};
+
+use crate::entries::{TenantEntries, of_kind};
+use crate::error::ExportError;
+
+/// Interval between polls for a checkpoint.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// The clients that an export reads with.
+#[derive(Clone)]
+pub struct Source {
+    /// Reads entries and proofs. It must have a pinned root key.
+    pub client: Client,
+    /// Reads payloads; usually a clone of `client`.
+    pub payload_reader: Client,
+    /// Time limit of each request.
+    pub timeout: Duration,
+}
+
+/// A payload that matches its commitment.
+pub(crate) struct Payload {
+    pub salt: [u8; 32],
+    pub content: Vec<u8>,
+}
+
+impl Source {
+    pub(crate) fn deadline(&self) -> Deadline {
+        Deadline::after(self.timeout)
+    }
+
+    pub(crate) fn trust(&self) -> Result<&Trust, ExportError> {
+        let trust = self.client.trust().map(AsRef::as_ref);
+        trust.ok_or_else(|| ExportError::Request("an export requires a pinned root key and origin".to_owned()))
+    }
+
+    pub(crate) async fn pinned(&self) -> Result<(Origin, PublicKey), ExportError> {
+        let keyring = self.trust()?.keyring().await;
+        Ok((keyring.origin().clone(), *keyring.root_key()))
+    }
+
+    pub(crate) const fn entries<'a>(&'a self, tenant: &'a str) -> TenantEntries<'a> {
+        TenantEntries { client: &self.client, timeout: self.timeout, tenant }
+    }
+
+    /// Waits for a checkpoint that covers an entry. The ledger seals new entries within seconds.
+    pub(crate) async fn covering(&self, seq: u64) -> Result<CheckedCheckpoint, ExportError> {
+        let until = self.deadline();
+        loop {
+            let note = self.client.checkpoint(self.deadline()).await?.note;
+            let checkpoint = self.trust()?.checkpoint(&self.client, &note).await?;
+            if checkpoint.verified.size().0 > seq {
+                return Ok(checkpoint);
+            }
+            if until.remaining().is_zero() {
+                let text = format!("no cosigned checkpoint covers entry {seq} yet; run `assent seal` or retry later");
+                return Err(ExportError::Failed(text));
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// An entry's proof file, not yet verified.
+    pub(crate) async fn prove(&self, checkpoint: &CheckedCheckpoint, record: &Record) -> Result<Vec<u8>, ExportError> {
+        let answer = self.client.inclusion_proof(record.seq, checkpoint.verified.size().0, self.deadline()).await?;
+        let path = answer.path.iter().map(|hash| hash.as_ref().try_into().map(Hash)).collect::<Result<_, _>>();
+        let path = path.map_err(|_| ExportError::Failed(format!("the proof of entry {} is malformed", record.seq)))?;
+        let note = checkpoint.verified.note().to_bytes();
+        Ok(TlogProof { extra: Some(record.leaf.clone()), index: Seq(record.seq), path, checkpoint: note }.to_bytes())
+    }
+
+    /// The ledger's creation and all endorsements and retirements of keys, one per line.
+    pub(crate) async fn keys(&self) -> Result<Vec<u8>, ExportError> {
+        let mut found = Vec::new();
+        for kind in kind::KEYS {
+            found.extend(self.entries("-").list(of_kind(kind), |_| true).await?);
+        }
+        found.sort_by_key(|record| record.seq);
+        Ok(found.into_iter().flat_map(|record| [record.leaf, b"\n".to_vec()].concat()).collect())
+    }
+
+    /// `None` if the payload was erased or the credential may not read it.
+    pub(crate) async fn payload(&self, tenant: &str, commitment: Hash) -> Result<Option<Payload>, ExportError> {
+        let request = v1::PayloadRequest {
+            tenant: tenant.to_owned(),
+            commitment: commitment.as_bytes().to_vec().into(),
+            ..Default::default()
+        };
+        let answer = match self.payload_reader.payload(request, self.deadline()).await {
+            Ok(answer) => answer,
+            Err(ClientError::Refused { .. }) => return Ok(None),
+            Err(error) => return Err(error.into()),
+        };
+        match <[u8; 32]>::try_from(answer.salt.as_ref()) {
+            Ok(salt) if commit(&salt, &answer.content) == commitment => {
+                Ok(Some(Payload { salt, content: answer.content.to_vec() }))
+            }
+            _ => Err(ExportError::Failed(format!(
+                "the node returned bytes that do not match the commitment of payload {commitment}"
+            ))),
+        }
+    }
+}
