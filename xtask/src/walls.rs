@@ -12,6 +12,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ("assent-evidence", &["assent-ledger"], &[]),
     ("assent-export", &["assent-evidence", "assent-ledger", "assent-sdk", "assent-time", "assent-timestamp"], &[]),
     ("assent-storage", &["assent-ledger"], &[]),
+    ("assent-calls", &["assent-ledger"], &[]),
     ("assent-time", &["assent-ledger"], &[]),
     ("assent-timestamp", &["assent-ledger"], &[]),
     (
@@ -102,6 +103,7 @@ const CERTIFICATES: [&str; 4] = ["aws-lc-rs", "aws-lc-sys", "rustls-pki-types", 
 /// Crates that must not link such a family, at any depth.
 pub const GUARDED: &[(&str, &[&str])] = &[
     ("assent-ledger", &[SHELL, CLOCKS_AND_CHANCE]),
+    ("assent-calls", &[SHELL, CLOCKS_AND_CHANCE]),
     ("assent-kernel", &[SHELL, CLOCKS_AND_CHANCE]),
     ("assent-evidence", &[SHELL, CLOCKS_AND_CHANCE]),
     ("assent-verifier", &[SHELL]),

@@ -1,0 +1,130 @@
+//! One tool call: its decision, the votes on it and its outcome.
+
+use assent_ledger::ids::Time;
+use serde::{Deserialize, Serialize};
+
+use crate::approval::{Approval, Vote};
+use crate::decision::Decision;
+use crate::outcome::Outcome;
+use crate::reference::{PayloadRef, Position};
+
+/// Reason codes from this number on are not denials.
+const FIRST_NON_DENIAL: u16 = 800;
+/// `RULE_DENIED`, which the rule's id explains better.
+const RULE_DENIED: u16 = 310;
+
+/// A call. One that needed approval was decided several times; the fields describe its latest decision unless they state otherwise.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Call {
+    /// The position of its first decision.
+    pub id: u64,
+    /// The position of its latest decision.
+    pub seq: u64,
+    /// The position of the latest entry about it.
+    pub last_seq: u64,
+    /// The event id of its first decision.
+    pub first_decision_id: String,
+    /// The event id of its latest decision.
+    pub decision_id: String,
+    /// The time of its first decision.
+    pub requested_at: Time,
+    /// The time of its latest decision. A call belongs to the period that contains this time.
+    pub time: Time,
+    /// The tenant.
+    pub tenant: String,
+    /// The run; empty if the call was denied before it had one.
+    pub run_id: String,
+    /// The decision.
+    pub decision: Decision,
+    /// Its approvals, oldest first. There are several if the policy or the requirements changed while it waited.
+    pub approvals: Vec<Approval>,
+    /// Its state.
+    pub outcome: Outcome,
+    /// The redemption.
+    pub started: Option<Position>,
+    /// The entry that reported its outcome, refused it or recorded its expiry.
+    pub ended: Option<Position>,
+    /// The duration that the executor reported.
+    pub duration_ms: Option<u64>,
+    /// The payloads of the decision and of the outcome.
+    pub payloads: Vec<PayloadRef>,
+    /// Whether it began before the first entry that was read, so that `id`, `requested_at` and `approvals` may be incomplete.
+    pub is_partial: bool,
+    /// Whether the tracker has forgotten it and never returns it again.
+    pub is_closed: bool,
+    /// Whether it was closed only because too many calls were open, so that later entries about it are missed.
+    pub is_evicted: bool,
+}
+
+/// A verdict for people. `ran` is whether a call that the policy only observed is taken to have run.
+pub fn verdict_text(verdict: &str, effective: &str, ran: bool) -> String {
+    match effective {
+        "" => verdict.to_owned(),
+        _ if effective == verdict => verdict.to_owned(),
+        "allow" if ran => format!("ran (would {verdict})"),
+        _ => format!("{effective} (would {verdict})"),
+    }
+}
+
+impl Call {
+    /// The verdict for people.
+    pub fn verdict(&self) -> String {
+        verdict_text(&self.decision.verdict, &self.decision.effective, self.outcome.has_started())
+    }
+
+    /// The cause of the verdict: the rules, and the reason codes of a denial that no rule made, as `code_name` names them.
+    pub fn cause(&self, code_name: impl Fn(u16) -> String) -> String {
+        let Decision { codes, rules, .. } = &self.decision;
+        let denials: Vec<u16> = codes.iter().copied().filter(|code| *code < FIRST_NON_DENIAL).collect();
+        let is_by_rule = !rules.shown.is_empty() && (denials.is_empty() || denials.contains(&RULE_DENIED));
+        let others = denials.into_iter().filter(|code| !is_by_rule || *code != RULE_DENIED).map(code_name);
+        rules.shown.iter().filter(|_| is_by_rule).cloned().chain(others).collect::<Vec<_>>().join(", ")
+    }
+
+    /// The latest approval.
+    pub fn approval(&self) -> Option<&Approval> {
+        self.approvals.last()
+    }
+
+    /// The votes on all approvals, oldest first, including those that did not count.
+    pub fn votes(&self) -> impl Iterator<Item = &Vote> {
+        self.approvals.iter().flat_map(|approval| &approval.votes)
+    }
+
+    /// The approval that the latest decision rests on.
+    pub fn granted_approval(&self) -> Option<&Approval> {
+        let id = self.decision.effects.approved_by.as_ref()?;
+        self.approvals.iter().rfind(|approval| approval.id == *id)
+    }
+
+    /// The people on whose agreement the latest decision rests; see [`Approval::approvers`].
+    pub fn approvers(&self) -> Vec<&str> {
+        self.granted_approval().map(Approval::approvers).unwrap_or_default()
+    }
+
+    /// The kernel's count of those people. It can be too low if the call [is partial](Self::is_partial).
+    pub fn approver_count(&self) -> u32 {
+        self.granted_approval().map_or(0, |approval| approval.agreed)
+    }
+
+    /// The newest payload of a role.
+    pub fn payload(&self, role: &str) -> Option<&PayloadRef> {
+        self.payloads.iter().rfind(|payload| payload.role == role)
+    }
+
+    /// The arguments with which the call runs, or would run. A replacement that was only observed does not count.
+    pub fn arguments(&self) -> Option<&PayloadRef> {
+        let replacement = self.payload("replacement").filter(|_| self.is_replaced());
+        replacement.or_else(|| self.payload("modified")).or_else(|| self.payload("input"))
+    }
+
+    /// The tool that runs, or would run.
+    pub fn effective_tool(&self) -> &str {
+        let Decision { tool, effects, .. } = &self.decision;
+        effects.replacement_tool.as_deref().filter(|_| self.is_replaced()).unwrap_or(tool)
+    }
+
+    fn is_replaced(&self) -> bool {
+        self.decision.effective != "allow"
+    }
+}

@@ -1,0 +1,89 @@
+//! Finds values in JSON arguments without losing digits or duplicate keys.
+
+use std::fmt;
+
+use serde::de::{Deserializer, MapAccess, Visitor};
+use serde_json::value::RawValue;
+
+use super::syntax::{Step, describe};
+use super::truth::{Cause, Truth};
+
+pub const OBJECT: &str = "an object";
+pub const LIST: &str = "a list";
+pub const TEXT: &str = "a string";
+pub const NUMBER: &str = "a number";
+pub const BOOLEAN: &str = "a boolean";
+pub const NULL: &str = "null";
+
+/// The end of a path.
+#[derive(Clone, Copy)]
+pub enum Found<'a> {
+    /// A value that is not null.
+    Value(&'a RawValue),
+    /// Null, or nothing.
+    Absent,
+}
+
+/// The arguments, if they are one JSON object.
+pub fn parse(bytes: &[u8]) -> Option<&RawValue> {
+    serde_json::from_slice::<&RawValue>(bytes).ok().filter(|root| type_of(root) == OBJECT)
+}
+
+pub fn type_of(value: &RawValue) -> &'static str {
+    match value.get().bytes().next() {
+        Some(b'{') => OBJECT,
+        Some(b'[') => LIST,
+        Some(b'"') => TEXT,
+        Some(b't' | b'f') => BOOLEAN,
+        Some(b'n') => NULL,
+        _ => NUMBER,
+    }
+}
+
+/// Whether any value at a path passes a test.
+pub fn any(root: &RawValue, path: &[Step], test: &dyn Fn(Found<'_>) -> Truth) -> Truth {
+    descend(Some(root), path, 0, test)
+}
+
+fn descend(value: Option<&RawValue>, path: &[Step], depth: usize, test: &dyn Fn(Found<'_>) -> Truth) -> Truth {
+    let Some(value) = value.filter(|value| type_of(value) != NULL) else { return test(Found::Absent) };
+    let Some(step) = path.get(depth) else { return test(Found::Value(value)) };
+    let shown = |steps: usize| describe(path.get(..steps).unwrap_or_default());
+    let (found, expected) = (type_of(value), if matches!(step, Step::Key(_)) { OBJECT } else { LIST });
+    if found != expected {
+        return Truth::Unknown(Cause::WrongType { path: shown(depth), found, expected });
+    }
+    let next = |value| descend(value, path, depth + 1, test);
+    let children = match step {
+        Step::Key(key) => serde_json::Deserializer::from_str(value.get()).deserialize_map(Members(key)),
+        Step::Index(_) | Step::Each => serde_json::from_str(value.get()),
+    };
+    let Ok(children) = children else { return Truth::Unknown(Cause::NotJson) };
+    match step {
+        Step::Key(_) if children.len() > 1 => Truth::Unknown(Cause::DuplicateKey { path: shown(depth + 1) }),
+        Step::Key(_) => next(children.first().copied()),
+        Step::Index(index) => next(children.get(*index).copied()),
+        Step::Each => Truth::any(children.into_iter().map(Some).map(next)),
+    }
+}
+
+/// A visitor that collects an object's values under one key.
+struct Members<'k>(&'k str);
+
+impl<'de> Visitor<'de> for Members<'_> {
+    type Value = Vec<&'de RawValue>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(OBJECT)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        let mut values = Vec::new();
+        while let Some((key, value)) = map.next_entry::<String, &RawValue>()? {
+            if key == self.0 {
+                values.push(value);
+            }
+        }
+        Ok(values)
+    }
+}

@@ -1,0 +1,63 @@
+//! Evaluates a syntax tree on arguments.
+
+use std::cmp::Ordering;
+
+use serde_json::value::RawValue;
+
+use super::arguments::{self, BOOLEAN, Found, LIST, NULL, NUMBER, TEXT, type_of};
+use super::decimal::Decimal;
+use super::syntax::{Expression, Literal, Path, Test};
+use super::truth::{Cause, Truth};
+
+pub fn evaluate(expression: &Expression, root: &RawValue) -> Truth {
+    match expression {
+        Expression::Any(parts) => Truth::any(parts.iter().map(|part| evaluate(part, root))),
+        Expression::All(parts) => Truth::all(parts.iter().map(|part| evaluate(part, root))),
+        Expression::Not(inner) => !evaluate(inner, root),
+        Expression::Test(path, test) => arguments::any(root, &path.0, &|found| match found {
+            Found::Absent => Truth::False,
+            Found::Value(value) => passes(value, test, path).unwrap_or_else(Truth::Unknown),
+        }),
+    }
+}
+
+fn passes(value: &RawValue, test: &Test, path: &Path) -> Result<Truth, Cause> {
+    match test {
+        Test::Has => Ok(Truth::True),
+        Test::Compare(operator, literal) => Ok(operator.accepts(compare(value, literal, || path.to_string())?).into()),
+        Test::Contains(literal) => contains(value, literal, path),
+    }
+}
+
+/// Whether a string has a substring, or a list an equal element.
+fn contains(value: &RawValue, literal: &Literal, path: &Path) -> Result<Truth, Cause> {
+    match (type_of(value), literal) {
+        (TEXT, Literal::Text(part)) => Ok(text(value)?.contains(part).into()),
+        (LIST, _) => {
+            let elements: Vec<&RawValue> = serde_json::from_str(value.get()).map_err(|_| Cause::NotJson)?;
+            let present = elements.into_iter().filter(|element| type_of(element) != NULL);
+            let orders = present.map(|element| compare(element, literal, || format!("{path}[*]")));
+            Ok(Truth::any(orders.map(|order| order.map_or_else(Truth::Unknown, |order| order.is_eq().into()))))
+        }
+        (found, _) => {
+            let expected = if matches!(literal, Literal::Text(_)) { "a string or a list" } else { LIST };
+            Err(Cause::WrongType { path: path.to_string(), found, expected })
+        }
+    }
+}
+
+fn compare(value: &RawValue, literal: &Literal, path: impl Fn() -> String) -> Result<Ordering, Cause> {
+    let wrong = |expected| Err(Cause::WrongType { path: path(), found: type_of(value), expected });
+    match (literal, type_of(value)) {
+        (Literal::Number(number), NUMBER) => Ok(Decimal::parse(value.get()).ok_or(Cause::NotJson)?.compare(number)),
+        (Literal::Text(other), TEXT) => Ok(text(value)?.cmp(other)),
+        (Literal::Boolean(other), BOOLEAN) => Ok((value.get() == "true").cmp(other)),
+        (Literal::Number(_), _) => wrong(NUMBER),
+        (Literal::Text(_), _) => wrong(TEXT),
+        (Literal::Boolean(_), _) => wrong(BOOLEAN),
+    }
+}
+
+fn text(value: &RawValue) -> Result<String, Cause> {
+    serde_json::from_str(value.get()).map_err(|_| Cause::NotJson)
+}

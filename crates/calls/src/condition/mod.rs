@@ -1,0 +1,75 @@
+//! Conditions on a call's arguments, such as `amount > 500 and to contains "@example.com"`.
+
+mod arguments;
+mod decimal;
+mod evaluate;
+mod parse;
+mod syntax;
+mod truth;
+
+use std::fmt;
+use std::str::FromStr;
+
+use arguments::Found;
+pub use parse::ConditionError;
+use syntax::{Expression, Path};
+pub use truth::{Cause, Truth};
+
+/// A condition on a call's arguments. It displays as it was written.
+///
+/// A comparison with a missing or null argument is false. One that cannot be made, for example because the argument has another type, is
+/// [unknown](Truth::Unknown).
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Condition {
+    source: String,
+    expression: Expression,
+}
+
+impl Condition {
+    /// Parses a condition.
+    pub fn parse(source: &str) -> Result<Condition, ConditionError> {
+        Ok(Condition { expression: parse::parse(source)?, source: source.trim().to_owned() })
+    }
+
+    /// Evaluates the condition on the bytes of a JSON object.
+    pub fn evaluate(&self, arguments: &[u8]) -> Truth {
+        match arguments::parse(arguments) {
+            Some(root) => evaluate::evaluate(&self.expression, root),
+            None => Truth::Unknown(Cause::NotJson),
+        }
+    }
+
+    /// The paths of the arguments that the condition reads, each once.
+    pub fn paths(&self) -> Vec<String> {
+        self.distinct_paths().into_iter().map(Path::to_string).collect()
+    }
+
+    /// Those paths that are definitely not in these arguments. A path that no call has is probably mistyped.
+    pub fn absent(&self, arguments: &[u8]) -> Vec<String> {
+        let Some(root) = arguments::parse(arguments) else { return Vec::new() };
+        let is_absent = |path: &&Path| {
+            arguments::any(root, &path.0, &|found| Truth::from(matches!(found, Found::Value(_)))) == Truth::False
+        };
+        self.distinct_paths().into_iter().filter(is_absent).map(Path::to_string).collect()
+    }
+
+    fn distinct_paths(&self) -> Vec<&Path> {
+        let mut paths = Vec::new();
+        self.expression.collect_paths(&mut paths);
+        paths
+    }
+}
+
+impl FromStr for Condition {
+    type Err = ConditionError;
+
+    fn from_str(source: &str) -> Result<Condition, ConditionError> {
+        Condition::parse(source)
+    }
+}
+
+impl fmt::Display for Condition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.source)
+    }
+}

@@ -1,0 +1,241 @@
+//! Parses a condition.
+//!
+//! ```text
+//! any     = all { "or" all }
+//! all     = operand { "and" operand }
+//! operand = "not" operand | "(" any ")" | "has" path | path ( "contains" | "=" | "!=" | "<" | "<=" | ">" | ">=" ) value
+//! path    = ( name | "[" string "]" ) { "." name | "[" ( string | index | "*" ) "]" }
+//! ```
+
+use super::decimal::Decimal;
+use super::syntax::{Expression, Literal, Operator, Path, Step, Test, continues_name, starts_name};
+use crate::limits::{COMPARISONS_MAX, CONDITION_BYTES_MAX, EXPONENT_DIGITS_MAX, NESTING_MAX, PATH_STEPS_MAX};
+
+/// Longer operators precede their prefixes.
+const OPERATORS: [(&str, Operator); 8] = [
+    ("==", Operator::Equal),
+    ("!=", Operator::NotEqual),
+    ("<>", Operator::NotEqual),
+    ("<=", Operator::LessOrEqual),
+    (">=", Operator::GreaterOrEqual),
+    ("=", Operator::Equal),
+    ("<", Operator::Less),
+    (">", Operator::Greater),
+];
+
+/// A syntax error in a condition.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("column {column}: {message}")]
+pub struct ConditionError {
+    /// The place, in characters from 1.
+    pub column: usize,
+    /// The problem.
+    pub message: String,
+}
+
+impl ConditionError {
+    /// Two lines: the condition around the place, and a caret under it.
+    pub fn pointer(&self, source: &str) -> String {
+        const CONTEXT_CHARS: usize = 60;
+        let before = self.column.saturating_sub(1);
+        let skipped = before.saturating_sub(CONTEXT_CHARS);
+        let shown = source.chars().skip(skipped).take(2 * CONTEXT_CHARS).map(|c| if c.is_control() { ' ' } else { c });
+        format!("{}\n{}^", shown.collect::<String>(), " ".repeat(before - skipped))
+    }
+}
+
+pub fn parse(source: &str) -> Result<Expression, ConditionError> {
+    let mut parser = Parser { source, rest: source, comparisons: 0 };
+    if source.len() > CONDITION_BYTES_MAX {
+        return Err(parser.error(format!("the condition is longer than {CONDITION_BYTES_MAX} bytes")));
+    }
+    let expression = parser.any(0)?;
+    parser.skip_space();
+    if parser.rest.is_empty() { Ok(expression) } else { Err(parser.error("expected `and`, `or` or the end")) }
+}
+
+struct Parser<'a> {
+    source: &'a str,
+    rest: &'a str,
+    comparisons: usize,
+}
+
+impl<'a> Parser<'a> {
+    fn error(&self, message: impl Into<String>) -> ConditionError {
+        let read = self.source.strip_suffix(self.rest).unwrap_or_default();
+        ConditionError { column: read.chars().count() + 1, message: message.into() }
+    }
+
+    fn skip_space(&mut self) {
+        self.rest = self.rest.trim_start();
+    }
+
+    fn symbol(&mut self, symbol: &str) -> bool {
+        self.skip_space();
+        self.rest.strip_prefix(symbol).map(|rest| self.rest = rest).is_some()
+    }
+
+    fn expect(&mut self, symbol: &str) -> Result<(), ConditionError> {
+        if self.symbol(symbol) { Ok(()) } else { Err(self.error(format!("expected `{symbol}`"))) }
+    }
+
+    /// The leading characters that `accepts` accepts, and the text after them.
+    fn peek(&self, accepts: impl Fn(char) -> bool) -> (&'a str, &'a str) {
+        self.rest.split_at(self.rest.find(|c| !accepts(c)).unwrap_or(self.rest.len()))
+    }
+
+    fn keyword(&mut self, keyword: &str) -> bool {
+        self.skip_space();
+        let (word, rest) = self.peek(continues_name);
+        word.eq_ignore_ascii_case(keyword).then(|| self.rest = rest).is_some()
+    }
+
+    fn any(&mut self, depth: usize) -> Result<Expression, ConditionError> {
+        let mut parts = vec![self.all(depth)?];
+        while self.keyword("or") || self.symbol("||") {
+            parts.push(self.all(depth)?);
+        }
+        Ok(Expression::Any(parts))
+    }
+
+    fn all(&mut self, depth: usize) -> Result<Expression, ConditionError> {
+        let mut parts = vec![self.operand(depth)?];
+        while self.keyword("and") || self.symbol("&&") {
+            parts.push(self.operand(depth)?);
+        }
+        Ok(Expression::All(parts))
+    }
+
+    fn operand(&mut self, depth: usize) -> Result<Expression, ConditionError> {
+        self.skip_space();
+        if depth > NESTING_MAX {
+            return Err(self.error(format!("the condition is nested more than {NESTING_MAX} levels deep")));
+        }
+        if self.keyword("not") {
+            return Ok(Expression::Not(Box::new(self.operand(depth + 1)?)));
+        }
+        if self.symbol("(") {
+            let inner = self.any(depth + 1)?;
+            return self.expect(")").map(|()| inner);
+        }
+        self.comparisons += 1;
+        if self.comparisons > COMPARISONS_MAX {
+            return Err(self.error(format!("the condition has more than {COMPARISONS_MAX} comparisons")));
+        }
+        if self.keyword("has") {
+            let is_enclosed = self.symbol("(");
+            let path = self.path()?;
+            if is_enclosed {
+                self.expect(")")?;
+            }
+            return Ok(Expression::Test(path, Test::Has));
+        }
+        Ok(Expression::Test(self.path()?, self.test()?))
+    }
+
+    fn test(&mut self) -> Result<Test, ConditionError> {
+        if self.keyword("contains") {
+            return Ok(Test::Contains(self.literal()?));
+        }
+        let at_operator = self.error("true and false can only be compared with = and !=");
+        let Some((_, operator)) = OPERATORS.into_iter().find(|(symbol, _)| self.symbol(symbol)) else {
+            return Err(self.error("expected =, !=, <, <=, >, >= or contains"));
+        };
+        match self.literal()? {
+            Literal::Boolean(_) if !matches!(operator, Operator::Equal | Operator::NotEqual) => Err(at_operator),
+            literal => Ok(Test::Compare(operator, literal)),
+        }
+    }
+
+    fn path(&mut self) -> Result<Path, ConditionError> {
+        let first = if self.symbol("[") {
+            let key = self.string()?;
+            self.expect("]")?;
+            Step::Key(key)
+        } else {
+            self.name()?
+        };
+        let mut steps = vec![first];
+        while steps.len() <= PATH_STEPS_MAX {
+            if self.symbol(".") {
+                steps.push(self.name()?);
+            } else if self.symbol("[") {
+                steps.push(self.subscript()?);
+                self.expect("]")?;
+            } else {
+                return Ok(Path(steps));
+            }
+        }
+        Err(self.error(format!("the path has more than {PATH_STEPS_MAX} parts")))
+    }
+
+    fn name(&mut self) -> Result<Step, ConditionError> {
+        let (name, rest) = self.peek(continues_name);
+        if !name.starts_with(starts_name) {
+            return Err(self.error(r#"expected an argument's name, such as amount, customer.id or ["first name"]"#));
+        }
+        self.rest = rest;
+        Ok(Step::Key(name.to_owned()))
+    }
+
+    fn subscript(&mut self) -> Result<Step, ConditionError> {
+        if self.symbol("*") {
+            return Ok(Step::Each);
+        }
+        if self.rest.starts_with(['"', '\'']) {
+            return self.string().map(Step::Key);
+        }
+        let (digits, rest) = self.peek(|c| c.is_ascii_digit());
+        let index = digits.parse().map_err(|_| self.error("expected an index, * or a quoted key"))?;
+        self.rest = rest;
+        Ok(Step::Index(index))
+    }
+
+    fn literal(&mut self) -> Result<Literal, ConditionError> {
+        self.skip_space();
+        if self.rest.starts_with(['"', '\'']) {
+            return self.string().map(Literal::Text);
+        }
+        let (word, rest) = self.peek(|c| !c.is_whitespace() && !"()&|".contains(c));
+        let exponent = word.split_once(['e', 'E']).map_or("", |(_, digits)| digits.trim_start_matches(['+', '-']));
+        let literal = match (word, Decimal::parse(word)) {
+            (_, Some(_)) if exponent.len() > EXPONENT_DIGITS_MAX => {
+                return Err(self.error(format!("the exponent has more than {EXPONENT_DIGITS_MAX} digits")));
+            }
+            (_, Some(number)) => Literal::Number(number),
+            ("true" | "false", _) => Literal::Boolean(word == "true"),
+            ("null", _) => return Err(self.error("null counts as missing; write `has NAME` or `not has NAME`")),
+            _ if word.starts_with(|c: char| c.is_ascii_digit() || "+-.".contains(c)) => {
+                return Err(self.error("expected a number such as 10000 or 0.5, without separators; quote a string"));
+            }
+            _ => return Err(self.error(r#"expected a number, true, false or a quoted string such as "EUR""#)),
+        };
+        self.rest = rest;
+        Ok(literal)
+    }
+
+    /// A string in double quotes with JSON's escapes, or in single quotes without escapes.
+    fn string(&mut self) -> Result<String, ConditionError> {
+        self.skip_space();
+        let (text, rest) = if let Some(inner) = self.rest.strip_prefix('\'') {
+            let (text, rest) = inner.split_once('\'').ok_or_else(|| self.error("the string has no closing quote"))?;
+            (text.to_owned(), rest)
+        } else if self.rest.starts_with('"') {
+            let mut stream = serde_json::Deserializer::from_str(self.rest).into_iter::<String>();
+            let text = match stream.next() {
+                Some(Ok(text)) => text,
+                Some(Err(error)) if !error.is_eof() => {
+                    return Err(
+                        self.error(r"the string is not valid JSON; write a backslash as \\, or use single quotes")
+                    );
+                }
+                _ => return Err(self.error("the string has no closing quote")),
+            };
+            (text, self.rest.get(stream.byte_offset()..).unwrap_or_default())
+        } else {
+            return Err(self.error("expected a quoted key"));
+        };
+        self.rest = rest;
+        Ok(text)
+    }
+}

@@ -1,0 +1,20 @@
+//! Tool calls assembled from ledger entries, and conditions on their arguments.
+//!
+//! The crate is pure: the command line, the console's index, reports and the offline verifier get the same calls from the same entries.
+
+mod approval;
+mod call;
+mod condition;
+mod decision;
+pub mod limits;
+mod outcome;
+mod reference;
+mod tracker;
+
+pub use approval::{Approval, Vote};
+pub use call::{Call, verdict_text};
+pub use condition::{Cause, Condition, ConditionError, Truth};
+pub use decision::{Agent, Decision, Effects, Rules};
+pub use outcome::Outcome;
+pub use reference::{PayloadRef, Position};
+pub use tracker::{MalformedEntry, Tracker};

@@ -1,0 +1,108 @@
+//! Parsing and evaluating conditions.
+
+use assent_calls::{Condition, Truth};
+
+fn judge(condition: &str, arguments: &str) -> String {
+    match Condition::parse(condition).unwrap().evaluate(arguments.as_bytes()) {
+        Truth::True => "true".to_owned(),
+        Truth::False => "false".to_owned(),
+        Truth::Unknown(cause) => cause.to_string(),
+    }
+}
+
+#[test]
+fn numbers_compare_exactly() {
+    let ascending: [&[&str]; 12] = [
+        &["-1e30"],
+        &["-500.01"],
+        &["-500", "-5e2"],
+        &["-0.001"],
+        &["0", "-0", "0.000", "0e99"],
+        &["1e-400"],
+        &["0.05", "5E-2"],
+        &["500", "500.0", "0.5e+3", "50000e-2"],
+        &["500.00000000000000000000001"],
+        &["1234567890123456789012345"],
+        &["1234567890123456789012346"],
+        &["1e400"],
+    ];
+    let all = || ascending.iter().enumerate().flat_map(|(rank, equal)| equal.iter().map(move |text| (rank, text)));
+    for ((a, value), (b, literal)) in all().flat_map(|left| all().map(move |right| (left, right))) {
+        for (operator, holds) in
+            [("=", a == b), ("!=", a != b), ("<", a < b), ("<=", a <= b), (">", a > b), (">=", a >= b)]
+        {
+            let condition = format!("n {operator} {literal}");
+            assert_eq!(judge(&condition, &format!(r#"{{"n": {value}}}"#)), holds.to_string(), "{value}: {condition}");
+        }
+    }
+    assert_eq!(judge("n > 1e999999999", r#"{"n":1e99999999999999999999999}"#), "true");
+    assert_eq!(judge("n > 0 and n < 1e-999999999", r#"{"n":1e-99999999999999999999999}"#), "true");
+}
+
+#[test]
+fn paths_operators_and_precedence() {
+    let arguments = r#" {"to": "J\u00fcrgen@x.com", "ok": true, "memo": null, "tags": ["a", null], "first name": "C:\\x",
+        "order": {"items": [{"price": 5}, {"price": 70}]}} "#;
+    for (condition, expected) in [
+        (r#"to contains "Jürgen" AND ok = true"#, true),
+        (r#"tags contains "a" and not tags contains 'b'"#, true),
+        (r#"["first name"] == 'C:\x'"#, true),
+        ("order.items[1].price=70&&order.items[*].price<6", true),
+        ("order.items[*].price > 70 or order.items[2].price > 0", false),
+        ("has to and not has(memo) and not has memo.x", true),
+        ("missing > 1 or missing != 1 or memo <= 1", false),
+        ("ok = true or ok = false and has missing", true),
+        ("(ok = true or ok = false) and has missing", false),
+        (r#"to >= "J" and to < "K""#, true),
+    ] {
+        assert_eq!(judge(condition, arguments), expected.to_string(), "{condition}");
+    }
+    let condition = Condition::parse(r#"amout > 1 or order["items"][*].price > 1 or amout < 0"#).unwrap();
+    assert_eq!(condition.paths(), ["amout", "order.items[*].price"]);
+    assert_eq!(condition.absent(arguments.as_bytes()), ["amout"]);
+}
+
+#[test]
+fn arguments_that_cannot_be_judged_are_not_a_mismatch() {
+    for (condition, arguments, expected) in [
+        ("a > 500", r#"{"a": "9000"}"#, "`a` is a string, not a number"),
+        ("not a > 500", r#"{"a": [9000]}"#, "`a` is a list, not a number"),
+        ("a > 500", r#"{"a": 1, "\u0061": 9000}"#, "`a` occurs more than once"),
+        ("a.b > 500", r#"{"a": "{\"b\": 9000}"}"#, "`a` is a string, not an object"),
+        ("a contains 1", r#"{"a": [2, "1"]}"#, "`a[*]` is a string, not a number"),
+        ("a > 500", r#"{"a": 9000} x"#, "the arguments are not a valid JSON object"),
+        ("a > 500", "[]", "the arguments are not a valid JSON object"),
+        ("a > 500 or b = 1", r#"{"a": "9000", "b": 1}"#, "true"),
+        ("a > 500 and b = 2", r#"{"a": "9000", "b": 1}"#, "false"),
+        ("a > 500 and b = 1", r#"{"a": "9000", "b": 1}"#, "`a` is a string, not a number"),
+    ] {
+        assert_eq!(judge(condition, arguments), expected, "{condition} on {arguments}");
+    }
+    let deep = format!(r#"{{"a": 501, "b": {}{}}}"#, "[".repeat(100_000), "]".repeat(100_000));
+    assert_eq!(judge("a > 500", &deep), "true");
+}
+
+#[test]
+fn errors_point_at_the_place() {
+    for (condition, column, message) in [
+        ("", 1, "expected an argument's name"),
+        ("amount", 7, "expected =, !="),
+        ("größe > 10,000", 9, "without separators"),
+        ("a = EUR", 5, "quoted string"),
+        ("a = null", 5, "has NAME"),
+        ("a > true", 3, "only be compared"),
+        (r#"a = "x"#, 5, "no closing quote"),
+        (r#"a = "C:\x""#, 5, "backslash"),
+        ("(a = 1", 7, "expected `)`"),
+        ("a = 1 b = 2", 7, "expected `and`"),
+        ("a = 1e1234567890", 5, "exponent"),
+        (&"(".repeat(99), 34, "nested"),
+        (&"a=1 or ".repeat(99), 449, "comparisons"),
+        (&"a.".repeat(99), 34, "parts"),
+        (&"a".repeat(5_000), 1, "longer"),
+    ] {
+        let error = Condition::parse(condition).unwrap_err();
+        assert!(error.column == column && error.message.contains(message), "{condition}: {error}");
+    }
+    assert_eq!(Condition::parse("a = EUR").unwrap_err().pointer("a = EUR"), "a = EUR\n    ^");
+}
