@@ -52,7 +52,7 @@ pub struct Effects {
     pub replacement_tool: Option<String>,
     /// The id of the first decision of a call that waited.
     pub replaces: Option<String>,
-    /// The time until which the decision can be redeemed, in RFC 3339.
+    /// The time until which the decision can be redeemed, in decimal microseconds since 1970.
     pub token_expires: Option<String>,
 }
 

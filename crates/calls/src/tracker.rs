@@ -125,7 +125,7 @@ impl Tracker {
             "dare.policy.decision" => Some(self.decided(entry, body(entry)?)),
             "assent.approval.requested" => {
                 let Event { approval: id, expires, required, roles, .. } = body(entry)?;
-                let expires = Time::parse(expires.as_bytes());
+                let expires = expires.parse().ok().map(Time);
                 self.request = Some(Approval { id, requested: at, expires, required, roles, ..Approval::default() });
                 None
             }
@@ -270,7 +270,7 @@ fn links(call: &Call) -> impl Iterator<Item = &String> {
 /// The time after which no entry changes a call; `None` while its outcome is outstanding.
 fn deadline(call: &Call) -> Option<Time> {
     let effects = &call.decision.effects;
-    let token = effects.token_expires.as_ref().and_then(|text| Time::parse(text.as_bytes()));
+    let token = effects.token_expires.as_ref().and_then(|micros| micros.parse().ok().map(Time));
     let longest = Time(call.requested_at.0.saturating_add(APPROVAL_MICROS_MAX));
     let approval = call.approval().map(|approval| approval.expires.unwrap_or(longest));
     let expiry = match call.outcome {

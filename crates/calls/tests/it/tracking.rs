@@ -9,15 +9,15 @@ use serde_json::{Value, json};
 /// An entry's time in seconds, type and body.
 type Row = (u64, &'static str, Value);
 
-fn time(seconds: u64) -> String {
-    Time(seconds * 1_000_000).to_string()
+fn micros(seconds: u64) -> String {
+    (seconds * 1_000_000).to_string()
 }
 
 fn apply(tracker: &mut Tracker, seq: u64, (seconds, kind, body): &Row) -> Vec<Call> {
     let hash = "0".repeat(64);
     let leaf = json!({
         "@v": "assent/entry/1", "body": body, "event_id": format!("e{seq}"), "nonce": "0".repeat(32), "origin": "example.com/l",
-        "prev": hash, "seq": seq.to_string(), "tenant": "acme", "time": time(*seconds), "tprev": hash,
+        "prev": hash, "seq": seq.to_string(), "tenant": "acme", "time": Time(seconds * 1_000_000).to_string(), "tprev": hash,
         "tseq": seq.to_string(), "type": kind,
     });
     tracker.apply(&EntryView::parse(leaf.to_string().as_bytes()).unwrap()).unwrap()
@@ -39,13 +39,13 @@ fn fold(rows: &[Row], from: u64) -> Vec<Call> {
 
 fn decision(at: u64, verdict: &str, mut effects: Value) -> Row {
     if verdict == "allow" {
-        effects["token_expires"] = time(at + 300).into();
+        effects["token_expires"] = micros(at + 300).into();
     }
     (at, "dare.policy.decision", json!({"effective": verdict, "effects": effects, "verdict": verdict}))
 }
 
 fn request(at: u64, id: &str) -> Row {
-    (at, "assent.approval.requested", json!({"approval": id, "expires": time(at + 3_600), "required": 2}))
+    (at, "assent.approval.requested", json!({"approval": id, "expires": micros(at + 3_600), "required": 2}))
 }
 
 fn vote(at: u64, (approver, action): (&str, &str), counted: bool, (status, votes): (&str, u32)) -> Row {
