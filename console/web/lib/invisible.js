@@ -1,0 +1,56 @@
+// Finds the characters that a reader would not see, or that change how their neighbours are displayed.
+
+// Controls, format and direction characters, surrogates, private and unassigned code points, unusual spaces, and
+// characters that fonts draw blank.
+const HIDDEN = String.raw`[[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800\uFFFC\u{1D159}]--[ ]]`;
+const HIDDEN_IN_BLOCK = String.raw`[${HIDDEN}--[\n\t]]`;
+
+/** @param {string} hidden */
+function patterns(hidden) {
+  // A standard emoji may contain joiners and selectors. Any further ones after it are reported.
+  const emoji = String.raw`(?=\p{Emoji})\p{RGI_Emoji}`;
+  return { any: new RegExp(hidden, "v"), each: new RegExp(`${emoji}|(${hidden}+)`, "gv") };
+}
+
+const INLINE = patterns(HIDDEN);
+const BLOCK = patterns(HIDDEN_IN_BLOCK);
+
+/**
+ * Splits text into visible runs and runs of invisible characters. Joined, the parts are the text.
+ * @param {string} text
+ * @param {boolean} [block] whether line feeds and tabs are displayed as such
+ * @returns {{ text: string, hidden: boolean }[]}
+ */
+export function splitInvisible(text, block = false) {
+  const { any, each } = block ? BLOCK : INLINE;
+  if (!any.test(text)) return [{ text, hidden: false }];
+  const parts = [];
+  let end = 0;
+  for (const match of text.matchAll(each)) {
+    if (!match[1]) continue;
+    if (match.index > end) parts.push({ text: text.slice(end, match.index), hidden: false });
+    parts.push({ text: match[1], hidden: true });
+    end = match.index + match[1].length;
+  }
+  if (end < text.length) parts.push({ text: text.slice(end), hidden: false });
+  return parts;
+}
+
+/**
+ * The code points of a text: "U+202E U+200B".
+ * @param {string} text
+ */
+export function codePoints(text) {
+  return Array.from(text, c => `U+${(c.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0")}`).join(" ");
+}
+
+/**
+ * Text for places without markup, such as titles, labels and notifications.
+ * @param {string} text
+ */
+export function plainText(text) {
+  const spelled = splitInvisible(text)
+    .map(part => (part.hidden ? `[${codePoints(part.text)}]` : part.text))
+    .join("");
+  return /^[ -~]*$/.test(spelled) ? spelled : `\u2068${spelled}\u2069`;
+}
