@@ -12,6 +12,7 @@ mod layout;
 mod memory;
 mod message;
 mod path_roots;
+mod payload_reads;
 mod rows;
 mod run;
 mod signal;
@@ -36,6 +37,7 @@ pub use memory::{
     MemoryAct, MemoryCommand, MemoryQuarantine, MemoryRead, MemoryRelease, MemoryTarget, MemoryWrite, RetrievedItem,
 };
 pub use message::{AgentKeyRotation, AgentMessage, MessageCommand, NewAgentKey};
+pub use payload_reads::PayloadReadCount;
 pub use run::RunCommand;
 pub use signal::ReportSignal;
 

@@ -15,6 +15,7 @@ mod message;
 mod orchestration;
 mod parts;
 mod payload;
+mod payload_reads;
 mod plain;
 mod recovery;
 mod run;
@@ -49,6 +50,7 @@ pub use payload::{
     JUSTIFICATION_ROLE, MESSAGE_ROLE, MODIFIED_ROLE, OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, PAYLOAD_ROLES, PayloadIntent,
     QUERY_ROLE, REFUSAL_ROLE, REPLACEMENT_ROLE, SALT_ROLE, STEP_ROLE, VALUE_ROLE,
 };
+pub use payload_reads::PayloadsRead;
 pub use recovery::{LedgerRestored, OperatorRecovered};
 pub use run::{RunModeChanged, RunStep, TaintAttached};
 pub use signal::SignalReported;
@@ -185,6 +187,7 @@ event_bodies! {
         StorageChecked(StorageChecked),
         OperatorRecovered(OperatorRecovered),
         LedgerRestored(LedgerRestored),
+        PayloadsRead(PayloadsRead),
     }
     others {
         LedgerCreated(LedgerCreated),

@@ -45,8 +45,8 @@ pub fn lookup(state: &impl StateRead, command: &Command, now: Time) -> Result<Op
     let window = window(state);
     if bucket_of(time) < window.oldest {
         // An earlier version may have moved the window past the present. Its start never moves back, or a forgotten request could be decided
-        // twice. The nodes' commands are safe to repeat, because each is checked against the state.
-        let passes = command.caller.role == Role::Node && keeps_recent(state);
+        // twice. The nodes' commands are safe to repeat, because each is checked against the state. A count of reads is not.
+        let passes = command.caller.role == Role::Node && command.body.payload_reads().is_none() && keeps_recent(state);
         return if passes { Ok(None) } else { Err(Refusal::RequestIdTooOld) };
     }
     let key = request_key(&command.caller.tenant, command.principal(), command.request_id);

@@ -20,6 +20,7 @@ pub mod log_keys;
 pub mod node;
 pub mod outcome;
 pub mod outdated;
+pub mod payload_reads;
 pub mod raft;
 pub mod random;
 pub mod receipts;

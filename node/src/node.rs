@@ -29,6 +29,7 @@ use crate::files;
 use crate::identity::{IdentityError, NodeIdentity};
 use crate::log_keys::LogKeys;
 use crate::outdated;
+use crate::payload_reads::{self, PayloadReads};
 use crate::raft::log_store::RaftLogStore;
 use crate::raft::network::PeerNetwork;
 use crate::raft::types::{Member, TypeConfig};
@@ -81,6 +82,7 @@ pub struct Node {
     backup: BackupStatus,
     storage_key: StorageKey,
     erasure: ErasureStatus,
+    payload_reads: PayloadReads,
     raft_log: RaftLogStore,
     clock: LedgerClock,
     leaving: AtomicBool,
@@ -208,6 +210,7 @@ impl Node {
             archive: ArchiveAccess::default(),
             gate,
             formation: Formation::default(),
+            payload_reads: PayloadReads::default(),
             clock,
             leaving: AtomicBool::new(false),
             room,
@@ -230,6 +233,7 @@ impl Node {
         tokio::spawn(attester::run(self.clone()));
         tokio::spawn(ticker::run(self.clone()));
         tokio::spawn(erasure::run(self.clone()));
+        tokio::spawn(payload_reads::run(self.clone()));
         tokio::spawn(watchers::follow_members(self.clone()));
         tokio::spawn(watchers::bound_log(self.clone()));
         tokio::spawn(watchers::stop_when_raft_stops(self.clone()));
@@ -333,6 +337,11 @@ impl Node {
     /// Whether erased data is still in files.
     pub fn erasure(&self) -> &ErasureStatus {
         &self.erasure
+    }
+
+    /// The payload reads that are not recorded yet.
+    pub const fn payload_reads(&self) -> &PayloadReads {
+        &self.payload_reads
     }
 
     /// The key of all that is stored.

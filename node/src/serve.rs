@@ -9,6 +9,7 @@ use crate::api::Api;
 use crate::api::server;
 use crate::config::Config;
 use crate::node::{Node, StartError};
+use crate::payload_reads;
 
 /// Starts a node, serves until SIGTERM or SIGINT, and stops: unready, leadership handed over, requests drained, everything flushed.
 ///
@@ -34,9 +35,12 @@ pub async fn serve(node: Arc<Node>, idle_max: Option<Duration>) -> Result<(), St
     }
     tracing::info!("stopping: transferring leadership, draining, flushing");
     node.begin_leaving();
+    // While a cluster that stops as a whole still has its quorum.
+    payload_reads::flush(&node).await;
     node.hand_over().await;
     node.begin_stop();
     servers.drain().await;
+    payload_reads::flush(&node).await;
     node.finish().await;
     Ok(())
 }

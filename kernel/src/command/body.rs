@@ -12,6 +12,7 @@ use super::field::{Name, NameOrAny, Source, Stated, Subject, part};
 use super::grant::GrantCommand;
 use super::memory::MemoryCommand;
 use super::message::MessageCommand;
+use super::payload_reads::PayloadReadCount;
 use super::rows::commands;
 use super::run::RunCommand;
 use super::signal::ReportSignal;
@@ -249,7 +250,17 @@ impl CommandBody {
         {
             return 12;
         }
+        if matches!(self, CommandBody::RegisterCredential(new) if new.role == Role::Monitor) {
+            return 12;
+        }
         self.known_since()
+    }
+
+    /// The count, if this command records payload reads.
+    pub fn payload_reads(&self) -> Option<&PayloadReadCount> {
+        let CommandBody::Control(control) = self else { return None };
+        let ControlCommand::RecordPayloadReads(count) = &**control else { return None };
+        Some(count)
     }
 
     /// The same request without what the leader drew at random.

@@ -4,6 +4,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::{NodeId, Seq, TenantId, Time};
 
 use super::field::{Days, Name, Payload, Subject};
+use super::payload_reads::PayloadReadCount;
 use super::rows::commands;
 use crate::codec::{List, Plain};
 use crate::limits::MEMBERS_MAX;
@@ -109,6 +110,8 @@ commands! {
             /// The root of the restored ledger.
             root: Hash,
         };
+        /// Records how many payloads a node disclosed to a credential.
+        51 "record-payload-reads" since 12 [Node] RecordPayloadReads(PayloadReadCount);
     }
 }
 

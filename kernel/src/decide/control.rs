@@ -6,10 +6,11 @@ use assent_ledger::ids::{NodeId, Seq, TenantId};
 use super::context::{Context, ledger, progress};
 use super::spans::retention_days;
 use super::{credentials, policy};
-use crate::command::{ControlCommand, KillTarget, TenantSettings};
+use crate::command::{ControlCommand, KillTarget, PayloadReadCount, TenantSettings};
 use crate::event::{
     Event, EventBody, JUSTIFICATION_ROLE, KernelActivated, KillSwitchSet, LedgerRestored, OperatorRecovered,
-    PayloadErased, PayloadIntent, PrincipalEnabled, RetentionSet, StorageChecked, TenantConfigured, TenantDisabled,
+    PayloadErased, PayloadIntent, PayloadsRead, PrincipalEnabled, RetentionSet, StorageChecked, TenantConfigured,
+    TenantDisabled,
 };
 use crate::limits::{KERNEL_VERSION, KERNEL_VERSIONS};
 use crate::reason::ReasonCode;
@@ -80,7 +81,20 @@ pub(super) fn control<S: StateRead>(ctx: &Context<'_, S>, asked: &ControlCommand
             }
             Ok(vec![ctx.event(&TenantId::system(), LedgerRestored { lineage, root })])
         }
+        ControlCommand::RecordPayloadReads(count) => record_reads(ctx, count),
     }
+}
+
+/// The reads have happened, so they are recorded for a disabled tenant and a revoked reader too.
+fn record_reads<S: StateRead>(ctx: &Context<'_, S>, count: &PayloadReadCount) -> Result<Vec<Event>, Refusal> {
+    if !count.tenant.is_system() {
+        known_tenant(ctx, &count.tenant)?;
+    }
+    let reader = credentials::named(ctx.state, &count.reader_tenant, &count.reader);
+    if !reader.is_some_and(|known| known.role == count.role && known.subject == count.subject) {
+        return Err(Refusal::CredentialUnknown);
+    }
+    Ok(vec![ctx.event(&count.tenant, PayloadsRead::from(count))])
 }
 
 /// A tenant's settings; those that nobody set are the default.

@@ -9,17 +9,17 @@ use crate::command::{NewCredential, Role};
 use crate::event::{CredentialRegistered, CredentialRevoked, Event, OperatorRecovered};
 use crate::refusal::Refusal;
 use crate::rules::{Rules, version_in_force};
-use crate::state::keys::OperatorsRecord;
+use crate::state::keys::{CredentialRecord, OperatorsRecord};
 use crate::state::{Record, StateKey, StateRead};
 
 /// Makes a credential known.
 pub(super) fn register<S: StateRead>(ctx: &Context<'_, S>, new: &NewCredential) -> Result<Vec<Event>, Refusal> {
     let tenant = &new.tenant;
-    // Roles of the whole ledger live in the system tenant, all others in a tenant of their own; auditors are of both kinds.
+    // Roles of the whole ledger live in the system tenant, all others in a tenant of their own; auditors and monitors are of both kinds.
     let fits = match new.role {
         Role::Operator => tenant.is_system(),
         Role::TenantAdmin | Role::Agent | Role::Approver | Role::Reporter => !tenant.is_system(),
-        Role::Auditor => true,
+        Role::Auditor | Role::Monitor => true,
         // Nodes prove themselves by certificate; a token never makes one.
         Role::Node => false,
     };
@@ -58,6 +58,16 @@ pub(super) fn revoke<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, name
             Ok(vec![ctx.event(tenant, body)])
         }
         _ => Err(Refusal::CredentialUnknown),
+    }
+}
+
+/// A tenant's credential by its name, revoked or not.
+pub(super) fn named(state: &impl StateRead, tenant: &TenantId, name: &str) -> Option<CredentialRecord> {
+    let found = state.named(StateKey::CredentialName, tenant, &[name])?;
+    let Record::CredentialName(found) = &*found else { return None };
+    match &*state.get(&StateKey::Credential(found.token_hash))? {
+        Record::Credential(credential) => Some(credential.clone()),
+        _ => None,
     }
 }
 

@@ -19,6 +19,8 @@ words! {
         Approver = 6, "approver";
         /// Reports signals about agents: risk, queues, budgets. Not an agent, and never about itself.
         Reporter = 7, "reporter";
+        /// Follows the record: reads entries and state, never payloads. From kernel version 12.
+        Monitor = 8, "monitor";
     }
 }
 

@@ -80,6 +80,7 @@ mod orchestration;
 mod outcomes;
 mod own_tenant;
 mod pipeline;
+mod readers;
 mod reading_on;
 mod reasons_page;
 mod recovery;

@@ -316,8 +316,13 @@ fn a_changed_record_of_each_kind_is_found() {
     let unseen = |found: &BTreeSet<String>| -> BTreeSet<&str> {
         EventBody::KINDS.iter().copied().filter(|kind| !found.contains(*kind)).collect()
     };
-    let scripted: [fn() -> World; 4] =
-        [corners, crate::recovery::short_recovery, crate::version_8::archived, || grants_world(3, 160)];
+    let scripted: [fn() -> World; 5] = [
+        corners,
+        crate::recovery::short_recovery,
+        crate::readers::monitors_and_counts,
+        crate::version_8::archived,
+        || grants_world(3, 160),
+    ];
     let random = (1..=4).flat_map(|seed| [(seed, &ADMINISTRATION[..]), (seed, &AGENTS[..])]);
     let random = random.map(|(seed, kinds)| random_world_of(seed, 180, kinds));
     let worlds = scripted.into_iter().map(|make| make()).chain(random);

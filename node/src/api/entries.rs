@@ -1,5 +1,8 @@
 //! Reading entries: in order, in pages, only what the caller may see, and on as they are committed if wanted.
 
+pub(super) mod newest;
+
+use std::ops::Range;
 use std::sync::Arc;
 
 use assent_kernel::command::Caller;
@@ -142,6 +145,37 @@ impl Query {
         let left = (request.limit > 0).then_some(request.limit);
         Ok(Query { source, wanted, from: Seq(request.from_seq), left, follow: request.follow })
     }
+
+    /// The positions below `end` that are within the query's bounds. Time never decreases along the ledger, so a period is one range of
+    /// positions, whichever index is read.
+    async fn positions(&self, scan: &Scan, end: u64) -> Result<Range<u64>, ApiError> {
+        let (all, since, until) = (self.from.0..end, self.wanted.from, self.wanted.until);
+        if all.is_empty() || (since.is_none() && until.is_none()) {
+            return Ok(all);
+        }
+        let bisect = move |api: &Api| {
+            let start = since.map_or(Ok(all.start), |time| first_at(api, time, all.clone()))?;
+            let end = until.map_or(Ok(end), |time| first_at(api, time, start..end))?;
+            Ok(start..end)
+        };
+        scan.slice(bisect).await
+    }
+}
+
+/// The first of some positions whose entry is not older than `time`; the end of the range if there is none.
+fn first_at(api: &Api, time: Time, mut within: Range<u64>) -> Result<u64, ApiError> {
+    while !within.is_empty() {
+        let middle = within.start + (within.end - within.start) / 2;
+        let leaf = api.node.store().entry(Seq(middle)).map_err(errors::storage)?;
+        let entry = leaf.as_deref().and_then(|leaf| EntryView::parse(leaf).ok());
+        api.metrics.entries_examined.inc();
+        if entry.ok_or_else(|| errors::storage(StoreError::Malformed("entry")))?.time < time {
+            within.start = middle + 1;
+        } else {
+            within.end = middle;
+        }
+    }
+    Ok(within.start)
 }
 
 fn text_opt(field: &str, value: &str, max: usize) -> Result<Option<String>, ApiError> {
@@ -169,40 +203,47 @@ fn text(field: &str, text: String, max: usize) -> Result<String, ApiError> {
 
 /// Up to a page of a source's entries from `from` on and below `end`, in order, and where the next page begins.
 fn page(store: &Store, source: &Source, from: Seq, end: u64) -> Result<(Vec<Leaf>, Seq), StoreError> {
-    let mut entries = match source {
-        Source::All => store.entries(from, PAGE_ENTRIES)?,
+    // Entries that are applied during this read are left for the next page.
+    let below_end = |mut seqs: Vec<Seq>| {
+        seqs.retain(|seq| seq.0 < end);
+        leaves(store, seqs)
+    };
+    let entries = match source {
+        Source::All => store.entries(from, end.saturating_sub(from.0).min(PAGE_ENTRIES as u64) as usize)?,
         Source::Tenants(tenants) => {
             let mut seqs = Vec::new();
             for tenant in tenants {
                 seqs.extend(store.tenant_entries(tenant, from, PAGE_ENTRIES)?);
             }
-            leaves(store, first_of(seqs))?
+            below_end(first_of(seqs))?
         }
-        Source::Run(tenant, run) => leaves(store, store.run_entries(tenant, run, from, PAGE_ENTRIES)?)?,
+        Source::Run(tenant, run) => below_end(store.run_entries(tenant, run, from, PAGE_ENTRIES)?)?,
     };
-    let full = entries.len() == PAGE_ENTRIES;
-    // What is applied while this reads is left for the next look.
-    entries.retain(|(seq, _)| seq.0 < end);
     let next = match entries.last() {
-        Some((last, _)) if full => Seq(last.0.saturating_add(1)),
+        Some((last, _)) if entries.len() == PAGE_ENTRIES => Seq(last.0.saturating_add(1)),
         _ => Seq(end.max(from.0)),
     };
     Ok((entries, next))
 }
 
 /// The entries of the query's next page that pass its filters, and where the page after it begins.
-fn matching(store: &Store, query: &Query, end: u64) -> Result<(Vec<EntryRecord>, Seq), ApiError> {
-    let (entries, next) = page(store, &query.source, query.from, end).map_err(errors::storage)?;
+fn matching(api: &Api, query: &Query, end: u64) -> Result<(Vec<EntryRecord>, Seq), ApiError> {
+    let (entries, next) = page(api.node.store(), &query.source, query.from, end).map_err(errors::storage)?;
+    api.metrics.entries_examined.inc_by(entries.len() as u64);
     let mut records = Vec::new();
     for (seq, leaf) in entries {
         if query.left == Some(records.len() as u64) {
             break;
         }
         if query.wanted.admits(&leaf)? {
-            records.push(EntryRecord { seq: seq.0, leaf_hash: leaf_hash(&leaf).0.to_vec().into(), leaf: leaf.into() });
+            records.push(record(seq, leaf));
         }
     }
     Ok((records, next))
+}
+
+fn record(seq: Seq, leaf: Vec<u8>) -> EntryRecord {
+    EntryRecord { seq: seq.0, leaf_hash: leaf_hash(&leaf).0.to_vec().into(), leaf: leaf.into() }
 }
 
 /// The first page of several lists that each hold their first page.
@@ -256,11 +297,14 @@ impl Listing {
         let node = self.scan.api.node.clone();
         let mut progress = node.store().progress();
         loop {
-            while self.query.from.0 < end {
-                if !self.send_page(end).await? {
+            let positions = self.query.positions(&self.scan, end).await?;
+            self.query.from = Seq(positions.start);
+            while self.query.from.0 < positions.end {
+                if !self.send_page(positions.end).await? {
                     return Ok(());
                 }
             }
+            self.query.from = self.query.from.max(Seq(end));
             if !self.query.follow {
                 return Ok(());
             }
@@ -281,7 +325,7 @@ impl Listing {
     async fn send_page(&mut self, end: u64) -> Result<bool, ApiError> {
         let query = self.query.clone();
         let (records, next) = tokio::select! {
-            slice = self.scan.slice(move |api| matching(api.node.store(), &query, end)) => slice?,
+            slice = self.scan.slice(move |api| matching(api, &query, end)) => slice?,
             () = self.records.closed() => return Ok(false),
         };
         for record in records {
@@ -337,6 +381,7 @@ mod tests {
         assert_eq!(source("", "", &auditor).unwrap(), Source::All);
         assert_eq!(source("acme", "", &auditor).unwrap(), tenants(&["acme"]));
         assert_eq!(source("", "run-1", &auditor).unwrap_err().code, "MALFORMED");
+        assert_eq!(source("", "", &caller("-", Role::Monitor)).unwrap(), Source::All);
         let node = caller("-", Role::Node);
         assert_eq!(source("", "", &node).unwrap(), tenants(&["-"]));
         assert_eq!(source("acme", "", &node).unwrap_err().code, "FORBIDDEN");

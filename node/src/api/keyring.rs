@@ -1,7 +1,5 @@
 //! The root-signed keyring, served from two records of the state, whatever the ledger's size.
 
-use std::time::Duration;
-
 use assent_kernel::state::keys::KeyEvent;
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::json::Value;
@@ -11,19 +9,11 @@ use bytes::Bytes;
 use super::Api;
 use crate::outcome::ApiError;
 
-/// How long a node waits to reach the requested size: a few heartbeats.
-const CATCH_UP: Duration = Duration::from_millis(300);
-
 impl Api {
     /// The genesis, endorsements and retirements. Nothing is verified here: the client does that.
     pub(super) async fn keyring(&self, request: &KeyringRequest) -> Result<KeyringResponse, ApiError> {
-        let mut progress = self.node.store().progress();
-        let _ = tokio::time::timeout(CATCH_UP, progress.wait_for(|now| now.size.0 >= request.min_size)).await;
         // Before the records are read, so that they are at least as new.
-        let size = progress.borrow().size.0;
-        if size < request.min_size {
-            return Err(ApiError::behind(size, request.min_size));
-        }
+        let size = self.reach(request.min_size).await?;
         let view = self.node.store().view();
         let genesis = view.ledger().ok_or_else(ApiError::not_bootstrapped)?.into_genesis();
         let changes = match view.get(&StateKey::Keyring).as_deref() {

@@ -15,6 +15,7 @@ use super::Api;
 use super::observed::Observed;
 use super::process::Process;
 use crate::batcher::CommandResult;
+use crate::payload_reads::PayloadReads;
 use crate::store::Store;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -35,6 +36,7 @@ pub struct Metrics {
     decisions: Family<VerdictLabels, Counter>,
     refused: Family<CodeLabels, Counter>,
     pub(super) scan_slices: Counter,
+    pub(super) entries_examined: Counter,
     batch_commands: Histogram,
     commit_seconds: Histogram,
     /// Size of the ledger after the newest batch that was counted: each batch is counted once, by the first of its commands that is answered.
@@ -56,6 +58,12 @@ impl Metrics {
         r.register("refused", "Failed calls, by error code", refused.clone());
         let scan_slices = Counter::default();
         r.register("scan_slices", "Slices of listings, searches and proofs executed", scan_slices.clone());
+        let entries_examined = Counter::default();
+        r.register(
+            "entries_examined",
+            "Entries read for listings, whether or not they matched",
+            entries_examined.clone(),
+        );
         r.register("batch_commands", "Commands per Raft entry", batch_commands.clone());
         r.register("commit_seconds", "Latency from queuing a command to applying it", commit_seconds.clone());
         r.register("log_sync_seconds", "Latency of making new Raft entries durable on disk", log_sync);
@@ -68,6 +76,7 @@ impl Metrics {
             decisions,
             refused,
             scan_slices,
+            entries_examined,
             batch_commands,
             commit_seconds,
             counted_size: AtomicU64::new(0),
@@ -82,6 +91,13 @@ impl Metrics {
         r.register("reading_cpu_seconds", "CPU time spent parsing committed batches", store.reading.0.clone());
         r.register("deciding_cpu_seconds", "CPU time spent in the serial decision stage", store.deciding.0.clone());
         r.register("recording_cpu_seconds", "CPU time spent recording decided batches", store.recording.0.clone());
+        self
+    }
+
+    /// The same with the counter of unrecorded payload reads.
+    pub(super) fn of_reads(mut self, reads: &PayloadReads) -> Self {
+        let r = self.registry.sub_registry_with_prefix("assent");
+        r.register("payload_reads_dropped", "Counts of payload reads that were never recorded", reads.dropped.clone());
         self
     }
 

@@ -5,8 +5,10 @@
 
 mod access;
 pub mod admin;
+mod approval_policy;
 mod archive;
 pub mod auth;
+mod authors;
 pub mod bootstrap;
 pub mod check;
 pub mod cluster;
@@ -26,6 +28,7 @@ pub mod http;
 pub mod http_json;
 mod keyring;
 pub mod ledger;
+mod limits;
 mod listen;
 pub mod membership;
 pub mod memory;
@@ -35,6 +38,7 @@ mod observed;
 mod payloads;
 mod process;
 pub mod proofs;
+mod query;
 mod recovery;
 pub mod resume;
 pub mod route;
@@ -71,8 +75,8 @@ use metrics::Metrics;
 use scans::Slots;
 use under_way::InFlightRequests;
 
-/// How long a node that may be behind waits for a credential that it does not know yet: a few heartbeats.
-const CREDENTIAL_CATCH_UP: Duration = Duration::from_millis(300);
+/// How long a node that may be behind waits for a credential or an entry that it does not know yet: a few heartbeats.
+const CATCH_UP: Duration = Duration::from_millis(300);
 
 /// What all services share.
 pub struct Api {
@@ -88,7 +92,9 @@ impl Api {
     /// For one node; `tls` is for calls that are passed on to the leader.
     pub fn new(node: Arc<Node>, tls: TlsMaterial) -> Arc<Self> {
         let forwarder = Forwarder::new(tls, node.config().limits.request_timeout());
-        let metrics = Arc::new(Metrics::new(node.raft_log().sync_seconds().clone()).of(node.store()));
+        let metrics = Arc::new(
+            Metrics::new(node.raft_log().sync_seconds().clone()).of(node.store()).of_reads(node.payload_reads()),
+        );
         let (scan_slots, archive_slots) = (Slots::default(), Slots::default());
         Arc::new(Api { node, forwarder, metrics, under_way: InFlightRequests::default(), scan_slots, archive_slots })
     }
@@ -154,7 +160,15 @@ impl Api {
                 }
             }
         };
-        tokio::time::timeout(CREDENTIAL_CATCH_UP, look).await.unwrap_or(None)
+        tokio::time::timeout(CATCH_UP, look).await.unwrap_or(None)
+    }
+
+    /// Waits briefly until this node has applied `size_min` entries, and returns its size.
+    async fn reach(&self, size_min: u64) -> Result<u64, ApiError> {
+        let mut progress = self.node.store().progress();
+        let _ = tokio::time::timeout(CATCH_UP, progress.wait_for(|now| now.size.0 >= size_min)).await;
+        let size = progress.borrow().size.0;
+        if size < size_min { Err(ApiError::behind(size, size_min)) } else { Ok(size) }
     }
 
     /// Whether the genesis was applied here.
@@ -170,9 +184,9 @@ impl Api {
     }
 }
 
-/// Whether a caller may see every tenant's entries: auditors and operators of the ledger itself.
+/// Whether a caller may see every tenant's entries and state: auditors, operators and monitors of the ledger itself.
 fn sees_everything(caller: &Caller) -> bool {
-    caller.tenant.is_system() && matches!(caller.role, Role::Auditor | Role::Operator)
+    caller.tenant.is_system() && matches!(caller.role, Role::Auditor | Role::Operator | Role::Monitor)
 }
 
 /// Whether a caller may change who belongs to the cluster.
@@ -194,10 +208,14 @@ mod tests {
     }
 
     #[test]
-    fn only_the_ledgers_own_auditors_and_operators_see_everything() {
+    fn only_the_ledgers_own_auditors_operators_and_monitors_see_everything() {
         for role in Role::ALL {
             assert!(!sees_everything(&caller("acme", role)), "{role}");
-            assert_eq!(sees_everything(&caller("-", role)), matches!(role, Role::Auditor | Role::Operator), "{role}");
+            assert_eq!(
+                sees_everything(&caller("-", role)),
+                matches!(role, Role::Auditor | Role::Operator | Role::Monitor),
+                "{role}"
+            );
         }
     }
 

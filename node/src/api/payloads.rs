@@ -6,76 +6,131 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId};
 use assent_ledger::payload::PayloadError;
-use assent_proto::v1::{PayloadRequest, PayloadResponse};
+use assent_proto::v1::{PayloadRequest, PayloadResponse, PayloadResult, PayloadsRequest, PayloadsResponse};
 use assent_requests::field;
 
+use super::limits::{AUTHOR_SEARCH_MAX, PAGE_BYTES_MAX, PAYLOADS_MAX};
 use super::scans::{SLICE_ROWS, Scan};
-use super::{Api, errors};
+use super::{Api, authors, convert, errors};
 use crate::outcome::ApiError;
+use crate::payload_reads::{self, Disclosure};
 use crate::store::StoreError;
 
-/// So many of a tenant's newest entries are looked through for the one that a payload belongs to, when its writer does not name it.
-const LOOKED_AT_MAX: u64 = 4_096;
-
-/// A payload for whoever may read it.
+/// A payload for a caller that may read it.
 pub(super) async fn read(scan: &Scan, request: &PayloadRequest) -> Result<PayloadResponse, ApiError> {
     let tenant = tenant_of(&request.tenant, &scan.caller)?;
     let commitment = field::hash("commitment", &request.commitment)?;
     if !reads_all(&scan.caller) {
         must_have_written(scan, &tenant, commitment, request).await?;
     }
-    let with_key = request.with_key;
-    scan.slice(move |api| api.payload(&tenant, commitment, with_key)).await
+    let result = disclose(scan, &tenant, vec![commitment], request.with_key).await?.pop();
+    result.and_then(|result| result.payload).ok_or_else(|| {
+        ApiError::not_found(format!("tenant {tenant} has no payload {commitment}; it may have been erased"))
+    })
+}
+
+/// Several payloads for a caller that may read all of the tenant's.
+pub(super) async fn read_many(scan: &Scan, request: &PayloadsRequest) -> Result<PayloadsResponse, ApiError> {
+    let tenant = tenant_of(&request.tenant, &scan.caller)?;
+    if !reads_all(&scan.caller) {
+        return Err(ApiError::forbidden("only a tenant's admins and auditors may read its payloads in batches"));
+    }
+    let count = request.commitments.len();
+    if count > PAYLOADS_MAX {
+        return Err(convert::wrong(
+            "commitments",
+            format_args!("has {count} items"),
+            format_args!("at most {PAYLOADS_MAX}"),
+        ));
+    }
+    let commitments = request.commitments.iter().map(|commitment| field::hash("commitments", commitment));
+    let results = disclose(scan, &tenant, commitments.collect::<Result<_, _>>()?, request.with_key).await?;
+    Ok(PayloadsResponse { results })
+}
+
+/// Opens payloads until they fill a response, and counts them as read.
+async fn disclose(
+    scan: &Scan,
+    tenant: &TenantId,
+    commitments: Vec<Hash>,
+    with_key: bool,
+) -> Result<Vec<PayloadResult>, ApiError> {
+    let of = tenant.clone();
+    let open = move |api: &Api| {
+        let (mut results, mut bytes) = (Vec::new(), 0);
+        for commitment in commitments {
+            let payload = api.payload(&of, commitment, with_key)?;
+            bytes += payload.as_ref().map_or(0, |payload| payload.content.len());
+            results.push(PayloadResult { payload });
+            if bytes > PAGE_BYTES_MAX {
+                break;
+            }
+        }
+        Ok(results)
+    };
+    let results = scan.slice(open).await?;
+    let payloads = results.iter().filter(|result| result.payload.is_some()).count();
+    let disclosure = Disclosure { payloads, keys: if with_key { payloads } else { 0 }, waiting_calls: 0 };
+    payload_reads::count(&scan.api.node, tenant, &scan.caller, disclosure);
+    Ok(results)
 }
 
 impl Api {
-    fn payload(&self, tenant: &TenantId, commitment: Hash, with_key: bool) -> Result<PayloadResponse, ApiError> {
+    fn payload(
+        &self,
+        tenant: &TenantId,
+        commitment: Hash,
+        with_key: bool,
+    ) -> Result<Option<PayloadResponse>, ApiError> {
         let opened = match self.node.store().payload_and_key(tenant, &commitment) {
             Ok(opened) => opened,
             // Another tenant's payload does not open under this tenant's key: it is not there for this tenant.
             Err(StoreError::Payload(PayloadError::NotAuthentic)) => None,
             Err(error) => return Err(errors::storage(error)),
         };
-        let (opened, key) = opened.ok_or_else(|| {
-            ApiError::not_found(format!("tenant {tenant} has no payload {commitment}; it may have been erased"))
-        })?;
-        // Who may read the payload may have its key: it opens nothing else.
-        let data_key = if with_key { key.to_vec().into() } else { Default::default() };
-        Ok(PayloadResponse { salt: opened.salt.to_vec().into(), content: opened.bytes.to_vec().into(), data_key })
+        Ok(opened.map(|(opened, key)| {
+            // Who may read the payload may have its key: it opens nothing else.
+            let data_key = if with_key { key.to_vec().into() } else { Default::default() };
+            PayloadResponse { salt: opened.salt.to_vec().into(), content: opened.bytes.to_vec().into(), data_key }
+        }))
     }
 }
 
-/// An entry of the caller's own commits to the payload. What is there and what is not looks alike to others.
+/// Fails unless an entry of the caller commits to the payload. Other callers cannot tell whether the payload exists.
 async fn must_have_written(
     scan: &Scan,
     tenant: &TenantId,
     commitment: Hash,
     request: &PayloadRequest,
 ) -> Result<(), ApiError> {
-    let (caller, stated) = (&scan.caller, field::text_opt(request.subject.clone()));
-    let writer = caller.subject.clone().or(stated).unwrap_or_else(|| format!("credential:{}", caller.credential));
+    if scan.caller.role == Role::Monitor {
+        return Err(ApiError::forbidden("role monitor may not read payloads; use an auditor's credential"));
+    }
     let candidates = match request.seq {
         0 => {
             let tenant = tenant.clone();
             let newest = move |api: &Api| {
-                api.node.store().newest_tenant_entries(&tenant, LOOKED_AT_MAX).map_err(errors::storage)
+                api.node.store().newest_tenant_entries(&tenant, AUTHOR_SEARCH_MAX).map_err(errors::storage)
             };
             scan.slice(newest).await?
         }
         seq => vec![Seq(seq)],
     };
+    let asserted = field::text_opt(request.subject.clone());
     for seqs in candidates.rchunks(SLICE_ROWS) {
-        let (seqs, tenant, writer) = (seqs.to_vec(), tenant.clone(), writer.clone());
+        let seqs = seqs.to_vec();
         let search = move |api: &Api| {
             for seq in seqs.into_iter().rev() {
                 let leaf = api.node.store().entry(seq).map_err(errors::storage)?;
-                if leaf.is_some_and(|leaf| is_by(&leaf, &tenant, &writer, &commitment)) {
-                    return Ok(true);
+                if leaf.as_ref().is_some_and(|leaf| commits_to(leaf, &commitment)) {
+                    return Ok(leaf);
                 }
             }
-            Ok(false)
+            Ok(None)
         };
-        if scan.slice(search).await? {
+        if let Some(leaf) = scan.slice(search).await?
+            && authors::wrote(scan, asserted.as_deref(), &leaf).await?
+        {
             return Ok(());
         }
     }
@@ -85,11 +140,8 @@ async fn must_have_written(
     ))
 }
 
-fn is_by(leaf: &[u8], tenant: &TenantId, writer: &str, commitment: &Hash) -> bool {
-    let Ok(entry) = EntryView::parse(leaf) else { return false };
-    entry.tenant == tenant.as_str()
-        && entry.actor.as_deref() == Some(writer)
-        && entry.payloads().any(|payload| payload.commitment == *commitment)
+fn commits_to(leaf: &[u8], commitment: &Hash) -> bool {
+    EntryView::parse(leaf).is_ok_and(|entry| entry.payloads().any(|payload| payload.commitment == *commitment))
 }
 
 /// Whether a caller reads every payload of the tenants that it may ask about.

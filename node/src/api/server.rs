@@ -15,6 +15,7 @@ use assent_proto::v1::ledger_server::LedgerServer;
 use assent_proto::v1::memory_server::MemoryServer;
 use assent_proto::v1::messages_server::MessagesServer;
 use assent_proto::v1::peer_server::PeerServer;
+use assent_proto::v1::query_server::QueryServer;
 use assent_proto::v1::runs_server::RunsServer;
 use assent_proto::v1::signals_server::SignalsServer;
 use assent_proto::v1::state_server::StateServer;
@@ -38,6 +39,7 @@ use super::ledger::LedgerService;
 use super::listen::{self, Certificates, Terms, Traffic};
 use super::memory::MemoryService;
 use super::messages::MessagesService;
+use super::query::QueryService;
 use super::runs::RunsService;
 use super::signals::SignalsService;
 use super::state::StateService;
@@ -192,6 +194,7 @@ macro_rules! served {
 /// The services for clients, as both protocols serve them.
 fn client_routes(api: &Arc<Api>) -> Router {
     let routes = Routes::new(served!(LedgerServer, LedgerService, api, LEDGER_MESSAGE_BYTES_MAX))
+        .add_service(served!(QueryServer, QueryService, api, LEDGER_MESSAGE_BYTES_MAX))
         .add_service(served!(AdminServer, AdminService, api, MESSAGE_BYTES_MAX))
         .add_service(served!(ClusterServer, ClusterService, api, MESSAGE_BYTES_MAX))
         .add_service(served!(ControlServer, ControlService, api, MESSAGE_BYTES_MAX))

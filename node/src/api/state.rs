@@ -14,19 +14,11 @@ use prost::Message;
 use tonic::{Request, Response, Status};
 
 use super::convert::state as write;
+use super::limits::{EXAMINED_MAX, PAGE_BYTES_MAX, PAGE_DEFAULT, PAGE_MAX};
 use super::scans::{SLICE_ROWS, Scan};
-use super::server::MESSAGE_BYTES_MAX;
-use super::{Api, convert, errors};
+use super::{Api, convert, errors, sees_everything};
 use crate::outcome::ApiError;
-
-/// Records on a page that does not say how many it wants.
-const PAGE_DEFAULT: u32 = 100;
-/// Most records on a page.
-const PAGE_MAX: u32 = 1000;
-/// Most bytes of a page, so that it fits into a message whatever its records hold.
-const PAGE_BYTES_MAX: usize = MESSAGE_BYTES_MAX - (1 << 20);
-/// Records looked at for one page: a filter that fits nothing must not read a whole tenant at once.
-const LOOKED_AT_MAX: usize = 20_000;
+use crate::payload_reads::{self, Disclosure};
 
 /// Serves `State`.
 pub struct StateService {
@@ -76,7 +68,7 @@ impl<T: Message + 'static> Page<T> {
         request: ListRequest,
         step: impl Fn(&Api, &mut Self) -> Result<(), ApiError> + Clone + Send + 'static,
     ) -> Result<(Vec<T>, String), ApiError> {
-        let (limit, after) = (limit_of(&request)? as usize, request.after.clone());
+        let (limit, after) = (page_size(request.limit.into())?, request.after.clone());
         let mut page = Page { request, limit, items: Vec::new(), bytes: 0, looked_at: 0, after, is_complete: false };
         while !page.is_complete {
             let step = step.clone();
@@ -87,7 +79,7 @@ impl<T: Message + 'static> Page<T> {
 
     /// How many rows the next slice reads.
     fn rows_wanted(&self) -> usize {
-        SLICE_ROWS.min(LOOKED_AT_MAX - self.looked_at)
+        SLICE_ROWS.min(EXAMINED_MAX - self.looked_at)
     }
 
     /// Adds the rows of a slice, each with its name.
@@ -107,7 +99,7 @@ impl<T: Message + 'static> Page<T> {
         if is_last {
             self.after.clear();
         }
-        self.is_complete = is_last || self.looked_at == LOOKED_AT_MAX;
+        self.is_complete = is_last || self.looked_at == EXAMINED_MAX;
     }
 }
 
@@ -151,7 +143,7 @@ async fn intents(scan: &Scan, request: ListRequest) -> Result<v1::IntentsRespons
 }
 
 async fn tenants(scan: &Scan, request: ListRequest) -> Result<v1::TenantsResponse, ApiError> {
-    let is_all = request.tenant.is_empty() && sees_all_tenants(&scan.caller);
+    let is_all = request.tenant.is_empty() && sees_everything(&scan.caller);
     let only = tenant_of(&request.tenant, &scan.caller)?;
     let step = move |api: &Api, page: &mut Page<v1::TenantInfo>| {
         let tenants = match is_all {
@@ -184,9 +176,22 @@ async fn credentials(scan: &Scan, request: ListRequest) -> Result<v1::Credential
 }
 
 async fn approvals(scan: &Scan, request: ListRequest) -> Result<v1::ApprovalsResponse, ApiError> {
-    let (tenant, role) = (tenant_of(&request.tenant, &scan.caller)?, scan.caller.role);
+    let (tenant, caller) = (tenant_of(&request.tenant, &scan.caller)?, scan.caller.clone());
     let (approvals, next_after) = list(scan, request, StateKey::Approval, write::approval).await?;
-    scan.slice(move |api| Ok(api.detailed(&tenant, role, approvals, next_after))).await
+    let of = tenant.clone();
+    let page = scan.slice(move |api| Ok(api.detailed(&of, &caller, approvals, next_after))).await?;
+    if reviews_calls(&scan.caller) {
+        let has_text = |approval: &&v1::ApprovalInfo| !approval.inputs.is_empty() || !approval.conditions.is_empty();
+        let disclosure =
+            Disclosure { waiting_calls: page.approvals.iter().filter(has_text).count(), ..Disclosure::default() };
+        payload_reads::count(&scan.api.node, &tenant, &scan.caller, disclosure);
+    }
+    Ok(page)
+}
+
+/// Whether a caller sees the payload text of all approvals: their arguments and conditions.
+fn reviews_calls(caller: &Caller) -> bool {
+    matches!(caller.role, Role::Approver | Role::TenantAdmin | Role::Auditor)
 }
 
 impl Api {
@@ -194,7 +199,7 @@ impl Api {
     fn detailed(
         &self,
         tenant: &TenantId,
-        role: Role,
+        caller: &Caller,
         mut approvals: Vec<v1::ApprovalInfo>,
         mut next_after: String,
     ) -> v1::ApprovalsResponse {
@@ -203,7 +208,10 @@ impl Api {
             let successor = successor(view.as_ref(), tenant, &approval.decision_id, &approval.approval_id);
             approval.successor = successor.unwrap_or_default();
         }
-        if !matches!(role, Role::Approver | Role::TenantAdmin | Role::Auditor) {
+        if !reviews_calls(caller) {
+            let own = caller.subject.as_ref().filter(|_| caller.role == Role::Agent);
+            let others = approvals.iter_mut().filter(|approval| Some(&approval.subject) != own);
+            others.for_each(|approval| approval.conditions.clear());
             return v1::ApprovalsResponse { approvals, next_after };
         }
         let mut bytes = 0;
@@ -232,27 +240,24 @@ impl Api {
     }
 }
 
-fn limit_of(request: &ListRequest) -> Result<u32, ApiError> {
-    match request.limit {
-        0 => Ok(PAGE_DEFAULT),
+/// The number of rows that a request's `limit` stands for.
+pub(super) fn page_size(limit: u64) -> Result<usize, ApiError> {
+    match limit {
+        0 => Ok(PAGE_DEFAULT as usize),
         limit if limit > PAGE_MAX => {
             Err(convert::wrong("limit", format_args!("is {limit}"), format_args!("at most {PAGE_MAX}")))
         }
-        limit => Ok(limit),
+        limit => Ok(limit as usize),
     }
 }
 
-fn sees_all_tenants(caller: &Caller) -> bool {
-    caller.tenant.is_system() && matches!(caller.role, Role::Auditor | Role::Operator)
-}
-
 /// Whose state a caller may list.
-fn tenant_of(asked: &str, caller: &Caller) -> Result<TenantId, ApiError> {
+pub(super) fn tenant_of(asked: &str, caller: &Caller) -> Result<TenantId, ApiError> {
     if asked.is_empty() || asked == caller.tenant.as_str() {
         return Ok(caller.tenant.clone());
     }
     let tenant = field::tenant("tenant", asked)?;
-    if sees_all_tenants(caller) {
+    if sees_everything(caller) {
         return Ok(tenant);
     }
     Err(ApiError::forbidden(format!("only callers of tenant {tenant} may read its state; omit the tenant")))
@@ -321,7 +326,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_tenants_state_is_for_its_own_callers_and_the_ledgers_auditors_and_operators() {
+    fn a_tenants_state_is_for_its_own_callers_and_the_ledgers_auditors_operators_and_monitors() {
         let caller = |tenant: &str, role| {
             let tenant = TenantId::new(tenant).unwrap();
             Caller { tenant, subject: None, attested: false, role, credential: "c".to_owned() }
@@ -329,7 +334,7 @@ mod tests {
         for role in Role::ALL {
             assert_eq!(tenant_of("", &caller("acme", role)).unwrap().as_str(), "acme");
             assert_eq!(tenant_of("other", &caller("acme", role)).unwrap_err().code, "FORBIDDEN");
-            let all = matches!(role, Role::Auditor | Role::Operator);
+            let all = matches!(role, Role::Auditor | Role::Operator | Role::Monitor);
             assert_eq!(tenant_of("acme", &caller("-", role)).is_ok(), all, "{role}");
         }
     }

@@ -1,5 +1,7 @@
 //! What became of a request id: asked of the leader, which first makes sure that it still leads.
 
+use std::sync::Arc;
+
 use assent_kernel::command::{Caller, RequestId, principal_of_credential, principal_of_subject};
 use assent_kernel::idempotency::request_key;
 use assent_kernel::state::keys::RequestRecord;
@@ -13,9 +15,11 @@ use tonic::metadata::MetadataMap;
 
 use super::errors::{self, CallError};
 use super::route::Route;
+use super::scans::Scan;
 use super::under_way::RequestKey;
-use super::{Api, auth, convert, forward};
+use super::{Api, auth, authors, convert, forward, payloads};
 use crate::outcome::ApiError;
+use crate::payload_reads::{self, Disclosure};
 
 impl Api {
     /// What became of one of the caller's requests.
@@ -23,14 +27,14 @@ impl Api {
     /// A refused request leaves no trace, so that it is UNKNOWN like one that never came; UNKNOWN from a leader that confirmed its
     /// leadership means that nothing is recorded under the id, unless the request is still on its way to the leader.
     pub(super) async fn status(
-        &self,
+        self: &Arc<Self>,
         metadata: &MetadataMap,
         request: StatusRequest,
     ) -> Result<StatusResponse, CallError> {
         match self.route().await? {
             Route::Here => {
-                let caller = self.caller(metadata).await?;
-                Ok(self.status_here(caller, request).await?)
+                let scan = Scan::local(self, metadata).await?;
+                Ok(self.status_here(&scan, request).await?)
             }
             Route::Leader(address) => {
                 auth::token_hash_of(metadata)?;
@@ -41,20 +45,52 @@ impl Api {
         }
     }
 
-    async fn status_here(&self, caller: Caller, request: StatusRequest) -> Result<StatusResponse, ApiError> {
+    async fn status_here(&self, scan: &Scan, request: StatusRequest) -> Result<StatusResponse, ApiError> {
+        let caller = &scan.caller;
         let id = field::request_id(&request.request_id)?;
         let asserted = field::text_opt(request.subject);
-        let key = RequestKey { principal: principal(&caller, asserted), tenant: caller.tenant, id };
+        let key = RequestKey { principal: principal(caller, asserted.clone()), tenant: caller.tenant.clone(), id };
         // Asked before the read, because a request that is settled in between is found by the read.
         let pending = self.under_way.contains(&key);
         self.confirm_leadership().await?;
         match self.remembered(key.clone()) {
+            Some(row) if row.decided.is_some() => self.decided_for(scan, asserted.as_deref(), id, &row).await,
             Some(row) => self.committed(id, &row),
             None => {
                 let state = if pending { State::Pending } else { State::Unknown };
                 Ok(StatusResponse { state: state.into(), ..StatusResponse::default() })
             }
         }
+    }
+
+    /// A decision contains payload text, and its request id is in its entry: it goes only to callers that may read its payloads.
+    async fn decided_for(
+        &self,
+        scan: &Scan,
+        asserted: Option<&str>,
+        id: RequestId,
+        row: &RequestRecord,
+    ) -> Result<StatusResponse, ApiError> {
+        let leaf = self.node.store().entry(row.last_seq()).map_err(errors::storage)?.unwrap_or_default();
+        let is_author = authors::wrote(scan, asserted, &leaf).await?;
+        if !is_author && !payloads::reads_all(&scan.caller) {
+            return Err(ApiError::forbidden(
+                "only the agent that sent this request and the tenant's admins and auditors may read its decision",
+            ));
+        }
+        let response = self.committed(id, row)?;
+        let decision = response.decision.as_ref().filter(|_| !is_author);
+        let payloads = decision.map_or(0, |decision| {
+            let is_replaced = decision.terms.as_ref().is_some_and(|terms| !terms.replacement_inputs.is_empty());
+            usize::from(is_replaced || !decision.detail.is_empty())
+        });
+        payload_reads::count(
+            &self.node,
+            &scan.caller.tenant,
+            &scan.caller,
+            Disclosure { payloads, ..Disclosure::default() },
+        );
+        Ok(response)
     }
 
     /// A round of heartbeats, then everything applied that was committed when it began: what is read next is current.

@@ -8,7 +8,8 @@ use assent_ledger::ids::{Time, TreeSize};
 use assent_proto::v1::peer_server::Peer;
 use assent_proto::v1::{
     CosignRequest, CosignResponse, IntroduceRequest, IntroduceResponse, JoinRequest, JoinResponse, RaftCall,
-    RaftMessage, SnapshotChunk, StandingRequest, StandingResponse, raft_call::Kind,
+    RaftMessage, RecordReadsRequest, RecordReadsResponse, SnapshotChunk, StandingRequest, StandingResponse,
+    raft_call::Kind,
 };
 use futures::{Stream, StreamExt};
 use openraft::async_runtime::watch::WatchReceiver;
@@ -21,6 +22,7 @@ use super::types::TypeConfig;
 use super::wire::{self, SnapshotHeader};
 use crate::cluster;
 use crate::node::Node;
+use crate::payload_reads;
 use crate::seal::start;
 use crate::sickness::reach::Dialing;
 use crate::tls;
@@ -226,6 +228,15 @@ impl Peer for PeerService {
     async fn standing(&self, request: Request<StandingRequest>) -> Result<Response<StandingResponse>, Status> {
         self.admit(&request, &request.get_ref().ledger, self.node.id().0)?;
         Ok(Response::new(start::standing(&self.node).await))
+    }
+
+    async fn record_reads(
+        &self,
+        request: Request<RecordReadsRequest>,
+    ) -> Result<Response<RecordReadsResponse>, Status> {
+        self.admit(&request, &request.get_ref().ledger, self.node.id().0)?;
+        payload_reads::commit_for_peer(&self.node, &request.get_ref().command).await?;
+        Ok(Response::new(RecordReadsResponse {}))
     }
 
     async fn introduce(&self, request: Request<IntroduceRequest>) -> Result<Response<IntroduceResponse>, Status> {

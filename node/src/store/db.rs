@@ -181,6 +181,19 @@ impl Db {
         Ok(rows.take_while(move |row| row.as_ref().map_or(true, |(key, _)| key.starts_with(&prefix))))
     }
 
+    /// Rows from `from` (inclusive) backwards, while they begin with `prefix`. The column must not be split or encrypted.
+    pub(super) fn scan_back<'a>(
+        &'a self,
+        column: Column,
+        from: &[u8],
+        prefix: &[u8],
+    ) -> Result<impl Iterator<Item = Result<Row, DbError>> + use<'a>, DbError> {
+        let (prefix, family) = (prefix.to_vec(), self.handle(Family::Of(column))?);
+        let rows = self.inner.iterator_cf(&family, IteratorMode::From(from, Direction::Reverse));
+        let rows = rows.map(move |row| row.map_err(|e| self.failed(e)));
+        Ok(rows.take_while(move |row| row.as_ref().map_or(true, |(key, _)| key.starts_with(&prefix))))
+    }
+
     /// Rows within a range of keys. RocksDB stops at its end, however many deleted rows follow.
     pub fn range(
         &self,

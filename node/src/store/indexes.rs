@@ -67,11 +67,35 @@ pub(super) fn of_run(db: &Db, tenant: &TenantId, run: &str, from: Seq, limit: us
     Ok(found)
 }
 
+/// The positions of a run's last entries before a position in the ledger, in ascending order; at most `limit`.
+pub(super) fn of_run_before(
+    db: &Db,
+    tenant: &TenantId,
+    run: &str,
+    before: Seq,
+    limit: usize,
+) -> Result<Vec<Seq>, StoreError> {
+    let prefix = run_prefix(tenant, run);
+    // The row of the first later entry can contain earlier ones too.
+    let last_row = db.scan(Column::RunIndex, &run_index_key(tenant, run, before), &prefix)?.next().transpose()?;
+    let from = last_row.map_or_else(|| run_index_key(tenant, run, before), |(key, _)| key.into_vec());
+    let mut rows = db.scan_back(Column::RunIndex, &from, &prefix)?;
+    let mut found = Vec::new();
+    while found.len() < limit
+        && let Some((key, value)) = rows.next().transpose()?
+    {
+        let (earlier, last) = decode(&value).zip(last_u64(&key)).ok_or(StoreError::Malformed("run index"))?;
+        found.extend(earlier.chain([Seq(last)]).rev().filter(|seq| *seq < before).take(limit - found.len()));
+    }
+    found.reverse();
+    Ok(found)
+}
+
 fn encode(seqs: &[Seq]) -> Vec<u8> {
     seqs.iter().flat_map(|seq| seq.0.to_be_bytes()).collect()
 }
 
-fn decode(value: &[u8]) -> Option<impl ExactSizeIterator<Item = Seq>> {
+fn decode(value: &[u8]) -> Option<impl ExactSizeIterator<Item = Seq> + DoubleEndedIterator> {
     let (seqs, rest) = value.as_chunks();
     rest.is_empty().then(|| seqs.iter().map(|seq| Seq(u64::from_be_bytes(*seq))))
 }

@@ -68,8 +68,13 @@ impl Store {
 
     /// Positions of one tenant's newest entries, the oldest first, at most `limit`.
     pub fn newest_tenant_entries(&self, tenant: &TenantId, limit: u64) -> Result<Vec<Seq>> {
+        self.tenant_entries_before(tenant, Seq(u64::MAX), limit)
+    }
+
+    /// Positions of one tenant's last entries before `before`, the oldest first, at most `limit`.
+    pub fn tenant_entries_before(&self, tenant: &TenantId, before: Seq, limit: u64) -> Result<Vec<Seq>> {
         let view = self.view();
-        let count = first_tenant_entry(&view, tenant, Seq(u64::MAX))?;
+        let count = first_tenant_entry(&view, tenant, before)?;
         let limit = limit.min(count);
         indexes::of_tenant(&view.db, tenant, TenantSeq(count - limit), limit as usize)
     }
@@ -77,6 +82,11 @@ impl Store {
     /// Positions of one run's entries from `from` on, at most `limit`.
     pub fn run_entries(&self, tenant: &TenantId, run: &str, from: Seq, limit: usize) -> Result<Vec<Seq>> {
         indexes::of_run(&self.view().db, tenant, run, from, limit)
+    }
+
+    /// Positions of one run's last entries before `before`, the oldest first, at most `limit`.
+    pub fn run_entries_before(&self, tenant: &TenantId, run: &str, before: Seq, limit: usize) -> Result<Vec<Seq>> {
+        indexes::of_run_before(&self.view().db, tenant, run, before, limit)
     }
 
     /// A leaf's hash.

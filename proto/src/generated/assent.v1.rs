@@ -125,7 +125,7 @@ pub struct RegisterCredentialRequest {
     /// SHA-256 of the token. The token itself is not sent.
     #[prost(bytes = "bytes", tag = "4")]
     pub token_hash: ::prost::bytes::Bytes,
-    /// agent, tenant-admin, approver, auditor, reporter, operator
+    /// agent, tenant-admin, approver, auditor, monitor, reporter, operator
     #[prost(string, tag = "5")]
     pub role: ::prost::alloc::string::String,
     /// Empty for a tenant-wide credential.
@@ -5326,7 +5326,7 @@ pub struct PayloadRequest {
     /// The entry that commits to the payload. The payload's author may omit it for recent payloads.
     #[prost(uint64, tag = "3")]
     pub seq: u64,
-    /// The subject that the payload was written under; only with tenant-wide credentials.
+    /// The subject that the payload's author asserted; only with tenant-wide agent credentials.
     #[prost(string, tag = "4")]
     pub subject: ::prost::alloc::string::String,
     /// Also requests the data key.
@@ -5706,7 +5706,7 @@ pub mod ledger_client {
             req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Status"));
             self.inner.unary(req, path, codec).await
         }
-        /// Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors see all.
+        /// Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors, operators and monitors see all.
         pub async fn entries(
             &mut self,
             request: impl tonic::IntoRequest<super::EntriesRequest>,
@@ -5946,7 +5946,7 @@ pub mod ledger_server {
             >
             + std::marker::Send
             + 'static;
-        /// Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors see all.
+        /// Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors, operators and monitors see all.
         async fn entries(
             &self,
             request: tonic::Request<super::EntriesRequest>,
@@ -8663,6 +8663,16 @@ pub struct JoinResponse {
     #[prost(string, tag = "2")]
     pub reason: ::prost::alloc::string::String,
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RecordReadsRequest {
+    #[prost(string, tag = "1")]
+    pub ledger: ::prost::alloc::string::String,
+    /// The kernel's encoding of a record-payload-reads command. The leader replaces its stamp.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub command: ::prost::bytes::Bytes,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RecordReadsResponse {}
 /// The result of one node's probes of another node's client address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -8931,6 +8941,31 @@ pub mod peer_client {
             req.extensions_mut().insert(GrpcMethod::new("assent.v1.Peer", "Join"));
             self.inner.unary(req, path, codec).await
         }
+        /// Has the leader commit a node's count of payload reads.
+        pub async fn record_reads(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RecordReadsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RecordReadsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Peer/RecordReads",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Peer", "RecordReads"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -8993,6 +9028,14 @@ pub mod peer_server {
             &self,
             request: tonic::Request<super::JoinRequest>,
         ) -> std::result::Result<tonic::Response<super::JoinResponse>, tonic::Status>;
+        /// Has the leader commit a node's count of payload reads.
+        async fn record_reads(
+            &self,
+            request: tonic::Request<super::RecordReadsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RecordReadsResponse>,
+            tonic::Status,
+        >;
     }
     #[derive(Debug)]
     pub struct PeerServer<T> {
@@ -9376,6 +9419,49 @@ pub mod peer_server {
                     };
                     Box::pin(fut)
                 }
+                "/assent.v1.Peer/RecordReads" => {
+                    #[allow(non_camel_case_types)]
+                    struct RecordReadsSvc<T: Peer>(pub Arc<T>);
+                    impl<T: Peer> tonic::server::UnaryService<super::RecordReadsRequest>
+                    for RecordReadsSvc<T> {
+                        type Response = super::RecordReadsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RecordReadsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Peer>::record_reads(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RecordReadsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
                 _ => {
                     Box::pin(async move {
                         let mut response = http::Response::new(
@@ -9413,6 +9499,723 @@ pub mod peer_server {
     /// Generated gRPC service name
     pub const SERVICE_NAME: &str = "assent.v1.Peer";
     impl<T> tonic::server::NamedService for PeerServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct NewestEntriesRequest {
+    /// Only entries before this position, usually the previous page's next_before_seq; 0 starts at the newest entry. A node that has
+    /// applied fewer entries fails the call with BEHIND.
+    #[prost(uint64, tag = "1")]
+    pub before_seq: u64,
+    /// Only entries at or after this position.
+    #[prost(uint64, tag = "2")]
+    pub from_seq: u64,
+    /// Page size, at most 1000; defaults to 100.
+    #[prost(uint64, tag = "3")]
+    pub limit: u64,
+    /// Only this tenant's entries; empty for every entry that the caller may see.
+    #[prost(string, tag = "4")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "5")]
+    pub run_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "6")]
+    pub r#type: ::prost::alloc::string::String,
+    /// Only decisions with this verdict.
+    #[prost(enumeration = "Verdict", tag = "7")]
+    pub verdict: i32,
+    /// Only decisions about this tool.
+    #[prost(string, tag = "8")]
+    pub tool: ::prost::alloc::string::String,
+    /// Only entries at or after this time, in RFC 3339 and UTC, as in entries.
+    #[prost(string, tag = "9")]
+    pub from_time: ::prost::alloc::string::String,
+    /// Only entries before this time.
+    #[prost(string, tag = "10")]
+    pub until_time: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct NewestEntriesResponse {
+    /// In descending order. The work per page is bounded, so a short or empty page need not be the last.
+    #[prost(message, repeated, tag = "1")]
+    pub entries: ::prost::alloc::vec::Vec<EntryRecord>,
+    /// The next page's before_seq; 0 on the last page.
+    #[prost(uint64, tag = "2")]
+    pub next_before_seq: u64,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LeafHashesRequest {
+    #[prost(uint64, tag = "1")]
+    pub from_seq: u64,
+    /// The number of hashes, from 1 to 4096. A node that lacks one of the entries fails the call with BEHIND.
+    #[prost(uint32, tag = "2")]
+    pub count: u32,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LeafHashesResponse {
+    #[prost(bytes = "bytes", repeated, tag = "1")]
+    pub leaf_hashes: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PayloadsRequest {
+    /// Defaults to the caller's tenant.
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    /// At most 256.
+    #[prost(bytes = "bytes", repeated, tag = "2")]
+    pub commitments: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+    /// Also requests the data keys.
+    #[prost(bool, tag = "3")]
+    pub with_key: bool,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PayloadsResponse {
+    /// In request order. If the payloads are large, only the first ones are returned; request the others again.
+    #[prost(message, repeated, tag = "1")]
+    pub results: ::prost::alloc::vec::Vec<PayloadResult>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PayloadResult {
+    /// Absent if the tenant has no such payload, or it was erased.
+    #[prost(message, optional, tag = "1")]
+    pub payload: ::core::option::Option<PayloadResponse>,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WhoamiRequest {
+    /// Also accepts a response from a node without contact to the leader, which may have missed a revocation.
+    #[prost(bool, tag = "1")]
+    pub allow_stale: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WhoamiResponse {
+    /// `-` for a credential of the whole ledger.
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub role: ::prost::alloc::string::String,
+    /// Empty for a tenant-wide credential.
+    #[prost(string, tag = "4")]
+    pub subject: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ApprovalPolicyRequest {
+    /// Defaults to the caller's tenant.
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub approval_id: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ApprovalPolicyResponse {
+    /// The tool's `description`, `category`, `risk_tier`, and `inputs` or `schema`, as a JSON object; empty if it is not declared.
+    #[prost(string, tag = "1")]
+    pub tool: ::prost::alloc::string::String,
+    /// The id and reason of each rule that escalates.
+    #[prost(message, repeated, tag = "2")]
+    pub reasons: ::prost::alloc::vec::Vec<Detail>,
+    /// The roles that the bundle gives to the caller's subject.
+    #[prost(string, repeated, tag = "3")]
+    pub caller_roles: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The owners of the requesting subjects, who cannot approve.
+    #[prost(string, repeated, tag = "4")]
+    pub owners: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// Generated client implementations.
+pub mod query_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Paginated and batched reads. Served by any node; a node of an earlier release fails them as unimplemented.
+    #[derive(Debug, Clone)]
+    pub struct QueryClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl QueryClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> QueryClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> QueryClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            QueryClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Returns one page of entries, newest first. Callers see the same entries as with `Ledger.Entries`.
+        pub async fn newest_entries(
+            &mut self,
+            request: impl tonic::IntoRequest<super::NewestEntriesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::NewestEntriesResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Query/NewestEntries",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Query", "NewestEntries"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns the leaf hashes of consecutive entries of any tenant. Inclusion proofs disclose the same hashes.
+        pub async fn leaf_hashes(
+            &mut self,
+            request: impl tonic::IntoRequest<super::LeafHashesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::LeafHashesResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Query/LeafHashes",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Query", "LeafHashes"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns several decrypted payloads. Role: the tenant's admin or auditor, or the ledger's auditor.
+        pub async fn payloads(
+            &mut self,
+            request: impl tonic::IntoRequest<super::PayloadsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PayloadsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.Query/Payloads");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Query", "Payloads"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Describes the caller's own credential.
+        pub async fn whoami(
+            &mut self,
+            request: impl tonic::IntoRequest<super::WhoamiRequest>,
+        ) -> std::result::Result<tonic::Response<super::WhoamiResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.Query/Whoami");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Query", "Whoami"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns the part of the active policy that concerns one approval. Role: approver, tenant admin or auditor.
+        pub async fn approval_policy(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ApprovalPolicyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ApprovalPolicyResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Query/ApprovalPolicy",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Query", "ApprovalPolicy"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod query_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with QueryServer.
+    #[async_trait]
+    pub trait Query: std::marker::Send + std::marker::Sync + 'static {
+        /// Returns one page of entries, newest first. Callers see the same entries as with `Ledger.Entries`.
+        async fn newest_entries(
+            &self,
+            request: tonic::Request<super::NewestEntriesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::NewestEntriesResponse>,
+            tonic::Status,
+        >;
+        /// Returns the leaf hashes of consecutive entries of any tenant. Inclusion proofs disclose the same hashes.
+        async fn leaf_hashes(
+            &self,
+            request: tonic::Request<super::LeafHashesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::LeafHashesResponse>,
+            tonic::Status,
+        >;
+        /// Returns several decrypted payloads. Role: the tenant's admin or auditor, or the ledger's auditor.
+        async fn payloads(
+            &self,
+            request: tonic::Request<super::PayloadsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PayloadsResponse>,
+            tonic::Status,
+        >;
+        /// Describes the caller's own credential.
+        async fn whoami(
+            &self,
+            request: tonic::Request<super::WhoamiRequest>,
+        ) -> std::result::Result<tonic::Response<super::WhoamiResponse>, tonic::Status>;
+        /// Returns the part of the active policy that concerns one approval. Role: approver, tenant admin or auditor.
+        async fn approval_policy(
+            &self,
+            request: tonic::Request<super::ApprovalPolicyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ApprovalPolicyResponse>,
+            tonic::Status,
+        >;
+    }
+    /// Paginated and batched reads. Served by any node; a node of an earlier release fails them as unimplemented.
+    #[derive(Debug)]
+    pub struct QueryServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> QueryServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for QueryServer<T>
+    where
+        T: Query,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/assent.v1.Query/NewestEntries" => {
+                    #[allow(non_camel_case_types)]
+                    struct NewestEntriesSvc<T: Query>(pub Arc<T>);
+                    impl<
+                        T: Query,
+                    > tonic::server::UnaryService<super::NewestEntriesRequest>
+                    for NewestEntriesSvc<T> {
+                        type Response = super::NewestEntriesResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::NewestEntriesRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Query>::newest_entries(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = NewestEntriesSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Query/LeafHashes" => {
+                    #[allow(non_camel_case_types)]
+                    struct LeafHashesSvc<T: Query>(pub Arc<T>);
+                    impl<T: Query> tonic::server::UnaryService<super::LeafHashesRequest>
+                    for LeafHashesSvc<T> {
+                        type Response = super::LeafHashesResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::LeafHashesRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Query>::leaf_hashes(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = LeafHashesSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Query/Payloads" => {
+                    #[allow(non_camel_case_types)]
+                    struct PayloadsSvc<T: Query>(pub Arc<T>);
+                    impl<T: Query> tonic::server::UnaryService<super::PayloadsRequest>
+                    for PayloadsSvc<T> {
+                        type Response = super::PayloadsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::PayloadsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Query>::payloads(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = PayloadsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Query/Whoami" => {
+                    #[allow(non_camel_case_types)]
+                    struct WhoamiSvc<T: Query>(pub Arc<T>);
+                    impl<T: Query> tonic::server::UnaryService<super::WhoamiRequest>
+                    for WhoamiSvc<T> {
+                        type Response = super::WhoamiResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::WhoamiRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Query>::whoami(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = WhoamiSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Query/ApprovalPolicy" => {
+                    #[allow(non_camel_case_types)]
+                    struct ApprovalPolicySvc<T: Query>(pub Arc<T>);
+                    impl<
+                        T: Query,
+                    > tonic::server::UnaryService<super::ApprovalPolicyRequest>
+                    for ApprovalPolicySvc<T> {
+                        type Response = super::ApprovalPolicyResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ApprovalPolicyRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Query>::approval_policy(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ApprovalPolicySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for QueryServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "assent.v1.Query";
+    impl<T> tonic::server::NamedService for QueryServer<T> {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
@@ -10705,7 +11508,7 @@ pub mod state_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors and operators see any.
+    /// Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors, operators and monitors see any.
     #[derive(Debug, Clone)]
     pub struct StateClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -10967,7 +11770,7 @@ pub mod state_client {
             req.extensions_mut().insert(GrpcMethod::new("assent.v1.State", "Signals"));
             self.inner.unary(req, path, codec).await
         }
-        /// Tenants and their settings. Operators and auditors of the ledger see all of them, other callers only their own.
+        /// Tenants and their settings. Operators, auditors and monitors of the ledger see all of them, other callers only their own.
         pub async fn tenants(
             &mut self,
             request: impl tonic::IntoRequest<super::ListRequest>,
@@ -11081,7 +11884,7 @@ pub mod state_server {
             &self,
             request: tonic::Request<super::ListRequest>,
         ) -> std::result::Result<tonic::Response<super::SignalsResponse>, tonic::Status>;
-        /// Tenants and their settings. Operators and auditors of the ledger see all of them, other callers only their own.
+        /// Tenants and their settings. Operators, auditors and monitors of the ledger see all of them, other callers only their own.
         async fn tenants(
             &self,
             request: tonic::Request<super::ListRequest>,
@@ -11095,7 +11898,7 @@ pub mod state_server {
             tonic::Status,
         >;
     }
-    /// Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors and operators see any.
+    /// Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors, operators and monitors see any.
     #[derive(Debug)]
     pub struct StateServer<T> {
         inner: Arc<T>,

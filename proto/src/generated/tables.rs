@@ -67,7 +67,7 @@ Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single,
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "name", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "token_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "SHA-256 of the token. The token itself is not sent." },
-Field { name: "role", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "agent, tenant-admin, approver, auditor, reporter, operator" },
+Field { name: "role", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "agent, tenant-admin, approver, auditor, monitor, reporter, operator" },
 Field { name: "subject", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty for a tenant-wide credential." },
 ] };
 /// `RevokeCredentialRequest`.
@@ -826,7 +826,7 @@ name: "PayloadRequest", doc: "", fields: &[
 Field { name: "commitment", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
 Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The entry that commits to the payload. The payload's author may omit it for recent payloads." },
-Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The subject that the payload was written under; only with tenant-wide credentials." },
+Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The subject that the payload's author asserted; only with tenant-wide agent credentials." },
 Field { name: "with_key", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Also requests the data key." },
 ] };
 /// `PayloadResponse`.
@@ -957,7 +957,7 @@ service: "Ledger", name: "Status", path: "/assent.v1.Ledger/Status", doc: "Retur
 input: &STATUS_REQUEST, output: &STATUS_RESPONSE, streams_in: false, streams_out: false };
 /// `Ledger.Entries`.
 pub static LEDGER_ENTRIES: Method = Method {
-service: "Ledger", name: "Entries", path: "/assent.v1.Ledger/Entries", doc: "Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors see all.",
+service: "Ledger", name: "Entries", path: "/assent.v1.Ledger/Entries", doc: "Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors, operators and monitors see all.",
 input: &ENTRIES_REQUEST, output: &ENTRY_RECORD, streams_in: false, streams_out: true };
 /// `Ledger.Payload`.
 pub static LEDGER_PAYLOAD: Method = Method {
@@ -1310,6 +1310,16 @@ name: "JoinResponse", doc: "", fields: &[
 Field { name: "voter", number: 1, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether the node is a voter now." },
 Field { name: "reason", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Free-text reason why the node is not a voter yet." },
 ] };
+/// `RecordReadsRequest`.
+pub static RECORD_READS_REQUEST: Message = Message {
+name: "RecordReadsRequest", doc: "", fields: &[
+Field { name: "ledger", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "command", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The kernel's encoding of a record-payload-reads command. The leader replaces its stamp." },
+] };
+/// `RecordReadsResponse`.
+pub static RECORD_READS_RESPONSE: Message = Message {
+name: "RecordReadsResponse", doc: "", fields: &[
+] };
 /// `Dialing`.
 pub static DIALING: Enumeration = Enumeration {
 name: "Dialing", doc: "The result of one node's probes of another node's client address.", values: &[
@@ -1346,9 +1356,111 @@ input: &INTRODUCE_REQUEST, output: &INTRODUCE_RESPONSE, streams_in: false, strea
 pub static PEER_JOIN: Method = Method {
 service: "Peer", name: "Join", path: "/assent.v1.Peer/Join", doc: "Requests membership from the leader. The joining node repeats the call until it is a voter.",
 input: &JOIN_REQUEST, output: &JOIN_RESPONSE, streams_in: false, streams_out: false };
+/// `Peer.RecordReads`.
+pub static PEER_RECORD_READS: Method = Method {
+service: "Peer", name: "RecordReads", path: "/assent.v1.Peer/RecordReads", doc: "Has the leader commit a node's count of payload reads.",
+input: &RECORD_READS_REQUEST, output: &RECORD_READS_RESPONSE, streams_in: false, streams_out: false };
 /// `Peer`.
 pub static PEER: Service = Service {
-name: "Peer", doc: "", methods: &[&PEER_APPEND, &PEER_CALL, &PEER_SNAPSHOT, &PEER_COSIGN, &PEER_STANDING, &PEER_INTRODUCE, &PEER_JOIN] };
+name: "Peer", doc: "", methods: &[&PEER_APPEND, &PEER_CALL, &PEER_SNAPSHOT, &PEER_COSIGN, &PEER_STANDING, &PEER_INTRODUCE, &PEER_JOIN, &PEER_RECORD_READS] };
+/// `NewestEntriesRequest`.
+pub static NEWEST_ENTRIES_REQUEST: Message = Message {
+name: "NewestEntriesRequest", doc: "", fields: &[
+Field { name: "before_seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Only entries before this position, usually the previous page's next_before_seq; 0 starts at the newest entry. A node that has applied fewer entries fails the call with BEHIND." },
+Field { name: "from_seq", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Only entries at or after this position." },
+Field { name: "limit", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Page size, at most 1000; defaults to 100." },
+Field { name: "tenant", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Only this tenant's entries; empty for every entry that the caller may see." },
+Field { name: "run_id", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "type", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "verdict", number: 7, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "Only decisions with this verdict." },
+Field { name: "tool", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Only decisions about this tool." },
+Field { name: "from_time", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "Only entries at or after this time, in RFC 3339 and UTC, as in entries." },
+Field { name: "until_time", number: 10, kind: Kind::String, label: Label::Single, choice: None, doc: "Only entries before this time." },
+] };
+/// `NewestEntriesResponse`.
+pub static NEWEST_ENTRIES_RESPONSE: Message = Message {
+name: "NewestEntriesResponse", doc: "", fields: &[
+Field { name: "entries", number: 1, kind: Kind::Message(&ENTRY_RECORD), label: Label::Repeated, choice: None, doc: "In descending order. The work per page is bounded, so a short or empty page need not be the last." },
+Field { name: "next_before_seq", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The next page's before_seq; 0 on the last page." },
+] };
+/// `LeafHashesRequest`.
+pub static LEAF_HASHES_REQUEST: Message = Message {
+name: "LeafHashesRequest", doc: "", fields: &[
+Field { name: "from_seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "count", number: 2, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "The number of hashes, from 1 to 4096. A node that lacks one of the entries fails the call with BEHIND." },
+] };
+/// `LeafHashesResponse`.
+pub static LEAF_HASHES_RESPONSE: Message = Message {
+name: "LeafHashesResponse", doc: "", fields: &[
+Field { name: "leaf_hashes", number: 1, kind: Kind::Bytes, label: Label::Repeated, choice: None, doc: "" },
+] };
+/// `PayloadsRequest`.
+pub static PAYLOADS_REQUEST: Message = Message {
+name: "PayloadsRequest", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the caller's tenant." },
+Field { name: "commitments", number: 2, kind: Kind::Bytes, label: Label::Repeated, choice: None, doc: "At most 256." },
+Field { name: "with_key", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Also requests the data keys." },
+] };
+/// `PayloadsResponse`.
+pub static PAYLOADS_RESPONSE: Message = Message {
+name: "PayloadsResponse", doc: "", fields: &[
+Field { name: "results", number: 1, kind: Kind::Message(&PAYLOAD_RESULT), label: Label::Repeated, choice: None, doc: "In request order. If the payloads are large, only the first ones are returned; request the others again." },
+] };
+/// `PayloadResult`.
+pub static PAYLOAD_RESULT: Message = Message {
+name: "PayloadResult", doc: "", fields: &[
+Field { name: "payload", number: 1, kind: Kind::Message(&PAYLOAD_RESPONSE), label: Label::Single, choice: None, doc: "Absent if the tenant has no such payload, or it was erased." },
+] };
+/// `WhoamiRequest`.
+pub static WHOAMI_REQUEST: Message = Message {
+name: "WhoamiRequest", doc: "", fields: &[
+Field { name: "allow_stale", number: 1, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Also accepts a response from a node without contact to the leader, which may have missed a revocation." },
+] };
+/// `WhoamiResponse`.
+pub static WHOAMI_RESPONSE: Message = Message {
+name: "WhoamiResponse", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "`-` for a credential of the whole ledger." },
+Field { name: "name", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "role", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty for a tenant-wide credential." },
+] };
+/// `ApprovalPolicyRequest`.
+pub static APPROVAL_POLICY_REQUEST: Message = Message {
+name: "ApprovalPolicyRequest", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the caller's tenant." },
+Field { name: "approval_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+] };
+/// `ApprovalPolicyResponse`.
+pub static APPROVAL_POLICY_RESPONSE: Message = Message {
+name: "ApprovalPolicyResponse", doc: "", fields: &[
+Field { name: "tool", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The tool's `description`, `category`, `risk_tier`, and `inputs` or `schema`, as a JSON object; empty if it is not declared." },
+Field { name: "reasons", number: 2, kind: Kind::Message(&DETAIL), label: Label::Repeated, choice: None, doc: "The id and reason of each rule that escalates." },
+Field { name: "caller_roles", number: 3, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The roles that the bundle gives to the caller's subject." },
+Field { name: "owners", number: 4, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The owners of the requesting subjects, who cannot approve." },
+] };
+/// `Query.NewestEntries`.
+pub static QUERY_NEWEST_ENTRIES: Method = Method {
+service: "Query", name: "NewestEntries", path: "/assent.v1.Query/NewestEntries", doc: "Returns one page of entries, newest first. Callers see the same entries as with `Ledger.Entries`.",
+input: &NEWEST_ENTRIES_REQUEST, output: &NEWEST_ENTRIES_RESPONSE, streams_in: false, streams_out: false };
+/// `Query.LeafHashes`.
+pub static QUERY_LEAF_HASHES: Method = Method {
+service: "Query", name: "LeafHashes", path: "/assent.v1.Query/LeafHashes", doc: "Returns the leaf hashes of consecutive entries of any tenant. Inclusion proofs disclose the same hashes.",
+input: &LEAF_HASHES_REQUEST, output: &LEAF_HASHES_RESPONSE, streams_in: false, streams_out: false };
+/// `Query.Payloads`.
+pub static QUERY_PAYLOADS: Method = Method {
+service: "Query", name: "Payloads", path: "/assent.v1.Query/Payloads", doc: "Returns several decrypted payloads. Role: the tenant's admin or auditor, or the ledger's auditor.",
+input: &PAYLOADS_REQUEST, output: &PAYLOADS_RESPONSE, streams_in: false, streams_out: false };
+/// `Query.Whoami`.
+pub static QUERY_WHOAMI: Method = Method {
+service: "Query", name: "Whoami", path: "/assent.v1.Query/Whoami", doc: "Describes the caller's own credential.",
+input: &WHOAMI_REQUEST, output: &WHOAMI_RESPONSE, streams_in: false, streams_out: false };
+/// `Query.ApprovalPolicy`.
+pub static QUERY_APPROVAL_POLICY: Method = Method {
+service: "Query", name: "ApprovalPolicy", path: "/assent.v1.Query/ApprovalPolicy", doc: "Returns the part of the active policy that concerns one approval. Role: approver, tenant admin or auditor.",
+input: &APPROVAL_POLICY_REQUEST, output: &APPROVAL_POLICY_RESPONSE, streams_in: false, streams_out: false };
+/// `Query`.
+pub static QUERY: Service = Service {
+name: "Query", doc: "Paginated and batched reads. Served by any node; a node of an earlier release fails them as unimplemented.", methods: &[&QUERY_NEWEST_ENTRIES, &QUERY_LEAF_HASHES, &QUERY_PAYLOADS, &QUERY_WHOAMI, &QUERY_APPROVAL_POLICY] };
 /// `SetRunModeRequest`.
 pub static SET_RUN_MODE_REQUEST: Message = Message {
 name: "SetRunModeRequest", doc: "", fields: &[
@@ -1671,7 +1783,7 @@ service: "State", name: "Signals", path: "/assent.v1.State/Signals", doc: "Lists
 input: &LIST_REQUEST, output: &SIGNALS_RESPONSE, streams_in: false, streams_out: false };
 /// `State.Tenants`.
 pub static STATE_TENANTS: Method = Method {
-service: "State", name: "Tenants", path: "/assent.v1.State/Tenants", doc: "Tenants and their settings. Operators and auditors of the ledger see all of them, other callers only their own.",
+service: "State", name: "Tenants", path: "/assent.v1.State/Tenants", doc: "Tenants and their settings. Operators, auditors and monitors of the ledger see all of them, other callers only their own.",
 input: &LIST_REQUEST, output: &TENANTS_RESPONSE, streams_in: false, streams_out: false };
 /// `State.Credentials`.
 pub static STATE_CREDENTIALS: Method = Method {
@@ -1679,6 +1791,6 @@ service: "State", name: "Credentials", path: "/assent.v1.State/Credentials", doc
 input: &LIST_REQUEST, output: &CREDENTIALS_RESPONSE, streams_in: false, streams_out: false };
 /// `State`.
 pub static STATE: Service = Service {
-name: "State", doc: "Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors and operators see any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS, &STATE_TENANTS, &STATE_CREDENTIALS] };
+name: "State", doc: "Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors, operators and monitors see any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS, &STATE_TENANTS, &STATE_CREDENTIALS] };
 /// Every service.
-pub static SERVICES: &[&Service] = &[&ADMIN, &APPROVALS, &ARCHIVE, &CAPABILITIES, &CLUSTER, &CONTROL, &LEDGER, &EXECUTION, &MEMORY, &MESSAGES, &PEER, &RUNS, &SIGNALS, &STATE];
+pub static SERVICES: &[&Service] = &[&ADMIN, &APPROVALS, &ARCHIVE, &CAPABILITIES, &CLUSTER, &CONTROL, &LEDGER, &EXECUTION, &MEMORY, &MESSAGES, &PEER, &QUERY, &RUNS, &SIGNALS, &STATE];

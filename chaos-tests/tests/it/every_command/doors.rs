@@ -128,7 +128,7 @@ impl Door {
 /// Whether a node answers with what it has applied itself: the first node, which leads, has applied whatever was answered.
 fn reads(method: &Method) -> bool {
     match method.service {
-        "State" | "Cluster" | "Archive" => true,
+        "State" | "Cluster" | "Archive" | "Query" => true,
         "Ledger" => !method.name.starts_with("Evaluate"),
         _ => false,
     }

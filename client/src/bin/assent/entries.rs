@@ -3,7 +3,7 @@
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::leaf_hash;
 use assent_ledger::json::Value as LedgerValue;
-use assent_sdk::v1;
+use assent_sdk::{Client, ClientError, Entries, NewestEntries, v1};
 use assent_time::{ParseError, with_readable_times};
 use clap::Args;
 use serde_json::{Value, json};
@@ -46,6 +46,12 @@ pub struct EntriesArgs {
     /// Keep listing entries as they are recorded
     #[arg(long, short)]
     follow: bool,
+    /// List the newest entry first; --limit then keeps the newest
+    #[arg(long, conflicts_with = "follow")]
+    newest_first: bool,
+    /// Only entries before this sequence number, to continue a listing
+    #[arg(long, value_name = "SEQ", requires = "newest_first", value_parser = clap::value_parser!(u64).range(1..))]
+    before: Option<u64>,
 }
 
 /// Verdicts.
@@ -85,25 +91,63 @@ fn bound(text: &str) -> Result<String, ParseError> {
     if text.is_empty() { Ok(String::new()) } else { clock::timestamp(text) }
 }
 
+/// Entries in either order.
+enum Listing {
+    OldestFirst(Entries),
+    NewestFirst(NewestEntries),
+}
+
+impl Listing {
+    async fn open(context: &Context, client: &Client, args: EntriesArgs) -> Result<Self, ClientError> {
+        let EntriesArgs { from: from_seq, limit, tenant, run: run_id, kind: r#type, tool, follow, .. } = args;
+        let (from_time, until_time) = (args.since, args.until);
+        let verdict = args.verdict.map_or(v1::Verdict::Unspecified, VerdictArg::wire).into();
+        if args.newest_first {
+            let before_seq = args.before.unwrap_or_default();
+            let request = v1::NewestEntriesRequest {
+                before_seq,
+                from_seq,
+                limit,
+                tenant,
+                run_id,
+                r#type,
+                verdict,
+                tool,
+                from_time,
+                until_time,
+            };
+            return client.newest_entries(request, context.deadline()).await.map(Listing::NewestFirst);
+        }
+        let request = v1::EntriesRequest {
+            from_seq,
+            limit,
+            tenant,
+            run_id,
+            r#type,
+            follow,
+            verdict,
+            tool,
+            from_time,
+            until_time,
+        };
+        client.entries(request, context.deadline()).await.map(Listing::OldestFirst)
+    }
+
+    async fn next(&mut self) -> Result<Option<v1::EntryRecord>, ClientError> {
+        match self {
+            Listing::OldestFirst(entries) => entries.next().await,
+            Listing::NewestFirst(entries) => entries.next().await,
+        }
+    }
+}
+
 pub async fn list(context: &Context, args: EntriesArgs) -> Result<(), CliError> {
     if clock::time(&args.since).ok().zip(clock::time(&args.until).ok()).is_some_and(|(since, until)| since > until) {
         return Err(CliError::Usage("--until must be later than --since".to_owned()));
     }
     // A run is looked up in a tenant, which the local operator does not have.
     let client = if args.run.is_empty() { context.client()? } else { context.reader(&args.tenant)? };
-    let request = v1::EntriesRequest {
-        from_seq: args.from,
-        limit: args.limit,
-        tenant: args.tenant,
-        run_id: args.run,
-        r#type: args.kind,
-        follow: args.follow,
-        verdict: args.verdict.map_or(v1::Verdict::Unspecified, VerdictArg::wire).into(),
-        tool: args.tool,
-        from_time: args.since,
-        until_time: args.until,
-    };
-    let mut entries = client.entries(request, context.deadline()).await?;
+    let mut entries = Listing::open(context, &client, args).await?;
     if !context.out().is_json() {
         context.out().line(&row(["SEQ", "TIME", "TENANT", "TYPE", "VERDICT", "TOOL OR ACTOR"]))?;
     }

@@ -135,6 +135,8 @@ pub enum Role {
     Approver,
     /// Reads everything
     Auditor,
+    /// Reads entries and state, never payloads
+    Monitor,
     /// Reports signals about agents: risk, queues, budgets
     Reporter,
     /// Administers the ledger
@@ -148,6 +150,7 @@ impl Role {
             Role::TenantAdmin => "tenant-admin",
             Role::Approver => "approver",
             Role::Auditor => "auditor",
+            Role::Monitor => "monitor",
             Role::Reporter => "reporter",
             Role::Operator => "operator",
         }
@@ -157,7 +160,7 @@ impl Role {
 /// A new credential.
 #[derive(Debug, Args)]
 pub struct IssueArgs {
-    /// Tenant; - for operators and auditors of the whole ledger
+    /// Tenant; - for operators, auditors and monitors of the whole ledger
     #[arg(long)]
     tenant: String,
     /// Credential name

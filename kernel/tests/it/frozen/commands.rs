@@ -6,8 +6,8 @@ use assent_kernel::command::{
     ClaimedTool, Command, CommandBody, Complete, Completion, ControlCommand, Ended, Evaluate, ExecutionCommand,
     Fulfilled, Genesis, GrantCommand, GrantTerms, KillTarget, MemoryAct, MemoryCommand, MemoryQuarantine, MemoryRead,
     MemoryRelease, MemoryTarget, MemoryWrite, MessageCommand, NewAgentKey, NewCredential, NewTenant, OfferedSource,
-    Redeem, ReportSignal, RequestId, RetrievedItem, Role, RunCommand, RunRequest, SignalScope, Signals, TenantSettings,
-    WriteOnce,
+    PayloadReadCount, Redeem, ReportSignal, RequestId, RetrievedItem, Role, RunCommand, RunRequest, SignalScope,
+    Signals, TenantSettings, WriteOnce,
 };
 use assent_kernel::event::StepKind;
 use assent_kernel::stamp::Stamp;
@@ -149,6 +149,18 @@ fn control() -> Vec<CommandBody> {
             signature: [17; 64],
         },
         ControlCommand::RecordRestore { lineage: 18, root: hash(19) },
+        ControlCommand::RecordPayloadReads(PayloadReadCount {
+            tenant: tenant(),
+            reader_tenant: assent_ledger::ids::TenantId::system(),
+            reader: "reader".into(),
+            role: Role::Auditor,
+            subject: some("subject"),
+            since: Time(20),
+            until: Time(21),
+            payloads: 22,
+            keys: 23,
+            waiting_calls: 24,
+        }),
     ];
     commands.into_iter().map(|command| CommandBody::Control(Box::new(command))).collect()
 }

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use assent_kernel::command::{KillTarget, Role, TenantSettings, WriteOnce};
 use assent_kernel::event::{
     BundleActivated, BundleOffered, CredentialRegistered, CredentialRevoked, EventBody, ExpirySwept, KernelActivated,
-    KillSwitchSet, LedgerRestored, NamedTenant, OperatorRecovered, PayloadErased, PrincipalDisabled, PrincipalEnabled,
-    PrincipalRegistered, RetentionSet, RuntimeRulesSet, StorageChecked, TenantConfigured, TenantCreated,
-    TenantDisabled,
+    KillSwitchSet, LedgerRestored, NamedTenant, OperatorRecovered, PayloadErased, PayloadsRead, PrincipalDisabled,
+    PrincipalEnabled, PrincipalRegistered, RetentionSet, RuntimeRulesSet, StorageChecked, TenantConfigured,
+    TenantCreated, TenantDisabled,
 };
 use assent_ledger::ids::{NodeId, Seq, Time, TreeSize};
 use assent_ledger::json::Value;
@@ -83,7 +83,20 @@ fn tenants() -> Vec<EventBody> {
     let settings = |observe, require_attested, opened_runs| TenantConfigured {
         settings: TenantSettings { observe, require_attested, opened_runs },
     };
+    let read = |subject| PayloadsRead {
+        keys: 22,
+        payloads: 23,
+        reader: "reader".into(),
+        reader_tenant: tenant(),
+        role: Role::Auditor,
+        since: Time(24),
+        subject,
+        until: Time(25),
+        waiting_calls: 26,
+    };
     vec![
+        read(some("subject")).into(),
+        read(None).into(),
         TenantCreated { opaque: hash(13), named: Some(named) }.into(),
         TenantCreated { opaque: hash(13), named: None }.into(),
         PrincipalRegistered { subject: "subject".into(), owner: some("owner") }.into(),

@@ -90,6 +90,7 @@ kinds! {
         ControlCommand::RecordStorageCheck { .. } => "record-storage-check",
         ControlCommand::RecoverOperator { .. } => "recover-operator",
         ControlCommand::RecordRestore { .. } => "record-restore",
+        ControlCommand::RecordPayloadReads(_) => "record-payload-reads",
     };
     grant(GRANT) of GrantCommand {
         GrantCommand::Request { .. } => "request-capability",

@@ -28,9 +28,11 @@ pub const SOURCE: &str = include_str!("world.yaml");
 pub const SEEDS: [u64; 3] = [1, 2, 3];
 /// How many commands each of them has.
 pub const COMMANDS: usize = 2_000;
-/// The worlds of these seeds; made once, for they take a while. Each ends with a recovery, which needs kernel version 12.
-pub static FIXED: LazyLock<Vec<World>> =
-    LazyLock::new(|| SEEDS.into_iter().map(|seed| crate::recovery::recovered(random_world(seed, COMMANDS))).collect());
+/// The worlds of these seeds; made once, for they take a while. Each ends with a recovery and a count of reads, which need kernel version 12.
+pub static FIXED: LazyLock<Vec<World>> = LazyLock::new(|| {
+    let recovered = SEEDS.into_iter().map(|seed| crate::recovery::recovered(random_world(seed, COMMANDS)));
+    recovered.map(crate::readers::counted).collect()
+});
 
 const TENANTS: [&str; 3] = ["acme", "zeta", "newco"];
 const SUBJECTS: [&str; 5] = ["agent-1", "agent-2", "agent-3", "reader-x", "spiffe://example.com/agent/9"];

@@ -102,6 +102,7 @@ const KINDS: &[(&str, Activity, Severity, &str, Resource)] = &[
     ("assent.bundle.activated", Update, Medium, "Policy activated", ("environment", "/environment")),
     ("assent.bundle.runtime", Update, Medium, "Runtime rules changed", ("environment", "/environment")),
     ("assent.payload.erased", Delete, Medium, "Payload erased", ("payload", "/commitment")),
+    ("assent.payload.read", Read, Informational, "Payloads read", ("credential", "/reader")),
     ("assent.ledger.created", Create, Informational, "Ledger created", ("ledger", "/origin")),
     ("assent.ledger.restored", Update, High, "Ledger restored from a copy", NONE),
     ("assent.operator.recovered", Create, High, "Operator credential recovered", ("credential", "/name")),

@@ -1,0 +1,90 @@
+//! The part of the policy that an approver needs for one request. Approvers cannot read bundles, which are payloads.
+
+use assent_kernel::bundle::opa;
+use assent_kernel::command::{Caller, Role};
+use assent_kernel::state::keys::ApprovalRecord;
+use assent_kernel::state::{Record, StateKey, StateRead};
+use assent_ledger::ids::TenantId;
+use assent_proto::v1::{ApprovalPolicyResponse, Detail};
+use serde_json::Value;
+
+use crate::outcome::ApiError;
+
+/// The first bytes of a bundle that is an archive.
+const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
+
+/// Reads it from the policy that is active in the request's environment.
+pub(super) fn read(
+    state: &impl StateRead,
+    caller: &Caller,
+    tenant: &TenantId,
+    id: &str,
+) -> Result<ApprovalPolicyResponse, ApiError> {
+    if !matches!(caller.role, Role::Approver | Role::TenantAdmin | Role::Auditor) {
+        return Err(ApiError::forbidden("only approvers, tenant admins and auditors may read an approval's policy"));
+    }
+    let record = state.get(&StateKey::Approval(tenant.clone(), id.to_owned()));
+    let Some(Record::Approval(approval)) = record.as_deref() else {
+        return Err(ApiError::not_found(format!("tenant {tenant} has no such approval; check its id")));
+    };
+    let active = state.get(&StateKey::ActiveBundle(tenant.clone(), approval.environment.clone()));
+    let Some(Record::ActiveBundle(active)) = active.as_deref() else { return Ok(ApprovalPolicyResponse::default()) };
+    let keys = [StateKey::Bundle(active.bundle), StateKey::RuntimeRules(tenant.clone(), approval.environment.clone())];
+    let documents: Vec<Value> = keys.iter().filter_map(|key| document(&*state.get(key)?)).collect();
+    let items = |section| documents.iter().filter_map(move |document| document.get(section)?.as_array()).flatten();
+    let tool = items("tools").find(|tool| text(tool, "name") == Some(approval.tool.as_str()));
+    let bundle = state.bundle(&active.bundle);
+    let roles = bundle.as_deref().zip(caller.subject.as_deref()).map(|(bundle, subject)| bundle.roles(subject));
+    let declared = subjects(approval).filter_map(|subject| Some(bundle.as_deref()?.owner(subject)?.to_owned()));
+    let registered = subjects(approval).filter_map(|subject| registered_owner(state, tenant, subject));
+    let mut owners: Vec<String> = declared.chain(registered).collect();
+    owners.sort();
+    owners.dedup();
+    Ok(ApprovalPolicyResponse {
+        tool: tool.map(declaration).unwrap_or_default(),
+        reasons: items("rules").filter_map(reason).collect(),
+        caller_roles: roles.into_iter().flatten().map(str::to_owned).collect(),
+        owners,
+    })
+}
+
+fn subjects(approval: &ApprovalRecord) -> impl Iterator<Item = &str> {
+    std::iter::once(&approval.subject).chain(&approval.chain).map(String::as_str)
+}
+
+fn registered_owner(state: &impl StateRead, tenant: &TenantId, subject: &str) -> Option<String> {
+    match state.get(&StateKey::Principal(tenant.clone(), subject.to_owned())).as_deref() {
+        Some(Record::Principal(principal)) => principal.owner.clone(),
+        _ => None,
+    }
+}
+
+fn document(record: &Record) -> Option<Value> {
+    let source = match record {
+        Record::Bundle(bundle) => &bundle.source,
+        Record::RuntimeRules(rules) => &rules.source,
+        _ => return None,
+    };
+    let unpacked = source.starts_with(&GZIP_MAGIC).then(|| opa::unpack(source, None).ok()).flatten();
+    let yaml = unpacked.as_ref().map_or(source, |unpacked| &unpacked.yaml);
+    // As in the kernel, `no` and `on` are strings.
+    let options = serde_saphyr::options! { strict_booleans: true };
+    serde_saphyr::from_str_with_options(std::str::from_utf8(yaml).ok()?, options).ok()
+}
+
+fn text<'a>(item: &'a Value, key: &str) -> Option<&'a str> {
+    item.get(key)?.as_str()
+}
+
+/// A tool's declaration as JSON, without the keys that name resources or costs.
+fn declaration(tool: &Value) -> String {
+    let keys = ["description", "category", "risk_tier", "inputs", "schema"];
+    Value::Object(keys.into_iter().filter_map(|key| Some((key.to_owned(), tool.get(key)?.clone()))).collect())
+        .to_string()
+}
+
+fn reason(rule: &Value) -> Option<Detail> {
+    let value = ["reason", "description", "name"].into_iter().find_map(|key| text(rule, key))?.to_owned();
+    let name = text(rule, "id").filter(|_| text(rule, "decision") == Some("escalate"))?.to_owned();
+    Some(Detail { name, value })
+}

@@ -1,0 +1,18 @@
+//! Limits of paginated and batched reads.
+
+use super::server::MESSAGE_BYTES_MAX;
+
+/// Rows of a page whose request sets no limit.
+pub(super) const PAGE_DEFAULT: u64 = 100;
+/// Most rows of a page.
+pub(super) const PAGE_MAX: u64 = 1000;
+/// A page ends after this many bytes, so that it fits into a message whatever its rows contain.
+pub(super) const PAGE_BYTES_MAX: usize = MESSAGE_BYTES_MAX - (1 << 20);
+/// Rows examined for one page: a filter that matches nothing must not read a whole tenant in one call.
+pub(super) const EXAMINED_MAX: usize = 20_000;
+/// Most leaf hashes in one request.
+pub(super) const LEAF_HASHES_MAX: u32 = 4096;
+/// Most payloads in one request.
+pub(super) const PAYLOADS_MAX: usize = 256;
+/// The number of a tenant's newest entries that are searched for a payload whose author does not name its entry.
+pub(super) const AUTHOR_SEARCH_MAX: u64 = 4096;
