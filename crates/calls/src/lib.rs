@@ -1,4 +1,4 @@
-//! Tool calls assembled from ledger entries, and conditions on their arguments.
+//! Tool calls assembled from ledger entries, conditions on their arguments, and text search in payloads.
 //!
 //! The crate is pure: the command line, the console's index, reports and the offline verifier get the same calls from the same entries.
 
@@ -9,6 +9,7 @@ mod decision;
 pub mod limits;
 mod outcome;
 mod reference;
+mod search;
 mod tracker;
 
 pub use approval::{Approval, Vote};
@@ -17,4 +18,5 @@ pub use condition::{Cause, Condition, ConditionError, Truth};
 pub use decision::{Agent, Decision, Effects, Rules};
 pub use outcome::Outcome;
 pub use reference::{PayloadRef, Position};
+pub use search::{Occurrence, SearchError, TextSearch};
 pub use tracker::{MalformedEntry, Tracker};

@@ -21,3 +21,12 @@ pub const NESTING_MAX: usize = 32;
 pub const PATH_STEPS_MAX: usize = 16;
 /// Digits in the exponent of a condition's number. Arguments have no such limit.
 pub const EXPONENT_DIGITS_MAX: usize = 9;
+
+/// Texts in one search.
+pub const SEARCH_TEXTS_MAX: usize = 32;
+/// Bytes in a search text.
+pub const SEARCH_TEXT_BYTES_MAX: usize = 1_024;
+/// Levels of escapes that a search decodes.
+pub const DECODINGS_MAX: usize = 8;
+/// Characters on each side of a found text in its excerpt.
+pub const EXCERPT_CHARS: usize = 24;

@@ -1,6 +1,7 @@
-//! Tests of the tracker and of conditions.
+//! Tests of the tracker, of conditions and of searches.
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "test helpers")]
 
 mod conditions;
+mod searches;
 mod tracking;
