@@ -32,7 +32,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ),
     ("assent-sdk", &["assent-ledger", "assent-proto"], &["assent-kernel"]),
     ("assent-mcp", &["assent-ledger", "assent-sdk"], &["assent-kernel"]),
-    ("assent-bundles", &["assent-mcp", "assent-sdk"], &["assent-kernel"]),
+    ("assent-bundles", &["assent-ledger", "assent-mcp", "assent-sdk"], &["assent-kernel"]),
     (
         "assent-scenario",
         &["assent-bundles", "assent-ledger", "assent-mcp", "assent-sdk"],

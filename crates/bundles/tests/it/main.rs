@@ -1,6 +1,8 @@
 //! The JSON Schema of a policy file has the keys and values that the compiler has.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
+mod diffs;
+
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
