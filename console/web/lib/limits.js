@@ -14,3 +14,17 @@ export const COLOURED_TOKENS_MAX = 4000;
 export const INDENT_DEPTH_MAX = 16;
 /** Toasts on screen at one time. */
 export const TOASTS_MAX = 3;
+/** A longer argument starts collapsed, and the approver must open it. */
+export const COLLAPSED_CHARACTERS = 1200;
+export const COLLAPSED_LINES = 24;
+/** Time for which a request that has ended stays in the inbox. */
+export const ENDED_ROW_MS = 4000;
+/** Time for which a list stays still after a touch, which has no hover. */
+export const TOUCH_HOLD_MS = 8000;
+/** Interval at which the ledger's state is read even without a live event. */
+export const POLL_MS = 5000;
+/** Rows of a list, and items of a timeline, on one page. */
+export const PAGE_ROWS = 50;
+export const TIMELINE_ITEMS = 200;
+/** Bars in one chart. Further points are merged. */
+export const BARS_MAX = 64;

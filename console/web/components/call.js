@@ -1,0 +1,95 @@
+// How calls, agents, runs and taint appear in lists and on pages.
+
+import { plainText } from "../lib/invisible.js";
+import { html } from "../lib/preact.js";
+import { href } from "../lib/router.js";
+import { Badge } from "./badge.js";
+import { Text } from "./text.js";
+
+/** @typedef {import("../lib/types.js").Call} Call */
+/** @typedef {{ tone: import("./badge.js").Tone, icon: string, label: string }} Look */
+
+/** @type {Record<string, Look>} */
+export const OUTCOMES = {
+  success: { tone: "ok", icon: "check", label: "Succeeded" },
+  running: { tone: "info", icon: "play", label: "Running" },
+  allowed: { tone: "ok", icon: "check", label: "Allowed" },
+  waiting: { tone: "warn", icon: "clock", label: "Waiting" },
+  denied: { tone: "danger", icon: "ban", label: "Denied" },
+  refused: { tone: "danger", icon: "x", label: "Refused" },
+  failure: { tone: "neutral", icon: "alert", label: "Failed" },
+  unknown: { tone: "warn", icon: "alert", label: "Unknown" },
+  unused: { tone: "neutral", icon: "clock", label: "Not run" },
+  expired: { tone: "neutral", icon: "clock", label: "Expired" },
+  void: { tone: "neutral", icon: "x", label: "Void" },
+};
+
+/** @type {Record<string, Look>} */
+export const MODES = {
+  normal: { tone: "ok", icon: "check", label: "Normal" },
+  restricted: { tone: "warn", icon: "lock", label: "Restricted" },
+  quarantined: { tone: "danger", icon: "shield-alert", label: "Quarantined" },
+  closed: { tone: "neutral", icon: "flag", label: "Closed" },
+};
+
+/** The taint sources that can carry a prompt injection. */
+const UNTRUSTED = ["web", "rag", "email", "retrieved-doc"];
+
+/** @param {string} source */
+export const isUntrusted = source => UNTRUSTED.includes(source);
+
+/**
+ * A badge from a table of looks. A value that a newer ledger added is shown by its name.
+ * @param {{ looks: Record<string, Look | undefined>, value: string }} props
+ */
+export function Status({ looks, value }) {
+  const look = looks[value];
+  return html`<${Badge} tone=${look?.tone} icon=${look?.icon}>${look?.label ?? value}<//>`;
+}
+
+/**
+ * What the outcome does not show: observe mode, a substituted call, or an approval.
+ * @param {{ call: Call }} props
+ */
+export function CallRemark({ call }) {
+  if (call.verdict !== call.effective) {
+    const would = { deny: "deny", escalate: "wait", compute: "substitute" }[call.verdict] ?? call.verdict;
+    return html`<${Badge} tone="warn" icon="eye">Would ${would}<//>`;
+  }
+  if (call.effective === "compute") return html`<${Badge} tone="info" icon="swap">Substituted<//>`;
+  return call.waited && call.effective === "allow" ? html`<${Badge} icon="user">Approved<//>` : null;
+}
+
+/**
+ * The rule that decided a call or, if no rule stopped it, the reason code.
+ * @param {Call} call
+ */
+export function cause(call) {
+  const reason = call.reasons[0]?.name ?? "";
+  const byRule = call.verdict !== "deny" || /^(RULE|CONTRACT|BASELINE|REGO|BEHAVIOUR|BUDGET|RATE)_/.test(reason);
+  return (byRule && call.rules[0]) || (call.verdict === "allow" ? "" : reason);
+}
+
+/**
+ * A subject on one line. Of a SPIFFE ID only the last segment is shown, because the start is the same for most agents.
+ * @param {{ subject: string | null }} props
+ */
+export function Agent({ subject }) {
+  const name = subject?.match(/^spiffe:\/\/.*\/([^/]+)$/)?.[1] ?? subject;
+  return html`<span class="agent" title=${plainText(subject ?? "")}><${Text} value=${name || "–"} /></span>`;
+}
+
+/**
+ * @param {string} id
+ * @param {import("../lib/address.js").Query} [query]
+ */
+export function runHref(id, query) {
+  return href(`/runs/${encodeURIComponent(id)}`, query);
+}
+
+/** @param {{ label: { source: string, origin?: string } }} props */
+export function Taint({ label: { source, origin } }) {
+  return html`<span class="taint ${isUntrusted(source) ? "warn" : "neutral"}">
+    <${Text} value=${origin ? `${source}:${origin}` : source} mono />
+  </span>`;
+}

@@ -1,0 +1,121 @@
+// The responses of the API that several pages use.
+
+/** @typedef {{ source: string, origin: string }} Label */
+/** @typedef {{ code: number, name: string }} Reason */
+
+/**
+ * @typedef {object} Call
+ * @property {number} seq
+ * @property {string} time
+ * @property {string} agent
+ * @property {string} tool
+ * @property {string | null} run
+ * @property {string} environment
+ * @property {string} verdict the policy's verdict
+ * @property {string} effective the enforced verdict
+ * @property {boolean} waited
+ * @property {string[]} rules
+ * @property {number} rules_total
+ * @property {Reason[]} reasons
+ * @property {string | null} approval
+ * @property {string} outcome
+ * @property {number | null} duration_ms
+ */
+
+/**
+ * A run as the index knows it.
+ * @typedef {object} RunSummary
+ * @property {string} id
+ * @property {string | null} agent
+ * @property {string} mode
+ * @property {boolean} closed
+ * @property {string} started
+ * @property {string} last_time
+ * @property {number} calls
+ * @property {number} denied
+ * @property {number} waited
+ * @property {string[]} taint
+ * @property {string | null} parent
+ * @property {boolean} complete false if the run started before the index's oldest entry
+ */
+
+/**
+ * A run as the ledger's state has it.
+ * @typedef {object} RunState
+ * @property {string} subject
+ * @property {string} mode
+ * @property {string} opened
+ * @property {Record<string, number>} counters
+ * @property {Label[]} taint
+ * @property {number} open_intents
+ * @property {{ name: string, used: number, limit: number | null }[]} [budgets]
+ * @property {KillSwitch[]} [kill_switches]
+ */
+
+/** @typedef {{ target: "tenant" | "agent" | "tool", name: string, engaged: boolean, changed: string }} KillSwitch */
+
+/** @typedef {{ seq: number, time: string, kind: string, [field: string]: any }} TimelineItem */
+
+/**
+ * @typedef {object} Timeline
+ * @property {RunSummary} run
+ * @property {(Label & { seq: number, time: string, via: string | null })[]} taint
+ * @property {{ id: string, unit: string, period: string, reserved: string }[]} budgets
+ * @property {TimelineItem | null} quarantine
+ * @property {TimelineItem[]} items
+ * @property {number | null} earlier
+ * @property {number | null} later
+ */
+
+/** @typedef {{ state: string, text: string | null, bytes: number | null }} PayloadText */
+
+/**
+ * @typedef {object} Approval
+ * @property {string} id
+ * @property {string} status
+ * @property {string} subject
+ * @property {string[]} on_behalf_of
+ * @property {string} run_id
+ * @property {string} environment
+ * @property {string} tool
+ * @property {string[]} roles
+ * @property {number} required
+ * @property {string[]} agreed
+ * @property {string[]} conditions
+ * @property {string[]} fields the arguments that may be changed; empty for all
+ * @property {string} expires
+ * @property {string | null} successor
+ * @property {string | null} preview
+ */
+
+/**
+ * @typedef {object} Vote
+ * @property {number} seq
+ * @property {string} time
+ * @property {string} by
+ * @property {string} action
+ * @property {boolean} counted
+ * @property {{ seq: number, commitment: string } | null} justification
+ */
+
+/**
+ * @typedef {object} ApprovalContext
+ * @property {string} now the console's clock
+ * @property {PayloadText} arguments
+ * @property {string | null} binding identifies the call and the arguments that a vote refers to
+ * @property {number | null} seq
+ * @property {string | null} requested
+ * @property {{ id: string, description: string | null }[]} rules
+ * @property {string[]} codes
+ * @property {string | null} schema
+ * @property {string | null} tool_description
+ * @property {RunState | null} run
+ * @property {Vote[]} votes
+ * @property {boolean} may_vote
+ * @property {boolean} may_approve
+ * @property {string | null} why_not
+ */
+
+/** @typedef {Approval & ApprovalContext} ApprovalDetail */
+
+export {};

@@ -1,0 +1,71 @@
+// The Approvals page: the inbox, and the open request next to it.
+
+import { Button } from "../components/controls.js";
+import { Page } from "../components/layout.js";
+import { Empty, Loaded } from "../components/states.js";
+import { toast } from "../components/toast.js";
+import { useData } from "../lib/data.js";
+import { count } from "../lib/format.js";
+import { POLL_MS } from "../lib/limits.js";
+import { enableNotifications, notifications, notificationsOn } from "../lib/notifications.js";
+import { html } from "../lib/preact.js";
+import { href } from "../lib/router.js";
+import { useStore } from "../lib/store.js";
+import { Inbox } from "./approvals/inbox.js";
+import { Request } from "./approvals/request.js";
+
+/** @typedef {import("./approvals/inbox.js").Listing} Listing */
+
+function NotifyButton() {
+  useStore(notifications);
+  const on = notificationsOn();
+  function toggle() {
+    if (on) return notifications.set("off");
+    enableNotifications().then(
+      () => toast("You will be notified while a console tab is open"),
+      error => toast(error.message, "danger"),
+    );
+  }
+  return html`<${Button} icon=${on ? "bell" : "bell-off"} onClick=${toggle}
+    >${on ? "Notifications on" : "Notify me"}<//
+  >`;
+}
+
+/** @param {{ session: import("../lib/session.js").Session, id?: string }} props */
+export default function Approvals({ session, id }) {
+  // The ledger records a listing with arguments as a payload read. So the listing is polled without them, and
+  // they are read only when it has changed.
+  /** @type {import("../lib/data.js").Resource<Listing>} */
+  const listing = useData(
+    "/api/approvals",
+    { preview: false },
+    { on: ["approvals", "switches", "reset"], every: POLL_MS },
+  );
+  const waiting = listing.data?.approvals ?? [];
+  const next = waiting.find(approval => approval.id !== id);
+
+  /** @param {Listing} data */
+  const inbox = data => html`<${Inbox} listing=${data} selected=${id} />`;
+  const start =
+    next &&
+    html`<div class="card request-placeholder">
+      <${Empty}
+        title="${count(waiting.length)}${listing.data?.more ? "+" : ""} ${waiting.length === 1 ? "call is" : "calls are"} waiting"
+        actions=${html`<a class="button primary" href=${href(`/approvals/${next.id}`)}>Review the most urgent</a>`}
+      >
+        Select a request to see its exact arguments and what the run did before.
+      <//>
+    </div>`;
+  return html`<div class=${id ? "approvals with-request" : "approvals"}>
+    <${Page}
+      title="Approvals"
+      subtitle="Calls that policy holds until a person decides."
+      actions=${html`<${NotifyButton} />`}
+    >
+      <div class=${id || next ? "approvals-panes" : ""}>
+        <section class="card inbox" aria-label="Inbox"><${Loaded} resource=${listing}>${inbox}<//></section>
+        ${id ? html`<${Request} key=${id} id=${id} session=${session} listed=${waiting.find(approval => approval.id === id)} next=${next?.id} onVote=${listing.reload} />` : start}
+      </div>
+    <//>
+  </div>`;
+}

@@ -1,0 +1,181 @@
+// The dialogs that send a vote.
+
+import { Button, Field } from "../../components/controls.js";
+import { Dialog } from "../../components/dialog.js";
+import { ErrorNotice, Notice } from "../../components/states.js";
+import { Text } from "../../components/text.js";
+import { toast } from "../../components/toast.js";
+import { post } from "../../lib/api.js";
+import { useAction } from "../../lib/data.js";
+import { plural, sentence } from "../../lib/format.js";
+import { html, useState } from "../../lib/preact.js";
+import { currentTenant } from "../../lib/session.js";
+
+/** @typedef {import("../../lib/preact.js").Children} Children */
+
+/**
+ * @typedef {object} VoteProps
+ * @property {import("../../lib/types.js").ApprovalDetail} approval
+ * @property {Children} obstacle why the vote cannot be sent, if so
+ * @property {() => void} onClose
+ * @property {(sentArguments?: string) => void} onVote called after every attempt, because even a failed one may have counted
+ */
+
+/** @typedef {{ action: string, reason?: string, tell_agent?: string, arguments?: string, conditions?: string[] }} Ballot */
+
+/** The ledger's limit for a message to the agent. */
+const TELL_AGENT_BYTES_MAX = 1000;
+
+/**
+ * Sends a vote on the call as it is shown. A vote that does not count is reported as an error.
+ * @param {VoteProps} props
+ */
+export function useVote({ approval, obstacle, onClose, onVote }) {
+  return useAction(async (/** @type {Ballot} */ ballot) => {
+    if (obstacle) return;
+    const body = { ...ballot, binding: approval.binding, tenant: currentTenant() };
+    const result = await post(`/api/approvals/${approval.id}/vote`, body).catch(
+      error => (onVote(), Promise.reject(error)),
+    );
+    onVote(result.counted ? ballot.arguments : undefined);
+    if (!result.counted && !(ballot.action === "ask" && result.status === "pending")) throw new Error(result.message);
+    const overruled = ballot.action !== "deny" && result.verdict === "deny";
+    toast(sentence(result.message), overruled ? "danger" : "ok");
+    onClose();
+  });
+}
+
+/**
+ * The state of a text field, and the attributes that bind it.
+ * @returns {[string, object]}
+ */
+export function useInput() {
+  const [value, setValue] = useState("");
+  /** @param {Event & { currentTarget: HTMLInputElement }} event */
+  const onInput = event => setValue(event.currentTarget.value);
+  return [value.trim(), { value, onInput }];
+}
+
+/**
+ * @param {VoteProps & {
+ *   title: Children, submit: string, kind?: string, wide?: boolean, secondary?: Children,
+ *   vote: ReturnType<typeof useVote>, onSubmit: () => void, children: Children
+ * }} props `secondary` replaces the Cancel button
+ */
+export function VoteDialog({
+  title,
+  submit,
+  kind = "primary",
+  wide,
+  secondary,
+  vote,
+  obstacle,
+  onSubmit,
+  onClose,
+  children,
+}) {
+  // The second click of a double click can land on a button that the first one revealed.
+  /** @param {MouseEvent} event */
+  const single = event => event.detail > 1 && event.preventDefault();
+  const footer = html`${secondary ?? html`<${Button} onClick=${(/** @type {MouseEvent} */ event) => event.detail > 1 || onClose()}>Cancel<//>`}
+    <${Button}
+      kind=${kind}
+      type="submit"
+      busy=${vote.busy}
+      disabled=${Boolean(obstacle) && !vote.busy}
+      onClick=${single}
+      >${submit}<//
+    >`;
+  return html`<${Dialog} title=${title} wide=${wide} footer=${footer} onClose=${onClose} onSubmit=${onSubmit}>
+    ${vote.error ? html`<${ErrorNotice} error=${vote.error} />` : obstacle && !vote.busy && html`<${Notice} tone="warn">${obstacle}<//>`}
+    ${children}
+  <//>`;
+}
+
+/** @param {VoteProps} props */
+export function ApproveDialog(props) {
+  const { tool, agreed, required } = props.approval;
+  const vote = useVote(props);
+  const [reason, reasonInput] = useInput();
+  const [conditions, conditionsInput] = useInput();
+  const others = required - agreed.length - 1;
+  const send = () =>
+    vote.run({
+      action: "approve",
+      reason,
+      conditions: conditions
+        .split("\n")
+        .map(line => line.trim())
+        .filter(Boolean),
+    });
+  return html`<${VoteDialog}
+    ...${props}
+    title=${html`Approve <${Text} value=${tool} />?`}
+    submit="Approve call"
+    vote=${vote}
+    onSubmit=${send}
+  >
+    <p>
+      ${others > 0 ? `The call keeps waiting for ${plural(others, "more approver")}.` : "The agent may run this call once, with exactly the arguments shown."}
+      ${" "}Your vote is recorded under your name.
+    </p>
+    <${Field} label="Note (optional)" hint="Auditors can read it. The agent cannot."><input ...${reasonInput} /><//>
+    <details>
+      <summary class="muted">Attach conditions</summary>
+      <${Field}
+        label="Conditions"
+        hint="One on each line: max_ARGUMENT:NUMBER, must_use_ARGUMENT:VALUE, expires_in_seconds:N or audience:NAME. A call that violates one is denied."
+      >
+        <textarea class="mono" rows="2" spellcheck=${false} ...${conditionsInput} />
+      <//>
+    </details>
+  <//>`;
+}
+
+/** @param {VoteProps} props */
+export function DenyDialog(props) {
+  const vote = useVote(props);
+  const [reason, reasonInput] = useInput();
+  const [message, messageInput] = useInput();
+  const tooLong = new TextEncoder().encode(message).length > TELL_AGENT_BYTES_MAX;
+  const send = () => tooLong || vote.run({ action: "deny", reason, tell_agent: message || undefined });
+  return html`<${VoteDialog}
+    ...${props}
+    title=${html`Deny <${Text} value=${props.approval.tool} />?`}
+    submit="Deny call"
+    kind="danger"
+    vote=${vote}
+    onSubmit=${send}
+  >
+    <p>One denial ends the request. The same call is refused for the next ten minutes.</p>
+    <${Field} label="Reason" hint="Auditors can read it. The agent cannot."
+      ><input required pattern=".*\\S.*" ...${reasonInput}
+    /><//>
+    <${Field}
+      label="Message to the agent (optional)"
+      hint="The model reads this, so say what it should do instead."
+      error=${tooLong && `Shorten it to ${TELL_AGENT_BYTES_MAX} bytes.`}
+    >
+      <textarea rows="2" ...${messageInput} />
+    <//>
+  <//>`;
+}
+
+/** @param {VoteProps} props */
+export function AskDialog(props) {
+  const vote = useVote(props);
+  const [reason, reasonInput] = useInput();
+  return html`<${VoteDialog}
+    ...${props}
+    title="Ask for more information"
+    submit="Record question"
+    vote=${vote}
+    onSubmit=${() => vote.run({ action: "ask", reason })}
+  >
+    <p>
+      The call keeps waiting. The ledger records your question but does not deliver it, so also contact the agent's
+      owner.
+    </p>
+    <${Field} label="Question"><textarea rows="3" required ...${reasonInput} /><//>
+  <//>`;
+}
