@@ -80,11 +80,20 @@ export function Agent({ subject }) {
 }
 
 /**
+ * The path of a run, also under `/api`. Browsers resolve the segments "." and "..", which are valid ids, so these get a
+ * tilde, which no id contains.
+ * @param {string} id
+ */
+export function runPath(id) {
+  return `/runs/${/^\.\.?$/.test(id) ? "~" : ""}${encodeURIComponent(id)}`;
+}
+
+/**
  * @param {string} id
  * @param {import("../lib/address.js").Query} [query]
  */
 export function runHref(id, query) {
-  return href(`/runs/${encodeURIComponent(id)}`, query);
+  return href(runPath(id), query);
 }
 
 /** @param {{ label: { source: string, origin?: string } }} props */

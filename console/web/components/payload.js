@@ -16,7 +16,7 @@ export function Withheld({ payload }) {
   const [icon, text] = {
     erased: ["eye-off", "Erased. The entry and its proofs remain valid."],
     forbidden: ["lock", "Your role cannot read this. A tenant admin or an auditor can."],
-    binary: ["file", `${bytes(payload.bytes ?? 0)} of binary data. Read it with “assent payload get”.`],
+    binary: ["file", `${bytes(payload.bytes ?? 0)} of binary data, which cannot be shown as text.`],
   }[payload.state] ?? ["info", "Not available."];
   return html`<p class="withheld muted"><${Icon} name=${icon} />${text}</p>`;
 }

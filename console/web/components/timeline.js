@@ -102,9 +102,7 @@ const ROWS = {
     title: html`<span
       ><${Text} value=${approver} /> ${VOTES[action]?.verb ?? action}${tool && html`: ${name(tool)}`}</span
     >`,
-    detail: counted
-      ? VOTES[action]?.tone === "ok" && `${votes} of ${required} approvals`
-      : action !== "request_more_info" && "The vote did not count",
+    detail: counted ? VOTES[action]?.tone === "ok" && `${votes} of ${required} approvals` : "The vote did not count",
     link: approval,
   }),
   approval: ({ status, approval }) => ({
@@ -133,13 +131,6 @@ const ROWS = {
 };
 
 /**
- * Every call adds its own output as a label. As rows, those would double the timeline and hide the untrusted ones.
- * @param {Item} item
- */
-const isRoutine = item =>
-  item.kind === "taint" && item.labels.every((/** @type {Label} */ label) => label.source === "tool-output");
-
-/**
  * @param {object} props
  * @param {Item[]} props.items
  * @param {(seq: number) => string} props.callHref the address of a call's detail
@@ -148,29 +139,23 @@ const isRoutine = item =>
  */
 export function Timeline({ items, callHref, linkApprovals, marked }) {
   return html`<ol class="timeline">
-    ${items
-      .filter(item => !isRoutine(item))
-      .map(item => {
-        const shown =
-          item.kind === "taint"
-            ? { ...item, labels: item.labels.filter((/** @type {Label} */ label) => label.source !== "tool-output") }
-            : item;
-        const {
-          tone = "neutral",
-          icon,
-          title,
-          detail,
-          link,
-        } = ROWS[item.kind]?.(shown) ?? { icon: "info", title: item.kind };
-        const to = item.kind === "call" ? callHref(item.call.seq) : linkApprovals && link && href(`/approvals/${link}`);
-        return html`<li key="${item.seq} ${item.kind}" class=${item.seq === marked ? "marked" : ""}>
-          <span class="timeline-marker ${tone}"><${Icon} name=${icon} /></span>
-          <div class="timeline-text">
-            ${to ? html`<a class="row row-link" href=${to}>${title}</a>` : html`<div class="row">${title}</div>`}
-            ${detail && html`<div class="row timeline-detail">${detail}</div>`}
-          </div>
-          <${Time} value=${item.time} format="clock" />
-        </li>`;
-      })}
+    ${items.map(item => {
+      const {
+        tone = "neutral",
+        icon,
+        title,
+        detail,
+        link,
+      } = ROWS[item.kind]?.(item) ?? { icon: "info", title: item.kind };
+      const to = item.kind === "call" ? callHref(item.call.seq) : linkApprovals && link && href(`/approvals/${link}`);
+      return html`<li key="${item.seq} ${item.kind}" class=${item.seq === marked ? "marked" : ""}>
+        <span class="timeline-marker ${tone}"><${Icon} name=${icon} /></span>
+        <div class="timeline-text">
+          ${to ? html`<a class="row row-link" href=${to}>${title}</a>` : html`<div class="row">${title}</div>`}
+          ${detail && html`<div class="row timeline-detail">${detail}</div>`}
+        </div>
+        <${Time} value=${item.time} format="clock" />
+      </li>`;
+    })}
   </ol>`;
 }

@@ -103,5 +103,7 @@ function RunList({ session }) {
 
 /** @param {{ session: Session, id?: string }} props */
 export default function Runs({ session, id }) {
-  return id ? html`<${Run} key=${id} id=${id} session=${session} />` : html`<${RunList} session=${session} />`;
+  return id
+    ? html`<${Run} key=${id} id=${id.replace(/^~/, "")} session=${session} />`
+    : html`<${RunList} session=${session} />`;
 }

@@ -1,7 +1,7 @@
 // What an approver needs besides the arguments: who asks, why the call waits, the votes, and the run so far.
 
 import { Badge } from "../../components/badge.js";
-import { MODES, Status, Taint, isUntrusted, runHref } from "../../components/call.js";
+import { MODES, Status, Taint, isUntrusted, runHref, runPath } from "../../components/call.js";
 import { Copyable } from "../../components/controls.js";
 import { Icon } from "../../components/icon.js";
 import { Card, Facts } from "../../components/layout.js";
@@ -93,9 +93,7 @@ function VoteRow({ vote: { by, action, counted, time, justification }, session }
       <div>
         <strong><${Text} value=${by} /></strong> ${look?.verb ?? action}
       </div>
-      <div class="muted small">
-        <${Time} value=${time} />${!counted && action !== "request_more_info" && " · did not count"}
-      </div>
+      <div class="muted small"><${Time} value=${time} />${!counted && " · did not count"}</div>
       ${justification && session.can.payloads && html`<${Payload} ...${justification}>${quote}<//>`}
     </div>
   </li>`;
@@ -129,7 +127,7 @@ export function Votes({ approval: { status, agreed, required, roles, conditions,
 
 /** @param {{ approval: Detail }} props */
 export function Earlier({ approval: { run_id, seq } }) {
-  const path = `/api/runs/${encodeURIComponent(run_id)}/timeline`;
+  const path = `/api${runPath(run_id)}/timeline`;
   /** @type {import("../../lib/data.js").Resource<import("../../lib/types.js").Timeline>} */
   const timeline = useData(
     path,

@@ -76,6 +76,7 @@ function ArgumentsCard({ approval, view, session }) {
       </p>
     <//>`;
   }
+  const modified = approval.votes.some(vote => vote.action === "modify" && vote.counted);
   const actions = html`<span class="muted small num">${bytes(approval.arguments.bytes ?? 0)}</span>
     <${Tabs} label="View" value=${shape} options=${VIEWS} onChange=${setShape} />
     <${CopyButton} value=${text} label="arguments" />`;
@@ -84,7 +85,11 @@ function ArgumentsCard({ approval, view, session }) {
       <${Text} value=${text} block />
     </div>
   </div>`;
-  return html`<${Card} title="Arguments" actions=${actions} flush
+  return html`<${Card}
+    title="Arguments"
+    hint=${approval.status !== "pending" && modified && "As the agent sent them. An approver then changed them."}
+    actions=${actions}
+    flush
     >${shape === "raw" ? raw : html`<${Arguments} view=${view} />`}<//
   >`;
 }

@@ -38,7 +38,7 @@ export function useVote({ approval, obstacle, onClose, onVote }) {
       error => (onVote(), Promise.reject(error)),
     );
     onVote(result.counted ? ballot.arguments : undefined);
-    if (!result.counted && !(ballot.action === "ask" && result.status === "pending")) throw new Error(result.message);
+    if (!result.counted) throw new Error(result.message);
     const overruled = ballot.action !== "deny" && result.verdict === "deny";
     toast(sentence(result.message), overruled ? "danger" : "ok");
     onClose();

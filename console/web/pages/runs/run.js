@@ -1,7 +1,7 @@
 // One run: its timeline, taint and budgets, and the actions that an incident needs.
 
 import { CallDetail } from "../../components/call-detail.js";
-import { MODES, Status, Taint, isUntrusted, runHref } from "../../components/call.js";
+import { MODES, Status, Taint, isUntrusted, runHref, runPath } from "../../components/call.js";
 import { Meter } from "../../components/chart.js";
 import { Button, Command } from "../../components/controls.js";
 import { IndexState } from "../../components/index-state.js";
@@ -194,7 +194,7 @@ function part({ before, after, at }) {
 /** @param {{ id: string, session: Session }} props */
 export function Run({ id, session }) {
   const [query] = useQuery();
-  const path = `/api/runs/${encodeURIComponent(id)}`;
+  const path = `/api${runPath(id)}`;
   const live = {
     on: ["calls", "reset"],
     when: (/** @type {any} */ event) => !event?.runs || event.more || event.runs.includes(id),
