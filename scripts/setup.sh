@@ -3,7 +3,7 @@
 # Without that right it prints the exact command and ends with exit code 1. Nothing is installed that is there already.
 #
 #   scripts/setup.sh          what the programs and `make demo` need
-#   scripts/setup.sh --test   also the database that tests need
+#   scripts/setup.sh --test   also the database and the browser that tests need
 #   scripts/setup.sh --bench  also etcd and PostgreSQL, which `make bench` compares with
 #   scripts/setup.sh --lint   also clippy, rustfmt and shellcheck
 set -euo pipefail
@@ -123,6 +123,7 @@ check_packages() {
     if [[ $wanted == --test ]]; then
         has curl || need curl "the manual's commands, which the tests run"
         has jq || need jq "the manual's commands, which the tests run"
+        has "${ASSENT_CHROMIUM:-chromium}" || need chromium "the console's browser tests"
     fi
     # The TLS library brings ready-made bindings for these two; elsewhere it is configured with cmake.
     case $(uname -m) in
