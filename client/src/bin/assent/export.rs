@@ -8,23 +8,21 @@
 //! a payload may have been erased.
 
 mod copy;
+mod hashes;
 mod payloads;
 
 use std::path::{Path, PathBuf};
 
 use assent_ledger::checkpoint::Checkpoint;
-use assent_ledger::hash::{Hash, leaf_hash};
+use assent_ledger::hash::leaf_hash;
 use assent_sdk::{Client, v1};
 use clap::{ArgGroup, Args};
-use futures::{StreamExt, TryStreamExt};
 use serde_json::json;
 
 use self::copy::{LedgerCopy, Tally};
+use self::hashes::LeafHashes;
 use crate::context::Context;
 use crate::output::CliError;
-
-/// Concurrent requests for the hashes of other tenants' entries.
-const HASH_REQUESTS_MAX: usize = 32;
 
 /// Arguments of `assent export`.
 #[derive(Debug, Args)]
@@ -52,7 +50,7 @@ pub async fn run(context: &Context, args: ExportArgs) -> Result<(), CliError> {
     std::fs::create_dir_all(&args.out).map_err(|e| failed(&args.out, &e))?;
     let mut copy = LedgerCopy::open(&args.out, checkpoint.size.0)?;
     let resumed = copy.tally().count;
-    download(context, &client, &mut copy).await?;
+    download(context, &client, &mut copy, checkpoint.size.0).await?;
     check_root(copy.tally(), checkpoint)?;
     let path = args.out.join("checkpoint");
     let tmp = args.out.join("checkpoint.tmp");
@@ -81,7 +79,8 @@ pub async fn run(context: &Context, args: ExportArgs) -> Result<(), CliError> {
     })
 }
 
-async fn download(context: &Context, client: &Client, copy: &mut LedgerCopy) -> Result<(), CliError> {
+async fn download(context: &Context, client: &Client, copy: &mut LedgerCopy, sealed: u64) -> Result<(), CliError> {
+    let mut hashes = LeafHashes::default();
     let request = v1::EntriesRequest { from_seq: copy.resume_from(), ..Default::default() };
     let mut entries = client.entries(request, context.deadline()).await?;
     while let Some(record) = entries.next().await? {
@@ -91,21 +90,12 @@ async fn download(context: &Context, client: &Client, copy: &mut LedgerCopy) -> 
             continue;
         }
         // The listing skips other tenants. The last sealed entry belongs to the system, so no gap remains below the checkpoint.
-        let skipped = futures::stream::iter(copy.tally().count..record.seq);
-        let mut hashes = skipped.map(|seq| hash_at(context, client, seq)).buffered(HASH_REQUESTS_MAX);
-        while let Some(hash) = hashes.try_next().await? {
-            copy.append(&[], hash)?;
+        for seq in copy.tally().count..record.seq {
+            copy.append(&[], hashes.get(context, client, seq, sealed.max(record.seq)).await?)?;
         }
         copy.append(&record.leaf, hash)?;
     }
     copy.flush()
-}
-
-/// An entry's leaf hash, which any credential can read from an inclusion proof. The checkpoint's root verifies it later.
-async fn hash_at(context: &Context, client: &Client, seq: u64) -> Result<Hash, CliError> {
-    let proof = client.inclusion_proof(seq, seq + 1, context.deadline()).await?;
-    let hash = proof.leaf_hash.as_ref().try_into().map(Hash);
-    hash.map_err(|_| CliError::Failed(format!("the node returned a malformed hash for entry {seq}")))
 }
 
 fn check_root(tally: &Tally, checkpoint: &Checkpoint) -> Result<(), CliError> {

@@ -55,6 +55,34 @@ async fn checked(
         Err(ClientError::Refused { .. }) => return Ok(None),
         Err(error) => return Err(error.into()),
     };
+    verify(answer, commitment, with_key).map(Some)
+}
+
+/// Like [`fetch`] for several payloads of one tenant, in their order.
+pub async fn fetch_many(
+    context: &Context,
+    client: &Client,
+    tenant: &str,
+    commitments: &[Hash],
+    with_key: bool,
+) -> Result<Vec<Option<v1::PayloadResponse>>, CliError> {
+    let answers = match client.payloads(tenant, commitments, with_key, context.deadline()).await {
+        // Other roles than admins and auditors read only their own payloads, one at a time.
+        Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" => {
+            let mut answers = Vec::new();
+            for commitment in commitments {
+                answers.push(fetch(context, client, tenant, commitment, with_key).await?);
+            }
+            return Ok(answers);
+        }
+        answers => answers?,
+    };
+    let verified =
+        |(answer, commitment): (Option<_>, _)| answer.map(|answer| verify(answer, commitment, with_key)).transpose();
+    answers.into_iter().zip(commitments).map(verified).collect()
+}
+
+fn verify(answer: v1::PayloadResponse, commitment: &Hash, with_key: bool) -> Result<v1::PayloadResponse, CliError> {
     let salt = <[u8; 32]>::try_from(answer.salt.as_ref()).ok();
     if salt.is_none_or(|salt| commit(&salt, &answer.content) != *commitment) {
         let text = format!("the node returned bytes that do not match the commitment of payload {commitment}");
@@ -63,5 +91,5 @@ async fn checked(
     if with_key && answer.data_key.len() != 32 {
         return Err(CliError::Failed("the node runs an older release that does not return payload keys".to_owned()));
     }
-    Ok(Some(answer))
+    Ok(answer)
 }

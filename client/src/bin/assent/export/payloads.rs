@@ -1,21 +1,26 @@
-//! The payloads of an export, or their keys: fetched one by one, checked against their commitments, written as text.
+//! The payloads of an export, or their keys: fetched in batches, checked against their commitments, written as text.
 
+use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
 use std::io::{BufRead, BufReader, BufWriter, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use assent_ledger::entry::EntryView;
+use assent_ledger::hash::Hash;
 use assent_sdk::Client;
 
 use super::{ExportArgs, failed};
 use crate::context::Context;
 use crate::local_node::LocalNode;
 use crate::output::CliError;
-use crate::payload::fetch;
+use crate::payload::fetch_many;
 
 /// The tenant under which the ledger keeps its own entries.
 const LEDGER: &str = "-";
+/// A batch is fetched when it has this many payloads, or this many bytes.
+const BATCH_PAYLOADS: usize = 1024;
+const BATCH_BYTES: u64 = 16 << 20;
 
 /// What became of the payloads.
 #[derive(Default)]
@@ -38,11 +43,19 @@ struct Lines {
 pub async fn export(context: &Context, client: &Client, args: &ExportArgs) -> Result<Opened, CliError> {
     let entries = args.out.join("entries.jsonl");
     let mut lines = BufReader::new(File::open(&entries).map_err(|e| failed(&entries, &e))?);
-    let mut payloads = args.payloads.then(|| Lines::begin(&args.out, "payloads", 0o666)).transpose()?;
-    let mut keys = args.payload_keys.then(|| Lines::begin(&args.out, "payload-keys", 0o600)).transpose()?;
-    // The local operator sees every entry, but not the tenant's payloads.
-    let local = context.reader(LocalNode::TENANT)?;
-    let (mut line, mut opened) = (Vec::new(), Opened::default());
+    let mut batch = Batch {
+        context,
+        client,
+        // The local operator sees every entry, but not the tenant's payloads.
+        local: context.reader(LocalNode::TENANT)?,
+        commitments: BTreeMap::new(),
+        count: 0,
+        bytes: 0,
+        payloads: args.payloads.then(|| Lines::begin(&args.out, "payloads", 0o666)).transpose()?,
+        keys: args.payload_keys.then(|| Lines::begin(&args.out, "payload-keys", 0o600)).transpose()?,
+        opened: Opened::default(),
+    };
+    let mut line = Vec::new();
     loop {
         line.clear();
         if lines.read_until(b'\n', &mut line).map_err(|e| failed(&entries, &e))? == 0 {
@@ -56,23 +69,55 @@ pub async fn export(context: &Context, client: &Client, args: &ExportArgs) -> Re
         if args.tenant.as_ref().is_some_and(|tenant| view.tenant != tenant && view.tenant != LEDGER) {
             continue;
         }
-        let client = if view.tenant == LocalNode::TENANT { &local } else { client };
         for payload in view.payloads() {
-            let Some(answer) = fetch(context, client, view.tenant, &payload.commitment, keys.is_some()).await? else {
-                opened.gone += 1;
-                continue;
-            };
-            opened.written += 1;
-            if let Some(payloads) = &mut payloads {
-                payloads.add(&[&payload.commitment.0, &answer.salt, &answer.content])?;
-            }
-            if let Some(keys) = &mut keys {
-                keys.add(&[&payload.commitment.0, &answer.data_key])?;
-            }
+            batch.commitments.entry(view.tenant.to_owned()).or_default().push(payload.commitment);
+            (batch.count, batch.bytes) = (batch.count + 1, batch.bytes + payload.length);
+        }
+        if batch.count >= BATCH_PAYLOADS || batch.bytes >= BATCH_BYTES {
+            batch.write().await?;
         }
     }
-    payloads.into_iter().chain(keys).try_for_each(Lines::finish)?;
-    Ok(opened)
+    batch.write().await?;
+    batch.payloads.into_iter().chain(batch.keys).try_for_each(Lines::finish)?;
+    Ok(batch.opened)
+}
+
+/// The payloads to fetch next, and the files that they go into.
+struct Batch<'a> {
+    context: &'a Context,
+    client: &'a Client,
+    local: Client,
+    /// By tenant.
+    commitments: BTreeMap<String, Vec<Hash>>,
+    count: usize,
+    bytes: u64,
+    payloads: Option<Lines>,
+    keys: Option<Lines>,
+    opened: Opened,
+}
+
+impl Batch<'_> {
+    async fn write(&mut self) -> Result<(), CliError> {
+        (self.count, self.bytes) = (0, 0);
+        for (tenant, commitments) in std::mem::take(&mut self.commitments) {
+            let client = if tenant == LocalNode::TENANT { &self.local } else { self.client };
+            let answers = fetch_many(self.context, client, &tenant, &commitments, self.keys.is_some()).await?;
+            for (commitment, answer) in commitments.iter().zip(answers) {
+                let Some(answer) = answer else {
+                    self.opened.gone += 1;
+                    continue;
+                };
+                self.opened.written += 1;
+                if let Some(payloads) = &mut self.payloads {
+                    payloads.add(&[&commitment.0, &answer.salt, &answer.content])?;
+                }
+                if let Some(keys) = &mut self.keys {
+                    keys.add(&[&commitment.0, &answer.data_key])?;
+                }
+            }
+        }
+        Ok(())
+    }
 }
 
 impl Lines {
