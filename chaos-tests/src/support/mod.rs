@@ -2,6 +2,7 @@
 
 pub mod bad_link;
 pub mod commands;
+pub mod dated_ledger;
 pub mod delay;
 pub mod dice;
 pub mod health;

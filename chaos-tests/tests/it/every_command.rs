@@ -7,6 +7,7 @@
 pub mod doors;
 mod line;
 pub mod play;
+mod queries;
 mod runs;
 mod wire;
 

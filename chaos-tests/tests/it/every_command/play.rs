@@ -60,6 +60,7 @@ impl<'a> Play<'a> {
         self.tenant().await;
         self.versions().await;
         self.archive().await;
+        super::queries::queries(self).await;
         self.cluster().await;
     }
 
@@ -121,7 +122,9 @@ impl<'a> Play<'a> {
         let codes: Vec<&str> =
             answer["codes"].as_array().into_iter().flatten().filter_map(|c| c["name"].as_str()).collect();
         let keys: Vec<&String> = answer.as_object().unwrap().keys().collect();
-        let (verdict, entries) = (&answer["verdict"], &answer["entries"]);
+        // A command reports how many entries it made; a listing has the entries themselves.
+        let entries = answer["entries"].as_array().map_or(answer["entries"].clone(), |listed| listed.len().into());
+        let verdict = &answer["verdict"];
         self.transcript.push(format!("{name}: {verdict} {codes:?} {entries} {} {keys:?}", answer["replayed"]));
     }
 

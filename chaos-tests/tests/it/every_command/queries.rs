@@ -1,0 +1,41 @@
+//! The part of the play for the service `Query` and the role `monitor`.
+
+use assent_ledger::hash::sha256;
+use serde_json::{Value, json};
+
+use super::play::{Play, token};
+
+pub async fn queries(play: &mut Play<'_>) {
+    let tenant = play.own();
+    let token_hash = sha256(&[token(&tenant, "monitor").as_bytes()]).to_string();
+    let monitor = json!({"tenant": tenant, "name": "monitor", "token_hash": token_hash, "role": "monitor"});
+    play.ok("Admin.RegisterCredential", "admin", monitor).await;
+    assert_eq!(play.ok("Query.Whoami", "monitor", json!({})).await["role"], "monitor");
+    assert_eq!(play.ok("Query.Whoami", "approver", json!({"allow_stale": true})).await["subject"], "alice@example.com");
+    play.refused("Query.Whoami", "gone", json!({}), "UNAUTHENTICATED").await;
+
+    let page = play.ok("Query.NewestEntries", "monitor", json!({"type": "dare.policy.decision", "limit": 1})).await;
+    let record = &page["entries"][0];
+    assert_eq!(page["next_before_seq"], record["seq"]);
+    let hashes = play.ok("Query.LeafHashes", "monitor", json!({"from_seq": record["seq"], "count": 1})).await;
+    assert_eq!(hashes["leaf_hashes"], json!([record["leaf_hash"]]));
+    play.refused("Query.LeafHashes", "monitor", json!({"count": 4097}), "MALFORMED").await;
+
+    let leaf: Value = serde_json::from_str(record["leaf"].as_str().unwrap()).unwrap();
+    let wanted = json!({"commitments": ["00".repeat(32), leaf["payloads"][0]["commitment"]]});
+    let results = play.ok("Query.Payloads", "auditor", wanted.clone()).await["results"].take();
+    assert!(results[0]["payload"].is_null() && results[1]["payload"]["salt"].is_string(), "{results}");
+    play.refused("Query.Payloads", "monitor", wanted, "FORBIDDEN").await;
+    play.refused("Query.Payloads", "auditor", json!({"commitments": vec!["00".repeat(32); 257]}), "MALFORMED").await;
+
+    let approval =
+        json!({"approval_id": play.ok("State.Approvals", "monitor", json!({})).await["approvals"][0]["approval_id"]});
+    assert!(play.ok("Query.ApprovalPolicy", "approver", approval.clone()).await["tool"].is_string());
+    play.refused("Query.ApprovalPolicy", "monitor", approval, "FORBIDDEN").await;
+    for list in ["Runs", "ActiveBundles", "Leases", "Intents", "Principals", "KillSwitches", "Signals", "Tenants"] {
+        play.ok(&format!("State.{list}"), "monitor", json!({})).await;
+    }
+    play.refused("State.Credentials", "monitor", json!({}), "FORBIDDEN").await;
+    let principal = json!({"tenant": tenant, "subject": "agent-3"});
+    play.refused("Admin.RegisterPrincipal", "monitor", principal, "ROLE_NOT_PERMITTED").await;
+}
