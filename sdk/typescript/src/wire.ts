@@ -13,7 +13,7 @@ export interface Calls {
   "/v1/check": { request: EvaluateRequest; answer: CheckResponse };
   /** Reports the outcome of an execution. */
   "/v1/complete": { request: CompleteRequest; answer: RulingResponse };
-  /** Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors see all. */
+  /** Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors, operators and monitors see all. */
   "/v1/entries": {
     request: {
       from_seq?: number;

@@ -172,7 +172,7 @@ fn system_entries_after(last: &Mark) -> v1::EntriesRequest {
 /// The failure for a listing that omits entries near `seq`.
 pub fn gap(seq: u64) -> Failure {
     fatal(format!(
-        "the node's listing has a gap at entry {seq}; --all-tenants needs an auditor credential of the whole ledger, and a \
+        "the node's listing has a gap at entry {seq}; --all-tenants needs a monitor or auditor of the whole ledger, and a \
          tenant's credential needs --tenant"
     ))
 }
