@@ -81,6 +81,19 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
         &["assent-sdk", "assent-testkit", "assent-verifier"],
     ),
     ("assent-fleet-demo", &["assent-ledger", "assent-sdk", "assent-testkit"], &[]),
+    (
+        "assent-console",
+        &[
+            "assent-calls",
+            "assent-export",
+            "assent-kernel",
+            "assent-ledger",
+            "assent-platform",
+            "assent-sdk",
+            "assent-time",
+        ],
+        &["assent-testkit"],
+    ),
 ];
 
 /// Crates of others, and who alone may name them. The fault tests put a simulated network between real nodes.

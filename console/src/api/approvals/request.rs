@@ -1,0 +1,71 @@
+//! An approval request as the ledger's state describes it.
+
+use assent_ledger::hash::sha256;
+use assent_ledger::ids::Time;
+use assent_sdk::v1::ApprovalInfo;
+use serde::Serialize;
+use serde_json::json;
+
+use crate::limits::PREVIEW_CHARS;
+
+/// The status of a request that waits for votes.
+pub const PENDING: &str = "pending";
+
+/// A request for a page, without its arguments.
+#[derive(Serialize)]
+pub struct Summary {
+    id: String,
+    tenant: String,
+    pub status: String,
+    decision_id: String,
+    subject: String,
+    on_behalf_of: Vec<String>,
+    run_id: String,
+    environment: String,
+    tool: String,
+    roles: Vec<String>,
+    required: u32,
+    agreed: Vec<String>,
+    conditions: Vec<String>,
+    fields: Vec<String>,
+    pub expires: String,
+    successor: Option<String>,
+    preview: Option<String>,
+}
+
+impl Summary {
+    pub fn new(tenant: &str, info: ApprovalInfo) -> Summary {
+        let text = std::str::from_utf8(&info.inputs).ok().filter(|text| !text.is_empty());
+        Summary {
+            status: status(&info).to_owned(),
+            preview: text.map(|text| text.chars().take(PREVIEW_CHARS).collect()),
+            id: info.approval_id,
+            tenant: tenant.to_owned(),
+            decision_id: info.decision_id,
+            subject: info.subject,
+            on_behalf_of: info.on_behalf_of,
+            run_id: info.run_id,
+            environment: info.environment,
+            tool: info.tool,
+            roles: info.roles,
+            required: info.required,
+            agreed: info.agreed,
+            conditions: info.conditions,
+            fields: info.fields,
+            expires: info.expires,
+            successor: Some(info.successor).filter(|id| !id.is_empty()),
+        }
+    }
+}
+
+/// The request's status. The ledger records an expiry only with its next tick.
+pub fn status(info: &ApprovalInfo) -> &str {
+    let has_expired = Time::parse(info.expires.as_bytes()).is_some_and(|expires| expires <= assent_time::now());
+    if info.status == PENDING && has_expired { "expired" } else { &info.status }
+}
+
+/// A digest of the call as it was shown. Another approver's `modify` changes the arguments and keeps the request's id.
+pub fn binding(info: &ApprovalInfo) -> String {
+    let terms = json!([info.approval_id, info.tool, info.subject, info.on_behalf_of]).to_string();
+    sha256(&[terms.as_bytes(), &info.inputs]).to_string()
+}

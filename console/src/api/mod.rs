@@ -1,0 +1,31 @@
+//! The JSON API of the pages. Reads are GET and change nothing; actions are POST. Every route has a row in `tests/it/access.rs`.
+
+mod approvals;
+pub mod error;
+mod extract;
+mod kill_switches;
+mod lookup;
+mod payloads;
+mod runs;
+pub(crate) mod session;
+
+use axum::Router;
+use axum::extract::DefaultBodyLimit;
+pub use extract::{Json, Path, Query, TenantQuery};
+
+use crate::app::App;
+use crate::limits::BODY_BYTES_MAX;
+
+/// The result of a route that answers with JSON.
+pub type ApiResult<T> = Result<Json<T>, error::ApiError>;
+
+/// All routes under `/api/`, except those of the demo.
+pub fn routes() -> Router<App> {
+    Router::new()
+        .merge(session::routes())
+        .merge(approvals::routes())
+        .merge(payloads::routes())
+        .merge(runs::routes())
+        .merge(kill_switches::routes())
+        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
+}

@@ -1,0 +1,77 @@
+//! Payloads, read with the person's own credential and never cached.
+
+use assent_ledger::hash::Hash;
+use assent_ledger::payload::commit;
+use assent_sdk::{ClientError, v1};
+use axum::Router;
+use axum::routing::get;
+use serde::Serialize;
+
+use super::ApiResult;
+use super::error::ApiError;
+use super::extract::{Json, Path, Query, TenantQuery};
+use crate::app::{App, deadline};
+use crate::session::Person;
+
+pub fn routes() -> Router<App> {
+    Router::new().route("/api/payloads/{seq}/{commitment}", get(show))
+}
+
+/// Whether a payload's text is shown, or why not.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Availability {
+    Present,
+    /// Not UTF-8, so that it cannot be shown exactly.
+    Binary,
+    Erased,
+    Forbidden,
+    /// The arguments of a request that has ended, which approvers can no longer read.
+    Closed,
+}
+
+/// A payload for a page.
+#[derive(Debug, Serialize)]
+pub struct Payload {
+    pub state: Availability,
+    /// The exact recorded text.
+    pub text: Option<String>,
+    pub bytes: Option<usize>,
+}
+
+impl Payload {
+    pub fn of(content: &[u8]) -> Payload {
+        let text = std::str::from_utf8(content).ok().map(str::to_owned);
+        let state = if text.is_some() { Availability::Present } else { Availability::Binary };
+        Payload { state, text, bytes: Some(content.len()) }
+    }
+
+    pub const fn absent(state: Availability) -> Payload {
+        Payload { state, text: None, bytes: None }
+    }
+}
+
+async fn show(
+    person: Person,
+    Path((seq, commitment)): Path<(u64, String)>,
+    Query(query): Query<TenantQuery>,
+) -> ApiResult<Payload> {
+    let tenant = person.tenant_for(query.tenant.as_deref())?;
+    let commitment =
+        commitment.parse().map_err(|_| ApiError::bad_request("a commitment has 64 hexadecimal characters"))?;
+    read(&person, tenant, seq, commitment).await.map(Json)
+}
+
+/// Reads a payload of the entry at `seq`, and checks it against its commitment.
+pub async fn read(person: &Person, tenant: String, seq: u64, commitment: Hash) -> Result<Payload, ApiError> {
+    let request = v1::PayloadRequest { commitment: commitment.0.to_vec().into(), tenant, seq, ..Default::default() };
+    match person.client.payload(request, deadline()).await {
+        Ok(found) if found.salt.as_ref().try_into().is_ok_and(|salt| commit(salt, &found.content) == commitment) => {
+            Ok(Payload::of(&found.content))
+        }
+        Ok(_) => Err(ClientError::Protocol("the payload does not match its commitment".to_owned()).into()),
+        Err(ClientError::Refused { code, .. }) if code == "NOT_FOUND" => Ok(Payload::absent(Availability::Erased)),
+        Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" => Ok(Payload::absent(Availability::Forbidden)),
+        Err(error) => Err(error.into()),
+    }
+}

@@ -1,0 +1,78 @@
+//! The state that all routes share.
+
+use std::sync::Arc;
+
+use assent_ledger::ids::Origin;
+use assent_ledger::keys::PublicKey;
+use assent_sdk::settings::Settings;
+use assent_sdk::{Client, Deadline};
+use tokio_util::sync::CancellationToken;
+
+use crate::config::Config;
+use crate::connection::Connection;
+use crate::error::StartError;
+use crate::limits::LEDGER_TIMEOUT;
+use crate::session::store::Sessions;
+use crate::site::Site;
+
+/// The console's shared state. Cheap to clone.
+#[derive(Clone)]
+pub struct App(Arc<Shared>);
+
+struct Shared {
+    config: Config,
+    site: Site,
+    pinned: Option<(Origin, PublicKey)>,
+    monitor: Option<Connection>,
+    sessions: Sessions,
+    stopping: CancellationToken,
+}
+
+/// The deadline of one request to the ledger.
+pub fn deadline() -> Deadline {
+    Deadline::after(LEDGER_TIMEOUT)
+}
+
+impl App {
+    /// Reads the configured files. Connects with the first request.
+    pub(crate) fn new(config: Config, site: Site) -> Result<App, StartError> {
+        let monitor = config.monitor_token_file.clone().map(|token| Connection::new(&config.config, Some(token)));
+        let (monitor, pinned) = (monitor.transpose()?, Settings::read(&config.config)?.pinned()?);
+        let stopping = CancellationToken::new();
+        let sessions = Sessions::new(Connection::new(&config.config, None)?, config.session_lifetime, stopping.clone());
+        Ok(App(Arc::new(Shared { config, site, pinned, monitor, sessions, stopping })))
+    }
+
+    /// The program's flags.
+    pub fn config(&self) -> &Config {
+        &self.0.config
+    }
+
+    /// A client with the console's own credential, if it has one.
+    pub fn monitor(&self) -> Option<Client> {
+        self.0.monitor.as_ref().map(Connection::client)
+    }
+
+    /// The address at which people reach the console, without a trailing slash.
+    pub fn public_url(&self) -> &str {
+        self.0.site.public_url()
+    }
+
+    /// The ledger's name and root key, if the client configuration pins them.
+    pub fn pinned(&self) -> Option<&(Origin, PublicKey)> {
+        self.0.pinned.as_ref()
+    }
+
+    /// Cancelled when the console shuts down.
+    pub fn stopping(&self) -> &CancellationToken {
+        &self.0.stopping
+    }
+
+    pub(crate) fn site(&self) -> &Site {
+        &self.0.site
+    }
+
+    pub(crate) fn sessions(&self) -> &Sessions {
+        &self.0.sessions
+    }
+}

@@ -1,0 +1,56 @@
+//! The limits of the server, its sessions and its ledger routes.
+
+use std::time::Duration;
+
+/// Largest request body. A draft bundle of 1 MiB fits, even when JSON escapes much of it.
+pub const BODY_BYTES_MAX: usize = 4 << 20;
+/// Largest body of a request that needs no session.
+pub const SIGN_IN_BYTES_MAX: usize = 1024;
+/// Longest time to receive a TLS handshake, a request's head or its body. It also closes idle connections.
+pub const RECEIVE_TIMEOUT: Duration = Duration::from_secs(75);
+/// Most open connections; the next one waits.
+pub const CONNECTIONS_MAX: usize = 4096;
+/// Longest wait for requests in progress at shutdown.
+pub const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
+/// Longest time for one request to the ledger, including retries during an election.
+pub const LEDGER_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Most sessions; the oldest one ends when another begins.
+pub const SESSIONS_MAX: usize = 4096;
+/// Most sessions of one credential, so that one person cannot displace the others.
+pub const SESSIONS_PER_CREDENTIAL_MAX: usize = 32;
+/// Longest configurable lifetime of a session.
+pub const SESSION_LIFETIME_MAX: Duration = Duration::from_secs(30 * 86_400);
+/// How often the ledger is asked whether a session's credentials are still valid.
+pub const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
+/// Longest time for that question.
+pub const RECHECK_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long a session is served after its last confirmation, while the ledger does not respond.
+pub const UNCONFIRMED_MAX: Duration = Duration::from_secs(10);
+/// How long a one-time link is valid.
+pub const LINK_LIFETIME: Duration = Duration::from_secs(600);
+
+/// Failed sign-ins that one address may make in a row.
+pub const SIGN_IN_BURST: u32 = 10;
+/// Time after which it may make one more.
+pub const SIGN_IN_INTERVAL: Duration = Duration::from_secs(3);
+/// Most addresses whose failures are remembered.
+pub const SIGN_IN_ADDRESSES_MAX: usize = 4096;
+
+/// Records that are requested from the ledger at a time; the node allows no more.
+pub const LIST_PAGE: u32 = 1000;
+/// Most tenants that a session lists.
+pub const TENANTS_MAX: usize = 10_000;
+/// Most approvals in the inbox.
+pub const INBOX_MAX: usize = 500;
+/// Most pages of approvals that are read to fill the inbox.
+pub const INBOX_PAGES_MAX: usize = 20;
+/// Characters of a call's arguments in the inbox.
+pub const PREVIEW_CHARS: usize = 200;
+/// Most entries of one type that are searched for those of an approval.
+pub const APPROVAL_ENTRIES_MAX: u64 = 2000;
+/// Most evidence exports at a time; each is built in memory.
+pub const EXPORTS_MAX: usize = 2;
+
+const _: () = assert!(RECHECK_INTERVAL.as_secs() + RECHECK_TIMEOUT.as_secs() < UNCONFIRMED_MAX.as_secs());
+const _: () = assert!(SESSIONS_PER_CREDENTIAL_MAX < SESSIONS_MAX);

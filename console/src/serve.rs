@@ -1,0 +1,44 @@
+//! The console's life as a process: start, signals and shutdown.
+
+use axum::routing::get;
+use axum::{Router, middleware};
+use tokio::signal::unix::{SignalKind, signal};
+
+use crate::app::App;
+use crate::config::Config;
+use crate::error::StartError;
+use crate::site::Site;
+use crate::{api, assets, guard, launch, listen, tls};
+
+/// Serves until SIGTERM or SIGINT.
+pub async fn run(config: Config) -> Result<(), StartError> {
+    let listen_for = |kind| signal(kind).map_err(|error| StartError(format!("cannot listen for signals: {error}")));
+    let (mut terminate, mut interrupt) = (listen_for(SignalKind::terminate())?, listen_for(SignalKind::interrupt())?);
+    // The default limit of some systems is lower than the number of connections.
+    let _ = assent_platform::raise_open_files_limit();
+    let _lock = match launch::claim(&config).await? {
+        launch::Claim::Own(lock) => lock,
+        launch::Claim::AlreadyRunning => return Ok(()),
+    };
+    let files = config.tls_cert.as_deref().zip(config.tls_key.as_deref());
+    let tls = files.map(|(chain, key)| tls::acceptor(chain, key)).transpose()?;
+    let (socket, address) = listen::bind(config.listen).await?;
+    let site = Site::new(address, config.public_url.as_ref(), tls.is_some())?;
+    let app = App::new(config, site)?;
+    let server = tokio::spawn(listen::serve(socket, tls, router(&app), app.stopping().clone()));
+    let links = launch::announce(&app)?;
+    tokio::select! {
+        _ = terminate.recv() => {}
+        _ = interrupt.recv() => {}
+    }
+    app.stopping().cancel();
+    let _ = tokio::join!(server, links);
+    Ok(())
+}
+
+fn router(app: &App) -> Router {
+    let guarded =
+        api::routes().fallback(assets::serve).layer(middleware::from_fn_with_state(app.clone(), guard::guard));
+    // Outside the guard, because probes address a pod by its IP. It does not depend on the ledger, whose outage the console must show.
+    guarded.route("/healthz", get(async || "ok\n")).with_state(app.clone())
+}

@@ -1,0 +1,107 @@
+//! The addresses under which the console answers. Any other `Host` is refused, which defeats DNS rebinding.
+
+use std::net::SocketAddr;
+use std::str::FromStr;
+
+use url::{Host, Url};
+
+use crate::error::StartError;
+
+/// The address at which people reach the console: a scheme, a host and a port.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PublicUrl(String);
+
+impl FromStr for PublicUrl {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let url = Url::parse(text).map_err(|_| "give a URL such as https://assent.example.com")?;
+        let origin = url.origin().ascii_serialization();
+        if url.as_str().strip_suffix('/') != Some(origin.as_str()) {
+            return Err("give only scheme, host and port, such as https://assent.example.com");
+        }
+        match url.scheme() {
+            "https" => Ok(PublicUrl(origin)),
+            "http" if is_loopback(&url) => Ok(PublicUrl(origin)),
+            _ => Err("use https: people send their tokens to this address"),
+        }
+    }
+}
+
+fn is_loopback(url: &Url) -> bool {
+    match url.host() {
+        Some(Host::Domain(name)) => name == "localhost",
+        Some(Host::Ipv4(address)) => address.is_loopback(),
+        Some(Host::Ipv6(address)) => address.is_loopback(),
+        None => false,
+    }
+}
+
+/// The web origin of one request, as browsers write it in `Origin`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct WebOrigin(String);
+
+impl WebOrigin {
+    /// The origin as text.
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    /// Whether the browser uses TLS.
+    pub fn is_secure(&self) -> bool {
+        self.0.starts_with("https:")
+    }
+
+    /// The port, unless it is the scheme's default.
+    pub fn port(&self) -> Option<u16> {
+        self.0.rsplit_once(':')?.1.parse().ok()
+    }
+}
+
+/// The console's addresses.
+#[derive(Debug, Clone)]
+pub struct Site {
+    public: WebOrigin,
+    serves_tls: bool,
+}
+
+impl Site {
+    /// The site of a console that listens on `address`.
+    pub fn new(address: SocketAddr, public: Option<&PublicUrl>, serves_tls: bool) -> Result<Site, StartError> {
+        let public = match public {
+            Some(url) => url.0.clone(),
+            None if address.ip().is_loopback() => format!("{}://{address}", scheme(serves_tls)),
+            None => {
+                return Err(StartError(format!(
+                    "{address} is reachable from other machines; give the https address that people use as --public-url"
+                )));
+            }
+        };
+        Ok(Site { public: WebOrigin(public), serves_tls })
+    }
+
+    /// The public address, without a trailing slash.
+    pub fn public_url(&self) -> &str {
+        self.public.as_str()
+    }
+
+    /// Whether a proxy terminates TLS in front of the console.
+    pub fn is_behind_proxy(&self) -> bool {
+        self.public.is_secure() && !self.serves_tls
+    }
+
+    /// The origin of a request with this `Host`, if it is the public one or a loopback name. Loopback may have any port, for tunnels.
+    pub fn origin_of(&self, host: &str) -> Option<WebOrigin> {
+        if !host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_:[]".contains(&byte)) {
+            return None;
+        }
+        let parse = |is_secure| Url::parse(&format!("{}://{host}", scheme(is_secure))).ok();
+        let origin = |url: Url| WebOrigin(url.origin().ascii_serialization());
+        let public = parse(self.public.is_secure()).map(origin).filter(|origin| *origin == self.public);
+        public.or_else(|| parse(self.serves_tls).filter(is_loopback).map(origin))
+    }
+}
+
+const fn scheme(is_secure: bool) -> &'static str {
+    if is_secure { "https" } else { "http" }
+}

@@ -1,0 +1,6 @@
+//! The console as a process, against a real node.
+
+#![allow(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
+
+mod harness;
+mod sessions;
