@@ -20,7 +20,7 @@ FEATURES := --features assent-verifier/replay
 PROGRAMS := -p assent-node -p assent-client -p assent-verifier
 # Cargo unifies features over the selected packages, whichever binaries it builds. `demo` and `programs` select the same packages, so the
 # second recompiles nothing. Both skip jemalloc, which takes a minute to compile; `release` has it.
-DEBUG_PACKAGES := $(PROGRAMS) -p assent-gateway -p assent-fleet-demo $(FEATURES) \
+DEBUG_PACKAGES := $(PROGRAMS) -p assent-gateway -p assent-console -p assent-fleet-demo $(FEATURES) \
 	--no-default-features --features assent-client/policy,assent-verifier/timestamps
 DEMO := $(DEBUG_PACKAGES) --bin assentd --bin assent --bin assent-verify --bin assent-fleet-demo
 # What `make bench` measures beside; a folder with the programs of another build may be among them.
@@ -37,11 +37,11 @@ setup: ## Check what a build needs; install what is missing when allowed
 build: setup ## Build all programs
 	@$(STEP) "build" cargo build --workspace --bins $(FEATURES)
 
-programs: setup ## Build assentd, assent, assent-verify and assent-gateway
+programs: setup ## Build assentd, assent, assent-verify, assent-gateway and assent-console
 	@$(STEP) "build" cargo build --bins $(DEBUG_PACKAGES)
 
 release: setup ## Build the programs as they are shipped and measured
-	@$(STEP) "release" cargo build --release --bins $(PROGRAMS) -p assent-gateway $(FEATURES)
+	@$(STEP) "release" cargo build --release --bins $(PROGRAMS) -p assent-gateway -p assent-console $(FEATURES)
 
 packages: release ## Make the packages that users install, in target/packages
 	@$(STEP) "packages" scripts/packages.sh "$(CARGO_TARGET_DIR)/packages" "$(RELEASE)"
@@ -89,11 +89,11 @@ kube-test: image ## Run the chart on a real Kubernetes on this machine; needs ro
 	@$(STEP) "Kubernetes" tests/kubernetes/test.py "$(CARGO_TARGET_DIR)/kube" "$(CARGO_TARGET_DIR)/assent.tar" "$(RELEASE)" \
 		"$(CARGO_TARGET_DIR)/first-image/first.tar" "$(CARGO_TARGET_DIR)/first-image/target/debug"
 
-up: setup ## Start a local three-node cluster and leave it running
-	@$(STEP) "build" cargo build $(DEMO)
-	@"$(BIN)/assent-fleet-demo" up
+up: setup ## Start a local three-node cluster with the web console, and leave it running
+	@$(STEP) "build" cargo build $(DEMO) --bin assent-console
+	@"$(BIN)/assent-fleet-demo" up --console
 
-down: ## Stop the cluster that `make up` started
+down: ## Stop everything that `make up` started
 	@test -x "$(BIN)/assent-fleet-demo" || { echo "nothing was built here, so nothing runs from here; see make up"; exit 1; }
 	@"$(BIN)/assent-fleet-demo" down
 
@@ -102,7 +102,7 @@ lint: ## Run CI's linters and repository checks, and check the demo's feature se
 	@cargo fmt --all -- --check
 	@$(STEP) "clippy" cargo clippy --workspace --all-targets $(FEATURES) -- -D warnings
 	@# With the whole workspace a program finds features that only other crates ask for.
-	@$(STEP) "the demo's programs by themselves" cargo check $(DEMO)
+	@$(STEP) "the demo's programs by themselves" cargo check $(DEMO) --bin assent-console
 	@cargo xtask tidy
 	@cargo xtask walls
 	@$(STEP) "ruff, shellcheck and cargo-deny" scripts/lint.sh "$(CARGO_TARGET_DIR)/lint"

@@ -49,6 +49,12 @@ pub const INBOX_PAGES_MAX: usize = 20;
 pub const PREVIEW_CHARS: usize = 200;
 /// Most entries of one type that are searched for those of an approval.
 pub const APPROVAL_ENTRIES_MAX: u64 = 2000;
+/// Longest wait for one node's status on the Cluster page.
+pub const NODE_TIMEOUT: Duration = Duration::from_secs(2);
+/// Longest wait for one node's checks; it reports a stalled disk after three seconds.
+pub const EXAMINE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Most bundles whose budgets are cached.
+pub const BUNDLES_CACHED_MAX: usize = 256;
 /// Most evidence exports at a time; each is built in memory.
 pub const EXPORTS_MAX: usize = 2;
 

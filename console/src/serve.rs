@@ -25,7 +25,7 @@ pub async fn run(config: Config) -> Result<(), StartError> {
     let (socket, address) = listen::bind(config.listen).await?;
     let site = Site::new(address, config.public_url.as_ref(), tls.is_some())?;
     let app = App::new(config, site)?;
-    let server = tokio::spawn(listen::serve(socket, tls, router(&app), app.stopping().clone()));
+    let server = tokio::spawn(listen::serve(socket, tls, router(&app)?, app.stopping().clone()));
     let links = launch::announce(&app)?;
     tokio::select! {
         _ = terminate.recv() => {}
@@ -36,9 +36,10 @@ pub async fn run(config: Config) -> Result<(), StartError> {
     Ok(())
 }
 
-fn router(app: &App) -> Router {
-    let guarded =
-        api::routes().fallback(assets::serve).layer(middleware::from_fn_with_state(app.clone(), guard::guard));
+fn router(app: &App) -> Result<Router, StartError> {
+    let demo = app.config().demo.as_deref().map(api::demo::routes).transpose()?.unwrap_or_default();
+    let routes = api::routes().merge(demo).fallback(assets::serve);
+    let guarded = routes.layer(middleware::from_fn_with_state(app.clone(), guard::guard));
     // Outside the guard, because probes address a pod by its IP. It does not depend on the ledger, whose outage the console must show.
-    guarded.route("/healthz", get(async || "ok\n")).with_state(app.clone())
+    Ok(guarded.route("/healthz", get(async || "ok\n")).with_state(app.clone()))
 }

@@ -9,6 +9,7 @@ use crate::files::Files;
 const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ("assent-kernel", &["assent-ledger"], &[]),
     ("assent-requests", &["assent-kernel", "assent-ledger", "assent-proto"], &[]),
+    ("assent-diagnosis", &["assent-ledger", "assent-sdk"], &[]),
     ("assent-evidence", &["assent-ledger"], &[]),
     ("assent-export", &["assent-evidence", "assent-ledger", "assent-sdk", "assent-time", "assent-timestamp"], &[]),
     ("assent-storage", &["assent-ledger"], &[]),
@@ -43,6 +44,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
         "assent-client",
         &[
             "assent-bundles",
+            "assent-diagnosis",
             "assent-evidence",
             "assent-export",
             "assent-ledger",
@@ -85,6 +87,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
         "assent-console",
         &[
             "assent-calls",
+            "assent-diagnosis",
             "assent-export",
             "assent-kernel",
             "assent-ledger",

@@ -1,6 +1,9 @@
 //! The JSON API of the pages. Reads are GET and change nothing; actions are POST. Every route has a row in `tests/it/access.rs`.
 
 mod approvals;
+mod budgets;
+mod cluster;
+pub(crate) mod demo;
 pub mod error;
 mod extract;
 mod kill_switches;
@@ -27,5 +30,6 @@ pub fn routes() -> Router<App> {
         .merge(payloads::routes())
         .merge(runs::routes())
         .merge(kill_switches::routes())
+        .merge(cluster::routes())
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
 }

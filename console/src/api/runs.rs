@@ -19,7 +19,7 @@ use zeroize::Zeroizing;
 
 use super::error::ApiError;
 use super::extract::{Json, Path, Query, TenantQuery};
-use super::{ApiResult, kill_switches, lookup};
+use super::{ApiResult, budgets, kill_switches, lookup};
 use crate::app::{App, deadline};
 use crate::limits::{EXPORTS_MAX, LEDGER_TIMEOUT};
 use crate::session::{Person, Role};
@@ -33,6 +33,17 @@ pub fn routes() -> Router<App> {
         .route("/api/runs/{id}", get(show))
         .route("/api/runs/{id}/release", post(release))
         .route("/api/runs/{id}/evidence", get(evidence))
+}
+
+/// A run's id in a path. Pages send `.` and `..` with a leading `~`, because browsers resolve those segments.
+#[derive(Deserialize)]
+#[serde(from = "String")]
+struct RunId(String);
+
+impl From<String> for RunId {
+    fn from(segment: String) -> RunId {
+        RunId(segment.strip_prefix('~').unwrap_or(&segment).to_owned())
+    }
 }
 
 /// A run's state for a page.
@@ -61,9 +72,10 @@ impl Run {
 }
 
 #[derive(Serialize)]
-struct RunWithSwitches {
+struct RunDetail {
     #[serde(flatten)]
     run: Run,
+    budgets: Vec<Value>,
     /// The switches of the run's tenant and agent, and the engaged ones of tools.
     kill_switches: Vec<Value>,
 }
@@ -75,7 +87,7 @@ struct Release {
     reason: String,
 }
 
-async fn show(person: Person, Path(id): Path<String>, Query(query): Query<TenantQuery>) -> ApiResult<RunWithSwitches> {
+async fn show(person: Person, Path(RunId(id)): Path<RunId>, Query(query): Query<TenantQuery>) -> ApiResult<RunDetail> {
     let tenant = person.tenant_for(query.tenant.as_deref())?;
     let (run, switches) = tokio::try_join!(
         lookup::run(&person.client, &tenant, &id),
@@ -88,12 +100,13 @@ async fn show(person: Person, Path(id): Path<String>, Query(query): Query<Tenant
         _ => true,
     };
     let kill_switches = switches.iter().filter(applies).map(kill_switches::describe).collect();
-    Ok(Json(RunWithSwitches { run: Run::new(tenant, run), kill_switches }))
+    let budgets = budgets::limits(&person, &tenant, &run.subject).await?;
+    Ok(Json(RunDetail { run: Run::new(tenant, run), budgets, kill_switches }))
 }
 
 async fn release(
     person: Person,
-    Path(run_id): Path<String>,
+    Path(RunId(run_id)): Path<RunId>,
     Query(query): Query<TenantQuery>,
     Json(body): Json<Release>,
 ) -> ApiResult<Value> {
@@ -106,7 +119,7 @@ async fn release(
 
 async fn evidence(
     person: Person,
-    Path(id): Path<String>,
+    Path(RunId(id)): Path<RunId>,
     Query(query): Query<TenantQuery>,
 ) -> Result<Response, ApiError> {
     let tenant = person.tenant_for(query.tenant.as_deref())?;

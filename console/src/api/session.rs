@@ -118,7 +118,8 @@ fn abilities(person: &Person) -> Value {
     use Role::{Approver, Auditor, Operator, TenantAdmin};
     let reads_payloads = matches!(person.role, TenantAdmin | Auditor);
     json!({
-        "approvals": true, "activity": true, "runs": true, "evidence": true, "policy": true, "cluster": true,
+        "approvals": true, "activity": true, "runs": true, "evidence": true, "policy": true,
+        "cluster": person.spanning_tenants().is_ok(), "checks": person.has_role(&[Operator]),
         "vote": person.acting_as(&[Approver, TenantAdmin]).is_ok_and(|voter| voter.subject.is_some()),
         "release": person.has_role(&[TenantAdmin, Approver]),
         "kill_switch": person.has_role(&[TenantAdmin, Operator]),

@@ -69,6 +69,14 @@ impl Person {
         Person::with(&self.session, roles.iter().find_map(find).ok_or_else(|| self.lacks(roles))?)
     }
 
+    /// The same person with the session's ledger-wide credential.
+    pub fn spanning_tenants(&self) -> Result<Person, ApiError> {
+        let credential = self.session.credentials.iter().find(|credential| credential.tenant.is_none());
+        let lacks =
+            || ApiError::forbidden("this concerns all tenants; sign in as an operator or an auditor of the ledger");
+        Person::with(&self.session, credential.ok_or_else(lacks)?)
+    }
+
     /// Whether one of the session's credentials has one of these roles.
     pub fn has_role(&self, roles: &[Role]) -> bool {
         self.session.credentials.iter().any(|credential| roles.contains(&credential.role))

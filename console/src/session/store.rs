@@ -62,7 +62,9 @@ impl Session {
         match checks.confirmed {
             _ if !self.is_open() => Err(ApiError::signed_out()),
             Some(time) if time.elapsed() < UNCONFIRMED_MAX => Ok(()),
-            _ => Err(ApiError::unavailable("the ledger does not respond, or has no quorum; see the Cluster page")),
+            _ => Err(ApiError::unavailable(
+                "the ledger does not respond, or has no quorum; tell its operator if this lasts",
+            )),
         }
     }
 

@@ -17,6 +17,8 @@ principals:
   - subject: bot
     owner: olga
     capabilities: [{class: files, actions: [read, drop]}, {class: web, actions: [get]}, {class: money, actions: [send]}]
+budgets:
+  - {id: calls-a-run, per: run, limit: 100000}
 rules:
   - {id: payments-wait, match: {tool: pay}, decision: escalate, approval: {fields: [amount]}, reason: a person checks every payment}
   - {id: wires-need-two, match: {tool: wire}, decision: escalate, approval: {required: 2}}

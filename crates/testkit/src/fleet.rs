@@ -156,6 +156,11 @@ pub async fn settle_auditor(cluster: &Cluster, name: &str) -> Result<PathBuf> {
     credential(&cluster.client()?, cluster, "-", (name, "auditor", "")).await
 }
 
+/// Registers a credential of a name, role and subject, once; gives the file of its token.
+pub async fn settle_credential(cluster: &Cluster, tenant: &str, terms: (&str, &str, &str)) -> Result<PathBuf> {
+    credential(&cluster.client()?, cluster, tenant, terms).await
+}
+
 /// A refusal because the thing is there already is none: `None`.
 fn known<A>(code: &str, answer: core::result::Result<A, ClientError>) -> Result<Option<A>> {
     match answer {

@@ -10,7 +10,7 @@ use assent_testkit::binaries::Binaries;
 
 const INTRODUCTION: &str = "# Other programs
 
-The `--help` of `assentd`, `assent-verify` and `assent-gateway`. For `assent`, see the [command line reference](cli.md).
+The `--help` of `assentd`, `assent-verify`, `assent-gateway` and `assent-console`. For `assent`, see the [command line reference](cli.md).
 ";
 
 fn section(program: &Path, subcommand: &str) -> String {
@@ -25,10 +25,11 @@ fn section(program: &Path, subcommand: &str) -> String {
 #[test]
 fn the_reference_page_is_current() {
     let Binaries { assentd, assent_verify, .. } = Binaries::find().unwrap();
-    let programs: [(&Path, &[&str]); 3] = [
+    let programs: [(&Path, &[&str]); 4] = [
         (&assentd, &["", "run", "init", "restore", "config check"]),
         (&assent_verify, &["", "show", "evidence", "replay"]),
         (Path::new(env!("CARGO_BIN_EXE_assent-gateway")), &["run", "check"]),
+        (&assentd.with_file_name("assent-console"), &[""]),
     ];
     let mut page = INTRODUCTION.to_owned();
     for (program, subcommands) in programs {

@@ -44,6 +44,7 @@ impl Api {
         let mut findings = vec![self.disk_speed().await?, self.room(), files()];
         findings.push(self.certificate());
         findings.extend(self.bucket().await);
+        findings.extend(self.backup());
         findings.extend(self.others());
         findings.push(self.erasure());
         let (reasons, warnings) = (self.condition().reasons(), self.warnings());
@@ -86,6 +87,17 @@ impl Api {
             false => "no purge is pending",
         };
         finding("erasure", true, found.to_owned())
+    }
+
+    /// Only the leader writes the backup. A problem with it is among the warnings.
+    fn backup(&self) -> Option<Finding> {
+        let status = self.node.backup();
+        let found = match (&self.node.config().backup, status.behind().as_secs()) {
+            (None, _) => "not configured; set backup.directory to survive the loss of most nodes".to_owned(),
+            (Some(_), 0) => "up to date".to_owned(),
+            (Some(_), seconds) => format!("{seconds} s behind the ledger"),
+        };
+        (self.node.is_leader() && status.trouble().is_none()).then(|| finding("backup", true, found))
     }
 
     fn certificate(&self) -> Finding {

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::anchor::trial;
 use crate::context::Context;
-use crate::output::{CliError, table};
+use crate::output::{CliError, table, warn};
 
 /// Where the bucket is tried.
 #[derive(Debug, Args)]
@@ -26,21 +26,12 @@ pub async fn run(context: &Context, args: DoctorArgs) -> Result<(), CliError> {
     let first = client.cluster_info(context.deadline()).await?;
     // First, so that the nodes tell the new result.
     let tried = trial::run(context, &client, first.size > 0, args.storage).await?;
-    let mut rows = Vec::new();
-    // A node that belongs to no cluster yet has no members to ask.
-    if first.members.is_empty() {
-        rows.extend(rows_of("this node", client.examine(context.deadline()).await?));
-    }
-    for member in &first.members {
-        // The node that has answered may be reached in another way than by its own address, such as a forwarded port.
-        let found = match member.node_id == first.node_id {
-            true => client.examine(context.deadline()).await,
-            false => client.examine_of(&member.client_address, context.deadline()).await,
-        };
-        rows.extend(rows_of(&member.name, found.unwrap_or_else(|error| vec![unreachable(member, &error)])));
-    }
+    let mut rows = assent_diagnosis::examine_members(&client, &first, context.deadline().remaining()).await?;
     rows.extend(rows_of("-", tried));
-    rows.extend(rows_of("-", Vec::from_iter(crate::cluster::retirement::finding(&client, &first).await)));
+    match assent_diagnosis::examine_keys(&client, &first).await {
+        Ok(finding) => rows.extend(rows_of("-", Vec::from_iter(finding))),
+        Err(error) => warn(&format!("warning: the keys of former members were not checked: {error}")),
+    }
     let bad = rows.iter().filter(|(_, finding)| !finding.good).count();
     let value: Vec<_> = rows
         .iter()
@@ -65,9 +56,4 @@ pub async fn run(context: &Context, args: DoctorArgs) -> Result<(), CliError> {
 fn rows_of(node: &str, findings: Vec<v1::Finding>) -> impl Iterator<Item = (String, v1::Finding)> {
     let node = node.to_owned();
     findings.into_iter().map(move |finding| (node.clone(), finding))
-}
-
-fn unreachable(member: &v1::MemberInfo, error: &dyn core::fmt::Display) -> v1::Finding {
-    let found = format!("is not reachable from this machine at {}: {error}", member.client_address);
-    v1::Finding { subject: "reach".to_owned(), found, good: false }
 }

@@ -11,7 +11,7 @@ use crate::help;
 
 const INTRODUCTION: &str = "# Command line reference
 
-The commands of `assent`, generated from their help. For `assentd`, `assent-verify` and `assent-gateway`, see [Other programs](programs.md).
+The commands of `assent`, generated from their help. For `assentd`, `assent-verify`, `assent-gateway` and `assent-console`, see [Other programs](programs.md).
 ";
 
 /// Help text as Markdown. Code spans stay as they are.

@@ -266,7 +266,11 @@ impl Demo {
             screen.line(line);
         }
         match summary.is_ok() {
-            true => Ok(()),
+            true => {
+                screen
+                    .line("\nNext: `make up` starts a cluster with the web console, where you can try this yourself.");
+                Ok(())
+            }
             false => Err(HarnessError::new(format!("failed: {}", summary.failed().join(", ")))),
         }
     }

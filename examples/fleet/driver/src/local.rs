@@ -1,11 +1,12 @@
 //! `make up` and `make down`: a cluster to play with that outlives the command, and driving the workload through it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use assent_ledger::entry::EntryView;
 use assent_sdk::{Client, Deadline, v1};
 use assent_testkit::binaries::Binaries;
 use assent_testkit::cluster::{Cluster, ClusterSpec};
@@ -18,6 +19,7 @@ use tokio::time::{Instant, sleep};
 use crate::check::DECISION_KIND;
 use crate::drive::{self, Progress};
 use crate::screen::Screen;
+use crate::tour;
 use crate::workload::Workload;
 
 /// How long a node may take to stop after SIGTERM.
@@ -95,20 +97,16 @@ fn describe(cluster: &mut Cluster, fleet: &Fleet, screen: &Screen) -> Result<()>
     Ok(())
 }
 
-/// Stops exactly the processes that the pid files name and that are this cluster's nodes; with `wipe` deletes the folder, too.
+/// Stops exactly the processes that the pid files name and that belong to this cluster; with `wipe` deletes the folder, too.
 pub async fn down(dir: &Path, wipe: bool, screen: &Screen) -> Result<()> {
-    for (name, pid) in running(dir)? {
-        process::signal(pid, "TERM")?;
-        let config = config_of(dir, &name)?;
-        let gone = ended_within(pid, &config, GRACE).await;
-        if !gone {
-            process::signal(pid, "KILL")?;
-            if !ended_within(pid, &config, GRACE).await {
-                return Err(HarnessError::new(format!("{name} (process {pid}) did not exit")));
-            }
+    let canonical = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
+    for service in tour::SERVICES {
+        if let Some(pid) = service.pid(&canonical) {
+            stop(service.name, pid, &[service.marker, &canonical.to_string_lossy()], screen).await?;
         }
-        let how = if gone { "stopped" } else { "killed: it did not stop in time" };
-        screen.line(&format!("{name} (process {pid}) {how}"));
+    }
+    for (name, pid) in running(dir)? {
+        stop(&name, pid, &["assentd", &config_of(dir, &name)?], screen).await?;
     }
     // Nothing is deleted that is not certainly a cluster's folder, finished or not.
     let ours = dir.join("cluster.json").exists() || dir.join("keys/root.pub").exists();
@@ -116,6 +114,21 @@ pub async fn down(dir: &Path, wipe: bool, screen: &Screen) -> Result<()> {
         fs::remove_dir_all(dir).map_err(|e| HarnessError::at(dir, e))?;
         screen.line(&format!("{} deleted", dir.display()));
     }
+    Ok(())
+}
+
+/// Stops the process whose command line has these arguments.
+async fn stop(name: &str, pid: u32, arguments: &[&str], screen: &Screen) -> Result<()> {
+    process::signal(pid, "TERM")?;
+    let gone = ended_within(pid, arguments, GRACE).await;
+    if !gone {
+        process::signal(pid, "KILL")?;
+        if !ended_within(pid, arguments, GRACE).await {
+            return Err(HarnessError::new(format!("{name} (process {pid}) did not exit")));
+        }
+    }
+    let how = if gone { "stopped" } else { "killed: it did not stop in time" };
+    screen.line(&format!("{name} (process {pid}) {how}"));
     Ok(())
 }
 
@@ -142,9 +155,9 @@ fn config_of(dir: &Path, name: &str) -> Result<String> {
     Ok(file.to_string_lossy().into_owned())
 }
 
-async fn ended_within(pid: u32, config: &str, limit: Duration) -> bool {
+async fn ended_within(pid: u32, arguments: &[&str], limit: Duration) -> bool {
     let deadline = Instant::now() + limit;
-    while process::runs(pid, &["assentd", config]) {
+    while process::runs(pid, arguments) {
         if Instant::now() >= deadline {
             return false;
         }
@@ -163,7 +176,7 @@ pub async fn drive(dir: &Path, fleet: &Path, calls: usize, binaries: Binaries, s
     fleet.settle(&cluster).await?;
     let clients = fleet.clients(&cluster)?;
     let client = cluster.client()?;
-    let before = decisions(&client).await?;
+    let before = decisions(&client, |_| true).await?;
     // There are more decisions after a drive than it had passes: no two drives have a run in common.
     let workload = Arc::new(Workload::read(&fleet.workload_file(), calls, before)?);
     let (sender, progress) = watch::channel(Progress::default());
@@ -184,7 +197,9 @@ pub async fn drive(dir: &Path, fleet: &Path, calls: usize, binaries: Binaries, s
         millis(990),
         options.receipts.display()
     ));
-    let after = decisions(&client).await?;
+    // Only this drive's runs, because the console's trickle sends calls too.
+    let runs: BTreeSet<_> = (0..workload.len()).filter_map(|at| Some(workload.request(at)?.run_id)).collect();
+    let recorded = decisions(&client, |run| runs.contains(run)).await?;
     let planned = workload.len() as u64;
     if outcome.different > 0 {
         return Err(HarnessError::new(format!(
@@ -193,19 +208,20 @@ pub async fn drive(dir: &Path, fleet: &Path, calls: usize, binaries: Binaries, s
             outcome.differences.join("; ")
         )));
     }
-    match after.checked_sub(before) {
-        Some(new) if new == planned => Ok(()),
-        _ => Err(HarnessError::new(format!("{before} decisions before and {after} after, with {planned} calls"))),
+    match recorded == planned {
+        true => Ok(()),
+        false => Err(HarnessError::new(format!("{recorded} decisions are recorded for {planned} calls"))),
     }
 }
 
-/// Decisions on the ledger.
-async fn decisions(client: &Client) -> Result<u64> {
+/// Decisions on the ledger, in the runs that are wanted.
+async fn decisions(client: &Client, is_wanted: impl Fn(&str) -> bool) -> Result<u64> {
     let request = v1::EntriesRequest { r#type: DECISION_KIND.to_owned(), ..v1::EntriesRequest::default() };
     let mut entries = client.entries(request, Deadline::after(READ_MAX)).await?;
     let mut count = 0;
-    while entries.next().await?.is_some() {
-        count += 1;
+    while let Some(record) = entries.next().await? {
+        let entry = EntryView::parse(&record.leaf).map_err(|e| HarnessError::new(e.to_string()))?;
+        count += u64::from(is_wanted(entry.run_id.as_deref().unwrap_or_default()));
     }
     Ok(count)
 }

@@ -8,7 +8,9 @@ use std::time::Duration;
 use assent_fleet_demo::demo;
 use assent_fleet_demo::local;
 use assent_fleet_demo::screen::Screen;
+use assent_fleet_demo::tour::{self, actions};
 use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::Cluster;
 use assent_testkit::error::{HarnessError, Result};
 use clap::{Args, Parser, Subcommand};
 use tokio::signal::unix::{SignalKind, signal};
@@ -34,7 +36,26 @@ enum Command {
     /// Run the whole demo in a temporary directory (the default command)
     Demo(DemoArgs),
     /// Start a cluster that keeps running in the background
-    Up(LocalArgs),
+    Up {
+        #[command(flatten)]
+        local: LocalArgs,
+        /// Also start the console with its Demo page, and a trickle of calls
+        #[arg(long)]
+        console: bool,
+        /// The console's loopback address [default: 127.0.0.1:7480, or a free port if that one is taken]
+        #[arg(long, value_name = "IP:PORT", requires = "console")]
+        listen: Option<String>,
+    },
+    /// Send a slow stream of calls; `up --console` starts it
+    #[command(hide = true)]
+    Trickle(LocalArgs),
+    /// Perform an action of the Demo page; the console runs it
+    #[command(hide = true)]
+    Act {
+        #[command(flatten)]
+        local: LocalArgs,
+        action: actions::Action,
+    },
     /// Stop the cluster that `up` started
     Down {
         #[command(flatten)]
@@ -130,12 +151,28 @@ async fn run(cli: Cli) -> Result<()> {
     let fleet = cli.fleet.unwrap_or_else(|| Path::new(env!("CARGO_MANIFEST_DIR")).join(".."));
     match cli.command.unwrap_or(Command::Demo(DemoArgs::default())) {
         Command::Demo(args) => run_demo(args, fleet, screen).await,
-        Command::Up(args) => local::up(&args.dir, &fleet, Binaries::find()?, &screen).await,
+        Command::Up { local: args, console, listen } => {
+            local::up(&args.dir, &fleet, Binaries::find()?, &screen).await?;
+            if console {
+                let address = tour::start(&open(&args)?, &fleet, listen.as_deref()).await?;
+                screen.line(&format!("\nOpen the console and take the tour: {address}/demo"));
+            }
+            Ok(())
+        }
+        Command::Trickle(args) => tour::trickle::run(&open(&args)?, &fleet).await,
+        Command::Act { local: args, action } => {
+            actions::run(open(&args)?, action).await.map(|result| println!("{result}"))
+        }
         Command::Down { local: args, wipe } => local::down(&args.dir, wipe, &screen).await,
         Command::Drive { local: args, calls } => {
             local::drive(&args.dir, &fleet, calls, Binaries::find()?, &screen).await
         }
     }
+}
+
+/// The cluster that `up` started.
+fn open(args: &LocalArgs) -> Result<Cluster> {
+    Cluster::open(local::spec(&args.dir), Binaries::find()?)
 }
 
 /// The scratch folder goes at the end unless something failed, it was named, or it is to be kept.

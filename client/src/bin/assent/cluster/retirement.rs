@@ -1,6 +1,5 @@
 //! The keys of nodes that are no longer members: finding them, and retiring them without invalidating what they signed.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use assent_ledger::endorse::{EndorsedKey, Keyring, endorsement_text, retire};
@@ -19,16 +18,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// Releases without this kernel version fence themselves when the keys of the node that restored their ledger are retired.
 const SAFE_FROM_KERNEL: u32 = 12;
 
-/// The keys of non-members that are valid now and stay valid.
-fn stale<'a>(keyring: &'a Keyring, info: &v1::ClusterInfoResponse) -> Vec<&'a EndorsedKey> {
-    let is_member = |id: String| info.members.iter().any(|member| member.node_id == id);
-    let stays_valid = |key: &EndorsedKey| key.valid_at(TreeSize(info.size)) && key.valid_at(TreeSize(info.size + 1));
-    let is_stale = |key: &&EndorsedKey| key.node.is_some_and(|node| !is_member(node.to_string())) && stays_valid(key);
-    // A node that knows no members cannot tell who has left.
-    keyring.keys().filter(is_stale).filter(|_| !info.members.is_empty()).collect()
-}
-
-/// Signs their retirements. The keys stay valid up to the present size, which covers all that they signed as members.
+/// Signs the retirements of non-members' keys. The keys stay valid up to the present size, which covers all that they signed as members.
 pub async fn of_non_members(
     context: &Context,
     client: &Client,
@@ -36,7 +26,7 @@ pub async fn of_non_members(
     root: &SecretKey,
 ) -> Result<Vec<Statement>, CliError> {
     let info = client.cluster_info(context.deadline()).await?;
-    let keys = stale(keyring, &info);
+    let keys = assent_diagnosis::stale_keys(keyring, &info);
     if keys.is_empty() {
         return Ok(Vec::new());
     }
@@ -94,19 +84,4 @@ pub fn after_earlier(keyring: &Keyring, root: &SecretKey, statement: Statement) 
     }
     body.signature = root.sign(endorsement_text(keyring.origin(), &body).as_bytes());
     Some(Statement::Endorsed(body))
-}
-
-/// The finding of `assent doctor` about the keys of non-members, if there are any. It needs a pinned root key.
-pub async fn finding(client: &Client, info: &v1::ClusterInfoResponse) -> Option<v1::Finding> {
-    let keyring = match client.trust().filter(|_| info.size > 0)?.extend(client).await {
-        Ok(keyring) => keyring,
-        Err(error) => {
-            warn(&format!("warning: the keys of former members were not checked: {error}"));
-            return None;
-        }
-    };
-    let nodes: BTreeSet<String> = stale(&keyring, info).iter().filter_map(|key| Some(key.node?.to_string())).collect();
-    let nodes = Vec::from_iter(nodes).join(", ");
-    let found = format!("the keys of non-members are still valid: {nodes}; retire them with assent cluster endorse");
-    (!nodes.is_empty()).then(|| v1::Finding { subject: "node keys".to_owned(), found, good: false })
 }

@@ -1,0 +1,101 @@
+//! The inbox, a request in full, and votes.
+
+use assent_sdk::v1;
+use serde_json::{Value, json};
+
+use crate::harness::{Browser, Reply, World, deadline};
+
+async fn show(browser: &Browser, id: &str) -> Value {
+    let reply = browser.get(&format!("/api/approvals/{id}?tenant=acme")).await;
+    assert_eq!(reply.status, 200, "{}", reply.text);
+    reply.json
+}
+
+/// Votes on the request as this browser is shown it now.
+async fn vote(browser: &Browser, id: &str, mut ballot: Value) -> Reply {
+    if ballot.get("binding").is_none() {
+        ballot["binding"] = show(browser, id).await["binding"].clone();
+    }
+    browser.post(&format!("/api/approvals/{id}/vote"), ballot).await
+}
+
+#[tokio::test]
+async fn an_approver_sees_the_exact_call_its_rule_and_its_schema_and_answers() {
+    let world = World::start().await;
+    let arguments =
+        format!("{{\"to\": \"<b>\u{202e}🙂{}\",  \"amount\": 1234567890123456789012.345}}", "x".repeat(200_000));
+    let id = world.waiting("r/1", "pay", &arguments).await;
+    let ada = world.sign_in("approver").await;
+    let listed = ada.get("/api/approvals").await.json["approvals"][0].clone();
+    assert_eq!((listed["id"].as_str(), listed["preview"].as_str().unwrap().chars().count()), (Some(&*id), 200));
+    assert_eq!(ada.get("/api/approvals?preview=false").await.json["approvals"][0]["preview"], Value::Null);
+
+    let shown = show(&ada, &id).await;
+    assert_eq!(shown["arguments"]["text"], arguments);
+    assert_eq!(shown["rules"], json!([{"id": "payments-wait", "description": "a person checks every payment"}]));
+    assert_eq!(
+        [&shown["tool_description"], &shown["run"]["run_id"], &shown["fields"][0]],
+        ["Sends money", "r/1", "amount"]
+    );
+    let schema: Value = serde_json::from_str(shown["schema"].as_str().unwrap()).unwrap();
+    assert_eq!(schema["properties"]["amount"], json!({"type": "number", "minimum": 1}));
+    assert_eq!(shown["may_approve"], true);
+    for (name, obstacle) in
+        [("owner", "that you own"), ("admin", "needs the role approver"), ("auditor", "only approvers")]
+    {
+        let shown = show(&world.sign_in(name).await, &id).await;
+        assert!(shown["may_vote"] == false && shown["why_not"].as_str().unwrap().contains(obstacle), "{name}");
+    }
+    let hidden = show(&world.sign_in("operator").await, &id).await;
+    assert_eq!((&hidden["arguments"]["state"], &hidden["schema"]), (&json!("forbidden"), &Value::Null));
+
+    assert_eq!(vote(&ada, &id, json!({"action": "ask", "reason": "which invoice?"})).await.json["status"], "pending");
+    assert_eq!(vote(&ada, &id, json!({"action": "approve", "condition": ["max_amount:5"]})).await.status, 400);
+    assert_eq!(vote(&ada, &id, json!({"action": "approve", "arguments": "{}"})).await.status, 400);
+    let locked = vote(&ada, &id, json!({"action": "modify", "arguments": r#"{"to":"me","amount":5}"#})).await.json;
+    assert_eq!((&locked["counted"], &locked["codes"][0]), (&json!(false), &json!("ARGUMENT_LOCKED")));
+    let approved = vote(&ada, &id, json!({"action": "approve"})).await.json;
+    assert!(approved["message"].as_str().unwrap().starts_with("Approved."), "{approved}");
+    assert_eq!(world.call("r/1", "pay", &arguments).await.verdict(), v1::Verdict::Allow);
+
+    let ended = show(&ada, &id).await;
+    let votes: Vec<_> = ended["votes"].as_array().unwrap().iter().map(|vote| (&vote["by"], &vote["action"])).collect();
+    assert_eq!(json!(votes), json!([["ada", "request_more_info"], ["ada", "modify"], ["ada", "approve"]]));
+    assert_eq!(ended["arguments"]["state"], "closed");
+    assert_eq!(show(&world.sign_in("auditor").await, &id).await["arguments"]["text"], arguments);
+    assert_eq!(ada.get("/api/approvals").await.json["approvals"], json!([]));
+    assert_eq!(ada.get("/api/approvals?status=all").await.json["approvals"][0]["id"], id);
+    assert_eq!(ada.get(&format!("/api/approvals/{}", &id[..8])).await.status, 404);
+}
+
+#[tokio::test]
+async fn a_vote_counts_only_for_the_call_that_was_shown_in_full() {
+    let world = World::start().await;
+    let (ada, bea) = (world.sign_in("approver").await, world.sign_in("approver2").await);
+    let id = world.waiting("r", "wire", r#"{"amount":5}"#).await;
+    let stale = show(&ada, &id).await["binding"].clone();
+    let modified = vote(&bea, &id, json!({"action": "modify", "arguments": r#"{"amount":5000}"#})).await.json;
+    assert_eq!(modified["status"], "pending");
+    for binding in [stale, Value::Null] {
+        assert_eq!(vote(&ada, &id, json!({"action": "approve", "binding": binding})).await.error(), (409, "changed"));
+    }
+    let shown = show(&bea, &id).await;
+    assert_eq!((&shown["agreed"], &shown["may_approve"]), (&json!(["bea"]), &json!(false)));
+    assert_eq!(shown["arguments"]["text"], r#"{"amount":5000}"#);
+
+    let (admin, modified) = (world.sign_in("admin").await, &shown["votes"][0]["modified"]);
+    let (seq, commitment) = (modified["seq"].as_u64().unwrap(), modified["commitment"].as_str().unwrap());
+    let path = format!("/api/payloads/{seq}/{commitment}");
+    assert_eq!(admin.get(&path).await.json["text"], r#"{"amount":5000}"#);
+    let commitment = hex::decode(commitment).unwrap().into();
+    let erase = v1::ErasePayloadRequest { tenant: "acme".into(), seq, commitment, ..Default::default() };
+    world.client("admin").erase_payload(erase, deadline()).await.unwrap();
+    assert_eq!(admin.get(&path).await.json, json!({"state": "erased", "text": null, "bytes": null}));
+    assert_eq!(show(&ada, &id).await["arguments"]["text"], Value::Null);
+    assert_eq!(vote(&ada, &id, json!({"action": "approve"})).await.status, 409);
+
+    let id = world.waiting("r", "pay", r#"{"amount":7}"#).await;
+    let denied = vote(&ada, &id, json!({"action": "deny", "reason": "private", "tell_agent": "ask finance"})).await;
+    assert_eq!(denied.json["status"], "denied");
+    assert!(world.call("r", "pay", r#"{"amount":7}"#).await.detail.contains("ask finance"));
+}
