@@ -211,7 +211,7 @@ impl Context {
     }
 
     /// What the configuration file says, and the flags that win over it.
-    fn settings(&self) -> Result<Settings, CliError> {
+    pub fn settings(&self) -> Result<Settings, CliError> {
         let global = &self.global;
         let named = global.config.clone().or_else(|| std::env::var_os("ASSENT_CONFIG").map(PathBuf::from));
         let mut settings = match (named, self.own_node()) {

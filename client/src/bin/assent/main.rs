@@ -17,6 +17,7 @@ mod completions;
 mod confirm;
 mod conformance;
 mod connection;
+mod console;
 mod context;
 mod control;
 mod credentials;
@@ -145,6 +146,8 @@ enum Command {
     Mcp(mcp::McpArgs),
     /// Start the local node and report modes, restrictions and pending approvals
     Local(local::LocalArgs),
+    /// Open the web console in the browser
+    Console(console::ConsoleArgs),
     /// Sign and record messages between agents
     #[command(subcommand)]
     Message(message::Message),
@@ -242,6 +245,7 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Mcp(args) => return mcp::run(context, args).await,
         Command::Message(command) => return message::run(&context, command).await,
         Command::Local(args) => local::run(context, args).await,
+        Command::Console(args) => console::run(&context, args).await,
         Command::Status(args) => evaluate::status(&context, args).await,
         Command::Calls(args) => calls::run(&context, args).await,
         Command::Entries(args) => entries::list(&context, args).await,
