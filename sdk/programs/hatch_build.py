@@ -10,7 +10,7 @@ from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
-PROGRAMS = ("assent", "assentd", "assent-gateway", "assent-verify")
+PROGRAMS = ("assent", "assentd", "assent-console", "assent-gateway", "assent-verify")
 
 
 class Programs(BuildHookInterface[Any]):

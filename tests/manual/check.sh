@@ -3,7 +3,7 @@
 #
 #   check.sh DIRECTORY PROGRAMS
 #
-# DIRECTORY is the one in which sdk/python/check.sh has installed the tools and the SDK. PROGRAMS has the four programs.
+# DIRECTORY is the one in which sdk/python/check.sh has installed the tools and the SDK. PROGRAMS has the five programs.
 set -euo pipefail
 [[ $# -eq 2 ]] || { sed -n '2,6s/^# \{0,1\}//p' "$0" >&2; exit 2; }
 tools=$(cd "$1" && pwd)

@@ -14,7 +14,7 @@ from pathlib import Path
 import sandbox
 from page import ROOT, expect_run_by, read
 
-PROGRAMS = ["assent", "assent-gateway", "assent-verify", "assentd"]
+PROGRAMS = ["assent", "assent-console", "assent-gateway", "assent-verify", "assentd"]
 # Command: a script, and the step of that script that does the same. `make test` runs the check.sh scripts;
 # `scripts/packages.sh --try` and `make kube-test` are run manually.
 COVERED = {

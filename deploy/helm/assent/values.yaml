@@ -164,5 +164,40 @@ monitoring:
   dashboardLabels:
     grafana_dashboard: "1"
 
+# The web console; see docs/guides/console.md. Enable it after you have created the ledger, because it needs a credential.
+console:
+  enabled: false
+  # The address that people open, such as https://assent.example.com. Default: reachable only with `kubectl port-forward`.
+  url: ""
+  # An existing secret whose key `token` is a credential with the role monitor, which reads entries and never payloads.
+  monitorSecret: ""
+  # An existing secret with notify.toml and the files that it names; see docs/guides/notifications.md.
+  notificationsSecret: ""
+  # An existing secret with a client certificate for the nodes: ca.crt, tls.crt and tls.key. Default: cert-manager issues one.
+  certificateSecret: ""
+  # An existing secret with tls.crt and tls.key, with which the pod itself serves HTTPS. Default: plain HTTP from the ingress to the pod.
+  tlsSecret: ""
+  # Days of activity that the index keeps.
+  indexDays: 30
+  # Time after which a person must sign in again.
+  sessionLifetime: 12h
+  # The volume for the index and for undelivered notifications.
+  data:
+    size: 10Gi
+    storageClass: ""
+  # An ingress for the host of url. It always terminates TLS, with this secret or with the controller's default certificate.
+  ingress:
+    enabled: false
+    className: ""
+    tlsSecret: ""
+    annotations: {}
+  networkPolicy:
+    # Peers that may connect, such as the ingress controller. An empty list allows all.
+    clients: []
+    # Egress rules for the destinations of notifications.
+    egress: []
+  # Default: requests of 100m CPU and 256Mi, and a limit of 2Gi.
+  resources: {}
+
 # The base name of all resources. Default: the release's name.
 name: ""

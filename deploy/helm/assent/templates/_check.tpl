@@ -59,4 +59,22 @@
 {{- if and (or $v.anchor.url $v.anchor.witnesses $v.anchor.timeAuthorities) $v.networkPolicy.enabled (not $v.networkPolicy.egress) }}
 {{- fail "the network policy blocks the nodes' access to their bucket, witnesses or timestamp authorities: allow it in networkPolicy.egress, such as [{ports: [{port: 443}]}]" }}
 {{- end }}
+{{- if ($v.console).enabled }}
+{{- $console := $v.console }}
+{{- if not $console.monitorSecret }}
+{{- fail "console.monitorSecret is missing: run `assent credential issue --tenant - --name console --role monitor --out token` and `kubectl create secret generic assent-console-monitor --from-file token`, and set console.monitorSecret to the secret's name" }}
+{{- end }}
+{{- if not (or $console.certificateSecret $v.certificates.certManager) }}
+{{- fail "the console has no client certificate: set console.certificateSecret to a secret with ca.crt, tls.crt and tls.key" }}
+{{- end }}
+{{- if eq ($console.certificateSecret | default "") (include "assent.certificate" .) }}
+{{- fail "console.certificateSecret is the nodes' certificate, with which the console could act as a node: give it a client certificate" }}
+{{- end }}
+{{- if and (or ($console.ingress).enabled $console.notificationsSecret) (not $console.url) }}
+{{- fail "console.url is missing: the ingress and the links in notifications need the console's address, such as https://assent.example.com" }}
+{{- end }}
+{{- if and $console.notificationsSecret $v.networkPolicy.enabled (not ($console.networkPolicy).egress) }}
+{{- fail "the network policy blocks the console's notifications: allow them in console.networkPolicy.egress, such as [{ports: [{port: 443}]}]" }}
+{{- end }}
+{{- end }}
 {{- end }}

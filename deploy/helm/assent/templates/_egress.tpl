@@ -1,5 +1,4 @@
-{{/* Egress rules for destinations other than the nodes. */}}
-{{- define "assent.egress" -}}
+{{- define "assent.dnsEgress" -}}
 # DNS. Some clusters' servers listen on 5353, and a policy sees the port behind the service.
 - ports:
     - port: 53
@@ -10,6 +9,11 @@
       protocol: UDP
     - port: 5353
       protocol: TCP
+{{- end }}
+
+{{/* Egress rules for destinations other than the nodes. */}}
+{{- define "assent.egress" -}}
+{{ include "assent.dnsEgress" . }}
 {{- with .Values.networkPolicy.egress }}
 {{- toYaml . | nindent 0 }}
 {{- end }}

@@ -10,6 +10,13 @@ app.kubernetes.io/instance: {{ include "assent.name" . }}
 app.kubernetes.io/component: node
 {{- end }}
 
+{{/* The selector labels of the console's pod. Another name keeps it out of the rules for traffic between nodes. */}}
+{{- define "assent.consoleSelector" -}}
+app.kubernetes.io/name: assent-console
+app.kubernetes.io/instance: {{ include "assent.name" . }}
+app.kubernetes.io/component: console
+{{- end }}
+
 {{- define "assent.labels" -}}
 app.kubernetes.io/name: assent
 app.kubernetes.io/instance: {{ include "assent.name" . }}

@@ -33,6 +33,14 @@ spec:
       from:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- if (.Values.console).enabled }}
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "assent.consoleSelector" . | nindent 14 }}
+      ports:
+        - port: grpc
+    {{- end }}
   egress:
     - to:
         - podSelector:
