@@ -11,6 +11,7 @@ use tokio_util::sync::CancellationToken;
 use crate::config::Config;
 use crate::connection::Connection;
 use crate::error::StartError;
+use crate::followers::Followers;
 use crate::limits::LEDGER_TIMEOUT;
 use crate::session::store::Sessions;
 use crate::site::Site;
@@ -24,6 +25,7 @@ struct Shared {
     site: Site,
     pinned: Option<(Origin, PublicKey)>,
     monitor: Option<Connection>,
+    followers: Followers,
     sessions: Sessions,
     stopping: CancellationToken,
 }
@@ -40,7 +42,8 @@ impl App {
         let (monitor, pinned) = (monitor.transpose()?, Settings::read(&config.config)?.pinned()?);
         let stopping = CancellationToken::new();
         let sessions = Sessions::new(Connection::new(&config.config, None)?, config.session_lifetime, stopping.clone());
-        Ok(App(Arc::new(Shared { config, site, pinned, monitor, sessions, stopping })))
+        let followers = Followers::new(&config, site.public_url())?;
+        Ok(App(Arc::new(Shared { config, site, pinned, monitor, followers, sessions, stopping })))
     }
 
     /// The program's flags.
@@ -66,6 +69,10 @@ impl App {
     /// Cancelled when the console shuts down.
     pub fn stopping(&self) -> &CancellationToken {
         &self.0.stopping
+    }
+
+    pub(crate) fn followers(&self) -> &Followers {
+        &self.0.followers
     }
 
     pub(crate) fn site(&self) -> &Site {

@@ -34,6 +34,9 @@ pub struct Config {
     /// Directory for the index and the state of notifications
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<PathBuf>,
+    /// The index, notifications and metrics.
+    #[command(flatten)]
+    pub followers: crate::followers::Options,
     /// Print a one-time link that signs in with this token; repeat it to combine one person's credentials
     #[arg(long, value_name = "TOKEN_FILE")]
     pub sign_in: Vec<PathBuf>,

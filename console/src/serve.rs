@@ -8,7 +8,7 @@ use crate::app::App;
 use crate::config::Config;
 use crate::error::StartError;
 use crate::site::Site;
-use crate::{api, assets, guard, launch, listen, tls};
+use crate::{api, assets, followers, guard, launch, listen, tls};
 
 /// Serves until SIGTERM or SIGINT.
 pub async fn run(config: Config) -> Result<(), StartError> {
@@ -25,6 +25,7 @@ pub async fn run(config: Config) -> Result<(), StartError> {
     let (socket, address) = listen::bind(config.listen).await?;
     let site = Site::new(address, config.public_url.as_ref(), tls.is_some())?;
     let app = App::new(config, site)?;
+    let followers = followers::start(&app).await?;
     let server = tokio::spawn(listen::serve(socket, tls, router(&app)?, app.stopping().clone()));
     let links = launch::announce(&app)?;
     tokio::select! {
@@ -32,7 +33,7 @@ pub async fn run(config: Config) -> Result<(), StartError> {
         _ = interrupt.recv() => {}
     }
     app.stopping().cancel();
-    let _ = tokio::join!(server, links);
+    let _ = tokio::join!(server, followers, links);
     Ok(())
 }
 

@@ -1,16 +1,21 @@
 //! The JSON API of the pages. Reads are GET and change nothing; actions are POST. Every route has a row in `tests/it/access.rs`.
 
+mod activity;
 mod approvals;
 mod budgets;
 mod cluster;
 pub(crate) mod demo;
 pub mod error;
+mod events;
 mod extract;
 mod kill_switches;
 mod lookup;
+mod notifications;
 mod payloads;
 mod runs;
+mod search;
 pub(crate) mod session;
+pub(crate) mod streams;
 
 use axum::Router;
 use axum::extract::DefaultBodyLimit;
@@ -27,6 +32,9 @@ pub fn routes() -> Router<App> {
     Router::new()
         .merge(session::routes())
         .merge(approvals::routes())
+        .merge(activity::routes())
+        .merge(events::routes())
+        .merge(notifications::routes())
         .merge(payloads::routes())
         .merge(runs::routes())
         .merge(kill_switches::routes())

@@ -1,0 +1,208 @@
+//! Notices: the entries that people are told about, in a webhook, a chat or the browser. A notice never contains a payload.
+
+use assent_ledger::entry::EntryView;
+use assent_ledger::ids::Time;
+use assent_ledger::json::Value;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::{Deserialize, Serialize};
+
+/// Characters that are encoded in a link. Every character with a meaning in a chat's markup is among them.
+const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.');
+
+/// The type of a notice, in order of delivery priority.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum NoticeType {
+    #[serde(rename = "kill_switch.engaged")]
+    KillSwitchEngaged,
+    #[serde(rename = "run.quarantined")]
+    RunQuarantined,
+    /// An endpoint's queue was full.
+    #[serde(rename = "notifications.dropped")]
+    Dropped,
+    #[serde(rename = "approval.requested")]
+    ApprovalRequested,
+    #[default]
+    #[serde(rename = "test")]
+    Test,
+}
+
+/// One event that people are told about.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Notice {
+    /// Derived from the entry's hash, so it is the same on every console and never repeats after a restore.
+    pub(crate) id: String,
+    pub(crate) kind: NoticeType,
+    pub(crate) tenant: String,
+    pub(crate) seq: Option<u64>,
+    pub(crate) time: Time,
+    pub(crate) agent: Option<String>,
+    pub(crate) tool: Option<String>,
+    pub(crate) run: Option<String>,
+    pub(crate) rules: Vec<String>,
+    pub(crate) approval: Option<String>,
+    pub(crate) expires: Option<Time>,
+    /// The cause of a quarantine.
+    pub(crate) trigger: Option<String>,
+    /// The kind of thing that a kill switch stops.
+    pub(crate) target: Option<String>,
+    /// The person who quarantined the run or engaged the kill switch.
+    pub(crate) actor: Option<String>,
+}
+
+impl Notice {
+    fn of(kind: NoticeType, entry: &EntryView<'_>, leaf_hash: &[u8]) -> Notice {
+        Notice {
+            id: format!("msg_{}", hex::encode(leaf_hash.get(..16).unwrap_or(leaf_hash))),
+            kind,
+            tenant: entry.tenant.to_owned(),
+            seq: Some(entry.seq.0),
+            time: entry.time,
+            run: entry.run_id.as_deref().map(str::to_owned),
+            ..Notice::default()
+        }
+    }
+
+    /// A headline without any text from an agent.
+    pub(crate) fn title(&self) -> &'static str {
+        match self.kind {
+            NoticeType::ApprovalRequested => "A call is waiting for approval",
+            NoticeType::RunQuarantined => "A run was quarantined",
+            NoticeType::KillSwitchEngaged => "A kill switch was engaged",
+            NoticeType::Dropped => "Too many notifications: some were dropped",
+            NoticeType::Test => "Test message from the Assent console",
+        }
+    }
+
+    /// Labelled values. They may come from an agent, and must be shown as plain text.
+    pub(crate) fn facts(&self) -> Vec<(&'static str, String)> {
+        let whole_tenant = self.target.as_deref() == Some("tenant");
+        let facts = [
+            ("Stops", whole_tenant.then(|| "every agent of the tenant".to_owned())),
+            ("Tool", self.tool.clone()),
+            ("Agent", self.agent.clone()),
+            ("Rule", Some(self.rules.join(", "))),
+            ("Cause", self.trigger.clone()),
+            ("By", self.actor.clone()),
+            ("Run", self.run.clone()),
+            ("Tenant", Some(self.tenant.clone())),
+            ("Expires", self.expires.map(Time::to_minute)),
+        ];
+        facts.into_iter().filter_map(|(label, value)| Some((label, value.filter(|text| !text.is_empty())?))).collect()
+    }
+
+    /// The page that shows the event, relative to the console's address.
+    pub(crate) fn path(&self) -> String {
+        let page = match (self.kind, &self.approval, &self.run) {
+            (NoticeType::Test, ..) => return "/".to_owned(),
+            (NoticeType::ApprovalRequested, Some(id), _) => format!("/approvals/{}", utf8_percent_encode(id, ENCODED)),
+            // Browsers resolve these path segments, so the pages mark them with a tilde.
+            (NoticeType::RunQuarantined, _, Some(id)) if id == "." || id == ".." => format!("/runs/~{id}"),
+            (NoticeType::RunQuarantined, _, Some(id)) => format!("/runs/{}", utf8_percent_encode(id, ENCODED)),
+            (NoticeType::Dropped, ..) => "/approvals".to_owned(),
+            _ => "/runs".to_owned(),
+        };
+        format!("{page}?tenant={}", utf8_percent_encode(&self.tenant, ENCODED))
+    }
+}
+
+/// Finds the notices in a sequence of entries.
+#[derive(Debug, Default)]
+pub(crate) struct NoticeReader {
+    /// An approval request whose rules are in the decision that follows it in the same command.
+    request: Option<Notice>,
+}
+
+impl NoticeReader {
+    /// Whether a notice has been started but not returned.
+    pub(crate) fn is_inside_notice(&self) -> bool {
+        self.request.is_some()
+    }
+
+    /// The notice that this entry completes.
+    pub(crate) fn read(&mut self, entry: &EntryView<'_>, leaf_hash: &[u8]) -> Option<Notice> {
+        let notice = |kind| Notice::of(kind, entry, leaf_hash);
+        let actor = || entry.actor.as_deref().map(str::to_owned);
+        match entry.kind {
+            "assent.approval.requested" => {
+                let body = entry.body_value().ok()?;
+                self.request.replace(Notice {
+                    agent: text(&body, "subject"),
+                    tool: text(&body, "tool"),
+                    approval: text(&body, "approval"),
+                    expires: body.get("expires").and_then(Value::as_decimal).map(Time),
+                    ..notice(NoticeType::ApprovalRequested)
+                })
+            }
+            "dare.policy.decision" => {
+                let request = self.request.take()?;
+                let body = entry.body_value().ok();
+                let shown = body.as_ref().and_then(|body| body.get("rules")?.get("shown")?.as_list());
+                let rules = shown.unwrap_or_default().iter().filter_map(Value::as_str).map(str::to_owned).collect();
+                Some(Notice { rules, ..request })
+            }
+            "assent.run.mode" => {
+                let body = entry.body_value().ok().filter(is_quarantine)?;
+                let trigger = text(&body, "trigger");
+                Some(Notice {
+                    agent: text(&body, "subject"),
+                    rules: text(&body, "rule").into_iter().collect(),
+                    actor: actor().filter(|_| trigger.as_deref() == Some("person")),
+                    trigger,
+                    ..notice(NoticeType::RunQuarantined)
+                })
+            }
+            "assent.kill-switch.set" => {
+                let body = entry.body_value().ok().filter(is_engaged)?;
+                let target = text(&body, "target");
+                let name_of = |kind| text(&body, "name").filter(|_| target.as_deref() == Some(kind));
+                let (agent, tool) = (name_of("agent"), name_of("tool"));
+                Some(Notice { agent, tool, target, actor: actor(), ..notice(NoticeType::KillSwitchEngaged) })
+            }
+            _ => None,
+        }
+    }
+}
+
+/// The approvals that stop waiting because of an entry.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum EndedApprovals {
+    /// The approval with this id.
+    One(String),
+    /// Every approval of this agent. The kernel voids them without an entry of their own.
+    OfAgent(String),
+}
+
+impl EndedApprovals {
+    /// The approvals that this entry ends, if any.
+    pub(crate) fn of(entry: &EntryView<'_>) -> Option<EndedApprovals> {
+        let body = || entry.body_value().ok();
+        match entry.kind {
+            "assent.approval.expired" | "assent.approval.void" => text(&body()?, "approval").map(Self::One),
+            "dare.hitl.decision" => {
+                let body = body().filter(|body| text(body, "status").as_deref() != Some("pending"))?;
+                text(&body, "approval").map(Self::One)
+            }
+            "assent.run.mode" => text(&body().filter(is_quarantine)?, "subject").map(Self::OfAgent),
+            "assent.principal.disabled" => text(&body()?, "subject").map(Self::OfAgent),
+            "assent.kill-switch.set" => {
+                let body =
+                    body().filter(|body| is_engaged(body) && text(body, "target").as_deref() == Some("agent"))?;
+                text(&body, "name").map(Self::OfAgent)
+            }
+            _ => None,
+        }
+    }
+}
+
+fn text(body: &Value, field: &str) -> Option<String> {
+    body.get(field)?.as_str().map(str::to_owned)
+}
+
+fn is_quarantine(body: &Value) -> bool {
+    body.get("to").and_then(Value::as_str) == Some("quarantined") && body.get("shadow").is_none()
+}
+
+fn is_engaged(body: &Value) -> bool {
+    body.get("engaged") == Some(&Value::Bool(true))
+}

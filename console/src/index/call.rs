@@ -1,0 +1,142 @@
+//! A call as the index stores it.
+
+use assent_calls::Call;
+use assent_kernel::reason::ReasonCode;
+use assent_ledger::entry::EntryView;
+use assent_ledger::ids::Time;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::body::Body;
+use super::limits::{CALL_ENTRIES_MAX, CALL_RULES_MAX};
+use super::run::{Label, Reservation};
+use super::shape::{Outcome, Shape, Verdict};
+
+/// A row of `calls`. A call that needed approval has one row for all its decisions, at the position and time of the first.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct CallRow {
+    pub(super) seq: u64,
+    pub(super) time: Time,
+    pub(crate) tenant: String,
+    pub(super) run: Option<String>,
+    pub(super) shape: Shape,
+    /// Whether the bundle declares the tool.
+    pub(super) is_declared: bool,
+    observe: bool,
+    rules_total: u32,
+    codes: Vec<u16>,
+    shadow_rule: Option<String>,
+    pub(super) approval: Option<String>,
+    duration_ms: Option<u64>,
+    decision_seq: u64,
+    /// The positions of its first and its latest entries.
+    pub(crate) entries: Vec<u64>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    reserved: Vec<Reservation>,
+    /// The labels that its run acquires when it is redeemed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) output_labels: Vec<Label>,
+}
+
+impl CallRow {
+    /// The row for a call's first decision, before [`Self::update`].
+    pub(super) fn new(entry: &EntryView<'_>) -> CallRow {
+        let run = entry.run_id.as_deref().map(str::to_owned);
+        CallRow { seq: entry.seq.0, time: entry.time, tenant: entry.tenant.to_owned(), run, ..CallRow::default() }
+    }
+
+    /// Takes over the state that the tracker returned for an entry. That entry may merely be the first one after the call's deadline.
+    pub(super) fn update(&mut self, call: &Call, entry: &EntryView<'_>, body: Body<'_>) {
+        let is_about_call = call.last_seq == entry.seq.0;
+        let is_decision = call.seq == entry.seq.0;
+        if is_decision {
+            self.decide(call, body);
+        }
+        if is_about_call && self.entries.last() != Some(&entry.seq.0) {
+            if self.entries.len() >= CALL_ENTRIES_MAX {
+                self.entries.remove(CALL_ENTRIES_MAX / 2);
+            }
+            self.entries.push(entry.seq.0);
+        }
+        if is_about_call && entry.kind == "dare.tool.response" {
+            for reservation in &mut self.reserved {
+                reservation.amount = body.get("usage").number(&reservation.unit).unwrap_or(reservation.amount);
+            }
+        }
+        self.duration_ms = call.duration_ms;
+        let is_timeout = !is_about_call || matches!(entry.kind, "assent.approval.expired" | "dare.hitl.decision");
+        self.shape.outcome = match (call.outcome, self.shape.outcome) {
+            (_, Outcome::Void) if !is_decision => Outcome::Void,
+            (assent_calls::Outcome::Denied, _) => Outcome::Denied,
+            (assent_calls::Outcome::Waiting, _) => Outcome::Waiting,
+            (assent_calls::Outcome::Refused, _) => Outcome::Refused,
+            (assent_calls::Outcome::NotStarted, _) => Outcome::Allowed,
+            (assent_calls::Outcome::Expired, Outcome::Allowed | Outcome::Unused) => Outcome::Unused,
+            (assent_calls::Outcome::Expired, _) if is_timeout => Outcome::Expired,
+            (assent_calls::Outcome::Expired, _) => Outcome::Void,
+            (assent_calls::Outcome::Running, _) => Outcome::Running,
+            (assent_calls::Outcome::Success, _) => Outcome::Success,
+            (assent_calls::Outcome::Failure, _) => Outcome::Failure,
+            (assent_calls::Outcome::Unknown, _) => Outcome::Unknown,
+        };
+    }
+
+    fn decide(&mut self, call: &Call, body: Body<'_>) {
+        let (decision, effects, shape) = (&call.decision, body.get("effects"), &mut self.shape);
+        shape.environment.clone_from(&decision.environment);
+        shape.agent.clone_from(&decision.subject);
+        shape.tool.clone_from(&decision.tool);
+        (shape.verdict, shape.effective) = (Verdict::named(&decision.verdict), Verdict::named(&decision.effective));
+        shape.waited = !call.approvals.is_empty();
+        shape.has_more_rules |= decision.rules.total as usize > decision.rules.shown.len();
+        self.shadow_rule = effects.get("shadow").owned("rule").or(self.shadow_rule.take());
+        for rule in decision.rules.shown.iter().chain(&self.shadow_rule) {
+            if shape.rules.len() < CALL_RULES_MAX && !shape.rules.contains(rule) {
+                shape.rules.push(rule.clone());
+            }
+        }
+        self.is_declared = body.text("tool_schema").is_some();
+        self.observe = decision.observe;
+        self.rules_total = self.rules_total.max(decision.rules.total);
+        self.codes.clone_from(&decision.codes);
+        self.approval = call.approval().map(|approval| approval.id.clone());
+        self.decision_seq = call.seq;
+        self.reserved = effects.list("reserved").filter_map(Reservation::of).collect();
+        self.output_labels = effects.list("output_labels").map(Label::of).collect();
+    }
+
+    /// The amounts that the call holds or has used. An unused decision is refunded.
+    pub(super) fn charges(&self) -> &[Reservation] {
+        if self.shape.outcome == Outcome::Unused { &[] } else { &self.reserved }
+    }
+
+    /// The call in the JSON API.
+    pub(crate) fn to_json(&self) -> Value {
+        let shape = &self.shape;
+        let reason = |code: &u16| json!({"code": code, "name": ReasonCode::from_number(*code).map_or("UNKNOWN", ReasonCode::name)});
+        let rules: Vec<_> = shape.rules.iter().filter(|rule| Some(*rule) != self.shadow_rule.as_ref()).collect();
+        json!({
+            "seq": self.seq,
+            "tenant": self.tenant,
+            "time": self.time.to_string(),
+            "agent": Some(&shape.agent).filter(|agent| !agent.is_empty()),
+            "tool": shape.tool,
+            "run": self.run,
+            "environment": shape.environment,
+            "verdict": shape.verdict,
+            "effective": shape.effective,
+            "observe": self.observe,
+            "waited": shape.waited,
+            "rules_total": rules.len().max(self.rules_total as usize),
+            "rules": rules,
+            "shadow_rule": self.shadow_rule,
+            "reasons": self.codes.iter().map(reason).collect::<Vec<_>>(),
+            "approval": self.approval,
+            "outcome": shape.outcome,
+            "duration_ms": self.duration_ms,
+            "decision_seq": self.decision_seq,
+            "updated_seq": self.entries.last(),
+        })
+    }
+}

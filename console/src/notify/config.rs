@@ -1,0 +1,223 @@
+//! The operator's list of notification endpoints. Errors never quote an address or a secret.
+
+use std::path::{Path, PathBuf};
+
+use assent_ledger::ids::TenantId;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use serde::{Deserialize, Serialize};
+use url::{Host, Url};
+use zeroize::Zeroizing;
+
+use super::limits::{
+    CHAT_PER_MINUTE, ENDPOINTS_MAX, NAME_BYTES_MAX, PER_MINUTE, QUEUE, QUEUE_DEFAULT, SECRET_BYTES, WEBHOOK_PER_MINUTE,
+};
+use crate::feed::notice::NoticeType;
+
+/// The value of `tenants` that selects every tenant.
+const ALL_TENANTS: &str = "*";
+/// The types that an endpoint can select.
+const EVENTS: [NoticeType; 3] =
+    [NoticeType::ApprovalRequested, NoticeType::RunQuarantined, NoticeType::KillSwitchEngaged];
+
+/// The message format of an endpoint.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Format {
+    Webhook,
+    Slack,
+    Teams,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct File {
+    #[serde(default)]
+    notify: Vec<Section>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Section {
+    name: String,
+    kind: Format,
+    url: Option<String>,
+    url_file: Option<PathBuf>,
+    secret_file: Option<PathBuf>,
+    tenants: Vec<String>,
+    events: Option<Vec<NoticeType>>,
+    per_minute: Option<u32>,
+    queue: Option<u32>,
+    ca: Option<PathBuf>,
+    proxy: Option<String>,
+    #[serde(default)]
+    allow_http: bool,
+}
+
+/// A validated endpoint. It has no `Debug`, because its address may be a secret.
+pub(super) struct Endpoint {
+    pub(super) name: String,
+    pub(super) format: Format,
+    pub(super) url: Url,
+    /// Signing secrets: more than one during a rotation.
+    pub(super) secrets: Vec<Zeroizing<Vec<u8>>>,
+    pub(super) tenants: Vec<String>,
+    pub(super) events: Vec<NoticeType>,
+    pub(super) per_minute: u32,
+    pub(super) queue: u32,
+    /// Certificate authorities in PEM, trusted instead of the system's.
+    pub(super) ca: Option<Zeroizing<String>>,
+    pub(super) proxy: Option<Url>,
+}
+
+impl Endpoint {
+    /// Whether the endpoint receives this tenant's notifications.
+    pub(super) fn serves(&self, tenant: &str) -> bool {
+        self.tenants.iter().any(|listed| listed == ALL_TENANTS || listed == tenant)
+    }
+}
+
+/// Reads the file. Its relative paths are relative to its directory.
+pub(super) fn read(path: &Path) -> Result<Vec<Endpoint>, String> {
+    let text = read_text(path)?;
+    parse(&text, path.parent().unwrap_or(Path::new("."))).map_err(|error| format!("{}: {error}", path.display()))
+}
+
+fn parse(text: &str, directory: &Path) -> Result<Vec<Endpoint>, String> {
+    let file: File = toml::from_str(text).map_err(|error| {
+        // The error's own rendering quotes the line, and its message may quote a misplaced address.
+        let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
+        let words = error.message().split(' ').map(|word| if word.contains("://") { "(address)" } else { word });
+        format!("line {}: {}", before.matches('\n').count() + 1, words.collect::<Vec<_>>().join(" "))
+    })?;
+    if !(1..=ENDPOINTS_MAX).contains(&file.notify.len()) {
+        return Err(format!("list 1 to {ENDPOINTS_MAX} endpoints, each in a [[notify]] section"));
+    }
+    let mut endpoints: Vec<Endpoint> = Vec::new();
+    for (section, number) in file.notify.into_iter().zip(1..) {
+        let name = section.name.clone();
+        let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+        if !is_plain || !(1..=NAME_BYTES_MAX).contains(&name.len()) {
+            return Err(format!("endpoint {number}: name must be 1 to {NAME_BYTES_MAX} letters, digits, `-` or `_`"));
+        }
+        if endpoints.iter().any(|endpoint| endpoint.name == name) {
+            return Err(format!("two endpoints are named {name}; rename one"));
+        }
+        endpoints.push(section.validate(directory).map_err(|error| format!("endpoint {name}: {error}"))?);
+    }
+    Ok(endpoints)
+}
+
+impl Section {
+    fn validate(self, directory: &Path) -> Result<Endpoint, String> {
+        let url = match (&self.url, &self.url_file) {
+            (Some(url), None) => address("url", url)?,
+            (None, Some(path)) => address("the content of url_file", &read_text(&directory.join(path))?)?,
+            _ => return Err("set either url or url_file".to_owned()),
+        };
+        if url.scheme() == "http" && !self.allow_http && !is_loopback(&url) {
+            return Err("the address is not encrypted; use https, or set allow_http = true".to_owned());
+        }
+        let secrets = match (self.kind, &self.secret_file) {
+            (Format::Webhook, Some(path)) => secrets(&read_text(&directory.join(path))?)?,
+            (Format::Webhook, None) => {
+                return Err("set secret_file; create the file with `echo whsec_$(openssl rand -base64 32)`".to_owned());
+            }
+            (_, Some(_)) => return Err("only webhooks are signed; remove secret_file".to_owned()),
+            (_, None) => Vec::new(),
+        };
+        let is_tenant = |name: &String| name == ALL_TENANTS || TenantId::check(name).is_ok();
+        if self.tenants.is_empty() || !self.tenants.iter().all(is_tenant) {
+            return Err(r#"tenants must list tenant names, or "*" for all tenants"#.to_owned());
+        }
+        let events = self.events.unwrap_or_else(|| EVENTS.to_vec());
+        if events.is_empty() || !events.iter().all(|event| EVENTS.contains(event)) {
+            return Err("events must list approval.requested, run.quarantined or kill_switch.engaged".to_owned());
+        }
+        let default_rate = if self.kind == Format::Webhook { WEBHOOK_PER_MINUTE } else { CHAT_PER_MINUTE };
+        let (per_minute, queue) = (self.per_minute.unwrap_or(default_rate), self.queue.unwrap_or(QUEUE_DEFAULT));
+        for (key, value, range) in [("per_minute", per_minute, PER_MINUTE), ("queue", queue, QUEUE)] {
+            if !range.contains(&value) {
+                return Err(format!("{key} must be {} to {}", range.start(), range.end()));
+            }
+        }
+        let ca = self.ca.map(|path| read_text(&directory.join(path))).transpose()?;
+        let proxy = self.proxy.map(|proxy| address("proxy", &proxy)).transpose()?;
+        let Section { name, kind: format, tenants, .. } = self;
+        Ok(Endpoint { name, format, url, secrets, tenants, events, per_minute, queue, ca, proxy })
+    }
+}
+
+fn read_text(path: &Path) -> Result<Zeroizing<String>, String> {
+    std::fs::read_to_string(path).map(Zeroizing::new).map_err(|error| match path.to_string_lossy() {
+        name if name.contains("://") || name.contains("whsec_") => {
+            "a key that names a file contains an address or a secret; move that value into a file".to_owned()
+        }
+        name => format!("cannot read {name}: {error}"),
+    })
+}
+
+fn address(what: &str, text: &str) -> Result<Url, String> {
+    let url = Url::parse(text.trim()).map_err(|error| format!("{what} is not a URL: {error}"))?;
+    if matches!(url.scheme(), "http" | "https") { Ok(url) } else { Err(format!("{what} must start with https://")) }
+}
+
+fn is_loopback(url: &Url) -> bool {
+    match url.host() {
+        Some(Host::Domain(name)) => name == "localhost",
+        Some(Host::Ipv4(address)) => address.is_loopback(),
+        Some(Host::Ipv6(address)) => address.is_loopback(),
+        None => false,
+    }
+}
+
+fn secrets(text: &str) -> Result<Vec<Zeroizing<Vec<u8>>>, String> {
+    let decode = |line: &str| {
+        let bytes = Zeroizing::new(STANDARD.decode(line.strip_prefix("whsec_")?).ok()?);
+        SECRET_BYTES.contains(&bytes.len()).then_some(bytes)
+    };
+    let secrets: Option<Vec<_>> = text.split_whitespace().map(decode).collect();
+    secrets.filter(|secrets| !secrets.is_empty()).ok_or_else(|| {
+        let (least, most) = (SECRET_BYTES.start(), SECRET_BYTES.end());
+        format!("each line of secret_file must be whsec_ followed by {least} to {most} bytes in base64")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SLACK: &str = "[[notify]]\nname = 'chat'\nkind = 'slack'\ntenants = ['acme']\n";
+    const URL: &str = "url = 'https://hooks.example/SECRET'\n";
+
+    #[test]
+    fn mistakes_are_named_without_quoting_an_address() {
+        for (text, expected) in [
+            (String::new(), "list 1 to 256 endpoints"),
+            (SLACK.to_owned(), "endpoint chat: set either url or url_file"),
+            (format!("{SLACK}url = 'https://hooks.example/SECRET"), "line 5: "),
+            (format!("{SLACK}{URL}queue = 'https://hooks.example/SECRET'"), "line 6: "),
+            (format!("{SLACK}url_file = 'https://hooks.example/SECRET'"), "move that value into a file"),
+            (format!("{SLACK}url = 'http://hooks.example/SECRET'"), "allow_http"),
+            (format!("{SLACK}url = 'file:///SECRET'"), "must start with https://"),
+            (format!("{SLACK}{URL}{SLACK}{URL}"), "two endpoints are named chat"),
+            (format!("{SLACK}{URL}events = ['test']"), "events must list"),
+            (format!("{SLACK}{URL}per_minute = 0"), "per_minute must be 1 to"),
+            (format!("{SLACK}{URL}tenant = 'acme'"), "unknown field `tenant`"),
+            (format!("{SLACK}{URL}").replace("'acme'", ""), "tenants must list"),
+            (format!("{SLACK}{URL}").replace("slack", "webhook"), "set secret_file"),
+        ] {
+            let error = parse(&text, Path::new("")).err().unwrap();
+            assert!(error.contains(expected) && !error.contains("SECRET"), "{text}: {error}");
+        }
+    }
+
+    #[test]
+    fn a_secret_has_the_standard_prefix_and_length() {
+        let secret = |bytes: usize| format!("whsec_{}\n", STANDARD.encode(vec![7; bytes]));
+        assert_eq!(secrets(&(secret(24) + &secret(64))).unwrap().len(), 2);
+        for wrong in [String::new(), secret(23), secret(65), secret(32).replace("whsec_", "")] {
+            assert!(secrets(&wrong).is_err(), "{wrong}");
+        }
+    }
+}

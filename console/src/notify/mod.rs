@@ -1,0 +1,244 @@
+//! Notifications: one task follows the ledger into a durable outbox, and one task per endpoint delivers from it.
+//!
+//! Architecture Invariant: requests go only to the addresses in the operator's file, and never contain a payload.
+
+mod config;
+mod limits;
+mod message;
+mod outbox;
+mod sender;
+
+use std::convert::Infallible;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use assent_ledger::ids::Time;
+use assent_sdk::Client;
+use serde::Serialize;
+use tokio::sync::Notify;
+
+use self::config::{Endpoint, Format};
+use self::limits::{ENDPOINT_BACKOFF_SECONDS_MAX, POLL_INTERVAL, TEST_INTERVAL};
+use self::outbox::Outbox;
+use self::sender::Sender;
+use crate::feed::database::{self, DatabaseError};
+use crate::feed::notice::{Notice, NoticeReader, NoticeType};
+use crate::feed::{Feed, FeedError, RECONNECT_DELAY, now};
+
+const FILE_NAME: &str = "notifications.db";
+
+/// The state of an endpoint, without its address.
+#[derive(Debug, Serialize)]
+pub(crate) struct EndpointStatus {
+    pub(crate) name: String,
+    kind: Format,
+    tenants: Vec<String>,
+    events: Vec<NoticeType>,
+    pub(crate) pending: u64,
+    pub(crate) delivered: u64,
+    pub(crate) dropped: u64,
+    last_success: Option<String>,
+    last_failure: Option<LastFailure>,
+    pub(crate) failing: bool,
+}
+
+#[derive(Debug, Serialize)]
+struct LastFailure {
+    time: String,
+    error: String,
+}
+
+/// The reason why a test message was not delivered.
+#[derive(Debug)]
+pub(crate) enum TestError {
+    /// The caller has no endpoint with that name.
+    Unknown,
+    /// The endpoint serves other tenants too.
+    Shared,
+    /// The previous test was too recent.
+    TooSoon,
+    /// The attempt failed.
+    Failed(String),
+}
+
+#[derive(Debug, thiserror::Error)]
+enum IntakeError {
+    #[error(transparent)]
+    Feed(#[from] FeedError),
+    #[error("cannot write {FILE_NAME}: {0}")]
+    Database(#[from] DatabaseError),
+}
+
+struct Route {
+    sender: Sender,
+    wake: Notify,
+    last_test: Mutex<Option<Instant>>,
+}
+
+/// The configured endpoints and their outbox.
+pub(crate) struct Notifier {
+    routes: Vec<Route>,
+    outbox: Outbox,
+    /// The console's public address, for links.
+    console: String,
+    /// Whether the outbox reflects the ledger's newest entries.
+    is_live: AtomicBool,
+}
+
+impl Notifier {
+    /// Reads the operator's file and opens the outbox in `directory`, which the console has locked.
+    pub(crate) fn open(file: &Path, directory: &Path, console: &str) -> Result<Notifier, String> {
+        let senders = config::read(file)?.into_iter().map(Sender::new).collect::<Result<Vec<_>, _>>()?;
+        let path = directory.join(FILE_NAME);
+        let endpoints: Vec<_> = senders.iter().map(|sender| &sender.endpoint).collect();
+        // Unlike the index, the outbox cannot be rebuilt, so only the operator may discard it.
+        let outbox = Outbox::open(&path, &endpoints, now()).map_err(|error| {
+            format!("cannot open {}: {error}; deleting it discards the undelivered notifications", path.display())
+        })?;
+        let route = |sender| Route { sender, wake: Notify::new(), last_test: Mutex::default() };
+        let routes = senders.into_iter().map(route).collect();
+        Ok(Notifier { routes, outbox, console: console.to_owned(), is_live: AtomicBool::new(false) })
+    }
+
+    /// Queues and delivers notifications until the future is dropped.
+    pub(crate) async fn run(self: &Arc<Self>, monitor: impl Fn() -> Option<Client>) {
+        let deliveries = futures::future::join_all(self.routes.iter().map(|route| self.deliver(route)));
+        tokio::join!(self.follow(monitor), deliveries);
+    }
+
+    /// Whether new entries are being read.
+    pub(crate) fn is_live(&self) -> bool {
+        self.is_live.load(Ordering::Relaxed)
+    }
+
+    async fn follow(self: &Arc<Self>, monitor: impl Fn() -> Option<Client>) {
+        let mut last_error = String::new();
+        while let Some(client) = monitor() {
+            let Err(error) = self.intake(client).await;
+            let was_live = self.is_live.swap(false, Ordering::Relaxed);
+            if was_live || last_error != error.to_string() {
+                tracing::warn!(%error, "notifications are interrupted; retrying");
+            }
+            last_error = error.to_string();
+            if matches!(error, IntakeError::Feed(FeedError::HistoryChanged)) {
+                // If this fails, the next attempt detects the change again.
+                let _ = self.outbox.with(|queue| queue.forget_mark()).await;
+            }
+            tokio::time::sleep(RECONNECT_DELAY).await;
+        }
+    }
+
+    async fn intake(self: &Arc<Self>, client: Client) -> Result<Infallible, IntakeError> {
+        let position = self.outbox.with(|queue| queue.position()).await?;
+        let mut feed = Feed::open(client, position.mark.as_ref(), position.since).await?;
+        let mut reader = NoticeReader::default();
+        loop {
+            let batch = feed.next().await?;
+            let (records, notifier) = (batch.records, self.clone());
+            if !records.is_empty() {
+                let apply = self.outbox.with(move |queue| {
+                    let endpoints: Vec<&Endpoint> =
+                        notifier.routes.iter().map(|route| &route.sender.endpoint).collect();
+                    queue.apply(&records, &mut reader, &endpoints).map(|()| reader)
+                });
+                reader = apply.await?;
+            }
+            self.is_live.store(batch.is_live, Ordering::Relaxed);
+            self.routes.iter().for_each(|route| route.wake.notify_one());
+        }
+    }
+
+    /// Delivers one endpoint's messages, one at a time and at its configured rate.
+    async fn deliver(&self, route: &Route) {
+        let endpoint = &route.sender.endpoint;
+        let mut last_tenant = String::new();
+        loop {
+            match self.attempt(route, &mut last_tenant).await {
+                Ok(true) => tokio::time::sleep(Duration::from_secs(60) / endpoint.per_minute).await,
+                Ok(false) => drop(tokio::time::timeout(POLL_INTERVAL, route.wake.notified()).await),
+                Err(error) => {
+                    tracing::error!(endpoint = %endpoint.name, %error, "cannot use the notification outbox");
+                    // The message may have been sent, and would be sent again by every attempt.
+                    tokio::time::sleep(Duration::from_secs(ENDPOINT_BACKOFF_SECONDS_MAX)).await;
+                }
+            }
+        }
+    }
+
+    /// Attempts the next due message, and returns whether there was one.
+    async fn attempt(&self, route: &Route, last_tenant: &mut String) -> database::Result<bool> {
+        let name = route.sender.endpoint.name.clone();
+        let (endpoint, after, is_live) = (name.clone(), last_tenant.clone(), self.is_live());
+        let next = self.outbox.with(move |queue| {
+            queue.expire(&endpoint, now())?;
+            let is_paused = queue.health(&endpoint)?.paused_until > now();
+            if is_paused { Ok(None) } else { queue.next(&endpoint, &after, is_live, now()) }
+        });
+        let Some(notice) = next.await? else { return Ok(false) };
+        last_tenant.clone_from(&notice.tenant);
+        let result = route.sender.send(&notice, &self.console).await;
+        if let Err(failure) = &result {
+            tracing::warn!(endpoint = %name, id = %notice.id, error = %failure.error, "a notification failed; it will be retried");
+        }
+        let record = self.outbox.with(move |queue| match result {
+            Ok(()) => queue.delivered(&name, &notice, now()),
+            Err(failure) => queue.failed(&name, &notice, failure, now()),
+        });
+        record.await.map(|()| true)
+    }
+
+    /// The endpoints of one tenant, with only that tenant's counts, or all endpoints.
+    pub(crate) async fn status(&self, tenant: Option<&str>) -> database::Result<Vec<EndpointStatus>> {
+        let mut list = Vec::new();
+        for endpoint in self.routes.iter().map(|route| &route.sender.endpoint) {
+            if tenant.is_some_and(|tenant| !endpoint.serves(tenant)) {
+                continue;
+            }
+            let (name, scope) = (endpoint.name.clone(), tenant.map(str::to_owned));
+            let read =
+                self.outbox.with(move |queue| Ok((queue.health(&name)?, queue.totals(&name, scope.as_deref())?)));
+            let (health, totals) = read.await?;
+            list.push(EndpointStatus {
+                name: endpoint.name.clone(),
+                kind: endpoint.format,
+                tenants: tenant.map_or_else(|| endpoint.tenants.clone(), |tenant| vec![tenant.to_owned()]),
+                events: endpoint.events.clone(),
+                pending: totals.pending,
+                delivered: totals.delivered,
+                dropped: totals.dropped,
+                last_success: totals.last_success.as_ref().map(Time::to_string),
+                last_failure: health.last_failure.map(|(time, error)| LastFailure { time: time.to_string(), error }),
+                failing: health.failures > 0,
+            });
+        }
+        Ok(list)
+    }
+
+    /// Sends a test message, bypassing the queue. If it is delivered, the endpoint's queued messages are retried immediately.
+    pub(crate) async fn test(&self, name: &str, tenant: Option<&str>, actor: &str) -> Result<(), TestError> {
+        let route = self.routes.iter().find(|route| route.sender.endpoint.name == name);
+        let route = route.filter(|route| tenant.is_none_or(|tenant| route.sender.endpoint.serves(tenant)));
+        let route = route.ok_or(TestError::Unknown)?;
+        if tenant.is_some_and(|tenant| route.sender.endpoint.tenants != [tenant]) {
+            return Err(TestError::Shared);
+        }
+        {
+            let mut last = route.last_test.lock().unwrap_or_else(PoisonError::into_inner);
+            if last.is_some_and(|last| last.elapsed() < TEST_INTERVAL) {
+                return Err(TestError::TooSoon);
+            }
+            *last = Some(Instant::now());
+        }
+        let (time, actor, tenant) = (now(), Some(actor.to_owned()), tenant.unwrap_or_default().to_owned());
+        let notice = Notice { id: format!("msg_test_{}", time.0), time, actor, tenant, ..Notice::default() };
+        route.sender.send(&notice, &self.console).await.map_err(|failure| TestError::Failed(failure.error))?;
+        let name = name.to_owned();
+        if let Err(error) = self.outbox.with(move |queue| queue.retry_now(&name)).await {
+            tracing::error!(%error, "cannot use the notification outbox");
+        }
+        route.wake.notify_one();
+        Ok(())
+    }
+}

@@ -1,0 +1,280 @@
+//! The durable queue of notifications, with the ledger position up to which they were queued. It is independent of the disposable index.
+
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use assent_ledger::entry::EntryView;
+use assent_ledger::ids::Time;
+use assent_sdk::v1::EntryRecord;
+use rusqlite::{Connection, OptionalExtension};
+use serde::{Deserialize, Serialize};
+
+use super::config::Endpoint;
+use super::limits::{DROPPED_INTERVAL_MICROS, ENDPOINT_BACKOFF_SECONDS_MAX, MESSAGE_BACKOFF_SECONDS_MAX, RETRY_MICROS};
+use super::sender::Failure;
+use crate::feed::database::{self, Result, blocking, meta, set_meta, signed, unsigned};
+use crate::feed::notice::{EndedApprovals, Notice, NoticeReader, NoticeType};
+use crate::feed::{Mark, SECOND};
+
+const VERSION: u32 = 1;
+const SCHEMA: &str = "
+    CREATE TABLE messages (
+        endpoint TEXT NOT NULL, id TEXT NOT NULL, tenant TEXT NOT NULL, priority INTEGER NOT NULL, approval TEXT, agent TEXT,
+        expires INTEGER NOT NULL, attempts INTEGER NOT NULL, due INTEGER NOT NULL, notice TEXT NOT NULL, UNIQUE (endpoint, id));
+    CREATE INDEX messages_in_order ON messages (endpoint, priority, tenant);
+    CREATE INDEX messages_by_expiry ON messages (endpoint, expires);
+    CREATE INDEX messages_by_approval ON messages (tenant, approval);
+    CREATE INDEX messages_by_agent ON messages (tenant, agent);
+    CREATE TABLE totals (
+        endpoint TEXT NOT NULL, tenant TEXT NOT NULL, delivered INTEGER NOT NULL DEFAULT 0, dropped INTEGER NOT NULL DEFAULT 0,
+        last_success INTEGER, warned INTEGER NOT NULL DEFAULT 0, PRIMARY KEY (endpoint, tenant)) WITHOUT ROWID;";
+const POSITION: &str = "position";
+const ENDPOINTS: &str = "endpoints";
+
+/// The place in the ledger where queueing continues.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct Position {
+    pub(super) mark: Option<Mark>,
+    /// Earlier entries are history, and are not announced.
+    pub(super) since: Time,
+}
+
+/// The state of an endpoint.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(super) struct Health {
+    /// Failed attempts since the last success.
+    pub(super) failures: u32,
+    pub(super) paused_until: Time,
+    pub(super) last_failure: Option<(Time, String)>,
+}
+
+/// The messages of an endpoint, counted.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Totals {
+    pub(super) pending: u64,
+    pub(super) delivered: u64,
+    pub(super) dropped: u64,
+    pub(super) last_success: Option<Time>,
+}
+
+/// A shared handle to the queue.
+#[derive(Clone)]
+pub(super) struct Outbox(Arc<Mutex<Connection>>);
+
+impl Outbox {
+    /// Opens the queue, and discards the messages that the configuration no longer permits.
+    pub(super) fn open(path: &Path, endpoints: &[&Endpoint], now: Time) -> Result<Outbox> {
+        let mut connection = database::open(path, SCHEMA, VERSION)?;
+        let transaction = connection.transaction()?;
+        if meta::<Position>(&transaction, POSITION)?.is_none() {
+            set_meta(&transaction, POSITION, &Position { mark: None, since: now })?;
+        }
+        let routes = "SELECT DISTINCT endpoint, tenant FROM messages";
+        let routes: Vec<(String, String)> =
+            transaction.prepare(routes)?.query_map([], |row| row.try_into())?.collect::<rusqlite::Result<_>>()?;
+        for (name, tenant) in routes {
+            if !endpoints.iter().any(|endpoint| endpoint.name == name && endpoint.serves(&tenant)) {
+                transaction.execute("DELETE FROM messages WHERE endpoint = ? AND tenant = ?", (name, tenant))?;
+            }
+        }
+        // An endpoint starts when it is first configured, even if the console then catches up on older entries.
+        let known: Vec<(String, Time)> = meta(&transaction, ENDPOINTS)?.unwrap_or_default();
+        let added = |name: &str| known.iter().find(|(known, _)| known == name).map_or(now, |(_, time)| *time);
+        let current: Vec<_> = endpoints.iter().map(|endpoint| (&endpoint.name, added(&endpoint.name))).collect();
+        set_meta(&transaction, ENDPOINTS, &current)?;
+        transaction.commit()?;
+        Ok(Outbox(Arc::new(Mutex::new(connection))))
+    }
+
+    /// Runs `work` in one transaction, off the async threads.
+    pub(super) async fn with<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Queue<'_>) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let shared = self.0.clone();
+        blocking(move || {
+            let mut connection = shared.lock().unwrap_or_else(PoisonError::into_inner);
+            let transaction = connection.transaction()?;
+            let result = work(&Queue(&transaction))?;
+            transaction.commit()?;
+            Ok(result)
+        })
+        .await
+    }
+}
+
+/// The queue during a transaction.
+pub(super) struct Queue<'a>(&'a Connection);
+
+impl Queue<'_> {
+    /// The place where queueing continues.
+    pub(super) fn position(&self) -> Result<Position> {
+        meta(self.0, POSITION)?.ok_or(database::DatabaseError::Unusable("the position is missing"))
+    }
+
+    /// Continues by time, because positions mean nothing in a different history.
+    pub(super) fn forget_mark(&self) -> Result<()> {
+        let position = self.position()?;
+        let since = position.mark.map_or(position.since, |mark| Time(mark.time.0 + 1));
+        set_meta(self.0, POSITION, &Position { mark: None, since })
+    }
+
+    /// Queues and cancels the messages for a batch of entries, and advances the position.
+    pub(super) fn apply(
+        &self,
+        records: &[EntryRecord],
+        reader: &mut NoticeReader,
+        endpoints: &[&Endpoint],
+    ) -> Result<()> {
+        let mut position = self.position()?;
+        let added: Vec<(String, Time)> = meta(self.0, ENDPOINTS)?.unwrap_or_default();
+        for record in records {
+            let Ok(entry) = EntryView::parse(&record.leaf) else { continue };
+            if let Some(notice) = reader.read(&entry, &record.leaf_hash) {
+                for (endpoint, (_, added)) in endpoints.iter().zip(&added) {
+                    if endpoint.serves(&notice.tenant)
+                        && endpoint.events.contains(&notice.kind)
+                        && notice.time >= *added
+                    {
+                        self.enqueue(endpoint, &notice)?;
+                    }
+                }
+            }
+            match EndedApprovals::of(&entry) {
+                Some(EndedApprovals::One(id)) => {
+                    self.0.execute("DELETE FROM messages WHERE tenant = ? AND approval = ?", (entry.tenant, id))?;
+                }
+                Some(EndedApprovals::OfAgent(agent)) => {
+                    self.0.execute("DELETE FROM messages WHERE tenant = ? AND agent = ?", (entry.tenant, agent))?;
+                }
+                None => {}
+            }
+            // After a crash, a half-read notice must be read again from its first entry.
+            if !reader.is_inside_notice() {
+                position.mark = Some(Mark::of(record, &entry));
+            }
+        }
+        set_meta(self.0, POSITION, &position)
+    }
+
+    /// Queues a message, or drops it if the queue for its tenant and type is full.
+    fn enqueue(&self, endpoint: &Endpoint, notice: &Notice) -> Result<()> {
+        let (name, tenant) = (&endpoint.name, &notice.tenant);
+        let count = "SELECT count(*) FROM messages WHERE endpoint = ? AND priority = ? AND tenant = ?";
+        if self.0.query_row(count, (name, notice.kind as u8, tenant), |row| row.get::<_, u32>(0))? < endpoint.queue {
+            return self.insert(name, notice);
+        }
+        self.count_dropped(name, tenant)?;
+        let warn = "UPDATE totals SET warned = ?3 WHERE endpoint = ?1 AND tenant = ?2 AND warned + ?4 <= ?3";
+        if self.0.execute(warn, (name, tenant, signed(notice.time.0), signed(DROPPED_INTERVAL_MICROS)))? == 0 {
+            return Ok(());
+        }
+        tracing::warn!(endpoint = %name, %tenant, "the notification queue is full; dropping messages");
+        let (kind, id) = (NoticeType::Dropped, format!("{}_dropped", notice.id));
+        let replace = "DELETE FROM messages WHERE endpoint = ? AND priority = ? AND tenant = ?";
+        self.0.execute(replace, (name, kind as u8, tenant))?;
+        self.insert(name, &Notice { id, kind, tenant: tenant.clone(), time: notice.time, ..Notice::default() })
+    }
+
+    fn insert(&self, endpoint: &str, notice: &Notice) -> Result<()> {
+        let expires = notice.expires.map_or(notice.time.0.saturating_add(RETRY_MICROS), |time| time.0);
+        // Stopping an agent cancels only its approval requests.
+        let agent = notice.agent.as_ref().filter(|_| notice.approval.is_some());
+        let (kind, text) = (notice.kind as u8, serde_json::to_string(notice)?);
+        self.0.execute(
+            "INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, 0, 0, ?)",
+            (endpoint, &notice.id, &notice.tenant, kind, &notice.approval, agent, signed(expires), text),
+        )?;
+        Ok(())
+    }
+
+    fn count_dropped(&self, endpoint: &str, tenant: &str) -> Result<()> {
+        let sql = "INSERT INTO totals (endpoint, tenant, dropped) VALUES (?, ?, 1) ON CONFLICT DO UPDATE SET dropped = dropped + 1";
+        self.0.execute(sql, (endpoint, tenant))?;
+        Ok(())
+    }
+
+    /// Drops the messages that expired before they could be delivered.
+    pub(super) fn expire(&self, endpoint: &str, now: Time) -> Result<()> {
+        let mut delete = self.0.prepare("DELETE FROM messages WHERE endpoint = ? AND expires <= ? RETURNING tenant")?;
+        let tenants: Vec<String> =
+            delete.query_map((endpoint, signed(now.0)), |row| row.get(0))?.collect::<rusqlite::Result<_>>()?;
+        tenants.iter().try_for_each(|tenant| self.count_dropped(endpoint, tenant))
+    }
+
+    /// The next due message: the most urgent type first, and tenants in rotation after `last_tenant`. Approval requests
+    /// are held back unless `is_live`, because an entry that has not been read yet may have decided them.
+    pub(super) fn next(&self, endpoint: &str, last_tenant: &str, is_live: bool, now: Time) -> Result<Option<Notice>> {
+        let sql = "SELECT notice FROM messages WHERE endpoint = ? AND due <= ? AND (? OR approval IS NULL)
+                   ORDER BY priority, tenant <= ?, tenant, rowid LIMIT 1";
+        let parameters = (endpoint, signed(now.0), is_live, last_tenant);
+        let text: Option<String> = self.0.query_row(sql, parameters, |row| row.get(0)).optional()?;
+        Ok(text.as_deref().map(serde_json::from_str).transpose()?)
+    }
+
+    /// Records a successful attempt.
+    pub(super) fn delivered(&self, endpoint: &str, notice: &Notice, now: Time) -> Result<()> {
+        self.0.execute("DELETE FROM messages WHERE endpoint = ? AND id = ?", (endpoint, &notice.id))?;
+        self.0.execute(
+            "INSERT INTO totals (endpoint, tenant, delivered, last_success) VALUES (?1, ?2, 1, ?3)
+             ON CONFLICT DO UPDATE SET delivered = delivered + 1, last_success = ?3",
+            (endpoint, &notice.tenant, signed(now.0)),
+        )?;
+        self.resume(endpoint)
+    }
+
+    /// Ends an endpoint's pause, after it has accepted a message.
+    pub(super) fn resume(&self, endpoint: &str) -> Result<()> {
+        let health = Health { failures: 0, paused_until: Time(0), ..self.health(endpoint)? };
+        set_meta(self.0, &health_key(endpoint), &health)
+    }
+
+    /// Makes all of an endpoint's messages due.
+    pub(super) fn retry_now(&self, endpoint: &str) -> Result<()> {
+        self.0.execute("UPDATE messages SET due = 0 WHERE endpoint = ?", [endpoint])?;
+        self.resume(endpoint)
+    }
+
+    /// Records a failed attempt. The endpoint pauses, so that a long queue does not hammer it, and the message pauses
+    /// longer, so that one rejected message does not block the others.
+    pub(super) fn failed(&self, endpoint: &str, notice: &Notice, failure: Failure, now: Time) -> Result<()> {
+        self.0.execute(
+            "UPDATE messages SET attempts = attempts + 1, due = ? + ? * min(2 << min(attempts, 16), ?) WHERE endpoint = ? AND id = ?",
+            (signed(now.0), signed(SECOND), signed(MESSAGE_BACKOFF_SECONDS_MAX), endpoint, &notice.id),
+        )?;
+        let failures = self.health(endpoint)?.failures;
+        let backoff = (1 << failures.min(16)).min(ENDPOINT_BACKOFF_SECONDS_MAX);
+        let seconds = backoff.max(failure.retry_after.unwrap_or_default().as_secs());
+        let health = Health {
+            failures: failures.saturating_add(1),
+            paused_until: Time(now.0 + seconds * SECOND),
+            last_failure: Some((now, failure.error)),
+        };
+        set_meta(self.0, &health_key(endpoint), &health)
+    }
+
+    /// The state of an endpoint.
+    pub(super) fn health(&self, endpoint: &str) -> Result<Health> {
+        Ok(meta(self.0, &health_key(endpoint))?.unwrap_or_default())
+    }
+
+    /// Counts an endpoint's messages for one tenant, or for all.
+    pub(super) fn totals(&self, endpoint: &str, tenant: Option<&str>) -> Result<Totals> {
+        let sql = "SELECT (SELECT count(*) FROM messages WHERE endpoint = ?1 AND coalesce(tenant = ?2, 1)),
+                   coalesce(sum(delivered), 0), coalesce(sum(dropped), 0), max(last_success)
+                   FROM totals WHERE endpoint = ?1 AND coalesce(tenant = ?2, 1)";
+        Ok(self.0.query_row(sql, (endpoint, tenant), |row| {
+            let last_success = row.get::<_, Option<i64>>(3)?.map(|time| Time(time.unsigned_abs()));
+            Ok(Totals {
+                pending: unsigned(row, 0)?,
+                delivered: unsigned(row, 1)?,
+                dropped: unsigned(row, 2)?,
+                last_success,
+            })
+        })?)
+    }
+}
+
+fn health_key(endpoint: &str) -> String {
+    format!("health/{endpoint}")
+}

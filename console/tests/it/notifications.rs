@@ -1,0 +1,187 @@
+//! Notifications from a real node to a receiver on loopback. `browser-tests/test_webhooks.py` checks the signatures.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::future::ready;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use assent_sdk::v1::ApprovalAction;
+use axum::Router;
+use axum::http::{HeaderMap, StatusCode, Uri};
+use serde_json::{Value, json};
+
+use crate::harness::{Browser, Reply, World, eventually};
+
+const NOTIFY: [&str; 2] = ["--notify", "notify.toml"];
+
+#[derive(Debug, Clone)]
+struct Request {
+    endpoint: String,
+    id: String,
+    body: Value,
+    status: u16,
+    at: Instant,
+}
+
+/// Records requests to `/ENDPOINT/SECRET`. It accepts them unless the endpoint has another status; 0 never responds.
+#[derive(Clone, Default)]
+struct Receiver {
+    requests: Arc<Mutex<Vec<Request>>>,
+    statuses: Arc<Mutex<BTreeMap<String, u16>>>,
+}
+
+impl Receiver {
+    /// Starts a receiver and lists endpoints on it, each given by its name, kind and further keys.
+    async fn start(world: &World, endpoints: &[(&str, &str, &str)]) -> Receiver {
+        let socket = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let (address, receiver) = (socket.local_addr().unwrap(), Receiver::default());
+        let section = |(name, kind, keys): &(&str, &str, &str)| {
+            let secret = if *kind == "webhook" { "secret_file = 'secret'" } else { "" };
+            format!(
+                "[[notify]]\nname = '{name}'\nkind = '{kind}'\nurl = 'http://{address}/{name}/SECRET'\n{secret}\n{keys}\n"
+            )
+        };
+        fs::write(world.dir.path().join("notify.toml"), endpoints.iter().map(section).collect::<String>()).unwrap();
+        fs::write(world.dir.path().join("secret"), format!("whsec_{}\n", "A".repeat(32))).unwrap();
+        let shared = receiver.clone();
+        let router = Router::new().fallback(move |uri: Uri, headers: HeaderMap, body: String| async move {
+            let endpoint = uri.path().split('/').nth(1).unwrap().to_owned();
+            let status = shared.statuses.lock().unwrap().get(&endpoint).copied().unwrap_or(204);
+            let id = headers.get("webhook-id").map_or("", |id| id.to_str().unwrap()).to_owned();
+            let body = serde_json::from_str(&body).unwrap_or_default();
+            shared.requests.lock().unwrap().push(Request { endpoint, id, body, status, at: Instant::now() });
+            let Ok(status) = StatusCode::from_u16(status) else { return std::future::pending().await };
+            (status, [("retry-after", "3"), ("location", "/elsewhere/")])
+        });
+        tokio::spawn(async move { axum::serve(socket, router).await });
+        receiver
+    }
+
+    fn respond(&self, endpoint: &str, status: u16) {
+        self.statuses.lock().unwrap().insert(endpoint.to_owned(), status);
+    }
+
+    fn of(&self, endpoint: &str) -> Vec<Request> {
+        self.requests.lock().unwrap().iter().filter(|request| request.endpoint == endpoint).cloned().collect()
+    }
+
+    async fn attempts(&self, endpoint: &str, count: usize) -> Vec<Request> {
+        eventually(|| ready(Some(self.of(endpoint)).filter(|requests| requests.len() >= count))).await
+    }
+
+    async fn accepted(&self, endpoint: &str, count: usize) -> Vec<Request> {
+        let accepted = || self.of(endpoint).into_iter().filter(|request| request.status == 204).collect::<Vec<_>>();
+        eventually(|| ready(Some(accepted()).filter(|requests| requests.len() >= count))).await
+    }
+}
+
+/// Waits until the first endpoint's status has this value.
+async fn status_becomes(world: &World, field: &str, value: u64) -> Value {
+    let operator = world.sign_in("operator").await;
+    let status = async || operator.get("/api/notifications").await.json["endpoints"][0].clone();
+    eventually(|| async { Some(status().await).filter(|status| status[field] == value) }).await
+}
+
+#[tokio::test]
+async fn each_endpoint_gets_its_tenants_events_whatever_the_others_do() {
+    let mut world = World::without_console().await;
+    let (acme, all) = ("tenants = ['acme']\nper_minute = 6000", "tenants = ['*']");
+    let endpoints = [
+        ("dead", "webhook", all),
+        ("moved", "webhook", all),
+        ("hook", "webhook", acme),
+        ("slack", "slack", acme),
+        ("teams", "teams", "tenants = ['acme']\nevents = ['run.quarantined']"),
+        ("theirs", "webhook", "tenants = ['other']"),
+    ];
+    let receiver = Receiver::start(&world, &endpoints).await;
+    receiver.respond("dead", 0);
+    receiver.respond("moved", 307);
+    world.kill_tool("acme", "history").await;
+    let metrics = format!("127.0.0.1:{}", assent_testkit::ports::free(1).unwrap()[0]);
+    world.start_console(&["--notify", "notify.toml", "--metrics-listen", &metrics]).await;
+
+    let approval = world.waiting("job", "pay", r#"{"to": "ARGUMENT"}"#).await;
+    let first = &receiver.accepted("hook", 1).await[0].body;
+    let (data, link) = (&first["data"], format!("{}/approvals/{approval}?tenant=acme", world.url));
+    let told =
+        json!([first["type"], data["tool"], data["agent"], data["rules"], data["url"], data["expires"].is_string()]);
+    assert_eq!(told, json!(["approval.requested", "pay", "bot", ["payments-wait"], link, true]));
+    assert!(receiver.accepted("slack", 1).await[0].body.to_string().contains(&link));
+    world.quarantine_run("job").await;
+    world.kill_tool("other", "theirs").await;
+    assert_eq!(receiver.accepted("hook", 2).await[1].body["data"]["actor"], "alan");
+    assert!(receiver.accepted("teams", 1).await[0].body.to_string().contains("/runs/job?tenant=acme"));
+    assert_eq!(receiver.accepted("theirs", 1).await[0].body["data"]["tool"], "theirs");
+
+    let (admin, operator) = (world.sign_in("admin").await, world.sign_in("operator").await);
+    let is_failing = |reply: &Reply| reply.json["endpoints"][1]["failing"] == true;
+    let status = eventually(|| async { Some(admin.get("/api/notifications").await).filter(is_failing) }).await;
+    assert!(status.text.contains("redirects are not followed") && !status.text.contains("theirs"), "{}", status.text);
+    let scrape = Reply::to(admin.http.get(format!("http://{metrics}/metrics"))).await.text;
+    assert!(scrape.contains("assent_console_notifications_failing{endpoint=\"moved\"} 1\n"), "{scrape}");
+    let test =
+        async |browser: &Browser, name| browser.post(&format!("/api/notifications/{name}/test"), json!({})).await;
+    assert_eq!((test(&admin, "theirs").await.status, test(&admin, "moved").await.status), (404, 403));
+    assert_eq!(test(&operator, "moved").await.json["delivered"], false);
+    assert_eq!(test(&admin, "hook").await.json["delivered"], true);
+
+    let types: Vec<_> = receiver.of("hook").iter().map(|request| request.body["type"].clone()).collect();
+    assert_eq!(types, ["approval.requested", "run.quarantined", "test"]);
+    assert_eq!(["teams", "theirs", "elsewhere"].map(|endpoint| receiver.of(endpoint).len()), [1, 1, 0]);
+    assert!(!format!("{:?}", receiver.requests.lock().unwrap()).contains("ARGUMENT"));
+    let log = fs::read_to_string(world.dir.path().join("console.log")).unwrap();
+    assert!(log.contains("moved") && !(log + &status.text + &scrape).contains("SECRET"));
+}
+
+#[tokio::test]
+async fn delivery_survives_restarts_and_rebuilds_and_stops_when_decided() {
+    let mut world = World::without_console().await;
+    let receiver = Receiver::start(&world, &[("hook", "webhook", "tenants = ['acme']")]).await;
+    world.start_console(&NOTIFY).await;
+    world.kill_tool("acme", "delivered-once").await;
+    status_becomes(&world, "delivered", 1).await;
+
+    receiver.respond("hook", 429);
+    let retried = world.waiting("job", "pay", r#"{"amount": 1}"#).await;
+    let attempts = receiver.attempts("hook", 3).await;
+    assert!(attempts[2].at - attempts[1].at >= Duration::from_secs(3), "Retry-After was ignored");
+    let decided = world.waiting("job", "pay", r#"{"amount": 2}"#).await;
+    status_becomes(&world, "pending", 2).await;
+
+    world.stop_console().await;
+    fs::remove_file(world.dir.path().join("console/index.db")).unwrap();
+    world.resolve(&decided, ApprovalAction::Deny).await;
+    let missed = world.waiting("job", "pay", r#"{"amount": 3}"#).await;
+    receiver.respond("hook", 204);
+    world.start_console(&NOTIFY).await;
+    receiver.accepted("hook", 3).await;
+    status_becomes(&world, "pending", 0).await;
+    let accepted = receiver.accepted("hook", 3).await;
+    let id_of = |approval: &str| {
+        accepted.iter().find(|request| request.body["data"]["approval"] == approval).map(|request| &request.id)
+    };
+    assert_eq!((accepted.len(), id_of(&retried), id_of(&missed).is_some()), (3, Some(&attempts[1].id), true));
+}
+
+#[tokio::test]
+async fn a_flood_is_bounded_and_does_not_displace_a_quarantine() {
+    let mut world = World::without_console().await;
+    let receiver = Receiver::start(&world, &[("hook", "webhook", "tenants = ['acme']\nqueue = 2")]).await;
+    receiver.respond("hook", 410);
+    world.start_console(&NOTIFY).await;
+    for amount in 1..=6 {
+        world.waiting("job", "pay", &format!(r#"{{"amount": {amount}}}"#)).await;
+    }
+    receiver.attempts("hook", 1).await;
+    assert_eq!(status_becomes(&world, "dropped", 4).await["pending"], 3);
+    // The quarantine voids the agent's approvals without an entry for each.
+    world.quarantine_run("job").await;
+    status_becomes(&world, "pending", 2).await;
+
+    receiver.respond("hook", 204);
+    world.sign_in("admin").await.post("/api/notifications/hook/test", json!({})).await;
+    let types: Vec<_> = receiver.accepted("hook", 3).await.iter().map(|request| request.body["type"].clone()).collect();
+    assert_eq!(types, ["test", "run.quarantined", "notifications.dropped"]);
+}
