@@ -20,8 +20,10 @@ mod what_if;
 
 pub use boundary::{Boundary, BoundaryFinding, Response, Served};
 pub use finding::{Finding, FindingKind, Why};
+pub use rebuild::command_of;
 pub(crate) use rebuild::{call_of, message_of};
 pub use recorded::{Held, Payloads, ReadError, Recorded};
+pub use walk::advance;
 pub use what_if::{Flip, Flips, Judgement, Selection, WhatIf};
 
 use assent_ledger::hash::sha256;

@@ -216,6 +216,16 @@ pub(crate) fn call_of(
     call(core::slice::from_ref(recorded), 0, decision, payloads)
 }
 
+/// The command that a decision answers, for a state that already has the entries before the decision.
+pub fn command_of(
+    recorded: &Recorded,
+    decision: &PolicyDecision,
+    state: &impl StateRead,
+    payloads: &impl Payloads,
+) -> Result<Command, Why> {
+    Ok(command(recorded, CommandBody::Evaluate(Box::new(call_of(recorded, decision, payloads)?)), state))
+}
+
 /// The call that a decision answers. A run that no entry before it opened was there, or the call named it.
 fn call(
     window: &[Recorded],

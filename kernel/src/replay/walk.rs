@@ -130,7 +130,7 @@ fn undecidable<P: Payloads>(step: &Step<'_, P>, root: usize) -> Option<Why> {
 }
 
 /// Takes an entry into the state.
-fn advance<P: Payloads>(state: &mut MemoryState, recorded: &Recorded, payloads: &P) {
+pub fn advance<P: Payloads>(state: &mut MemoryState, recorded: &Recorded, payloads: &P) {
     let Some(event) = recorded.event(payloads) else { return };
     let mut overlay = Overlay::new(state);
     let Entry { seq, time, event_id, .. } = &recorded.entry;
