@@ -36,7 +36,7 @@ rates: [{id: pace, calls: 9}]
 behaviour:
   - {builtin: sensitive_read_then_egress}
   - {id: own, steps: [{taint: web}, {category: read}], action: deny, scope: run}
-memory: [{namespace: notes, classification_max: internal, on_tainted_write: deny}]
+memory: [{namespace: notes, classification_max: internal, on_tainted_write: deny, salted_keys: true}]
 orchestration: [{id: busy, when: {risk: 0.5}, adjust: {strikes: 2}, approval: {required: 1}, match: {tool: pay}}]
 leases: {delegation_depth: 1}
 approvals: {conditions: [max]}

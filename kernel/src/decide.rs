@@ -42,7 +42,7 @@ use crate::value::Object;
 use crate::{idempotency, rules};
 
 pub(crate) use approvals::policy_hash;
-pub use approvals::{DecisionState, decision_state, successor, successor_of_answered};
+pub use approvals::{DecisionState, decision_state, successor, successor_of_answered, with_conditions};
 pub use budgets::{ChargedCall, Charges, charges};
 pub use check::{CheckAnswer, check};
 use context::Context;
@@ -97,7 +97,8 @@ pub(crate) fn prepare_checked(state: &impl StateRead, command: &Command) -> Resu
     }
     caller::check(state, command)?;
     let row = idempotency::lookup(state, command, now)?;
-    Ok(row.map(|row| approvals::current(state, &command.caller.tenant, row, now)))
+    let tenant = &command.caller.tenant;
+    Ok(row.map(|row| approvals::current(state, tenant, with_conditions(state, tenant, row), now)))
 }
 
 /// Decides a command that `prepare` let pass as new.

@@ -3,6 +3,7 @@
 mod approval;
 mod archive;
 mod bodies;
+pub(crate) mod conditions;
 mod control;
 mod decision;
 mod detail;
@@ -46,9 +47,10 @@ pub use memory::{MemoryAccess, MemoryAsked, MemoryValue};
 pub use message::{AgentKeyRegistered, AgentKeyRotated, AgentMessageChecked};
 pub use orchestration::OrchestrationAdjusted;
 pub use payload::{
-    ACCUMULATE_ROLE, BUNDLE_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, ENVELOPE_ROLE, INPUT_ROLE, ITEMS_ROLE,
-    JUSTIFICATION_ROLE, MESSAGE_ROLE, MODIFIED_ROLE, OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, PAYLOAD_ROLES, PayloadIntent,
-    QUERY_ROLE, REFUSAL_ROLE, REPLACEMENT_ROLE, SALT_ROLE, STEP_ROLE, VALUE_ROLE,
+    ACCUMULATE_ROLE, BUNDLE_ROLE, CONDITIONS_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, ENVELOPE_ROLE,
+    INPUT_ROLE, ITEMS_ROLE, JUSTIFICATION_ROLE, KEY_ROLE, MESSAGE_ROLE, MODIFIED_ROLE, OUTPUT_REDACTED_ROLE,
+    OUTPUT_ROLE, PAYLOAD_ROLES, PayloadIntent, QUERY_ROLE, REFUSAL_ROLE, REPLACEMENT_ROLE, SALT_ROLE, STEP_ROLE,
+    VALUE_ROLE,
 };
 pub use payload_reads::PayloadsRead;
 pub use recovery::{LedgerRestored, OperatorRecovered};

@@ -4,6 +4,7 @@
 
 mod approvals;
 mod budgets;
+mod conditions;
 mod control;
 mod counts;
 mod decided;
@@ -15,8 +16,9 @@ mod ledger;
 mod memory;
 mod message;
 mod orchestration;
-pub(crate) mod pending_calls;
+mod pending_calls;
 mod run;
+mod salted_keys;
 mod scoped;
 mod standing;
 mod tally;
@@ -27,8 +29,10 @@ pub(crate) use decided::digest_of_inputs;
 pub use entry::EntryFacts;
 pub(crate) use execution::end_unredeemed;
 
+use assent_ledger::ids::TenantId;
+
 use crate::command::KillTarget;
-use crate::event::{Event, EventBody, plain_events};
+use crate::event::{Event, EventBody, PayloadErased, plain_events};
 use crate::state::keys::CallDigest;
 use crate::state::{Record, StateKey, StateWrite};
 
@@ -98,6 +102,13 @@ pub(crate) fn evolve_read(state: &mut impl StateWrite, at: &EntryFacts, event: &
     if matches!(event.body, EventBody::LedgerCreated(_) | EventBody::KernelActivated(_)) {
         ledger::version_began(state, at);
     }
+}
+
+/// Removes what the state holds of an erased payload.
+pub(crate) fn payload_erased(state: &mut impl StateWrite, tenant: &TenantId, body: &PayloadErased) {
+    pending_calls::payload_erased(state, tenant, body.commitment);
+    conditions::erased(state, tenant, (body.entry, body.commitment));
+    salted_keys::erased(state, tenant, &body.commitment);
 }
 
 /// An execution begins, ends, or can no longer begin.

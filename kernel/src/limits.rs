@@ -130,6 +130,8 @@ pub const APPROVERS_MAX: usize = 16;
 pub const APPROVAL_ROLES_MAX: usize = 32;
 /// Most conditions of one approval.
 pub const CONDITIONS_MAX: usize = 16;
+/// Most votes whose conditions one approval tracks for erasure: one for each approver, and one for each further condition.
+pub const CONDITION_PAYLOADS_MAX: usize = APPROVERS_MAX + CONDITIONS_MAX;
 /// Longest condition, in bytes.
 pub const CONDITION_BYTES_MAX: usize = 256;
 /// Longest reason that a person gives, in bytes.

@@ -69,6 +69,12 @@ pub struct Rules {
     pub null_is_absent: bool,
     /// A call that completes a forbidden sequence records the rule's id in its policy detail.
     pub sequences_are_named: bool,
+    /// Approval requirements whose `fields` have no argument in common lock every argument. Before version 12 they unlocked every argument.
+    pub disjoint_fields_lock: bool,
+    /// Approvers' conditions are payloads. Before version 12 they were in the leaves of votes and decisions.
+    pub conditions_are_payloads: bool,
+    /// A memory key is a payload unless its namespace is declared without `salted_keys`. Before version 12 every key was in the leaf.
+    pub memory_keys_can_be_salted: bool,
 }
 
 impl Rules {
@@ -102,6 +108,9 @@ impl Rules {
             refusals_stand: version >= 12,
             null_is_absent: version >= 12,
             sequences_are_named: version >= 12,
+            disjoint_fields_lock: version >= 12,
+            conditions_are_payloads: version >= 12,
+            memory_keys_can_be_salted: version >= 12,
         }
     }
 }

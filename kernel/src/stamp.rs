@@ -44,6 +44,8 @@ pub enum Purpose {
     Lease,
     /// 16 bytes: the id of an approval.
     Approval,
+    /// 16 bytes: the alias of a salted memory key.
+    MemoryAlias,
 }
 
 impl Purpose {
@@ -58,6 +60,7 @@ impl Purpose {
             Purpose::SystemKey => "system-key",
             Purpose::Lease => "lease",
             Purpose::Approval => "approval",
+            Purpose::MemoryAlias => "memory-alias",
         }
     }
 }

@@ -91,7 +91,7 @@ async fn erased_text_leaves_every_file_of_an_upgraded_cluster() {
     assert!(is_found_in("/db/") && is_found_in("/snapshots/"));
     assert_eq!(in_the_clear(&real), NOWHERE, "old rows are migrated");
 
-    writes::refusal(&mut play).await;
+    writes::since_version_12(&mut play).await;
     writes::everything(&mut play).await;
     let last = play.ruled("Ledger.Evaluate", "agents", with_id(call("crm.read", json!({"n": 1}))), "allow").await;
     let size = last["seq"].as_u64().unwrap() + 1;

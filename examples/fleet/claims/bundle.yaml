@@ -124,12 +124,14 @@ rules:
     reason: to claimants
 memory:
   - namespace: claim-notes
+    salted_keys: true
     readers: [spiffe://dunmore/agent/*]
     writers: [spiffe://dunmore/agent/*]
     labels: []
     classification_max: confidential
     on_tainted_write: label
   - namespace: payees
+    salted_keys: true
     readers: [spiffe://dunmore/agent/claims-*]
     writers: [spiffe://dunmore/agent/claims-*]
     labels: []

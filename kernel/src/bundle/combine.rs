@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::call::Call;
 use super::contract::{Contract, Strength};
-use super::facts::Situation;
+use super::facts::{Facts, Situation};
 use super::limits::{OBLIGATIONS_MAX, SHADOW_MAX};
 use super::obligation::Obligation;
 use super::orchestration::Adjustment;
@@ -37,6 +37,7 @@ pub(super) struct Votes<'a> {
     made: Vec<Obligation>,
     reasons: Vec<String>,
     approval: Option<ApprovalNeed>,
+    disjoint_fields_lock: bool,
     replacement: Option<Replacement>,
     accumulate: Vec<Accumulate>,
     /// The least threshold of soft contract rules, in thousandths.
@@ -50,7 +51,7 @@ pub(super) struct Votes<'a> {
 }
 
 impl<'a> Votes<'a> {
-    pub(super) fn new(situation: &Situation<'a>) -> Votes<'a> {
+    pub(super) fn new(situation: &Situation<'a>, facts: &impl Facts) -> Votes<'a> {
         Votes {
             granted: situation.granted,
             replacing: situation.replacing,
@@ -67,6 +68,7 @@ impl<'a> Votes<'a> {
             made: Vec::new(),
             reasons: Vec::new(),
             approval: None,
+            disjoint_fields_lock: facts.disjoint_fields_lock(),
             replacement: None,
             accumulate: Vec::new(),
             least_threshold_milli: 0,
@@ -81,7 +83,7 @@ impl<'a> Votes<'a> {
     pub(super) fn tighten(&mut self, adjustment: &Adjustment, tool: &Tool) {
         self.least_threshold_milli = adjustment.contract_threshold_milli();
         self.least_approvers = adjustment.approvers();
-        if let Some(need) = adjustment.need(tool) {
+        if let Some(need) = adjustment.need(tool, self.disjoint_fields_lock) {
             self.escalate(ReasonCode::ApprovalRequiredBySignal, need);
         }
     }
@@ -186,7 +188,7 @@ impl<'a> Votes<'a> {
     fn escalate(&mut self, code: ReasonCode, need: ApprovalNeed) {
         self.codes.push(code);
         self.approval = Some(match self.approval.take() {
-            Some(earlier) => earlier.and(need),
+            Some(earlier) => earlier.merge(need, self.disjoint_fields_lock),
             None => need,
         });
     }

@@ -83,6 +83,11 @@ impl CompiledBundle {
         &self.version
     }
 
+    /// Whether a memory namespace specifies `salted_keys`, which needs kernel version 12.
+    pub(crate) fn specifies_salted_keys(&self) -> bool {
+        self.memory.values().any(|space| space.salted_keys.is_some())
+    }
+
     /// The declared namespace of memory of this name.
     pub fn memory(&self, namespace: &str) -> Option<&MemorySpace> {
         self.memory.get(namespace)

@@ -58,7 +58,7 @@ impl CompiledBundle {
         let of_baseline = baseline.and_then(|baseline| other(baseline.meaning));
         let of_runtime = runtime.and_then(|runtime| other(runtime.meaning));
         let memo = Scratch::new(work);
-        let mut votes = Votes::new(&situation);
+        let mut votes = Votes::new(&situation, facts);
         if let Some(adjustment) = situation.adjusted {
             votes.tighten(adjustment, call.tool);
         }

@@ -81,6 +81,11 @@ pub trait Facts {
     fn written(&self) -> Option<&Object> {
         None
     }
+
+    /// Whether [`Rules::disjoint_fields_lock`](crate::rules::Rules::disjoint_fields_lock) applies.
+    fn disjoint_fields_lock(&self) -> bool {
+        true
+    }
 }
 
 /// Facts of a call about whose surroundings nothing is known: a first call without taint.

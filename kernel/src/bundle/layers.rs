@@ -177,7 +177,7 @@ impl CompiledBundle {
         let seen = Seen::by(self.meaning, &Call { subject, tool, args }, facts.written());
         let memo = Scratch::new(work);
         let situation = facts.situation();
-        let mut votes = Votes::new(&situation);
+        let mut votes = Votes::new(&situation, facts);
         votes.baseline(self.baseline_votes(&seen, facts, &situation, &memo));
         if work.is_exhausted() {
             votes.deny(ReasonCode::PolicyBudget);
@@ -197,8 +197,8 @@ impl CompiledBundle {
         memo: &Scratch<'c>,
     ) -> Votes<'a> {
         let call = &seen.compared();
+        let mut votes = Votes::new(situation, facts);
         let facts = BaselineFacts(facts);
-        let mut votes = Votes::new(situation);
         match self.tools.get(call.tool.name()) {
             Some(tool) => {
                 let contracts = tool.contracts.iter().filter_map(|position| at(&self.contracts, *position));

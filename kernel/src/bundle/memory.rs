@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::capability::SubjectPattern;
 use super::error::{BundleErrorKind, Diagnostics};
-use super::fields::{Fields, count, list, name, one_of, one_or_many};
+use super::fields::{Fields, boolean, count, list, name, one_of, one_or_many};
 use super::limits::{MEMORY_SPACES_MAX, MEMORY_SUBJECTS_MAX, MEMORY_TTL_SECONDS_DEFAULT, MEMORY_TTL_SECONDS_MAX};
 use super::source::Node;
 use super::tool::read_labels;
@@ -40,6 +40,8 @@ pub struct MemorySpace {
     pub classification_max: Sensitivity,
     /// What becomes of tainted writes.
     pub on_tainted_write: TaintedWrite,
+    /// Whether keys are recorded as payloads; `None` when the bundle does not specify it, which means that they are not.
+    pub salted_keys: Option<bool>,
 }
 
 impl Default for MemorySpace {
@@ -51,6 +53,7 @@ impl Default for MemorySpace {
             labels: None,
             classification_max: Sensitivity::Internal,
             on_tainted_write: TaintedWrite::default(),
+            salted_keys: None,
         }
     }
 }
@@ -67,8 +70,16 @@ impl MemorySpace {
     }
 
     fn read(node: &Node, d: &mut Diagnostics) -> Option<(Arc<str>, MemorySpace)> {
-        const KNOWN: [&str; 7] =
-            ["namespace", "readers", "writers", "ttl_seconds_max", "labels", "classification_max", "on_tainted_write"];
+        const KNOWN: [&str; 8] = [
+            "namespace",
+            "readers",
+            "writers",
+            "ttl_seconds_max",
+            "labels",
+            "classification_max",
+            "on_tainted_write",
+            "salted_keys",
+        ];
         let fields = Fields::open(node, "a memory namespace", &KNOWN, &[], d)?;
         let namespace = fields.required("namespace", d).and_then(|node| name(node, "namespace", d));
         let subjects = |key: &str, d: &mut Diagnostics| -> Vec<SubjectPattern> {
@@ -93,6 +104,7 @@ impl MemorySpace {
                 _ => TaintedWrite::Quarantine,
             },
         };
+        space.salted_keys = fields.get("salted_keys").and_then(|node| boolean(node, "salted_keys", d));
         Some((namespace?, space))
     }
 }

@@ -122,14 +122,14 @@ impl Adjustment {
     }
 
     /// What people have to agree to a call of this tool, besides what the bundle asks for.
-    pub(super) fn need(&self, tool: &Tool) -> Option<ApprovalNeed> {
+    pub(super) fn need(&self, tool: &Tool, disjoint_fields_lock: bool) -> Option<ApprovalNeed> {
         let asks = self.asks.iter().filter(|ask| ask.concerns(tool)).map(|ask| ask.need.clone());
-        asks.reduce(ApprovalNeed::and)
+        asks.reduce(|all, need| all.merge(need, disjoint_fields_lock))
     }
 
     /// How many people have to agree to a call of this tool at least; 0 when these rules ask nobody.
     pub fn people(&self, tool: &Tool) -> u32 {
-        self.need(tool).map_or(0, |need| need.required)
+        self.need(tool, true).map_or(0, |need| need.required)
     }
 
     fn value(&self, knob: Knob) -> Option<u32> {

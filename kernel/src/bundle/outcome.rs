@@ -84,7 +84,7 @@ pub struct ApprovalNeed {
     pub required: u32,
     /// After how many seconds the request lapses.
     pub expires_seconds: u32,
-    /// The arguments that an approver may change; empty: any of them. Sorted.
+    /// The arguments that an approver may change; empty: any of them; only [`ApprovalNeed::NO_FIELDS`]: none. Sorted.
     pub fields: Vec<Arc<str>>,
 }
 
@@ -92,8 +92,16 @@ impl ApprovalNeed {
     /// Seconds after which a request lapses when the rule does not say.
     pub const EXPIRES_SECONDS_DEFAULT: u32 = 3_600;
 
+    /// The only item of `fields` when no argument may be changed, because an empty list means any. No bundle can use this name.
+    pub const NO_FIELDS: &'static str = "(none)";
+
     /// What satisfies both: all roles, the larger number of people, the shorter time, the arguments that both leave open.
-    pub fn and(mut self, other: ApprovalNeed) -> ApprovalNeed {
+    pub fn and(self, other: ApprovalNeed) -> ApprovalNeed {
+        self.merge(other, true)
+    }
+
+    /// [`ApprovalNeed::and`] for any kernel version; see [`Rules::disjoint_fields_lock`](crate::rules::Rules::disjoint_fields_lock).
+    pub(crate) fn merge(mut self, other: ApprovalNeed, disjoint_fields_lock: bool) -> ApprovalNeed {
         self.roles.extend(other.roles);
         self.roles.sort();
         self.roles.dedup();
@@ -104,6 +112,9 @@ impl ApprovalNeed {
             self.fields = other.fields;
         } else if !other.fields.is_empty() {
             self.fields.retain(|field| other.fields.contains(field));
+            if self.fields.is_empty() && disjoint_fields_lock {
+                self.fields.push(Self::NO_FIELDS.into());
+            }
         }
         self
     }

@@ -62,7 +62,7 @@ impl ConditionKind {
 pub struct LeaseSettings {
     /// Classes whose tools, where they do more than read, are not lent to a run that strangers have touched.
     risky_classes: Vec<Arc<str>>,
-    /// How many subjects may lie between an origin and who acts on its behalf.
+    /// The maximum length of a delegation chain: 1 permits only direct delegation, and 0 none.
     delegation_depth: usize,
     /// The most that any lease gives, whatever its capability says.
     most: LeaseTerms,

@@ -150,15 +150,15 @@ impl FieldRule<MemoryTarget> for Plain {
 
 impl core::fmt::Debug for MemoryWrite {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        // Values are the agents' data: their length is all that a log may show.
-        write!(f, "MemoryWrite({} {}, {} bytes)", self.act.namespace, self.key, self.value.len())
+        // Keys and values are the agents' data: a value's length is all that a log may show.
+        write!(f, "MemoryWrite({}, {} bytes)", self.act.namespace, self.value.len())
     }
 }
 
 impl core::fmt::Debug for MemoryRead {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         match &self.target {
-            MemoryTarget::Key(key) => write!(f, "MemoryRead({} {key})", self.act.namespace),
+            MemoryTarget::Key(_) => write!(f, "MemoryRead({})", self.act.namespace),
             MemoryTarget::Query { query, .. } => {
                 write!(f, "MemoryRead({}, query of {} bytes)", self.act.namespace, query.len())
             }
@@ -168,7 +168,7 @@ impl core::fmt::Debug for MemoryRead {
 
 impl core::fmt::Debug for MemoryQuarantine {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        write!(f, "MemoryQuarantine({} {}, {})", self.namespace, self.key, self.quarantined)
+        write!(f, "MemoryQuarantine({}, {})", self.namespace, self.quarantined)
     }
 }
 

@@ -7,7 +7,7 @@ use super::evidence::{Evidence, Gone, base64_text};
 use super::response::decision_of;
 use super::{Json, SCHEMA_VERSION};
 use crate::command::CallContext;
-use crate::event::{CONTEXT_ROLE, EventBody, JUSTIFICATION_ROLE};
+use crate::event::{CONDITIONS_ROLE, CONTEXT_ROLE, EventBody, JUSTIFICATION_ROLE, conditions};
 use crate::replay::{Held, Recorded};
 
 /// The record of a person's answer; `None` for any other entry.
@@ -25,6 +25,8 @@ pub fn hitl_decision_record(recorded: &Recorded, evidence: &impl Evidence) -> Op
     });
     let justification = gone.bytes(recorded, JUSTIFICATION_ROLE, "decision.justification", evidence);
     let justification = justification.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
+    let conditions = gone.bytes(recorded, CONDITIONS_ROLE, "conditions", evidence);
+    let conditions = conditions.map_or_else(|| answer.conditions.clone(), |bytes| conditions::read(&bytes));
     let signature = evidence.receipt(entry.seq).map(|receipt| base64_text(&receipt.signature));
     Some(Json::object([
         ("schema_version", Json::text(Some(SCHEMA_VERSION))),
@@ -51,7 +53,7 @@ pub fn hitl_decision_record(recorded: &Recorded, evidence: &impl Evidence) -> Op
                 ("justification", Json::text(justification.as_deref())),
             ]),
         ),
-        ("conditions", Json::texts(answer.conditions.iter().map(String::as_str))),
+        ("conditions", Json::texts(conditions.iter().map(String::as_str))),
         (
             "evidence",
             Json::object([

@@ -26,7 +26,7 @@ pub(super) use open::{attach, held, wait_in};
 pub(super) use resolve::resolve;
 pub(super) use standing::{decide_approved, decide_still_waiting};
 pub(super) use status::current;
-pub use status::{DecisionState, decision_state, successor, successor_of_answered};
+pub use status::{DecisionState, decision_state, successor, successor_of_answered, with_conditions};
 
 /// Digest of everything that decides in an environment: the active bundle, the runtime layer, and the operator's baselines (that of
 /// the environment, and that of `*`), each as its hash or zeros.

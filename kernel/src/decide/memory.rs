@@ -4,6 +4,7 @@
 //! touched them, so that a reader takes it on.
 
 mod checks;
+mod keys;
 mod release;
 
 use assent_ledger::hash::{Hash, sha256};
@@ -25,6 +26,7 @@ use crate::taint::{TaintLabel, TaintSource};
 use crate::verdict::Verdict;
 
 use checks::Checks;
+use keys::Keys;
 
 /// Decides a command about memory.
 pub(super) fn memory<S: StateRead>(ctx: &Context<'_, S>, asked: &MemoryCommand) -> Result<Vec<Event>, Refusal> {
@@ -95,9 +97,18 @@ fn access<'a, S: StateRead>(
     body.verdict = if code.is_allow() { Verdict::Allow } else { Verdict::Deny };
     body.asked.run_id = act.run_id.clone().filter(|asked| run_id.as_ref() != Some(asked));
     body.asked.subject = act.subject.clone().filter(|asked| body.subject.as_ref() != Some(asked));
-    let event = Event { run_id, trace_id: act.trace_id.clone(), ..ctx.event(&ctx.command.caller.tenant, body) };
-    events.push(Event { payloads: payload.into_iter().collect(), ..event });
+    let tenant = &ctx.command.caller.tenant;
+    let key = salt_key(&Keys::of(ctx, tenant, act), &mut body);
+    let event = Event { run_id, trace_id: act.trace_id.clone(), ..ctx.event(tenant, body) };
+    events.push(Event { payloads: payload.into_iter().chain(key).collect(), ..event });
     Ok(events)
+}
+
+/// Replaces a salted key in the body with its alias, and returns the key's payload.
+fn salt_key<S: StateRead>(keys: &Keys<'_, '_, S>, body: &mut MemoryAccess) -> Option<PayloadIntent> {
+    let (name, payload) = keys.recorded(body.key.as_deref()?);
+    body.key = Some(name);
+    payload
 }
 
 /// What an access comes to, and the change of its run's mode that it brings.
@@ -194,7 +205,7 @@ fn keep<S: StateRead>(
     let seconds =
         write.ttl_seconds.map_or(checks.space.ttl_seconds_max, |asked| asked.min(checks.space.ttl_seconds_max));
     body.expires = Some(Time(checks.ctx.now.0.saturating_add(seconds.saturating_mul(1_000_000))).min(Time::MAX));
-    // The value is the command's first and only payload: this is its salt.
+    // The value is the command's first payload: this is its salt.
     let salt: [u8; 32] = checks.ctx.command.stamp.derive(Purpose::Salt, 0);
     let version = checks.entry(&write.key).map_or(1, |known| known.version.saturating_add(1));
     body.value = Some(MemoryValue { commitment: sha256(&[&salt, &write.value]), entry: None, version });
@@ -257,17 +268,6 @@ fn forget<S: StateRead>(checks: &mut Checks<'_, '_, S>, key: &str) -> Result<(),
 
 fn quarantine<S: StateRead>(ctx: &Context<'_, S>, asked: &MemoryQuarantine) -> Result<Vec<Event>, Refusal> {
     ctx.enabled_tenant(&asked.tenant)?;
-    let mark = MemoryKey::Quarantine(&asked.environment, &asked.namespace, &asked.key).text();
-    let aside = MemoryKey::Aside(&asked.environment, &asked.namespace, &asked.key).text();
-    let is_there = |text| match ctx.state.get(&StateKey::Memory(asked.tenant.clone(), text)).as_deref() {
-        Some(Record::Memory(record)) => record.lives_at(ctx.now),
-        _ => false,
-    };
-    let marked = is_there(mark);
-    let unchanged = if asked.quarantined { marked } else { !marked && !is_there(aside) };
-    if unchanged {
-        return Err(Refusal::Unchanged);
-    }
     let act = MemoryAct {
         environment: asked.environment.clone(),
         namespace: asked.namespace.clone(),
@@ -275,8 +275,15 @@ fn quarantine<S: StateRead>(ctx: &Context<'_, S>, asked: &MemoryQuarantine) -> R
         run_id: None,
         trace_id: None,
     };
+    let keys = Keys::of(ctx, &asked.tenant, &act);
+    let (marked, aside) =
+        (keys.is_quarantined(&asked.key), keys.aside(&asked.key).filter(|aside| aside.lives_at(ctx.now)));
+    let unchanged = if asked.quarantined { marked } else { !marked && aside.is_none() };
+    if unchanged {
+        return Err(Refusal::Unchanged);
+    }
     let op = if asked.quarantined { MemoryOp::Quarantine } else { MemoryOp::Restore };
-    let body = MemoryAccess {
+    let mut body = MemoryAccess {
         codes: vec![ReasonCode::MemoryAllowed],
         effective: Verdict::Allow,
         key: Some(asked.key.clone()),
@@ -284,5 +291,12 @@ fn quarantine<S: StateRead>(ctx: &Context<'_, S>, asked: &MemoryQuarantine) -> R
         verdict: Verdict::Allow,
         ..blank(ctx, &act, op)
     };
-    Ok(vec![justified(ctx, &asked.tenant, body, &asked.justification)])
+    let key = salt_key(&keys, &mut body);
+    if key.is_some() && op == MemoryOp::Restore {
+        // A replay without the key may not find the restored value, but must schedule the same expiry.
+        body.expires = aside.and_then(|aside| aside.expires());
+    }
+    let mut event = justified(ctx, &asked.tenant, body, &asked.justification);
+    event.payloads.extend(key);
+    Ok(vec![event])
 }

@@ -29,8 +29,10 @@ pub(super) fn offer<S: StateRead>(ctx: &Context<'_, S>, offer: &OfferedSource) -
     let baseline = offer.tenant.is_system();
     if baseline || ctx.state.get(&StateKey::Bundle(hash)).is_none() {
         let compiled = ctx.state.compiled(&hash, &offer.source).map_err(|errors| invalid(&errors))?;
-        // Older programs do not know the key, and refuse the bundle as invalid.
-        if compiled.limits().strike_burst.is_some() && !rules.strikes_are_tallied {
+        // Older programs do not know these keys, and refuse the bundle as invalid.
+        if (compiled.limits().strike_burst.is_some() && !rules.strikes_are_tallied)
+            || (compiled.specifies_salted_keys() && !rules.memory_keys_can_be_salted)
+        {
             return Err(Refusal::NeedsKernel { version: 12 });
         }
         if baseline {

@@ -24,7 +24,7 @@ body! {
         environment: String,
         /// From when on it is too late.
         expires: Time,
-        /// Arguments that an approver may change; absent: any.
+        /// Arguments that an approver may change; absent: any; `(none)`: none.
         fields: Vec<String> as List<Plain, APPROVAL_ROLES_MAX>,
         /// The policy that asks, as of `policy_hash`.
         policy: Hash,
@@ -50,7 +50,7 @@ body! {
         approver: String,
         /// Why it counts or not, by ascending number, at least one.
         codes: Vec<ReasonCode> as Codes,
-        /// Under which conditions.
+        /// Under which conditions; from kernel version 12 on they are in the payload `conditions` instead.
         conditions: Vec<String> as List<Plain, CONDITIONS_MAX>,
         /// Whether the answer counts. One that does not has no effect but that it is recorded.
         counted: bool,

@@ -8,7 +8,7 @@ use assent_ledger::seal::BodyError;
 use super::plain::Plain;
 use crate::codec::json::{Ascending, Flat, Rare, Shown, always, body, object};
 use crate::command::{CommandBody, ControlCommand};
-use crate::evolve::pending_calls;
+use crate::evolve::payload_erased;
 use crate::limits::MEMBERS_MAX;
 use crate::state::keys::{ErasedPayloadRecord, LedgerRecord, PrincipalRecord, TenantRecord, TenantSettingsRecord};
 use crate::state::{Record, StateKey, StateWrite};
@@ -124,7 +124,7 @@ impl Plain for PayloadErased {
     fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, at: Time) {
         let record = ErasedPayloadRecord { entry: self.entry, erased: at };
         state.put(StateKey::ErasedPayload(tenant.clone(), self.commitment), Record::ErasedPayload(record));
-        pending_calls::payload_erased(state, tenant, self.commitment);
+        payload_erased(state, tenant, self);
     }
 
     fn command(&self, tenant: TenantId, _: Time, justification: Vec<u8>) -> CommandBody {

@@ -29,7 +29,8 @@ pub struct Effects {
     pub audience: Option<String>,
     /// On whose behalf, from the nearest to the origin.
     pub chain: Vec<String>,
-    /// What an approver tied the decision to: names and values, such as `max_amount` and `5000`.
+    /// What an approver tied the decision to: names and values, such as `max_amount` and `5000`. From kernel version 12 on they are in the
+    /// payload `conditions` instead.
     pub constraints: Vec<(String, String)>,
     /// Whether the agent enforces in its own process.
     pub cooperative: bool,

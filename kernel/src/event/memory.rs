@@ -13,7 +13,7 @@ use crate::terms::request_id::RequestId;
 use crate::verdict::Verdict;
 
 body! {
-    /// An access to memory was decided. Values, queries and retrieved items are payloads.
+    /// An access to memory was decided. Values, queries, retrieved items and salted keys are payloads.
     "dare.memory.access" => struct MemoryAccess {
         /// What was asked for and does not show in what came of it.
         asked: MemoryAsked as Rare<Nested>,
@@ -33,7 +33,7 @@ body! {
         expires: Option<Time> as One<Clock>,
         /// Whether the value is a reference to one elsewhere.
         external: bool as Rare,
-        /// The entry's name.
+        /// The entry's name, or its alias if the name is salted and in the payload `key`.
         key: Option<String>,
         /// Labels that a written entry carries.
         labels: Vec<TaintLabel> as Labels,

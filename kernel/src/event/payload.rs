@@ -11,6 +11,13 @@ pub struct PayloadIntent {
     pub bytes: Vec<u8>,
 }
 
+impl PayloadIntent {
+    /// A plain text payload.
+    pub(crate) fn text(role: &'static str, text: impl Into<Vec<u8>>) -> PayloadIntent {
+        PayloadIntent { role, content_type: "text/plain; charset=utf-8".to_owned(), bytes: text.into() }
+    }
+}
+
 impl core::fmt::Debug for PayloadIntent {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         write!(f, "PayloadIntent({}, {} bytes)", self.role, self.bytes.len())
@@ -58,6 +65,11 @@ pub const STEP_ROLE: &str = "step";
 /// Role of the payload that says what a policy in Rego made for a call.
 pub const DETAIL_ROLE: &str = "policy_detail";
 
+/// Role of the payload that holds approvers' conditions, one `name:value` on each line.
+pub const CONDITIONS_ROLE: &str = "conditions";
+/// Role of the payload that holds a salted memory key.
+pub const KEY_ROLE: &str = "key";
+
 /// Every role. A replay hands `evolve` the payloads of these roles, so that one that is missing here would not be replayed.
 pub const PAYLOAD_ROLES: &[&str] = &[
     INPUT_ROLE,
@@ -79,4 +91,6 @@ pub const PAYLOAD_ROLES: &[&str] = &[
     ITEMS_ROLE,
     STEP_ROLE,
     REFUSAL_ROLE,
+    CONDITIONS_ROLE,
+    KEY_ROLE,
 ];

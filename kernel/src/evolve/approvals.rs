@@ -4,14 +4,14 @@ use assent_ledger::ids::{TenantId, Time};
 
 use super::entry::EntryFacts;
 use super::grants::{index_of, put_index};
-use super::{pending_calls, standing};
+use super::{conditions, pending_calls, standing};
 use crate::command::{CallContext, Evaluate};
 use crate::event::{
     ApprovalExpired, ApprovalRequested, ApprovalVoid, CONTEXT_ROLE, Event, HitlDecision, INPUT_ROLE, MODIFIED_ROLE,
     PayloadIntent, PolicyDecision, SALT_ROLE, VoidReason,
 };
 use crate::expiry;
-use crate::limits::{APPROVALS_PER_SUBJECT_MAX, APPROVERS_MAX, CONDITIONS_MAX, REQUEST_WINDOW_SECONDS};
+use crate::limits::{APPROVALS_PER_SUBJECT_MAX, APPROVERS_MAX, REQUEST_WINDOW_SECONDS};
 use crate::reason::ReasonCode;
 use crate::state::keys::{
     ApprovalRecord, ApprovalStatus, DecidedRecord, DecisionStatusRecord, DecisionTerms, PendingCall, ReplacedDecision,
@@ -54,11 +54,12 @@ pub(super) fn requested(state: &mut impl StateWrite, event: &Event, body: &Appro
 
 /// A decision that waits for an approval, or one that takes the place of an earlier one.
 pub(super) fn decided(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &PolicyDecision) {
+    conditions::decided(state, at, event);
     if let Some(id) = &body.effects.approval {
         waits(state, at, event, body, id);
     } else if let Some(first) = &body.effects.replaces {
         let salt = payload(event, SALT_ROLE).and_then(|payload| payload.bytes.as_slice().try_into().ok());
-        let decided = DecidedRecord {
+        let mut decided = DecidedRecord {
             decision_id: at.event_id.clone(),
             run_id: event.run_id.clone(),
             verdict: body.verdict,
@@ -67,6 +68,7 @@ pub(super) fn decided(state: &mut impl StateWrite, at: &EntryFacts, event: &Even
             request_salt: salt.unwrap_or_default(),
             terms: Box::new(DecisionTerms::of(body, &event.payloads)),
         };
+        decided.terms.omit_erasable(body);
         replace(state, &event.tenant, first, ReplacedDecision { seq: at.seq, decided });
     }
 }
@@ -137,6 +139,7 @@ pub(super) fn answered(state: &mut impl StateWrite, at: &EntryFacts, event: &Eve
         if body.action == "modify" {
             record.votes.clear();
             record.conditions.clear();
+            conditions::discard(state, tenant, &body.approval);
             modify(state, at, tenant, &body.approval, payload(event, MODIFIED_ROLE));
         }
         // Somebody whose first word does not count any more may have come back.
@@ -145,11 +148,7 @@ pub(super) fn answered(state: &mut impl StateWrite, at: &EntryFacts, event: &Eve
             let HitlDecision { approver, roles, credential, .. } = body.clone();
             record.votes.push(Vote { approver, roles, credential, seq: at.seq });
         }
-        for condition in &body.conditions {
-            if record.conditions.len() < CONDITIONS_MAX && !record.conditions.contains(condition) {
-                record.conditions.push(condition.clone());
-            }
-        }
+        conditions::voted(state, at, (event, body), &mut record.conditions);
     }
     match body.status {
         ApprovalStatus::Pending => state.put(key, Record::Approval(record)),
@@ -252,6 +251,7 @@ fn replace(state: &mut impl StateWrite, tenant: &TenantId, decision: &str, repla
 
 /// Forgets what the caller could ask about an approval that ended long ago, unless another approval has taken its place.
 pub(super) fn forget(state: &mut impl StateWrite, tenant: &TenantId, id: &str, known: &ApprovalRecord) {
+    conditions::discard(state, tenant, id);
     let key = StateKey::DecisionStatus(tenant.clone(), known.decision.clone());
     if matches!(state.get(&key).as_deref(), Some(Record::DecisionStatus(status)) if status.approval == id) {
         state.delete(key);

@@ -3,6 +3,7 @@
 use super::approvals;
 use super::entry::EntryFacts;
 use super::memory;
+use super::salted_keys;
 use super::scoped::{self, Look};
 use super::standing;
 use crate::event::ExpirySwept;
@@ -37,6 +38,7 @@ fn forget(state: &mut impl StateWrite, at: &EntryFacts, item: StateKey) {
     let ended = match state.get(&item).as_deref() {
         Some(Record::EffectKey(key)) => key.expires <= at.time,
         Some(Record::RefusedCall(known)) => known.expires <= at.time,
+        Some(Record::DecisionConditions(_)) => true,
         Some(Record::MessageNonce(nonce)) => nonce.expires <= at.time,
         Some(Record::Approval(known)) if known.status != ApprovalStatus::Pending && known.expires <= at.time => {
             if let StateKey::Approval(tenant, id) = &item {
@@ -56,6 +58,7 @@ fn forget(state: &mut impl StateWrite, at: &EntryFacts, item: StateKey) {
         _ => false,
     };
     if ended {
-        state.delete(item);
+        state.delete(item.clone());
+        salted_keys::record_expired(state, &item);
     }
 }

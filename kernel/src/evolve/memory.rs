@@ -6,8 +6,9 @@ use super::decided::{across_runs, in_run, keep_alive};
 use super::entry::EntryFacts;
 use super::message::{change_run, join};
 use super::run::strike;
+use super::salted_keys;
 use crate::bundle::Sensitivity;
-use crate::event::{Event, MemoryAccess, MemoryOp, VALUE_ROLE};
+use crate::event::{Event, KEY_ROLE, MemoryAccess, MemoryOp, VALUE_ROLE};
 use crate::expiry::schedule;
 use crate::rules::{Rules, version_in_force};
 use crate::state::keys::{MemoryEntry, MemoryKey, MemoryQuery, MemoryRecord};
@@ -39,59 +40,116 @@ pub(super) fn accessed(state: &mut impl StateWrite, at: &EntryFacts, event: &Eve
 
 fn change(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &MemoryAccess) {
     let tenant = &event.tenant;
-    let named = |key: fn(&str, &str, &str) -> String| {
-        body.key.as_deref().map(|name| StateKey::Memory(tenant.clone(), key(&body.environment, &body.namespace, name)))
-    };
-    let entry = named(|environment, namespace, name| MemoryKey::Entry(environment, namespace, name).text());
-    let aside = named(|environment, namespace, name| MemoryKey::Aside(environment, namespace, name).text());
-    let mark = named(|environment, namespace, name| MemoryKey::Quarantine(environment, namespace, name).text());
-    match body.op {
-        MemoryOp::Write => {
-            // A tainted value does not take the place of the one that is there: it waits for somebody to look at it.
-            let place = if body.quarantined { aside } else { entry };
-            if let (Some(key), Some(record)) = (place, written(at, event, body)) {
-                keep(state, key, record);
-            }
-        }
-        MemoryOp::Query => {
+    match (body.op, &body.key) {
+        (MemoryOp::Query, _) => {
             if let Some(record) = asked(body) {
                 keep(state, query_key(tenant, &at.event_id), record);
             }
         }
-        MemoryOp::Release => {
+        (MemoryOp::Release, _) => {
             if let Some(id) = &body.query {
                 state.delete(query_key(tenant, id));
             }
         }
+        (MemoryOp::Read, _) | (_, None) => {}
+        (_, Some(name)) => {
+            let key = event.payloads.iter().find(|payload| payload.role == KEY_ROLE);
+            let key = key.and_then(|payload| core::str::from_utf8(&payload.bytes).ok());
+            let slots = Slot::all(state, (tenant, body), name, key);
+            change_key(state, at, (event, body), &slots);
+            if let Some(payload) = at.commitment(KEY_ROLE) {
+                if body.op != MemoryOp::Forget {
+                    salted_keys::link(state, tenant, (body, name), (payload, key));
+                }
+                salted_keys::unlink_if_unused(state, tenant, name);
+            }
+        }
+    }
+}
+
+/// The place of one of a key's records.
+struct Slot {
+    /// Under the name in the leaf.
+    current: StateKey,
+    /// Under the key itself, if the name is an alias and a record predates it.
+    unsalted: Option<StateKey>,
+}
+
+impl Slot {
+    /// The slots in the order of [`MemoryKey::all`].
+    fn all(
+        state: &impl StateRead,
+        (tenant, body): (&TenantId, &MemoryAccess),
+        name: &str,
+        key: Option<&str>,
+    ) -> [Slot; 3] {
+        let places = |name| {
+            MemoryKey::all(&body.environment, &body.namespace, name)
+                .map(|key| StateKey::Memory(tenant.clone(), key.text()))
+        };
+        let mut unsalted = key.map(places).into_iter().flatten();
+        // Deleting a record that does not exist would write the key to the store's files, as a tombstone.
+        places(name).map(|current| Slot { current, unsalted: unsalted.next().filter(|key| state.get(key).is_some()) })
+    }
+
+    /// Where the record is.
+    fn place(&self, state: &impl StateRead) -> &StateKey {
+        self.unsalted.as_ref().filter(|_| state.get(&self.current).is_none()).unwrap_or(&self.current)
+    }
+
+    fn set(&self, state: &mut impl StateWrite, record: MemoryRecord) {
+        self.unsalted.iter().for_each(|key| state.delete(key.clone()));
+        keep(state, self.current.clone(), record);
+    }
+
+    fn clear(&self, state: &mut impl StateWrite) {
+        self.unsalted.iter().chain([&self.current]).for_each(|key| state.delete(key.clone()));
+    }
+}
+
+fn change_key(
+    state: &mut impl StateWrite,
+    at: &EntryFacts,
+    (event, body): (&Event, &MemoryAccess),
+    [entry, aside, mark]: &[Slot; 3],
+) {
+    match body.op {
+        MemoryOp::Write => {
+            // A tainted value does not take the place of the one that is there: it waits for somebody to look at it.
+            let slot = if body.quarantined { aside } else { entry };
+            if let Some(record) = written(at, event, body) {
+                slot.set(state, record);
+            }
+        }
         MemoryOp::Forget => {
-            entry.into_iter().for_each(|key| state.delete(key));
-            if let Some(aside) = aside.filter(|aside| is_retained(state, at.time, aside)) {
-                state.delete(aside);
+            entry.clear(state);
+            if is_retained(state, at.time, aside.place(state)) {
+                aside.clear(state);
             }
         }
-        MemoryOp::Quarantine => {
-            if let Some(mark) = mark {
-                state.put(mark, Record::Memory(MemoryRecord::Quarantine(at.time)));
-            }
-        }
+        MemoryOp::Quarantine => mark.set(state, MemoryRecord::Quarantine(at.time)),
         MemoryOp::Restore => {
-            mark.into_iter().for_each(|mark| state.delete(mark));
-            if let (Some(aside), Some(entry)) = (aside, entry) {
-                restore(state, at.time, aside, entry);
+            mark.clear(state);
+            match (kept_at(state, aside.place(state)), body.expires) {
+                (Some(value), _) => restore(state, at.time, value, (aside, entry)),
+                (None, Some(expires)) => schedule(state, expires, entry.current.clone()),
+                (None, None) => {}
             }
         }
-        MemoryOp::Read => {}
+        MemoryOp::Read | MemoryOp::Query | MemoryOp::Release => {}
     }
 }
 
 /// Lets a value that was kept aside take its name's place, as its next version. One that has expired meanwhile takes nothing's place.
-fn restore(state: &mut impl StateWrite, now: Time, aside: StateKey, entry: StateKey) {
-    let Some(value) = kept_at(state, &aside).filter(|_| !is_retained(state, now, &aside)) else { return };
-    let version = kept_at(state, &entry).map_or(1, |known| known.version.saturating_add(1));
-    state.delete(aside);
+fn restore(state: &mut impl StateWrite, now: Time, value: MemoryEntry, (aside, entry): (&Slot, &Slot)) {
+    if is_retained(state, now, aside.place(state)) {
+        return;
+    }
+    let version = kept_at(state, entry.place(state)).map_or(1, |known| known.version.saturating_add(1));
+    aside.clear(state);
     let record = MemoryRecord::Entry(MemoryEntry { version, ..value });
     if record.lives_at(now) {
-        keep(state, entry, record);
+        entry.set(state, record);
     }
 }
 

@@ -26,8 +26,8 @@ pub(super) fn set(state: &mut impl StateWrite, tenant: &TenantId, id: &str, call
     }
 }
 
-/// Removes the call that an erased payload is part of. Its approval becomes void when somebody answers it, or expires.
-pub(crate) fn payload_erased(state: &mut impl StateWrite, tenant: &TenantId, commitment: Hash) {
+/// Removes the call that an erased payload is part of, or holds conditions for. Its approval becomes void when somebody answers it, or expires.
+pub(super) fn payload_erased(state: &mut impl StateWrite, tenant: &TenantId, commitment: Hash) {
     let indexed = state.get(&StateKey::PendingPayload(tenant.clone(), commitment));
     if let Some(Record::PendingPayload(indexed)) = indexed.as_deref() {
         standing::expired(state, tenant, &indexed.approval);

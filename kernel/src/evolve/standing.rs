@@ -44,7 +44,10 @@ pub(super) fn given(
         if end < standing.expires {
             standing.expires = end;
             state.put(key.clone(), Record::StandingApproval(standing));
-            expiry::schedule(state, end, key);
+            // Expiries must not depend on a payload, which a replay may lack. The row for the original expiry removes the record.
+            if !Rules::of(version_in_force(state)).conditions_are_payloads {
+                expiry::schedule(state, end, key);
+            }
         }
     }
     true

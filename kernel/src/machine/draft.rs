@@ -94,6 +94,11 @@ impl BatchDecider<'_> {
         }
         let Outcome { first_seq, count, decided, ruled } = &outcome;
         let answer = CommandAnswer::of(*first_seq, *count, decided.as_ref(), ruled.as_ref(), false);
+        if let (Some(decided), Some(EventBody::Decision(body))) =
+            (&mut outcome.decided, self.decided.drafts.last().map(|draft| &draft.event.body))
+        {
+            decided.terms.omit_erasable(body);
+        }
         idempotency::remember_read(&mut self.overlay, (command, reading.content), now, outcome);
         self.decided.tenant_keys.extend(match &command.body {
             CommandBody::CreateTenant(new) => Some((new.tenant.clone(), new.tenant_key)),

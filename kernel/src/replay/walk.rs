@@ -1,20 +1,22 @@
 //! The walk over the record: entries come in, commands are found in them, and the state goes on from what was recorded.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use assent_ledger::entry::Entry;
-use assent_ledger::ids::TenantId;
+use assent_ledger::ids::{Seq, TenantId};
 
 use super::finding::Why;
 use super::rebuild::{Rebuilt, rebuild};
 use super::recorded::{Held, Payloads, Recorded};
 use crate::command::Command;
 use crate::event::{
-    ACCUMULATE_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, EventBody, INPUT_ROLE, MODIFIED_ROLE, OUTPUT_ROLE, SALT_ROLE,
+    ACCUMULATE_ROLE, CONDITIONS_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, EventBody, INPUT_ROLE, KEY_ROLE, MODIFIED_ROLE,
+    MemoryOp, OUTPUT_ROLE, SALT_ROLE,
 };
-use crate::evolve::{EntryFacts, evolve};
+use crate::evolve::{EntryFacts, end_unredeemed, evolve};
 use crate::limits::{ENTRIES_PER_COMMAND_MAX, KERNEL_VERSIONS};
 use crate::reason::ReasonCode;
+use crate::rules::{Rules, version_in_force};
 use crate::state::{MemoryState, Overlay, Record, StateKey, StateRead};
 
 /// The entries at hand, and what stood before them.
@@ -74,6 +76,9 @@ pub(super) fn walk<E, P: Payloads>(
         for recorded in window.drain(..taken.clamp(1, window.len())) {
             whole &= recorded.entry.seq.0 == count;
             lost.note(&recorded, payloads);
+            if let Some(earlier) = lost.superseded_by(&recorded) {
+                change(&mut state, |overlay| end_unredeemed(overlay, &recorded.entry.tenant, earlier));
+            }
             advance(&mut state, &recorded, payloads);
             count += 1;
         }
@@ -117,26 +122,38 @@ fn undecidable<P: Payloads>(step: &Step<'_, P>, root: usize) -> Option<Why> {
     {
         return Some(Why::OtherKernel { version: ledger.kernel_version });
     }
-    let body = step.window.get(root).and_then(|recorded| recorded.body.as_ref())?;
-    let bundle = match body {
-        EventBody::Decision(decision) => decision.bundle.as_ref(),
-        EventBody::MemoryAccess(access) => access.bundle.as_ref(),
-        EventBody::CapabilityGranted(body) => body.ruled.bundle.as_ref(),
-        EventBody::CapabilityDelegated(body) => body.ruled.bundle.as_ref(),
-        EventBody::RuntimeRulesSet(body) => Some(&body.bundle),
+    let recorded = step.window.get(root)?;
+    let bundle = match recorded.body.as_ref()? {
+        EventBody::Decision(decision) => decision.bundle,
+        // Even where no bundle decided the access, the active one determines whether its key is salted.
+        EventBody::MemoryAccess(access) if Rules::of(version_in_force(step.state)).memory_keys_can_be_salted => {
+            let key = StateKey::ActiveBundle(recorded.entry.tenant.clone(), access.environment.clone());
+            match step.state.get(&key).as_deref() {
+                Some(Record::ActiveBundle(active)) => Some(active.bundle),
+                _ => None,
+            }
+        }
+        EventBody::MemoryAccess(access) => access.bundle,
+        EventBody::CapabilityGranted(body) => body.ruled.bundle,
+        EventBody::CapabilityDelegated(body) => body.ruled.bundle,
+        EventBody::RuntimeRulesSet(body) => Some(body.bundle),
         _ => None,
     }?;
-    (step.lost.bundles.contains(bundle) && step.state.bundle(bundle).is_none()).then_some(Why::BundleMissing)
+    (step.lost.bundles.contains(&bundle) && step.state.bundle(&bundle).is_none()).then_some(Why::BundleMissing)
 }
 
 /// Takes an entry into the state.
 pub fn advance<P: Payloads>(state: &mut MemoryState, recorded: &Recorded, payloads: &P) {
     let Some(event) = recorded.event(payloads) else { return };
-    let mut overlay = Overlay::new(state);
     let Entry { seq, time, event_id, .. } = &recorded.entry;
     let payloads = recorded.commitments().collect();
     let facts = EntryFacts { seq: *seq, time: *time, event_id: event_id.clone(), payloads };
-    evolve(&mut overlay, &facts, &event);
+    change(state, |overlay| evolve(overlay, &facts, &event));
+}
+
+fn change(state: &mut MemoryState, write: impl FnOnce(&mut Overlay<'_, MemoryState>)) {
+    let mut overlay = Overlay::new(&*state);
+    write(&mut overlay);
     let (changes, dropped) = overlay.into_changes();
     state.commit(&changes, &dropped);
 }
@@ -147,8 +164,14 @@ pub(super) struct Lost {
     runs: BTreeSet<(TenantId, String)>,
     /// Runs with a result that is gone. It counts as changed, so that only a loop can be missed.
     results: BTreeSet<(TenantId, String)>,
-    /// Approvals whose call is gone: the same call does not find them, in whatever run.
+    /// Approvals whose call or conditions are gone, which affects the same call in any run.
     approvals: BTreeSet<String>,
+    /// The latest decision of each of these approvals.
+    approved: BTreeMap<String, Seq>,
+    /// Tenant, subject and tool of approvals whose conditions are gone. A condition may have ended the approval early, so that its call waits again.
+    conditioned: BTreeSet<(TenantId, String, String)>,
+    /// Memory namespaces in which the salted key of a change is gone: later accesses may not find its records.
+    namespaces: BTreeSet<(TenantId, String)>,
     tenants: BTreeSet<TenantId>,
     bundles: BTreeSet<assent_ledger::hash::Hash>,
     /// A bundle of the system's, which has a say in every tenant.
@@ -166,16 +189,35 @@ impl Lost {
             || self.explains(recorded)
     }
 
-    /// Whether a decision states that it rests on a result or on a waiting call that is gone.
+    /// Whether an entry states that it rests on a result, a waiting call or a memory key that is gone.
     pub(super) fn explains(&self, recorded: &Recorded) -> bool {
-        let (Some(EventBody::Decision(decision)), Some(run)) = (&recorded.body, &recorded.entry.run_id) else {
-            return false;
+        let is_conditioned = |subject: &String, tool: &String| {
+            self.conditioned.contains(&(recorded.entry.tenant.clone(), subject.clone(), tool.clone()))
+        };
+        let (decision, run) = match (&recorded.body, &recorded.entry.run_id) {
+            (Some(EventBody::Decision(decision)), Some(run)) => (decision, run),
+            (Some(EventBody::ApprovalRequested(asked)), _) => return is_conditioned(&asked.subject, &asked.tool),
+            (Some(EventBody::HitlDecision(vote)), _) => return self.approvals.contains(&vote.approval),
+            (Some(EventBody::MemoryAccess(access)), _) => {
+                return self.namespaces.contains(&(recorded.entry.tenant.clone(), access.namespace.clone()));
+            }
+            _ => return false,
         };
         let effects = &decision.effects;
-        let mut approvals = effects.approval.iter().chain(effects.refusal.iter().map(|refusal| &refusal.approval));
+        let refused = effects.refusal.iter().map(|refusal| &refusal.approval);
+        let mut approvals = effects.approval.iter().chain(&effects.approved_by).chain(refused);
         let is_loop = decision.codes.contains(&ReasonCode::BehaviourLoop);
         approvals.any(|approval| self.approvals.contains(approval))
+            || (effects.approval.is_some()
+                && decision.subject.as_ref().is_some_and(|subject| is_conditioned(subject, &decision.tool)))
             || (is_loop && self.results.contains(&(recorded.entry.tenant.clone(), run.clone())))
+    }
+
+    /// The earlier decision that an approved decision invalidates. The state finds it through the approval's call, which may be gone.
+    fn superseded_by(&mut self, recorded: &Recorded) -> Option<Seq> {
+        let Some(EventBody::Decision(decision)) = &recorded.body else { return None };
+        let approval = decision.effects.approved_by.as_ref().filter(|approval| self.approvals.contains(*approval))?;
+        self.approved.insert(approval.clone(), recorded.entry.seq)
     }
 
     fn note(&mut self, recorded: &Recorded, payloads: &impl Payloads) {
@@ -200,9 +242,18 @@ impl Lost {
                 // A run remembers its last call, to find loops; a call that waits for people is kept whole.
                 (INPUT_ROLE | CONTEXT_ROLE | MODIFIED_ROLE | SALT_ROLE, body, Some(run)) => {
                     self.runs.insert((entry.tenant.clone(), run.clone()));
-                    if let Some(EventBody::Decision(decision)) = body {
-                        self.approvals.extend(decision.effects.approval.clone());
-                    }
+                    self.approvals.extend(match body {
+                        Some(EventBody::Decision(decision)) => decision.effects.approval.clone(),
+                        Some(EventBody::HitlDecision(vote)) if vote.counted => Some(vote.approval.clone()),
+                        _ => None,
+                    });
+                }
+                (CONDITIONS_ROLE, Some(EventBody::HitlDecision(vote)), _) if vote.counted => {
+                    self.approvals.insert(vote.approval.clone());
+                    self.conditioned.insert((entry.tenant.clone(), vote.subject.clone(), vote.tool.clone()));
+                }
+                (KEY_ROLE, Some(EventBody::MemoryAccess(access)), _) if access.op != MemoryOp::Read => {
+                    self.namespaces.insert((entry.tenant.clone(), access.namespace.clone()));
                 }
                 (OUTPUT_ROLE, _, Some(run)) => {
                     self.results.insert((entry.tenant.clone(), run.clone()));

@@ -34,7 +34,10 @@ pub use crate::terms::approval::ApprovalStatus;
 pub use crate::terms::counters::RunCounters;
 pub use crate::terms::run::RunMode;
 pub use accumulator::AccumulatorRecord;
-pub use approval::{ApprovalRecord, ApprovedDecisionRecord, RefusedCallRecord, StandingApprovalRecord, Vote};
+pub use approval::{
+    ApprovalRecord, ApprovedDecisionRecord, ConditionPayloadsRecord, DecisionConditionsRecord, RefusedCallRecord,
+    StandingApprovalRecord, Vote,
+};
 pub use archive::{RetentionRecord, StorageCheckRecord};
 pub use budget::{BudgetRecord, RateRecord};
 pub use bundle::{ActiveBundleRecord, BundleRecord, EnvironmentsRecord, OfferedBundleRecord, RuntimeRulesRecord};
@@ -44,7 +47,7 @@ pub use expiry::{ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord};
 pub use keyring::{KeyEvent, KeyringRecord};
 pub use lease::{ALL_ACTIONS, LeaseConstraints, LeaseIndexRecord, LeaseRecord};
 pub use ledger::LedgerRecord;
-pub use memory::{MemoryEntry, MemoryKey, MemoryQuery, MemoryRecord};
+pub use memory::{MemoryEntry, MemoryKey, MemoryQuery, MemoryRecord, SaltedKey};
 pub use message::{AgentKeyRecord, MessageNonceRecord, pair_text};
 pub use nesting::{NestingRecord, NotUnderWay, UnderWay};
 pub use outstanding::{EffectKeyRecord, InOrderRecord, OutstandingRecord, RedeemedRecord};

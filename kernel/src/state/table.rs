@@ -8,7 +8,10 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 
 use super::keys::accumulator::AccumulatorRecord;
-use super::keys::approval::{ApprovalRecord, ApprovedDecisionRecord, RefusedCallRecord, StandingApprovalRecord};
+use super::keys::approval::{
+    ApprovalRecord, ApprovedDecisionRecord, ConditionPayloadsRecord, DecisionConditionsRecord, RefusedCallRecord,
+    StandingApprovalRecord,
+};
 use super::keys::archive::{RetentionRecord, StorageCheckRecord};
 use super::keys::budget::{BudgetRecord, RateRecord};
 use super::keys::bundle::{
@@ -241,6 +244,10 @@ state! {
     30 PendingCall(tenant: TenantId, approval: String) => PendingCall 3;
     /// The waiting call that a payload is part of, by the payload's commitment.
     60 PendingPayload(tenant: TenantId, commitment: Hash) => PendingPayloadRecord 1;
+    /// The payloads that an approval's conditions came from, by the approval's id.
+    70 ConditionPayloads(tenant: TenantId, approval: String) => ConditionPayloadsRecord 1;
+    /// The conditions of an approved decision, by its position.
+    71 DecisionConditions(tenant: TenantId, seq: u64) => DecisionConditionsRecord 1;
     /// The approval that stands for a call, by what the call says.
     48 StandingApproval(tenant: TenantId, call: Hash) => StandingApprovalRecord 1;
     /// That a person refused a call, by what the call says.
@@ -290,7 +297,10 @@ impl Record {
         // Parameters that a Rego policy computes may repeat arguments.
         let has_params = |decided: &DecidedRecord| decided.terms.obligations.iter().any(|one| !one.params.is_empty());
         match self {
-            Record::PendingCall(_) | Record::Bundle(_) | Record::RuntimeRules(_) => true,
+            Record::PendingCall(_) | Record::Bundle(_) | Record::RuntimeRules(_) | Record::DecisionConditions(_) => {
+                true
+            }
+            Record::Approval(approval) => !approval.conditions.is_empty(),
             Record::Lease(lease) => matches!(lease.constraints, LeaseConstraints::Json(_)),
             Record::Request(request) => request.decided.as_ref().is_some_and(has_params),
             Record::DecisionStatus(status) => status.replaced.as_ref().is_some_and(|later| has_params(&later.decided)),

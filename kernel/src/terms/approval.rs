@@ -25,7 +25,7 @@ words! {
         Run, "run";
         /// A kill switch is on, or the subject is disabled.
         Stopped, "stopped";
-        /// The call's arguments were erased.
+        /// The call's arguments or an approver's conditions were erased.
         Erased, "erased";
     }
 }

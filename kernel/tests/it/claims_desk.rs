@@ -73,6 +73,7 @@ fn claims_agent() -> Caller {
 impl Desk {
     fn settled() -> Desk {
         let mut world = World::ready(31);
+        crate::version_12::activate_version(&mut world, 12);
         let fleet: Value = serde_json::from_str(&text("fleet.json")).unwrap();
         world.must(operator(), new_tenant(TENANT));
         world.must(operator(), credential_of(&admin(TENANT)));

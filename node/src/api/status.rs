@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use assent_kernel::command::{Caller, RequestId, principal_of_credential, principal_of_subject};
+use assent_kernel::decide::with_conditions;
 use assent_kernel::idempotency::request_key;
 use assent_kernel::state::keys::RequestRecord;
 use assent_kernel::state::{Record, StateRead};
@@ -111,9 +112,9 @@ impl Api {
 
     /// What is remembered of a request.
     pub(super) fn remembered(&self, key: RequestKey) -> Option<RequestRecord> {
-        let key = request_key(&key.tenant, key.principal, key.id);
-        match self.node.store().view().get(&key)?.as_ref() {
-            Record::Request(row) => Some(row.clone()),
+        let view = self.node.store().view();
+        match view.get(&request_key(&key.tenant, key.principal, key.id))?.as_ref() {
+            Record::Request(row) => Some(with_conditions(view.as_ref(), &key.tenant, row.clone())),
             _ => None,
         }
     }

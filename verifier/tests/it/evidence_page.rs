@@ -67,6 +67,17 @@ fn the_page_states_votes_conditions_policy_and_redaction() {
 }
 
 #[test]
+fn conditions_in_a_payload_are_stated() {
+    let page = |counted: bool| {
+        let vote = Value::map([("action", Value::str("approve")), ("counted", Value::from(counted))]);
+        Draft::new().add("dare.hitl.decision", vote, &[("conditions", b"max_amount:700")]).html()
+    };
+    assert!(page(true).contains("approved, with conditions."));
+    assert!(page(true).contains("<h4>Conditions</h4>\n<pre>\nmax_amount:700</pre>"));
+    assert!(page(false).contains("<h4>Conditions (no effect)</h4>"));
+}
+
+#[test]
 fn values_are_shown_as_recorded() {
     let deep = "[".repeat(4_000) + &"]".repeat(4_000);
     for (recorded, shown) in [

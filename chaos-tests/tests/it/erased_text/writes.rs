@@ -80,8 +80,41 @@ pub async fn everything(play: &mut Play<'_>) {
     play.ok("Control.SetKillSwitch", "admin", switch).await;
 }
 
-/// A refusal with a message for the agent. It needs version 12, so it is separate from the commands that an older release accepts too.
-pub async fn refusal(play: &mut Play<'_>) {
+/// Writes the kinds that need version 12. They are separate from the commands that an older release accepts too.
+pub async fn since_version_12(play: &mut Play<'_>) {
+    refusal(play).await;
+    conditions(play).await;
+    let source = BUNDLE.replace("{namespace: notes,", "{namespace: notes, salted_keys: true,");
+    let offered = play.ok("Admin.OfferBundle", "admin", json!({"tenant": play.own(), "source": source})).await;
+    let active = json!({"tenant": play.own(), "environment": "salted", "bundle_hash": offered["bundle_hash"]});
+    play.ok("Admin.ActivateBundle", "admin", active).await;
+    let act = json!({"environment": "salted", "namespace": "notes", "subject": "agent-1"});
+    play.ruled("Memory.Write", "agents", json!({"act": act, "key": MARKER, "value": {"a": 1}}), "allow").await;
+    play.ruled("Memory.Read", "agents", json!({"act": act, "key": MARKER}), "allow").await;
+}
+
+/// An approval with a condition, which a retry, a repeated call and its status all return.
+async fn conditions(play: &mut Play<'_>) {
+    let asked = || with_id(call("mail.send", json!({"to": MARKER})));
+    let (first, repeated) = (asked(), asked());
+    let approval =
+        play.ruled("Ledger.Evaluate", "agents", first.clone(), "escalate").await["terms"]["approval_id"].clone();
+    let vote = json!({"approval_id": approval, "action": "approve", "conditions": [format!("must_use_to:{MARKER}")]});
+    play.ok("Approvals.Resolve", "approver", vote).await;
+    for asked in [first, repeated.clone()] {
+        let allowed = play.ruled("Ledger.Evaluate", "agents", asked, "allow").await;
+        assert!(allowed["terms"].to_string().contains(MARKER), "{allowed}");
+    }
+    let status = json!({"request_id": repeated["request_id"], "subject": repeated["subject"]});
+    let status = play.ok("Ledger.Status", "agents", status).await;
+    assert!(status["decision"]["terms"].to_string().contains(MARKER), "{status}");
+    for (role, may_read) in [("approver", true), ("operator", false)] {
+        let listed = play.ok("State.Approvals", role, json!({"tenant": play.own()})).await;
+        assert_eq!(listed.to_string().contains("must_use_to"), may_read, "{listed}");
+    }
+}
+
+async fn refusal(play: &mut Play<'_>) {
     let approval = waiting_call(play, "refused").await;
     play.ok("Approvals.Resolve", "approver", json!({"approval_id": approval, "action": "deny", "tell_agent": MARKER}))
         .await;

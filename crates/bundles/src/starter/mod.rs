@@ -164,6 +164,8 @@ fn text(name: &str, settings: &str, rules: &str, tools: &[Tool]) -> String {
            # - {{id: my-limit, match: {{tool: TOOL, parameters: {{ARGUMENT: {{min: 1000}}}}}}, decision: deny, reason: WHY}}\n\
          {rules}  - {{id: everything, match: {{}}, decision: allow}}\n\n\
          principals:\n  - {{subject: \"*\", capabilities: [{{class: {name}, actions: [\"*\"]}}]}}\n\n\
+         # Agent memory. With `salted_keys`, a key such as an e-mail address can be erased.\n\
+         # memory: [{{namespace: notes, readers: \"*\", writers: \"*\", salted_keys: true}}]\n\n\
          # Each action, category and risk is a guess: check them. Each `schema` accepts any values, and arguments that it does not name.\n",
         header()
     );

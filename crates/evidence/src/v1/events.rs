@@ -212,7 +212,7 @@ fn approval_request(record: &Record, facts: &mut Facts) -> Headline {
 
 fn vote(record: &Record, facts: &mut Facts) -> Headline {
     let (approver, counted) = (field(record, "approver"), record.flag("counted"));
-    let has_conditions = !items(record.body.get("conditions")).is_empty();
+    let has_conditions = !items(record.body.get("conditions")).is_empty() || record.has_payload("conditions");
     let headline = match (record.text("action"), counted) {
         ("approve", true) if has_conditions => (PEOPLE, "approved, with conditions."),
         ("approve", true) => (PEOPLE, "approved."),

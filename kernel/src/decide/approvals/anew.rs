@@ -18,10 +18,11 @@ use crate::decide::evaluate;
 use crate::decide::grants::until;
 use crate::decide::request_hash;
 use crate::event::{
-    Event, EventBody, INPUT_ROLE, MODIFIED_ROLE, PayloadIntent, PolicyDecision, REPLACEMENT_ROLE, SALT_ROLE,
+    Event, EventBody, INPUT_ROLE, MODIFIED_ROLE, PayloadIntent, PolicyDecision, REPLACEMENT_ROLE, SALT_ROLE, conditions,
 };
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
+use crate::rules::{Rules, version_in_force};
 use crate::stamp::Purpose;
 use crate::state::keys::PendingCall;
 use crate::state::{Record, StateKey, StateRead};
@@ -78,6 +79,11 @@ pub(super) fn decide_anew<S: StateRead>(
     {
         let bundle = active(ctx, &caller.tenant, &evaluate.environment);
         bind(ctx, body, &consent.terms, stricter::token_micros(bundle.as_deref()));
+        if Rules::of(version_in_force(ctx.state)).conditions_are_payloads {
+            payloads.extend(conditions::payload(&consent.conditions));
+        } else {
+            body.effects.constraints.clone_from(&consent.terms.constraints);
+        }
     }
     if modified.is_some() {
         in_its_place(ctx, waited, (body, payloads), &salt);
@@ -110,7 +116,6 @@ fn bind<S: StateRead>(ctx: &Context<'_, S>, body: &mut PolicyDecision, terms: &T
     let within = |seconds: u64| Time(ctx.now.0.saturating_add(seconds.saturating_mul(1_000_000)));
     body.effects.token_expires = Some(terms.expires_in_seconds.map_or(longest, within).min(longest));
     body.effects.audience.clone_from(&terms.audience);
-    body.effects.constraints.clone_from(&terms.constraints);
 }
 
 /// The caller asks for other arguments than people agreed to: what it is allowed is a replacement of its call.

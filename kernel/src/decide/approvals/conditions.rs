@@ -11,7 +11,7 @@ pub(super) struct TokenTerms {
     pub(super) expires_in_seconds: Option<u64>,
     /// The only executor that can redeem it.
     pub(super) audience: Option<String>,
-    /// All of them, as the decision's leaf shows them.
+    /// All of them, as names and values.
     pub(super) constraints: Vec<(String, String)>,
 }
 

@@ -7,7 +7,7 @@ use assent_ledger::ids::TenantId;
 use super::anew::{WaitedCall, active, decide_anew};
 use super::consent::{Consent, is_enough, is_stopped, may_still};
 use super::{approval, conditions, policy_hash, stricter};
-use crate::bundle::CompiledBundle;
+use crate::bundle::{ApprovalNeed, CompiledBundle};
 use crate::command::{ApprovalAction, ApprovalCommand, Caller, Role};
 use crate::decide::context::Context;
 use crate::decide::control::{is_erased, killed};
@@ -257,7 +257,8 @@ fn arguments<S: StateRead>(
     let fields = &answer.known.fields;
     if !fields.is_empty() {
         let before = parse_object(&call.evaluate.inputs).map_err(|_| ReasonCode::InputsNotJson)?;
-        let kept = |name: &str| before.get(name) == args.get(name) || fields.iter().any(|field| field == name);
+        let is_open = |name: &str| name != ApprovalNeed::NO_FIELDS && fields.iter().any(|field| field == name);
+        let kept = |name: &str| before.get(name) == args.get(name) || is_open(name);
         let all = before.iter().chain(args.iter()).all(|(name, _)| kept(name));
         if !all {
             let named = Rules::of(version_in_force(ctx.state)).locked_arguments_are_named;
@@ -323,12 +324,13 @@ fn heard<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>, hear
         (true, ApprovalStatus::Pending) => Verdict::Escalate,
         _ => Verdict::Deny,
     };
+    let is_payload = Rules::of(version_in_force(ctx.state)).conditions_are_payloads;
     let body = HitlDecision {
         action: command.action.name(),
         approval: command.approval.clone(),
         approver: approver.clone(),
         codes: vec![heard.code],
-        conditions: command.conditions.clone(),
+        conditions: if is_payload { Vec::new() } else { command.conditions.clone() },
         counted: heard.counted,
         credential: ctx.command.caller.credential.clone(),
         decision: known.decision.clone(),
@@ -346,8 +348,10 @@ fn heard<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>, hear
         event.payloads.push(PayloadIntent { role: MODIFIED_ROLE, content_type, bytes: inputs.clone() });
     }
     if let ApprovalAction::DenyWithMessage(message) = &command.action {
-        let content_type = "text/plain; charset=utf-8".to_owned();
-        event.payloads.push(PayloadIntent { role: REFUSAL_ROLE, content_type, bytes: message.clone() });
+        event.payloads.push(PayloadIntent::text(REFUSAL_ROLE, message.clone()));
+    }
+    if is_payload {
+        event.payloads.extend(crate::event::conditions::payload(&command.conditions));
     }
     event.payloads.extend(reason(&command.justification));
     event

@@ -1,9 +1,9 @@
 //! What has become of a decision that waited for people.
 
 use assent_ledger::entry::EntryView;
-use assent_ledger::ids::{TenantId, Time};
+use assent_ledger::ids::{Seq, TenantId, Time};
 
-use crate::event::EventBody;
+use crate::event::{EventBody, conditions};
 use crate::reason::ReasonCode;
 use crate::state::keys::{
     ApprovalStatus, DecidedRecord, DecisionStatusRecord, DecisionTerms, ReplacedDecision, RequestRecord,
@@ -30,7 +30,8 @@ pub fn decision_state(state: &impl StateRead, tenant: &TenantId, decision: &str,
     let key = StateKey::DecisionStatus(tenant.clone(), decision.to_owned());
     let Some(Record::DecisionStatus(status)) = state.get(&key).as_deref().cloned() else { return None };
     let DecisionStatusRecord { approval, replaced } = status;
-    if let Some(replaced) = replaced {
+    if let Some(mut replaced) = replaced {
+        add_conditions(state, tenant, replaced.seq, &mut replaced.decided);
         return Some(DecisionState::Replaced(replaced));
     }
     let waits = match state.get(&StateKey::Approval(tenant.clone(), approval.clone())).as_deref() {
@@ -65,6 +66,22 @@ fn first_decision(state: &impl StateRead, tenant: &TenantId, decided: &DecidedRe
     match state.get(&StateKey::Approval(tenant.clone(), approval)).as_deref() {
         Some(Record::Approval(known)) => Some(known.decision.clone()),
         _ => None,
+    }
+}
+
+/// A remembered request with its decision's conditions, which are stored separately so that they can be erased.
+pub fn with_conditions(state: &impl StateRead, tenant: &TenantId, mut row: RequestRecord) -> RequestRecord {
+    let seq = row.last_seq();
+    if let Some(decided) = &mut row.decided {
+        add_conditions(state, tenant, seq, decided);
+    }
+    row
+}
+
+fn add_conditions(state: &impl StateRead, tenant: &TenantId, seq: Seq, decided: &mut DecidedRecord) {
+    let found = state.get(&StateKey::DecisionConditions(tenant.clone(), seq.0));
+    if let Some(Record::DecisionConditions(known)) = found.as_deref() {
+        decided.terms.constraints = conditions::pairs(&known.conditions);
     }
 }
 

@@ -21,6 +21,7 @@ use crate::decide::control::killed;
 use crate::decide::grants::{Cover, Covered, cover};
 use crate::limits::INPUTS_BYTES_MAX;
 use crate::reason::ReasonCode;
+use crate::rules::{Rules, version_in_force};
 use crate::state::StateRead;
 use crate::state::keys::{RunMode, RunRecord};
 use crate::value::Object;
@@ -43,6 +44,7 @@ struct EvaluationContext<'a, S: StateRead> {
     replacing: bool,
     /// The arguments as they are written.
     written: Cow<'a, Object>,
+    rules: Rules,
 }
 
 impl<S: StateRead> Facts for EvaluationContext<'_, S> {
@@ -80,6 +82,10 @@ impl<S: StateRead> Facts for EvaluationContext<'_, S> {
     fn written(&self) -> Option<&Object> {
         Some(&self.written)
     }
+
+    fn disjoint_fields_lock(&self) -> bool {
+        self.rules.disjoint_fields_lock
+    }
 }
 
 /// What policy says about a call that rests on this capability; with a verdict of compute, also what is to run in its place. In
@@ -109,13 +115,14 @@ pub(super) fn vote<S: StateRead>(
         adjusted,
         replacing: false,
         written: Cow::Borrowed(called.written),
+        rules: called.rules,
     };
     let call = Call { subject: called.subject, tool: called.tool, args: called.args };
     let mut outcome = called.layers.evaluate(called.bundle, &call, &facts, called.work);
     let Some(replacement) = outcome.replacement.take() else { return (outcome, None, lease) };
     let original = (outcome.accumulate.clone(), outcome.baseline);
     let (mut outcome, replaced, used) = match second_pass(asked, called, &mut facts, &replacement, cover_of) {
-        Ok((second, replaced)) => (combine(outcome, second), Some(replaced), facts.cover.lease),
+        Ok((second, replaced)) => (combine(outcome, second, called.rules), Some(replaced), facts.cover.lease),
         Err(code) => (rejected(outcome, code), None, None),
     };
     if observe {
@@ -149,6 +156,7 @@ pub(super) fn undeclared<S: StateRead>(
         adjusted: &Adjustment::default(),
         replacing: false,
         written: Cow::Borrowed(args),
+        rules: Rules::of(version_in_force(ctx.state)),
     };
     baseline.evaluate_undeclared(&asked.evaluate.tool, (subject, args), &facts, work)
 }
@@ -222,7 +230,7 @@ const JSON: &str = "application/json";
 
 /// Stricter verdicts of the second pass stand. What comes with a verdict comes from both passes; what is counted and added up is
 /// that of what runs.
-fn combine(first: Outcome, second: Outcome) -> Outcome {
+fn combine(first: Outcome, second: Outcome, version: Rules) -> Outcome {
     let denied = second.verdict == Verdict::Deny;
     // What stands against the call is named first.
     let rules = if denied { union(second.rules, first.rules) } else { union(first.rules, second.rules) };
@@ -243,7 +251,8 @@ fn combine(first: Outcome, second: Outcome) -> Outcome {
     if !denied && counted.obligations.len() > OBLIGATIONS_MAX {
         return Outcome { codes: vec![ReasonCode::PolicyError], obligations: Vec::new(), ..counted };
     }
-    let granted = first.granted.into_iter().chain(second.granted).reduce(ApprovalNeed::and);
+    let both = |one: ApprovalNeed, other| one.merge(other, version.disjoint_fields_lock);
+    let granted = first.granted.into_iter().chain(second.granted).reduce(both);
     match second.verdict {
         Verdict::Deny => second.codes.into_iter().fold(counted, rejected),
         Verdict::Escalate => Outcome {
@@ -251,7 +260,7 @@ fn combine(first: Outcome, second: Outcome) -> Outcome {
             codes: second.codes,
             // Who has agreed to what the first pass asks for is asked again together with the others: the call is decided anew then,
             // and both passes ask.
-            approval: granted.into_iter().chain(second.approval).reduce(ApprovalNeed::and),
+            approval: granted.into_iter().chain(second.approval).reduce(both),
             accumulate: second.accumulate,
             ..counted
         },

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::keys::Keys;
 use super::{
     Event, Hash, MemoryAccess, MemoryAct, MemoryEntry, MemoryKey, MemoryOp, MemoryRecord, MemorySpace, ReasonCode,
     Record, Sensitivity, StateKey, StateRead, TaintLabel, TaintSource, from,
@@ -96,29 +97,23 @@ impl<'c, 'a, S: StateRead> Checks<'c, 'a, S> {
         if self.space.admits_writer(self.actor.subject) { Ok(()) } else { self.object(ReasonCode::MemoryAcl) }
     }
 
-    fn record(&self, key: MemoryKey<'_>) -> Option<MemoryRecord> {
-        let tenant = &self.ctx.command.caller.tenant;
-        match self.ctx.state.get(&StateKey::Memory(tenant.clone(), key.text())).as_deref() {
-            Some(Record::Memory(record)) => Some(record.clone()),
-            _ => None,
-        }
+    fn keys(&self) -> Keys<'c, 'a, S> {
+        Keys::of(self.ctx, &self.ctx.command.caller.tenant, self.act)
     }
 
     /// A quarantined name is neither read nor written over: only an admin clears it. Observing does not soften that.
     pub(super) fn not_quarantined(&self, key: &str) -> Result<(), ReasonCode> {
-        let mark = MemoryKey::Quarantine(&self.act.environment, &self.act.namespace, key);
-        if self.record(mark).is_some() { Err(ReasonCode::MemoryQuarantined) } else { Ok(()) }
+        if self.keys().is_quarantined(key) { Err(ReasonCode::MemoryQuarantined) } else { Ok(()) }
     }
 
     /// Whether a tainted value of this name waits aside; one that has expired waits no more, swept or not.
     pub(super) fn aside(&self, key: &str) -> bool {
-        let aside = self.record(MemoryKey::Aside(&self.act.environment, &self.act.namespace, key));
-        aside.is_some_and(|record| record.lives_at(self.ctx.now))
+        self.keys().aside(key).is_some_and(|record| record.lives_at(self.ctx.now))
     }
 
     /// The value of this name that was kept aside, expired or not.
     pub(super) fn aside_entry(&self, key: &str) -> Option<MemoryEntry> {
-        match self.record(MemoryKey::Aside(&self.act.environment, &self.act.namespace, key)) {
+        match self.keys().aside(key) {
             Some(MemoryRecord::Entry(entry)) => Some(entry),
             _ => None,
         }
@@ -136,7 +131,7 @@ impl<'c, 'a, S: StateRead> Checks<'c, 'a, S> {
 
     /// The entry of a name, expired or not.
     pub(super) fn entry(&self, key: &str) -> Option<MemoryEntry> {
-        match self.record(MemoryKey::Entry(&self.act.environment, &self.act.namespace, key)) {
+        match self.keys().entry(key) {
             Some(MemoryRecord::Entry(entry)) => Some(entry),
             _ => None,
         }
@@ -154,7 +149,7 @@ impl<'c, 'a, S: StateRead> Checks<'c, 'a, S> {
 
     /// The query of the subject in this namespace that still waits for its release.
     pub(super) fn query(&self, id: &str) -> Result<Sensitivity, ReasonCode> {
-        let Some(MemoryRecord::Query(query)) = self.record(MemoryKey::Query(id)) else {
+        let Some(MemoryRecord::Query(query)) = self.keys().get(MemoryKey::Query(id)) else {
             return Err(ReasonCode::MemoryUnknown);
         };
         let same = query.subject == self.actor.subject

@@ -3,8 +3,8 @@
 use super::payload::{bytes, stand_in};
 use crate::command::{ApprovalAction, ApprovalCommand, CommandBody, GrantCommand, GrantTerms, Role};
 use crate::event::{
-    CONSTRAINTS_ROLE, CapabilityDelegated, CapabilityRevoked, GrantRuled, HitlDecision, JUSTIFICATION_ROLE,
-    MODIFIED_ROLE, REFUSAL_ROLE,
+    CONDITIONS_ROLE, CONSTRAINTS_ROLE, CapabilityDelegated, CapabilityRevoked, GrantRuled, HitlDecision,
+    JUSTIFICATION_ROLE, MODIFIED_ROLE, REFUSAL_ROLE, conditions,
 };
 use crate::reason::ReasonCode;
 use crate::replay::finding::Why;
@@ -72,10 +72,14 @@ pub(super) fn answer(recorded: &Recorded, body: &HitlDecision, payloads: &impl P
         "modify" => ApprovalAction::Modify(bytes(recorded, MODIFIED_ROLE, payloads)?),
         _ => ApprovalAction::RequestMoreInfo,
     };
+    let conditions = match recorded.commitment(CONDITIONS_ROLE) {
+        Some(_) => conditions::read(&bytes(recorded, CONDITIONS_ROLE, payloads)?),
+        None => body.conditions.clone(),
+    };
     Ok(CommandBody::Approval(Box::new(ApprovalCommand {
         approval: body.approval.clone(),
         action,
-        conditions: body.conditions.clone(),
+        conditions,
         justification: stand_in(recorded, JUSTIFICATION_ROLE, payloads).unwrap_or_default(),
     })))
 }

@@ -7,25 +7,28 @@ use crate::command::{
     CommandBody, Items, MemoryAct, MemoryCommand, MemoryQuarantine, MemoryRead, MemoryRelease, MemoryTarget,
     MemoryWrite, RetrievedItem,
 };
-use crate::event::{ITEMS_ROLE, JUSTIFICATION_ROLE, MemoryAccess, MemoryOp, QUERY_ROLE, VALUE_ROLE};
+use crate::event::{ITEMS_ROLE, JUSTIFICATION_ROLE, KEY_ROLE, MemoryAccess, MemoryOp, QUERY_ROLE, VALUE_ROLE};
 use crate::replay::finding::Why;
 use crate::replay::recorded::{Payloads, Recorded};
 
 /// The access that an entry records; `implicit` says that a run was opened for it. No decision reads a value or a query: one that is
-/// gone is as good as any other of its length. What a query has found is read.
+/// gone is as good as any other of its length. A salted key and the results of a query are read.
 pub(super) fn access(
     recorded: &Recorded,
     body: &MemoryAccess,
     implicit: bool,
     payloads: &impl Payloads,
 ) -> Result<CommandBody, Why> {
-    let key = || body.key.clone().unwrap_or_default();
+    let key = match recorded.commitment(KEY_ROLE) {
+        Some(_) => String::from_utf8_lossy(&bytes(recorded, KEY_ROLE, payloads)?).into_owned(),
+        None => body.key.clone().unwrap_or_default(),
+    };
     let act = act(recorded, body, implicit);
     let clearance = body.asked.clearance;
     let command = match body.op {
         MemoryOp::Write => MemoryCommand::Write(Box::new(MemoryWrite {
             act,
-            key: key(),
+            key,
             content_type: content_type(recorded),
             value: stand_in(recorded, VALUE_ROLE, payloads).unwrap_or_default(),
             external: body.external,
@@ -33,9 +36,7 @@ pub(super) fn access(
             labels: body.asked.labels.clone(),
             classification: body.classification.unwrap_or(Sensitivity::None),
         })),
-        MemoryOp::Read => {
-            MemoryCommand::Read(Box::new(MemoryRead { act, target: MemoryTarget::Key(key()), clearance }))
-        }
+        MemoryOp::Read => MemoryCommand::Read(Box::new(MemoryRead { act, target: MemoryTarget::Key(key), clearance })),
         MemoryOp::Query => {
             let query = stand_in(recorded, QUERY_ROLE, payloads).unwrap_or_default();
             let target = MemoryTarget::Query { content_type: content_type(recorded), query };
@@ -46,12 +47,12 @@ pub(super) fn access(
             let query = body.query.clone().unwrap_or_default();
             MemoryCommand::Release(Box::new(MemoryRelease { act, query, items }))
         }
-        MemoryOp::Forget => MemoryCommand::Forget { act, key: key() },
+        MemoryOp::Forget => MemoryCommand::Forget { act, key },
         MemoryOp::Quarantine | MemoryOp::Restore => MemoryCommand::Quarantine(MemoryQuarantine {
             tenant: recorded.entry.tenant.clone(),
             environment: act.environment,
             namespace: act.namespace,
-            key: key(),
+            key,
             quarantined: body.op == MemoryOp::Quarantine,
             justification: stand_in(recorded, JUSTIFICATION_ROLE, payloads).unwrap_or_default(),
         }),

@@ -5,8 +5,8 @@ use assent_ledger::ids::{Seq, Time};
 
 use crate::codec::{List, Plain, Text, record};
 use crate::limits::{
-    APPROVAL_ROLES_MAX, APPROVERS_MAX, CHAIN_MAX, CONDITION_BYTES_MAX, CONDITIONS_MAX, NAME_BYTES_MAX,
-    SUBJECT_BYTES_MAX,
+    APPROVAL_ROLES_MAX, APPROVERS_MAX, CHAIN_MAX, CONDITION_BYTES_MAX, CONDITION_PAYLOADS_MAX, CONDITIONS_MAX,
+    NAME_BYTES_MAX, SUBJECT_BYTES_MAX,
 };
 use crate::terms::approval::ApprovalStatus;
 
@@ -34,13 +34,29 @@ record! {
         pub roles: Vec<String> as List<Text<NAME_BYTES_MAX>, APPROVAL_ROLES_MAX>,
         /// How many have to agree.
         pub required: u32,
-        /// Arguments that an approver may change; empty: any.
+        /// Arguments that an approver may change; empty: any; `(none)`: none.
         pub fields: Vec<String> as List<Text<NAME_BYTES_MAX>, APPROVAL_ROLES_MAX>,
         /// From when on it is too late.
         pub expires: Time,
         /// Who has agreed to the call as it stands.
         pub votes: Vec<Vote> as List<Plain, APPROVERS_MAX>,
         /// What those who agreed have set as a condition, each once.
+        pub conditions: Vec<String> as List<Text<CONDITION_BYTES_MAX>, CONDITIONS_MAX>,
+    }
+
+    /// The payloads that an approval's conditions came from. Erasing any of them removes the conditions and the call.
+    #[derive(Debug, Clone, PartialEq, Eq, Default)]
+    pub struct ConditionPayloadsRecord {
+        /// Their commitments.
+        pub payloads: Vec<Hash> as List<Plain, CONDITION_PAYLOADS_MAX>,
+    }
+
+    /// The conditions of an approved decision, kept for retries until its request is forgotten or its payload is erased.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub struct DecisionConditionsRecord {
+        /// Commitment of the decision's payload `conditions`.
+        pub payload: Hash,
+        /// The conditions.
         pub conditions: Vec<String> as List<Text<CONDITION_BYTES_MAX>, CONDITIONS_MAX>,
     }
 

@@ -4,7 +4,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, Time};
 
 use crate::codec::{List, Plain, Text, record};
-use crate::event::{PayloadIntent, PolicyDecision, with_params};
+use crate::event::{PayloadIntent, PolicyDecision, conditions, with_params};
 use crate::limits::{NAME_BYTES_MAX, OBLIGATIONS_MAX, TEXT_BYTES_MAX};
 use crate::reason::ReasonCode;
 use crate::terms::execution::{Obligation, Pairs};
@@ -42,7 +42,7 @@ record! {
         pub token_expires: Option<Time>,
         /// The only executor that can redeem it.
         pub audience: Option<String> as Text<NAME_BYTES_MAX>,
-        /// What an approver tied it to: names and values.
+        /// What an approver tied it to: names and values. From kernel version 12 on, stored terms omit them; see `DecisionConditionsRecord`.
         pub constraints: Vec<(String, String)> as Pairs,
         /// What the enforcement point has to do besides.
         pub obligations: Vec<Obligation> as List<Plain, OBLIGATIONS_MAX>,
@@ -100,13 +100,19 @@ impl DecisionTerms {
             observe: body.observe,
             token_expires: effects.token_expires,
             audience: effects.audience.clone(),
-            constraints: effects.constraints.clone(),
+            constraints: conditions::among(payloads)
+                .map_or_else(|| effects.constraints.clone(), |all| conditions::pairs(&all)),
             obligations: with_params(&effects.obligations, payloads),
             approval: effects.approval.clone(),
             replacement: effects.replacement,
             replacement_tool: effects.replacement_tool.clone(),
             tool_schema: effects.replacement_schema.or(body.tool_schema),
         }
+    }
+
+    /// Removes the conditions if they are a payload, because an erasure cannot reach the records that store terms.
+    pub(crate) fn omit_erasable(&mut self, body: &PolicyDecision) {
+        self.constraints.clone_from(&body.effects.constraints);
     }
 
     /// The terms of a decision under which nothing may run.

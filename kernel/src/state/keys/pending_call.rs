@@ -31,7 +31,7 @@ record! {
         pub payloads: Vec<Hash> as List<Plain, PAYLOADS_MAX>,
     }
 
-    /// That a payload is part of a waiting call.
+    /// That a payload is part of a waiting call, or holds conditions of its approval.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub struct PendingPayloadRecord {
         /// The call's approval.

@@ -3,10 +3,10 @@
 use assent_kernel::event::Obligation;
 use assent_kernel::reason::ReasonCode;
 use assent_kernel::state::keys::{
-    ApprovalRecord, ApprovalStatus, ApprovedDecisionRecord, DecidedRecord, DecisionStatusRecord, DecisionTerms,
-    EffectKeyRecord, LeaseConstraints, LeaseIndexRecord, LeaseRecord, OutstandingRecord, PendingCall,
-    PendingPayloadRecord, RedeemedRecord, RefusedCallRecord, ReplacedDecision, RequestRecord, RuledRecord, RunMode,
-    StandingApprovalRecord, Vote,
+    ApprovalRecord, ApprovalStatus, ApprovedDecisionRecord, ConditionPayloadsRecord, DecidedRecord,
+    DecisionConditionsRecord, DecisionStatusRecord, DecisionTerms, EffectKeyRecord, LeaseConstraints, LeaseIndexRecord,
+    LeaseRecord, OutstandingRecord, PendingCall, PendingPayloadRecord, RedeemedRecord, RefusedCallRecord,
+    ReplacedDecision, RequestRecord, RuledRecord, RunMode, StandingApprovalRecord, Vote,
 };
 use assent_kernel::state::{Record, StateKey};
 use assent_kernel::verdict::Verdict;
@@ -205,6 +205,7 @@ fn approvals() -> Vec<(StateKey, Record)> {
         (StateKey::DecisionStatus(tenant(), "decision".into()), Record::DecisionStatus(record))
     };
     let mut rows = vec![status(replaced), status(None)];
+    rows.extend(conditions());
     rows.extend(
         [full, least].map(|record| (StateKey::Approval(tenant(), "approval".into()), Record::Approval(record))),
     );
@@ -212,6 +213,15 @@ fn approvals() -> Vec<(StateKey, Record)> {
         [call, plain].map(|call| (StateKey::PendingCall(tenant(), "approval".into()), Record::PendingCall(call))),
     );
     rows
+}
+
+fn conditions() -> [(StateKey, Record); 2] {
+    let payloads = ConditionPayloadsRecord { payloads: vec![hash(12), hash(13)] };
+    let decided = DecisionConditionsRecord { payload: hash(14), conditions: texts(["max_amount:5", "currency:usd"]) };
+    [
+        (StateKey::ConditionPayloads(tenant(), "approval".into()), Record::ConditionPayloads(payloads)),
+        (StateKey::DecisionConditions(tenant(), 15), Record::DecisionConditions(decided)),
+    ]
 }
 
 fn standing() -> Vec<(StateKey, Record)> {

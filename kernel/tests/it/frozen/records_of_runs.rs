@@ -8,7 +8,7 @@ use assent_kernel::command::SignalScope;
 use assent_kernel::state::keys::{
     AccumulatorRecord, AdjustmentRecord, Bucket, BudgetRecord, Burst, Counted, ImplicitRunRecord, InboxLabel,
     MemoryEntry, MemoryKey, MemoryQuery, MemoryRecord, MessageNonceRecord, NestingRecord, RateRecord, RecentCalls,
-    Repeat, Reported, Restriction, RunCounters, RunCountsRecord, RunMode, RunRate, RunRecord, ShadowState,
+    Repeat, Reported, Restriction, RunCounters, RunCountsRecord, RunMode, RunRate, RunRecord, SaltedKey, ShadowState,
     SignalRecord, SubjectStateRecord, Tally, UnderWay, pair_text,
 };
 use assent_kernel::state::{Record, StateKey};
@@ -177,6 +177,8 @@ fn memory() -> Vec<(StateKey, Record)> {
     };
     let row = |key: MemoryKey<'_>, record| (StateKey::Memory(tenant(), key.text()), Record::Memory(record));
     let (environment, namespace) = ("environment", "namespace");
+    let (digest, payload) = (SaltedKey::digest_of(environment, namespace, "key"), hash(13));
+    let salted = |digest| SaltedKey { environment: environment.into(), namespace: namespace.into(), digest, payload };
     vec![
         row(MemoryKey::Entry(environment, namespace, "key"), MemoryRecord::Entry(entry.clone())),
         row(MemoryKey::Query("event"), MemoryRecord::Query(query)),
@@ -185,5 +187,9 @@ fn memory() -> Vec<(StateKey, Record)> {
             MemoryKey::Aside(environment, namespace, "key"),
             MemoryRecord::Entry(MemoryEntry { external: false, taint: Vec::new(), ..entry }),
         ),
+        row(MemoryKey::Salted("~alias"), MemoryRecord::Salted(salted(Some(digest)))),
+        row(MemoryKey::Salted("~alias"), MemoryRecord::Salted(salted(None))),
+        row(MemoryKey::AliasByDigest(&digest), MemoryRecord::Alias("~alias".into())),
+        row(MemoryKey::AliasByPayload(&payload), MemoryRecord::Alias("~alias".into())),
     ]
 }

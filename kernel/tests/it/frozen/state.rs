@@ -87,6 +87,8 @@ kinds! {
     StateKey::Approval(..) => "approval",
     StateKey::PendingCall(..) => "pending-call",
     StateKey::PendingPayload(..) => "pending-payload",
+    StateKey::ConditionPayloads(..) => "condition-payloads",
+    StateKey::DecisionConditions(..) => "decision-conditions",
     StateKey::DecisionStatus(..) => "decision-status",
     StateKey::StandingApproval(..) => "standing-approval",
     StateKey::RefusedCall(..) => "refused-call",
