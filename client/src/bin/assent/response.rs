@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+use assent_ledger::ids::Time;
 use assent_sdk::v1;
 use serde_json::{Value, json};
 
@@ -50,8 +51,16 @@ fn ruling_fields(ruling: &v1::RulingResponse) -> Vec<(&str, String)> {
     pairs.push(("entry", ruling.seq.to_string()));
     let value = String::from_utf8_lossy(&ruling.value).into_owned();
     pairs.extend((!value.is_empty()).then_some(("value", value)));
-    pairs.extend(ruling.details.iter().map(|d| (d.name.as_str(), d.value.clone())));
+    pairs.extend(ruling.details.iter().map(|d| (d.name.as_str(), readable(d))));
     pairs
+}
+
+/// A detail's value for people. A lease's expiry is in microseconds on the wire.
+fn readable(detail: &v1::Detail) -> String {
+    match detail.value.parse() {
+        Ok(micros) if detail.name == "expires" => Time(micros).min(Time::MAX).to_string(),
+        _ => detail.value.clone(),
+    }
 }
 
 /// The response to a reported outcome, for people. It omits the code `REDEEMED`, which would read like an objection.
