@@ -35,6 +35,11 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ("assent-mcp", &["assent-ledger", "assent-sdk"], &["assent-kernel"]),
     ("assent-bundles", &["assent-ledger", "assent-mcp", "assent-sdk"], &["assent-kernel"]),
     (
+        "assent-authoring",
+        &["assent-bundles", "assent-kernel", "assent-ledger", "assent-mcp", "assent-sdk"],
+        &["assent-scenario"],
+    ),
+    (
         "assent-scenario",
         &["assent-bundles", "assent-ledger", "assent-mcp", "assent-sdk"],
         &["assent-kernel", "assent-requests"],
@@ -56,7 +61,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
             "assent-storage",
             "assent-time",
         ],
-        &["assent-kernel"],
+        &["assent-authoring", "assent-kernel"],
     ),
     ("assent-verifier", &["assent-evidence", "assent-ledger", "assent-time"], &["assent-kernel", "assent-timestamp"]),
     (
@@ -86,6 +91,8 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
     (
         "assent-console",
         &[
+            "assent-authoring",
+            "assent-bundles",
             "assent-calls",
             "assent-diagnosis",
             "assent-export",
@@ -94,6 +101,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
             "assent-platform",
             "assent-sdk",
             "assent-time",
+            "assent-timestamp",
         ],
         &["assent-testkit"],
     ),

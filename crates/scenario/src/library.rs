@@ -79,6 +79,11 @@ impl Library {
         Ok(Library { ticks: true, ..Library::new()? })
     }
 
+    /// The bytes of a recorded payload.
+    pub fn payload(&self, commitment: &Hash) -> Option<Vec<u8>> {
+        self.payloads.open(commitment).ok()
+    }
+
     /// Bytes that differ with every call and are the same in every run.
     fn drawn<const N: usize>(&mut self) -> [u8; N] {
         self.counter += 1;

@@ -3,15 +3,9 @@
 #[cfg(feature = "policy")]
 mod authoring;
 #[cfg(feature = "policy")]
-mod bounds;
-#[cfg(feature = "policy")]
-mod observed;
+mod preview;
 #[cfg(feature = "policy")]
 mod suggest;
-#[cfg(feature = "policy")]
-mod tightened;
-#[cfg(feature = "policy")]
-mod written;
 
 use std::process::ExitCode;
 
@@ -37,7 +31,13 @@ pub enum Policy {
     /// Upload a policy without activating it, and print its hash
     Offer(OfferArgs),
     /// Activate a policy in an environment; a file or directory is checked and uploaded first
-    Activate(ActivateArgs),
+    Activate {
+        #[command(flatten)]
+        args: ActivateArgs,
+        #[cfg(feature = "policy")]
+        #[command(flatten)]
+        preview: preview::PreviewArgs,
+    },
     /// Reactivate the policy that was active before the current one
     Rollback {
         /// Tenant
@@ -59,7 +59,9 @@ pub async fn run(context: &Context, command: Policy) -> Result<ExitCode, CliErro
         #[cfg(feature = "policy")]
         Policy::Authoring(command) => return authoring::run(context, command).await,
         Policy::Offer(args) => bundle::run(context, Bundle::Offer(args)).await,
-        Policy::Activate(args) => activate(context, args).await,
+        #[cfg(feature = "policy")]
+        Policy::Activate { args, preview } if preview.is_requested() => preview::run(context, args, preview).await,
+        Policy::Activate { args, .. } => activate(context, args).await,
         Policy::Rollback { tenant, environment } => {
             let source = bundle::previously_active(context, &tenant, &environment).await?.to_string();
             bundle::activate_source(context, ActivateArgs { source, tenant, environment }).await

@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use assent_authoring::{AuthoringError, ExplainError};
 use assent_bundles::text::paste_hint;
-use assent_kernel::bundle::{self, BundleError, Call, CompiledBundle, NoFacts};
-use assent_kernel::value;
+use assent_kernel::bundle::{self, BundleError, CompiledBundle};
 use assent_ledger::hash::Hash;
 use assent_scenario::{self as scenario, Library, Outcome, Scenario};
 use assent_sdk::ClientError;
@@ -88,6 +88,15 @@ pub struct ExplainArgs {
     inputs: String,
 }
 
+impl From<AuthoringError> for CliError {
+    fn from(error: AuthoringError) -> CliError {
+        match error {
+            AuthoringError::Client(error) => CliError::Client(error),
+            error => CliError::Failed(error.to_string()),
+        }
+    }
+}
+
 pub async fn run(context: &Context, command: Command) -> Result<ExitCode, CliError> {
     match command {
         Command::Check(args) => check(context, &args.source, false),
@@ -166,7 +175,7 @@ fn hint(source: &[u8]) -> String {
 }
 
 /// A bundle's source, and the bundle.
-fn compiled(source: &Path) -> Result<(Vec<u8>, CompiledBundle), CliError> {
+pub(super) fn compiled(source: &Path) -> Result<(Vec<u8>, CompiledBundle), CliError> {
     let bytes = read(source)?;
     let compiled = bundle::compile(&bytes).map_err(|errors| {
         CliError::Failed(format!("the bundle does not load\n{}{}", error_lines(source, &errors), hint(&bytes)))
@@ -243,15 +252,11 @@ fn diff(context: &Context, old: &Path, new: &Path) -> Result<ExitCode, CliError>
 
 fn explain(context: &Context, args: ExplainArgs) -> Result<ExitCode, CliError> {
     let (_, bundle) = compiled(&args.source)?;
-    let Some(tool) = bundle.tool(&args.tool) else {
-        return Err(CliError::Failed(format!("the bundle declares no tool {}", args.tool)));
-    };
-    let inputs = bytes_of(args.inputs)?;
-    let inputs = value::parse_object(&inputs).map_err(|e| CliError::Failed(format!("--inputs: {e}")))?;
-    let inputs = tool.without_nulls(&inputs).unwrap_or(inputs);
-    tool.check_arguments(&inputs)
-        .map_err(|e| CliError::Failed(format!("the arguments do not match the tool's schema: {e}")))?;
-    let lines = bundle.explain(&Call { subject: &args.subject, tool, args: &inputs }, &NoFacts, None, None);
+    let explained = assent_authoring::explain(&bundle, &args.subject, &args.tool, &bytes_of(args.inputs)?);
+    let lines = explained.map_err(|error| match error {
+        ExplainError::Syntax(_) => CliError::Failed(format!("--inputs: {error}")),
+        _ => CliError::Failed(error.to_string()),
+    })?;
     context.out().emit(&json!(lines), || lines.join("\n"))?;
     Ok(ExitCode::SUCCESS)
 }

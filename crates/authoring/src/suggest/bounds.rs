@@ -3,7 +3,6 @@
 use serde_json::{Value, json};
 
 use super::observed::{Argument, Bound, ToolCalls};
-use crate::output::plain;
 
 /// Most bytes of alternatives in one pattern, and of a condition; the kernel allows a little more.
 const ALTERNATIVES_BYTES_MAX: usize = 900;
@@ -74,8 +73,9 @@ impl<'a> Bounds<'a> {
 
     /// A comment for each argument that may have any value.
     pub fn comments(&self, calls: &ToolCalls) -> String {
-        let tool = plain(self.tool);
-        let comment = |(name, cause): &(&str, &str)| format!("{UNBOUNDED} `{}` of {tool} ({cause}).\n", plain(name));
+        let tool = self.tool.escape_debug();
+        let comment =
+            |(name, cause): &(&str, &str)| format!("{UNBOUNDED} `{}` of {tool} ({cause}).\n", name.escape_debug());
         match calls.read {
             0 => format!("{UNBOUNDED} all arguments of {tool} (they could not be read).\n"),
             _ => self.unbounded.iter().map(comment).collect(),

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 
 use super::bounds::{Bounds, Forms};
 use super::observed::{Argument, Bound, ToolCalls};
-use crate::output::{CliError, plain};
+use crate::error::AuthoringError;
 
 /// Most subjects that a rule names; of more, it is about everybody who has the capability.
 const SUBJECTS_MAX: usize = 32;
@@ -40,7 +40,7 @@ impl Known<'_> {
 
 impl Seen {
     /// The bundle. Tools are called what `active` calls them. Bounds that would deny what was seen are left away.
-    pub fn written(&self, environment: &str, since: &str, active: &CompiledBundle) -> Result<String, CliError> {
+    pub fn written(&self, environment: &str, since: &str, active: &CompiledBundle) -> Result<String, AuthoringError> {
         let unknown = self.tools.keys().filter(|name| active.tool(name).is_none());
         let unknown = unknown.map(|name| (name.clone(), ToolDeclaration::by_name(name))).collect();
         let guessed = compile(starter::policy(environment, &starter::tools(&unknown)).as_bytes()).ok();
@@ -53,7 +53,7 @@ impl Seen {
         let text = self.text((environment, since), active, None, &open);
         match compile(text.as_bytes()) {
             Ok(_) => Ok(text),
-            Err(errors) => Err(CliError::Failed(format!("the suggestion does not load: {errors:?}"))),
+            Err(errors) => Err(AuthoringError::Failed(format!("the suggestion does not load: {errors:?}"))),
         }
     }
 
@@ -64,7 +64,7 @@ impl Seen {
         let unknown = self.tools.iter().filter(|(name, _)| !is_known(name));
         let unknown = unknown.map(|(tool, calls)| (tool, calls.calls(), "the active bundle does not declare"));
         let note = |(tool, calls, why): (&String, u64, &str)| {
-            format!("# Left out: {calls} calls of {}, which {why}.\n", plain(tool))
+            format!("# Left out: {calls} calls of {}, which {why}.\n", tool.escape_debug())
         };
         against.chain(unknown).map(note).collect()
     }
@@ -172,7 +172,7 @@ fn rule(tool: &Tool, calls: &ToolCalls, bounds: Bounds<'_>) -> String {
     let by = if by.len() > 3 { format!("{} subjects", by.len()) } else { by.join(", ") };
     let unread = calls.calls() - calls.read;
     let unread = if unread == 0 { String::new() } else { format!("; the arguments of {unread} could not be read") };
-    let mut text = format!("  # {} calls by {}{unread}\n", calls.calls(), plain(&by));
+    let mut text = format!("  # {} calls by {}{unread}\n", calls.calls(), by.escape_debug());
     text.push_str(&bounds.rules(|id| id));
     text.push_str(&format!("  - id: {}\n    match:\n      tool: {}\n", json!(tool.name()), json!(tool.name())));
     if calls.subjects.len() <= SUBJECTS_MAX {

@@ -37,6 +37,8 @@ pub struct ToolCalls {
     pub arguments: BTreeMap<String, Argument>,
     /// The latest of them.
     pub latest: VecDeque<(String, Object)>,
+    /// Whether the local file system may be asked if a path is a directory.
+    pub probes_files: bool,
 }
 
 /// The values of one argument.
@@ -56,6 +58,7 @@ pub struct Argument {
     steps: u64,
     /// Whether its name is that of a counter.
     is_counter: bool,
+    probes_files: bool,
 }
 
 /// What all values of an argument have in common.
@@ -120,6 +123,7 @@ impl ToolCalls {
         for (name, value) in args.iter() {
             let argument = self.arguments.entry(name.to_owned()).or_default();
             argument.is_counter = has_word(name, COUNTER_WORDS);
+            argument.probes_files = self.probes_files;
             argument.take(value, has_word(tool, DIRECTORY_WORDS) || has_word(name, DIRECTORY_WORDS));
         }
         if self.latest.len() == KEPT_MAX {
@@ -144,7 +148,8 @@ impl Argument {
         };
         for text in items.iter().map(Value::as_str) {
             self.hosts.take(text.and_then(host_of));
-            self.directories.take_directory(text.and_then(|text| directory_of(text, may_be_directory)));
+            self.directories
+                .take_directory(text.and_then(|text| directory_of(text, may_be_directory, self.probes_files)));
             self.words.take(text.and_then(word_of));
         }
         if let Value::Number(number) = value {
@@ -224,7 +229,7 @@ fn host_of(text: &str) -> Option<String> {
 }
 
 /// The directory that a plain absolute path stands for: a file's parent, and otherwise the path itself, so that no directory is widened.
-fn directory_of(text: &str, may_be_directory: bool) -> Option<&str> {
+fn directory_of(text: &str, may_be_directory: bool, probes_files: bool) -> Option<&str> {
     let odd = |c: char| c.is_control() || c == '\\' || c == '%';
     let path = text.trim_end_matches('/');
     if text.contains(odd) || path.strip_prefix('/')?.split('/').any(|step| ["", ".", ".."].contains(&step)) {
@@ -233,7 +238,7 @@ fn directory_of(text: &str, may_be_directory: bool) -> Option<&str> {
     let extension = Path::new(path).extension().and_then(|extension| extension.to_str()).unwrap_or_default();
     let has_extension =
         extension.len() <= 5 && extension != "d" && extension.starts_with(|c: char| c.is_ascii_alphabetic());
-    let is_file = !may_be_directory && path == text && has_extension && !Path::new(path).is_dir();
+    let is_file = !may_be_directory && path == text && has_extension && !(probes_files && Path::new(path).is_dir());
     let parent = path.rsplit_once('/').map(|(parent, _)| parent).filter(|parent| !parent.is_empty());
     if is_file { parent } else { Some(path) }
 }

@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 use super::bounds::{Bounds, Forms};
 use super::observed::{Bound, ToolCalls};
 use super::written::Seen;
-use crate::output::CliError;
+use crate::error::AuthoringError;
 
 /// Most tools that one rule names.
 const TOOLS_MAX: usize = 1_024;
@@ -49,7 +49,7 @@ impl Seen {
         document: &Map<String, Value>,
         active: &CompiledBundle,
         (environment, since): (&str, &str),
-    ) -> Result<String, CliError> {
+    ) -> Result<String, AuthoringError> {
         let forms = if items(document, "rules").next().is_some() { Forms::All } else { Forms::Direct };
         let (mut bounds, mut comments) = (Vec::new(), self.notes(|name| active.tool(name).is_some()));
         for (tool, calls) in self.tools.iter().filter_map(|(name, calls)| Some((active.tool(name)?, calls))) {
@@ -69,7 +69,7 @@ impl Seen {
         );
         match compile(text.as_bytes()) {
             Ok(_) => Ok(text),
-            Err(errors) => Err(CliError::Failed(format!("the suggestion does not load: {errors:?}"))),
+            Err(errors) => Err(AuthoringError::Failed(format!("the suggestion does not load: {errors:?}"))),
         }
     }
 

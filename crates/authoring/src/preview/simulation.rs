@@ -1,0 +1,354 @@
+//! Replays a tenant's history as if the draft had been activated at the start of the period. It does no I/O.
+//!
+//! Unlike the kernel's `WhatIf`, the state follows the draft's decisions and not the recorded ones. Otherwise a new budget would never be
+//! spent, and a new sequence would never advance. Agents are assumed to make the same calls, and people to vote as they did.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use assent_kernel::accumulator::DAY_MICROS;
+use assent_kernel::bundle::{CompiledBundle, compile};
+use assent_kernel::command::Command;
+use assent_kernel::event::{
+    ACCUMULATE_ROLE, BUNDLE_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, Effects, Event, EventBody, INPUT_ROLE,
+    JUSTIFICATION_ROLE, OUTPUT_ROLE, PolicyDecision, REFUSAL_ROLE,
+};
+use assent_kernel::reason::ReasonCode;
+use assent_kernel::replay::{Payloads, Recorded, advance, command_of};
+use assent_kernel::state::{StateKey, StateRead};
+use assent_kernel::verdict::Verdict;
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::{TenantId, Time};
+
+use super::PreviewRequest;
+use super::draft_state::{DraftCall, DraftState};
+use super::findings::{Findings, Limitation};
+use super::report::Preview;
+use crate::error::AuthoringError;
+use crate::limits::PREVIEW_CALLS_MAX;
+
+/// The draft's result for a call that waited for approval in the record.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Wait {
+    /// It waits too, for the recorded votes.
+    Waits,
+    /// It waited too, and its decision after the approval has been compared.
+    Compared,
+    /// It ran without waiting.
+    Ran,
+    /// It was denied.
+    Denied,
+}
+
+/// A preview in progress. It takes the tenant's and the system's entries in order, from the start of the ledger.
+pub struct Simulation {
+    tenant: TenantId,
+    environment: String,
+    since: Time,
+    until: Time,
+    draft: CompiledBundle,
+    /// The draft's source, until the period begins.
+    source: Option<Vec<u8>>,
+    state: DraftState,
+    tenant_exists: bool,
+    /// The bundle that the record last activated in the environment.
+    active: Option<Hash>,
+    /// Entries that a decision caused and that precede it. They are dropped if the draft decides that call.
+    consequences: Vec<Recorded>,
+    /// The period's recorded approvals, by id.
+    approvals: BTreeMap<String, Wait>,
+    /// Runs with a call that was not judged.
+    gaps: BTreeSet<String>,
+    /// Runs with an erased result.
+    erased_results: BTreeSet<String>,
+    is_full: bool,
+    findings: Findings,
+}
+
+impl Simulation {
+    /// Checks the request and compiles the draft.
+    pub fn new(request: PreviewRequest) -> Result<Simulation, AuthoringError> {
+        let PreviewRequest { tenant, environment, since, until, source } = request;
+        let tenant = TenantId::new(tenant).map_err(|error| AuthoringError::Request(error.to_string()))?;
+        if tenant.is_system() {
+            return Err(AuthoringError::Request("a baseline cannot be previewed; specify a tenant".to_owned()));
+        }
+        if since >= until {
+            return Err(AuthoringError::Request("the period must begin before it ends".to_owned()));
+        }
+        let draft = compile(&source).map_err(|errors| {
+            let lines: Vec<String> = errors.iter().map(|error| error.in_file("draft")).collect();
+            AuthoringError::Request(format!("the draft does not compile\n{}", lines.join("\n")))
+        })?;
+        Ok(Simulation {
+            state: DraftState::new(tenant.clone()),
+            tenant,
+            environment,
+            since,
+            until,
+            draft,
+            findings: Findings::new(&source),
+            source: Some(source),
+            tenant_exists: false,
+            active: None,
+            consequences: Vec::new(),
+            approvals: BTreeMap::new(),
+            gaps: BTreeSet::new(),
+            erased_results: BTreeSet::new(),
+            is_full: false,
+        })
+    }
+
+    /// Whether the limit on calls was reached. Further entries are ignored.
+    pub const fn is_full(&self) -> bool {
+        self.is_full
+    }
+
+    /// Whether [`Simulation::apply`] needs an entry's payload with this role.
+    pub fn needs(&self, recorded: &Recorded, role: &str) -> bool {
+        let time = recorded.entry.time;
+        match (&recorded.body, role) {
+            (_, BUNDLE_ROLE | CONSTRAINTS_ROLE) => true,
+            // A daily sum includes the calls of its day before the period.
+            (Some(EventBody::Decision(decision)), ACCUMULATE_ROLE) => {
+                decision.environment == self.environment && time.0.saturating_add(DAY_MICROS) >= self.since.0
+            }
+            _ if time < self.since => false,
+            (Some(EventBody::Decision(decision)), INPUT_ROLE | CONTEXT_ROLE) => {
+                decision.environment == self.environment
+            }
+            // Loop detection compares the results of tools that only read.
+            (Some(EventBody::ToolResponse(response)), OUTPUT_ROLE) => {
+                let tool = response.tool.as_deref().and_then(|name| self.draft.tool(name));
+                tool.is_some_and(|tool| tool.category() == Some("read"))
+            }
+            (Some(EventBody::HitlDecision(_)), role) => ![JUSTIFICATION_ROLE, REFUSAL_ROLE].contains(&role),
+            _ => false,
+        }
+    }
+
+    /// Takes the next entry.
+    pub fn apply(&mut self, recorded: Recorded, payloads: &impl Payloads) {
+        if self.is_full || recorded.entry.time >= self.until {
+            return;
+        }
+        let is_own = recorded.entry.tenant == self.tenant;
+        let in_period = recorded.entry.time >= self.since;
+        self.tenant_exists |= is_own;
+        if let Some(source) = self.source.take_if(|_| in_period) {
+            self.state.activate(&self.environment, self.draft.hash(), source);
+        }
+        match &recorded.body {
+            Some(EventBody::BundleActivated(body)) if is_own && body.environment == self.environment => {
+                self.active = Some(body.bundle);
+                if in_period {
+                    return;
+                }
+            }
+            // Without its source the kernel would deny every call, so the draft is evaluated without the baseline.
+            Some(EventBody::BundleActivated(body)) if !is_own && self.state.records.bundle(&body.bundle).is_none() => {
+                let key = StateKey::ActiveBundle(TenantId::system(), body.environment.clone());
+                return self.state.records.commit(&[(key, None)], &[]);
+            }
+            _ if !in_period => {}
+            Some(EventBody::Decision(decision)) if decision.environment == self.environment => {
+                if self.decide(&recorded, decision, payloads) {
+                    return self.consequences.clear();
+                }
+            }
+            Some(EventBody::RunModeChanged(body)) if body.decision.is_some() => {
+                return self.consequences.push(recorded);
+            }
+            Some(EventBody::ApprovalRequested(_) | EventBody::OrchestrationAdjusted(_)) => {
+                return self.consequences.push(recorded);
+            }
+            Some(EventBody::ToolResponse(_)) if self.needs(&recorded, OUTPUT_ROLE) => {
+                if recorded.payload(OUTPUT_ROLE, payloads).is_some_and(|held| held.bytes().is_none()) {
+                    self.erased_results.extend(recorded.entry.run_id.clone());
+                }
+            }
+            Some(
+                EventBody::MemoryAccess(_)
+                | EventBody::AgentMessage(_)
+                | EventBody::CapabilityGranted(_)
+                | EventBody::CapabilityDelegated(_),
+            ) => self.findings.note(Limitation::OtherRequests),
+            _ => {}
+        }
+        for entry in self.consequences.drain(..).chain([recorded]) {
+            advance(&mut self.state.records, &entry, payloads);
+        }
+    }
+
+    /// The result.
+    pub fn finish(self) -> Result<Preview, AuthoringError> {
+        if !self.tenant_exists {
+            return Err(AuthoringError::Request(format!("tenant {} does not exist in this period", self.tenant)));
+        }
+        Ok(self.findings.into_preview(self.draft.hash(), (self.since, self.until), self.active))
+    }
+
+    /// Replaces a recorded decision with the draft's. Returns false if the recorded one has to be applied instead.
+    fn decide(&mut self, recorded: &Recorded, was: &PolicyDecision, payloads: &impl Payloads) -> bool {
+        let command = command_of(recorded, was, &self.state.records, payloads).ok().map(|mut command| {
+            // The ids that the kernel derives must differ between calls.
+            command.stamp.seed = recorded.hash.0;
+            command
+        });
+        if let Some(approval) = &was.effects.approved_by {
+            return self.decide_approved(recorded, was, approval, command);
+        }
+        if was.effects.approval.is_some() && self.recorded_expiry().is_none() {
+            // The agent repeated a call that is still waiting.
+            return true;
+        }
+        if self.findings.calls == PREVIEW_CALLS_MAX {
+            (self.is_full, self.until) = (true, recorded.entry.time);
+            self.findings.note(Limitation::CallLimit);
+            return true;
+        }
+        self.findings.calls += 1;
+        match command.ok_or(Limitation::Erased).and_then(|command| Ok((self.judge(recorded, was, &command)?, command)))
+        {
+            Ok((call, command)) => {
+                self.findings.compare(recorded, was, &call);
+                self.note_uncertainty(recorded, was, &call.decision);
+                self.follow(recorded, was, call, &command);
+                true
+            }
+            Err(limitation) => {
+                self.findings.not_judged += 1;
+                self.findings.note(limitation);
+                self.gaps.extend(recorded.entry.run_id.clone());
+                false
+            }
+        }
+    }
+
+    /// The draft's decision of a call, or the reason why it would be unreliable.
+    fn judge(&self, recorded: &Recorded, was: &PolicyDecision, command: &Command) -> Result<DraftCall, Limitation> {
+        let call = self.state.decide(command).ok_or(Limitation::Unsupported)?;
+        let now = &call.decision;
+        let by_baseline = [ReasonCode::BaselineDenied, ReasonCode::ApprovalRequiredByBaseline];
+        let may_be_replaced = was.effective == Verdict::Compute && now.effective == Verdict::Allow;
+        if self.lacks_baseline(was) && (may_be_replaced || was.codes.iter().any(|code| by_baseline.contains(code))) {
+            return Err(Limitation::BaselineDecided);
+        }
+        if self.state.lacks_runtime_rules(&self.environment, was, now) {
+            return Err(Limitation::LayerErased);
+        }
+        let is_loop = |decision: &PolicyDecision| decision.codes.contains(&ReasonCode::BehaviourLoop);
+        let lacks_result = recorded
+            .entry
+            .run_id
+            .as_ref()
+            .is_some_and(|run| self.erased_results.contains(run) || self.gaps.contains(run));
+        if lacks_result && is_loop(was) && !is_loop(now) {
+            return Err(Limitation::Erased);
+        }
+        Ok(call)
+    }
+
+    fn lacks_baseline(&self, was: &PolicyDecision) -> bool {
+        was.effects.baseline.is_some_and(|baseline| self.state.records.bundle(&baseline).is_none())
+    }
+
+    fn note_uncertainty(&mut self, recorded: &Recorded, was: &PolicyDecision, now: &PolicyDecision) {
+        if now.effective > was.effective && self.lacks_baseline(was) {
+            self.findings.note(Limitation::BaselineHidden);
+        }
+        let Some(run) = &recorded.entry.run_id else { return };
+        if self.gaps.contains(run) {
+            self.findings.note(Limitation::AfterGap);
+        }
+        if self.state.began_before(run, self.since) {
+            self.findings.note(Limitation::EarlierRun);
+        }
+    }
+
+    /// The expiry of the approval that the current recorded decision requested.
+    fn recorded_expiry(&self) -> Option<Time> {
+        self.consequences.iter().find_map(|entry| match &entry.body {
+            Some(EventBody::ApprovalRequested(request)) => Some(request.expires),
+            _ => None,
+        })
+    }
+
+    /// Advances the state by the draft's decision, and by what would have followed it where the record cannot tell.
+    fn follow(&mut self, recorded: &Recorded, was: &PolicyDecision, mut call: DraftCall, command: &Command) {
+        let (ran, now) = (was.effective >= Verdict::Compute, call.decision.effective);
+        if let (Some(approval), Some(expires)) = (&was.effects.approval, self.recorded_expiry()) {
+            let wait = match now {
+                Verdict::Deny => Wait::Denied,
+                Verdict::Escalate => Wait::Waits,
+                Verdict::Compute | Verdict::Allow => Wait::Ran,
+            };
+            self.approvals.insert(approval.clone(), wait);
+            // The recorded votes name the recorded approval.
+            for event in &mut call.before {
+                if let EventBody::ApprovalRequested(request) = &mut event.body {
+                    (request.approval, request.expires) = (approval.clone(), expires);
+                    call.decision.effects.approval = Some(approval.clone());
+                }
+            }
+        } else if now == Verdict::Escalate && !ran {
+            // A call that was denied is not assumed to be approved. An approval that never ends would fill the agent's quota.
+            call.before.retain(|event| !matches!(event.body, EventBody::ApprovalRequested(_)));
+            call.decision.effects.approval = None;
+        }
+        self.state.apply(recorded, &call);
+        if now >= Verdict::Compute && !ran {
+            self.state.assume_executed(recorded);
+        } else if let Some(approval) = call.decision.effects.approval.as_ref().filter(|_| ran) {
+            // The call did run, so it is assumed to be approved immediately.
+            self.state.assume_approved(approval, recorded.entry.seq);
+            if let Some(approved) =
+                self.state.decide(command).filter(|call| call.decision.effective != Verdict::Escalate)
+            {
+                self.state.apply(recorded, &approved);
+            }
+        }
+    }
+
+    /// Handles the decision that follows an approval. It belongs to a call that was already counted.
+    fn decide_approved(
+        &mut self,
+        recorded: &Recorded,
+        was: &PolicyDecision,
+        approval: &str,
+        command: Option<Command>,
+    ) -> bool {
+        let Some(wait) = self.approvals.get(approval).copied() else { return false };
+        if let Some(further) = &was.effects.approval {
+            // More approvers are needed by now.
+            if matches!(wait, Wait::Waits | Wait::Compared) {
+                return false;
+            }
+            self.approvals.insert(further.clone(), wait);
+            return true;
+        }
+        match wait {
+            Wait::Denied => {}
+            Wait::Ran => {
+                // The call is already charged. Its recorded outcome still brings taint, and nested calls name this decision.
+                let effects = Effects {
+                    token_expires: was.effects.token_expires,
+                    depth: was.effects.depth,
+                    ..Effects::default()
+                };
+                let event = Event::new(self.tenant.clone(), None, PolicyDecision { effects, ..was.clone() });
+                self.state.evolve(recorded, &Event { run_id: recorded.entry.run_id.clone(), ..event }, None);
+            }
+            Wait::Waits | Wait::Compared => {
+                self.state.assume_approved(approval, recorded.entry.seq);
+                let call = command.and_then(|command| self.state.decide(&command));
+                let Some(call) = call.filter(|call| call.decision.effects.replaces.is_some()) else { return false };
+                if wait == Wait::Waits {
+                    self.findings.compare(recorded, was, &call);
+                    self.approvals.insert(approval.to_owned(), Wait::Compared);
+                }
+                self.state.apply(recorded, &call);
+            }
+        }
+        true
+    }
+}

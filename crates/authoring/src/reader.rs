@@ -1,0 +1,56 @@
+//! Reads entries and verified payloads with one person's credential.
+
+use std::time::Duration;
+
+use assent_kernel::replay::Recorded;
+use assent_ledger::hash::Hash;
+use assent_ledger::payload::commit;
+use assent_sdk::{Client, ClientError, Deadline, Entries, v1};
+
+use crate::error::{AuthoringError, blocking};
+
+/// A connection to a ledger.
+#[derive(Clone)]
+pub struct Reader {
+    /// The client, with the credential of the person who asks.
+    pub client: Client,
+    /// The timeout of each request.
+    pub timeout: Duration,
+}
+
+impl Reader {
+    /// Opens a listing of entries.
+    pub(crate) async fn entries(&self, request: v1::EntriesRequest) -> Result<Entries, ClientError> {
+        self.client.entries(request, Deadline::after(self.timeout)).await
+    }
+
+    /// A tenant's payloads in the order of their commitments; `None` for one that was erased.
+    pub async fn payloads(&self, tenant: &str, commitments: &[Hash]) -> Result<Vec<Option<Vec<u8>>>, AuthoringError> {
+        let found = self.client.payloads(tenant, commitments, false, Deadline::after(self.timeout)).await;
+        let found = found.map_err(|error| match error {
+            ClientError::Refused { code, .. } if code == "FORBIDDEN" => AuthoringError::Forbidden,
+            error => error.into(),
+        })?;
+        let checked = |(commitment, payload): (&Hash, Option<v1::PayloadResponse>)| {
+            payload.map(|payload| verified(commitment, &payload)).transpose()
+        };
+        commitments.iter().zip(found).map(checked).collect()
+    }
+}
+
+fn verified(commitment: &Hash, payload: &v1::PayloadResponse) -> Result<Vec<u8>, AuthoringError> {
+    match <[u8; 32]>::try_from(payload.salt.as_ref()) {
+        Ok(salt) if commit(&salt, &payload.content) == *commitment => Ok(payload.content.to_vec()),
+        _ => Err(AuthoringError::Failed(format!(
+            "the node returned bytes that do not match the commitment of payload {commitment}"
+        ))),
+    }
+}
+
+/// Parses leaves off the async threads.
+pub(crate) async fn parse(records: Vec<v1::EntryRecord>) -> Result<Vec<Recorded>, AuthoringError> {
+    let read = |record: &v1::EntryRecord| {
+        Recorded::read(&record.leaf).map_err(|error| AuthoringError::Failed(error.to_string()))
+    };
+    blocking(move || records.iter().map(read).collect()).await
+}
