@@ -60,3 +60,16 @@ pub const EXPORTS_MAX: usize = 2;
 
 const _: () = assert!(RECHECK_INTERVAL.as_secs() + RECHECK_TIMEOUT.as_secs() < UNCONFIRMED_MAX.as_secs());
 const _: () = assert!(SESSIONS_PER_CREDENTIAL_MAX < SESSIONS_MAX);
+
+/// Seals on one page.
+pub const SEALS_PER_PAGE: u32 = 12;
+/// Most changes of a policy that are listed, the newest first.
+pub const POLICY_CHANGES_MAX: usize = 200;
+/// Most tenants whose policy history is cached.
+pub const HISTORIES_MAX: usize = 256;
+/// Most bundles that are compiled or compared concurrently; other requests wait.
+pub const COMPILATIONS_MAX: usize = 2;
+/// Most previews and suggestions that run concurrently; another one is refused.
+pub const ANALYSES_MAX: usize = 2;
+/// Longest time for a preview or a suggestion.
+pub const ANALYSIS_TIMEOUT: Duration = Duration::from_secs(300);

@@ -7,11 +7,13 @@ mod cluster;
 pub(crate) mod demo;
 pub mod error;
 mod events;
+mod evidence;
 mod extract;
 mod kill_switches;
 mod lookup;
 mod notifications;
 mod payloads;
+mod policy;
 mod runs;
 mod search;
 pub(crate) mod session;
@@ -39,5 +41,7 @@ pub fn routes() -> Router<App> {
         .merge(runs::routes())
         .merge(kill_switches::routes())
         .merge(cluster::routes())
+        .merge(policy::routes())
+        .merge(evidence::routes())
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
 }

@@ -9,7 +9,7 @@ use assent_sdk::v1;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::harness::{Browser, Reply, World, deadline};
+use crate::harness::{Browser, Reply, World, deadline, eventually};
 
 const GUIDE: &str = include_str!("../../../docs/guides/console.md");
 /// The credential of each column; the last column has none.
@@ -52,6 +52,8 @@ struct Objects {
     seq: u64,
     commitment: String,
     token: String,
+    /// The position of a change of the policy.
+    change: String,
 }
 
 impl Objects {
@@ -61,11 +63,16 @@ impl Objects {
         let record = world.client("admin").entries(request, deadline()).await.unwrap().next().await.unwrap().unwrap();
         let input = EntryView::parse(&record.leaf).unwrap().payloads().find(|payload| payload.role == "input").unwrap();
         let (approval, commitment) = (response.terms.unwrap().approval_id, input.commitment.to_string());
-        Objects { approval, seq: response.seq, commitment, token: world.token("approver2") }
+        let admin = world.sign_in("admin").await;
+        let change = admin.get("/api/policy").await.json["history"][0]["seq"].to_string();
+        let proof = format!("/api/evidence/proof/{}", response.seq);
+        eventually(async || (admin.get(&proof).await.status == 200).then_some(())).await;
+        Objects { approval, seq: response.seq, commitment, token: world.token("approver2"), change }
     }
 
     fn path(&self, route: &str) -> String {
         let id = if route.starts_with("/api/approvals") { &self.approval } else { RUN };
+        let route = route.replace("{change}", &self.change);
         route.replace("{id}", id).replace("{seq}", &self.seq.to_string()).replace("{commitment}", &self.commitment)
     }
 
@@ -75,6 +82,11 @@ impl Objects {
             "/api/session" => json!({"token": self.token}),
             "/api/approvals/{id}/vote" => json!({"action": "ask", "reason": "why?"}),
             "/api/kill-switches" => json!({"target": "tool", "name": "unused", "engaged": true}),
+            // Without a `base`, an activation is refused as outdated.
+            _ if route.starts_with("/api/policy/") => {
+                json!({"environment": "prod", "source": include_str!("bundle.yaml").replace("bot", "somebody"),
+                "since": "1h", "subject": "somebody", "tool": "read", "inputs": "{}"})
+            }
             _ => json!({}),
         }
     }

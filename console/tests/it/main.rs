@@ -5,8 +5,10 @@
 mod access;
 mod actions;
 mod approvals;
+mod evidence;
 mod harness;
 mod index;
 mod notifications;
+mod policy;
 mod runs;
 mod sessions;

@@ -1,0 +1,52 @@
+//! The evidence routes, with a real witness. The browser tests cover the proofs.
+
+use std::fs;
+use std::process::Command;
+
+use assent_testkit::process::Process;
+
+use crate::harness::{World, eventually};
+
+#[tokio::test]
+async fn the_newest_attestation_is_found_and_seals_are_paged() {
+    let mut world = World::start().await;
+    let (assent, dir) = (world.cluster.commands().binaries().assent.clone(), world.dir.path().to_owned());
+    let cli = |words: &[&str]| {
+        let mut command = Command::new(&assent);
+        command.current_dir(&dir).args(["--config", "client.toml", "witness"]).args(words);
+        command
+    };
+    let key = String::from_utf8(cli(&["log-key", "keys/log.pub"]).output().unwrap().stdout).unwrap();
+    let run = cli(&["run", "witness", "--name", "witness.test", "--listen", "127.0.0.1:0", "--log", key.trim()]);
+    let (out, log) = (dir.join("witness.out"), dir.join("witness.log"));
+    let mut witness = Process::start_apart(run, "witness", &out, &log).unwrap();
+    let settings = eventually(|| {
+        assert!(witness.ended().is_none(), "{}", witness.log_tail());
+        std::future::ready(fs::read_to_string(&out).ok().filter(|text| text.contains("key = ") && text.ends_with('\n')))
+    })
+    .await;
+    world.cluster.stop(0).await.unwrap();
+    world
+        .cluster
+        .edit_config(0, |text| text.replace("[anchor]\n", "[anchor]\nattest_seconds = 1\n") + &settings)
+        .unwrap();
+    world.cluster.start(0).unwrap();
+
+    let seq = world.call("run", "read", "{}").await.seq;
+    let auditor = world.sign_in("auditor").await;
+    let attested = async |seq: u64| {
+        let covers = async || {
+            let reply = auditor.get("/api/evidence/attestations").await.json;
+            (reply["size"].as_u64() > Some(seq)).then_some(reply)
+        };
+        eventually(covers).await
+    };
+    attested(seq).await;
+    let newest = attested(world.call("run", "fetch", "{}").await.seq).await;
+    assert_eq!(newest["attestations"][0]["name"], "witness.test", "{newest}");
+
+    let seals = auditor.get("/api/evidence").await.json["seals"].clone();
+    assert_eq!(seals[0]["start"], seals[1]["size"], "{seals}");
+    let older = auditor.get(&format!("/api/evidence?before={}", seals[0]["start"])).await.json;
+    assert_eq!(older["seals"][0]["root"], seals[1]["root"]);
+}
