@@ -88,8 +88,8 @@ export function useArguments(text) {
   };
 }
 
-/** @param {{ view: ReturnType<typeof useArguments> }} props */
-export function Arguments({ view }) {
+/** @param {{ view: ReturnType<typeof useArguments>, notes?: Map<string | null, string | undefined> }} props */
+export function Arguments({ view, notes }) {
   if (!view.list.length) return html`<p class="arguments-none muted">The call has no arguments.</p>`;
   const value = (/** @type {number} */ at) =>
     html`<${Value} argument=${view.list[at]} open=${view.isOpen(at)} onOpen=${() => view.open(at)} />`;
@@ -101,6 +101,7 @@ export function Arguments({ view }) {
           <dt><${Text} value=${name} mono /></dt>
           <dd>
             ${value(at)}${invisible && html`<${Badge} tone="warn" icon="eye-off">Contains invisible characters<//>`}
+            ${notes?.get(name) && html`<span class="argument-note"><${Text} value=${notes.get(name)} /></span>`}
           </dd>
         </div>`,
     )}

@@ -5,9 +5,14 @@ import { Icon } from "./icon.js";
 
 /** @typedef {"ok" | "warn" | "danger" | "info" | "neutral"} Tone */
 
-/** @param {{ tone?: Tone, icon?: string, children: import("../lib/preact.js").Children }} props */
-export function Badge({ tone = "neutral", icon, children }) {
-  return html`<span class="badge ${tone}">${icon && html`<${Icon} name=${icon} />`}${children}</span>`;
+/**
+ * `quiet` is for the usual state in a list, so that the exceptions stand out.
+ * @param {{ tone?: Tone, icon?: string, quiet?: boolean, children: import("../lib/preact.js").Children }} props
+ */
+export function Badge({ tone = "neutral", icon, quiet, children }) {
+  return html`<span class="badge ${tone} ${quiet ? "quiet" : ""}"
+    >${icon && html`<${Icon} name=${icon} />`}${children}</span
+  >`;
 }
 
 /** @type {Record<string, { tone: Tone, icon: string, label: string } | undefined>} */

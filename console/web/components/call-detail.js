@@ -9,6 +9,7 @@ import { Verdict } from "./badge.js";
 import { CallRemark, OUTCOMES, Status, runHref } from "./call.js";
 import { Button, Copyable } from "./controls.js";
 import { Dialog } from "./dialog.js";
+import { Icon } from "./icon.js";
 import { Json } from "./json.js";
 import { Facts } from "./layout.js";
 import { Payload, Withheld } from "./payload.js";
@@ -84,6 +85,7 @@ function PayloadSection({ seq, payload, session }) {
 function EntryRow({ entry, session }) {
   return html`<details class="entry">
     <summary>
+      <${Icon} name="chevron-right" />
       <span>${ENTRY_NAMES[entry.type] ?? entry.type}</span>
       <span class="muted num">#${entry.seq}</span>
       <span class="muted"><${Time} value=${entry.time} format="clock" /></span>
@@ -112,7 +114,10 @@ function Body({ detail: { call, entries }, session }) {
     <${Facts}
       items=${[
         ["Time", html`<${Time} value=${call.time} format="full" />`],
-        ["Agent", html`<a href=${href("/activity", { agent: call.agent })}><${Text} value=${call.agent} /></a>`],
+        [
+          "Agent",
+          html`<a href=${href("/activity", { agent: call.agent, last: "30d" })}><${Text} value=${call.agent} /></a>`,
+        ],
         call.run && ["Run", html`<a href=${runHref(call.run, { at: call.seq })}><${Text} value=${call.run} /></a>`],
         ["Environment", html`<${Text} value=${call.environment} />`],
         ["Verdict", html`<${Verdict} value=${call.verdict} />`],

@@ -7,13 +7,13 @@ import { Badge } from "./badge.js";
 import { Text } from "./text.js";
 
 /** @typedef {import("../lib/types.js").Call} Call */
-/** @typedef {{ tone: import("./badge.js").Tone, icon: string, label: string }} Look */
+/** @typedef {{ tone: import("./badge.js").Tone, icon: string, label: string, quiet?: boolean }} Look */
 
 /** @type {Record<string, Look>} */
 export const OUTCOMES = {
-  success: { tone: "ok", icon: "check", label: "Succeeded" },
+  success: { tone: "ok", icon: "check", label: "Succeeded", quiet: true },
   running: { tone: "info", icon: "play", label: "Running" },
-  allowed: { tone: "ok", icon: "check", label: "Allowed" },
+  allowed: { tone: "ok", icon: "check", label: "Allowed", quiet: true },
   waiting: { tone: "warn", icon: "clock", label: "Waiting" },
   denied: { tone: "danger", icon: "ban", label: "Denied" },
   refused: { tone: "danger", icon: "x", label: "Refused" },
@@ -26,10 +26,10 @@ export const OUTCOMES = {
 
 /** @type {Record<string, Look>} */
 export const MODES = {
-  normal: { tone: "ok", icon: "check", label: "Normal" },
+  normal: { tone: "ok", icon: "check", label: "Normal", quiet: true },
   restricted: { tone: "warn", icon: "lock", label: "Restricted" },
   quarantined: { tone: "danger", icon: "shield-alert", label: "Quarantined" },
-  closed: { tone: "neutral", icon: "flag", label: "Closed" },
+  closed: { tone: "neutral", icon: "flag", label: "Closed", quiet: true },
 };
 
 /** The taint sources that can carry a prompt injection. */
@@ -44,7 +44,7 @@ export const isUntrusted = source => UNTRUSTED.includes(source);
  */
 export function Status({ looks, value }) {
   const look = looks[value];
-  return html`<${Badge} tone=${look?.tone} icon=${look?.icon}>${look?.label ?? value}<//>`;
+  return html`<${Badge} tone=${look?.tone} icon=${look?.icon} quiet=${look?.quiet}>${look?.label ?? value}<//>`;
 }
 
 /**
@@ -65,9 +65,10 @@ export function CallRemark({ call }) {
  * @param {Call} call
  */
 export function cause(call) {
-  const reason = call.reasons[0]?.name ?? "";
-  const byRule = call.verdict !== "deny" || /^(RULE|CONTRACT|BASELINE|REGO|BEHAVIOUR|BUDGET|RATE)_/.test(reason);
-  return (byRule && call.rules[0]) || (call.verdict === "allow" ? "" : reason);
+  if (call.verdict !== "deny") return call.rules[0] ?? "";
+  // A decision also lists the rules that would have allowed the call.
+  const byRule = call.reasons.some(reason => reason.name === "RULE_DENIED");
+  return (byRule && call.rules[0]) || (call.reasons[0]?.name ?? "");
 }
 
 /**

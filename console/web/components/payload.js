@@ -1,6 +1,6 @@
 // A payload, read with the person's own credential. It disappears from the page when it is erased.
 
-import { useData } from "../lib/data.js";
+import { useErasure, useData } from "../lib/data.js";
 import { bytes } from "../lib/format.js";
 import { html } from "../lib/preact.js";
 import { Icon } from "./icon.js";
@@ -26,7 +26,7 @@ export function Withheld({ payload }) {
  */
 export function Payload({ seq, commitment, children }) {
   /** @type {import("../lib/data.js").Resource<PayloadText>} */
-  const payload = useData(`/api/payloads/${seq}/${commitment}`, {}, { on: ["erased", "reset"] });
+  const payload = useData(`/api/payloads/${seq}/${commitment}`, {}, useErasure());
   // Unlike other data, text that could not be read again is dropped: it may have been erased.
   const resource = payload.error ? { ...payload, data: undefined } : payload;
   /** @param {PayloadText} data */

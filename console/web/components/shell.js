@@ -68,7 +68,6 @@ function Account({ session }) {
       <${Tabs} label="Theme" value=${useStore(theme)} options=${THEMES} onChange=${theme.set.bind(theme)} />
     </div>
     <div class="person">
-      <span class="avatar"><${Icon} name="user" /></span>
       <div>
         <${Text} value=${session.subject || session.name} clip />
         <div class="muted small">${session.role}</div>

@@ -44,7 +44,7 @@ function callRow({ call, tainted_by, reserved }) {
   const look = OUTCOMES[call.outcome];
   const why = call.verdict !== "allow" && cause(call);
   const charges = reserved.map(
-    (/** @type {any} */ { id, unit, amount }) => html`<span>${name(id)} +${quantity(amount, unit)}</span>`,
+    (/** @type {any} */ { id, unit, amount }) => html`<span>${quantity(amount, unit)} charged to ${name(id)}</span>`,
   );
   const detail = [
     why && html`<span>${why === call.rules[0] && "Rule "}${name(why)}</span>`,
@@ -100,7 +100,8 @@ const ROWS = {
     tone: counted ? VOTES[action]?.tone : "neutral",
     icon: "user",
     title: html`<span
-      ><${Text} value=${approver} /> ${VOTES[action]?.verb ?? action}${tool && html`: ${name(tool)}`}</span
+      ><${Text} value=${approver} />
+      ${VOTES[action]?.verb ?? action}${tool && html`${action === "request_more_info" ? " on " : " "}${name(tool)}`}</span
     >`,
     detail: counted ? VOTES[action]?.tone === "ok" && `${votes} of ${required} approvals` : "The vote did not count",
     link: approval,
@@ -131,6 +132,16 @@ const ROWS = {
 };
 
 /**
+ * The ledger records a change of mode just before the decision that causes it. Readers expect the cause first.
+ * @param {Item[]} items
+ */
+function causeFirst(items) {
+  /** @param {Item} item */
+  const place = item => item.seq + (item.kind === "mode" && ["behaviour", "strikes"].includes(item.trigger) ? 1.5 : 0);
+  return items.toSorted((a, b) => place(a) - place(b));
+}
+
+/**
  * @param {object} props
  * @param {Item[]} props.items
  * @param {(seq: number) => string} props.callHref the address of a call's detail
@@ -139,7 +150,7 @@ const ROWS = {
  */
 export function Timeline({ items, callHref, linkApprovals, marked }) {
   return html`<ol class="timeline">
-    ${items.map(item => {
+    ${causeFirst(items).map(item => {
       const {
         tone = "neutral",
         icon,

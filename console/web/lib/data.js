@@ -1,9 +1,10 @@
 // Hooks that load data and run actions.
 
 import { ApiError, apiUrl, get } from "./api.js";
-import { RECONNECTED, listen } from "./events.js";
-import { RELOAD_GAP_MS, RETRY_MS } from "./limits.js";
+import { RECONNECTED, connection, listen } from "./events.js";
+import { POLL_MS, RELOAD_GAP_MS, RETRY_MS } from "./limits.js";
 import { useEffect, useRef, useState } from "./preact.js";
+import { useStore } from "./store.js";
 
 /**
  * @template T
@@ -40,7 +41,7 @@ export function useData(path, query = {}, { every, on = [], when, keep = false }
   useEffect(() => {
     if (!path) return;
     const abort = new AbortController();
-    let [inFlight, outdated, startedAt, timer, dueAt] = [false, false, 0, 0, Infinity];
+    let [inFlight, outdated, restedAt, timer, dueAt] = [false, false, 0, 0, Infinity];
 
     /** @param {number} delay */
     function schedule(delay) {
@@ -51,18 +52,21 @@ export function useData(path, query = {}, { every, on = [], when, keep = false }
     }
     function soon() {
       if (inFlight) outdated = true;
-      else schedule(Math.max(0, startedAt + RELOAD_GAP_MS - performance.now()));
+      else schedule(Math.max(0, restedAt - performance.now()));
     }
     async function load() {
       if (inFlight) return void (outdated = true);
       clearTimeout(timer);
-      [inFlight, outdated, startedAt, dueAt] = [true, false, performance.now(), Infinity];
+      [inFlight, outdated, dueAt] = [true, false, Infinity];
+      const startedAt = performance.now();
       const result = await get(/** @type {string} */ (path), query, abort.signal).then(
         data => ({ data, error: undefined }),
         (/** @type {Error} */ error) => ({ data: undefined, error }),
       );
       if (abort.signal.aborted) return;
       inFlight = false;
+      // A slow query is repeated less often, so that open tabs do not keep the console busy.
+      restedAt = startedAt + Math.min(POLL_MS, Math.max(RELOAD_GAP_MS, 4 * (performance.now() - startedAt)));
       const temporary = result.error instanceof ApiError && result.error.temporary;
       setState(old => ({ url, error: result.error, data: temporary && old.url === url ? old.data : result.data }));
       if (temporary) schedule(RETRY_MS);
@@ -91,6 +95,16 @@ export function useData(path, query = {}, { every, on = [], when, keep = false }
     loading: Boolean(url) && !current,
     reload: () => reload.current(),
   };
+}
+
+/**
+ * The refresh of data with payload text, which must leave the page when it is erased. The ledger records each read, so
+ * the text is polled only while there are no live events.
+ * @param {string[]} [events] further events after which to reload
+ * @returns {Refresh}
+ */
+export function useErasure(events = []) {
+  return { on: ["erased", "reset", ...events], every: useStore(connection) === "offline" ? POLL_MS : undefined };
 }
 
 /**

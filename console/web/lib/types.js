@@ -48,8 +48,7 @@
  * @property {Record<string, number>} counters
  * @property {Label[]} taint
  * @property {number} open_intents
- * @property {{ name: string, used: number, limit: number | null }[]} [budgets]
- * @property {KillSwitch[]} [kill_switches]
+ * @property {{ name: string, limit: number }[]} [budgets]
  */
 
 /** @typedef {{ target: "tenant" | "agent" | "tool", name: string, engaged: boolean, changed: string }} KillSwitch */
@@ -109,6 +108,8 @@
  * @property {string[]} codes
  * @property {string | null} schema
  * @property {string | null} tool_description
+ * @property {string | null} tool_category
+ * @property {string | null} tool_risk_tier
  * @property {RunState | null} run
  * @property {Vote[]} votes
  * @property {boolean} may_vote

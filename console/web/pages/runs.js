@@ -1,19 +1,20 @@
 // The Runs page: the list of runs, or one run.
 
-import { Agent, MODES, Status, Taint, isUntrusted, runHref } from "../components/call.js";
+import { Agent, MODES, Status, isUntrusted, runHref } from "../components/call.js";
 import { Button } from "../components/controls.js";
 import { Chips, Choice, Pager, Search, useFilters } from "../components/filters.js";
 import { IndexState } from "../components/index-state.js";
 import { Card, Page } from "../components/layout.js";
-import { Empty, Loaded } from "../components/states.js";
+import { Empty, Loaded, Notice } from "../components/states.js";
 import { Table } from "../components/table.js";
 import { Text } from "../components/text.js";
 import { Time } from "../components/time.js";
 import { useData } from "../lib/data.js";
-import { count } from "../lib/format.js";
+import { count, plural } from "../lib/format.js";
 import { useHeld, useStill } from "../lib/held.js";
 import { PAGE_ROWS } from "../lib/limits.js";
 import { html } from "../lib/preact.js";
+import { href } from "../lib/router.js";
 import { EngagedSwitches } from "./runs/kill-switch.js";
 import { Run } from "./runs/run.js";
 
@@ -40,10 +41,7 @@ const COLUMNS = [
   {
     title: "Untrusted taint",
     secondary: true,
-    cell: run =>
-      html`<div class="row">
-        ${run.taint.filter(isUntrusted).map(source => html`<${Taint} label=${{ source }} />`)}
-      </div>`,
+    cell: run => html`<span class="muted"><${Text} value=${run.taint.filter(isUntrusted).join(", ")} clip /></span>`,
   },
   { title: "Calls", numeric: true, width: "72px", cell: run => count(run.calls) },
   { title: "Denied", numeric: true, secondary: true, width: "72px", cell: run => figure(run.denied, "tone-danger") },
@@ -56,6 +54,24 @@ const COLUMNS = [
     cell: run => html`<span class="muted"><${Time} value=${run.last_time} /></span>`,
   },
 ];
+
+/** A quarantined run goes quiet, so it would sink to the end of the list. */
+function Quarantines() {
+  /** @type {import("../lib/data.js").Resource<RunPage>} */
+  const { data } = useData("/api/runs", { mode: "quarantined", limit: PAGE_ROWS }, { on: ["calls", "reset"] });
+  if (!data?.runs.length) return null;
+  const { runs, next } = data;
+  const to = runs.length === 1 ? runHref(runs[0].id) : href("/runs", { mode: "quarantined" });
+  const title = `${next === null ? "" : "More than "}${plural(runs.length, "run is", "runs are")} quarantined`;
+  return html`<${Notice}
+    tone="warn"
+    icon="shield-alert"
+    title=${title}
+    actions=${html`<a class="button" href=${to}>Review</a>`}
+  >
+    An agent with a quarantined run is limited to safe tools until a person releases the run.
+  <//>`;
+}
 
 /** @param {{ session: Session }} props */
 function RunList({ session }) {
@@ -88,6 +104,7 @@ function RunList({ session }) {
   return html`<${Page} title="Runs" subtitle="One task of one agent: its calls, its taint and its mode.">
     <${IndexState} />
     <${EngagedSwitches} session=${session} />
+    ${mode !== "quarantined" && html`<${Quarantines} />`}
     <div class="row filters" role="search">
       <${Search} label="Search by run id" />
       <${Choice}

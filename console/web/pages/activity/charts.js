@@ -118,7 +118,9 @@ export function Charts({ filters }) {
         ${all.length > 0 && html`<${Bars} label="${label} over time" values=${values} tone=${tone} selected=${selected} describe=${describe} onSelect=${setPointed} onPick=${zoom} />`}
         <div class="axis muted num">
           <span>${tick(data.from)}</span>
-          <span>${peak > 0 && `peak ${count(peak)} per ${duration(all[0].until - all[0].from)}`}</span>
+          <span
+            >${peak > 0 && `peak ${count(peak)} per ${duration(all[0].until - all[0].from).replace(/^1 min$/, "minute")}`}</span
+          >
           <span>${filters.last ? "now" : tick(data.until)}</span>
         </div>
       </figure>`;

@@ -2,7 +2,7 @@
 
 import { Badge } from "../../components/badge.js";
 import { MODES, Status, Taint, isUntrusted, runHref, runPath } from "../../components/call.js";
-import { Copyable } from "../../components/controls.js";
+
 import { Icon } from "../../components/icon.js";
 import { Card, Facts } from "../../components/layout.js";
 import { Payload } from "../../components/payload.js";
@@ -11,6 +11,7 @@ import { Text } from "../../components/text.js";
 import { Time } from "../../components/time.js";
 import { Timeline, VOTES } from "../../components/timeline.js";
 import { useData } from "../../lib/data.js";
+import { plural, sentence } from "../../lib/format.js";
 import { html } from "../../lib/preact.js";
 
 /** @typedef {import("../../lib/types.js").ApprovalDetail} Detail */
@@ -22,62 +23,49 @@ const EARLIER_ITEMS = 20;
 /** @param {string[]} names */
 const lines = names => names.map(name => html`<div><${Text} value=${name} /></div>`);
 
-/** @param {{ approval: Detail }} props */
-export function Reasons({ approval: { rules, codes, run } }) {
-  const untrusted = run?.taint.filter(label => isUntrusted(label.source)) ?? [];
-  return html`<ul class="reasons">
-    ${rules.map(
-      ({ id, description }) =>
-        html`<li>
-          <${Icon} name="scale" />
-          <div>
-            Rule <${Text} value=${id} mono />${description && html`: <strong><${Text} value=${description} /></strong>`}
-          </div>
-        </li>`,
-    )}
-    ${!rules.length && codes.length > 0 && html`<li><${Icon} name="scale" /><${Text} value=${codes.join(", ")} mono /></li>`}
-    ${
-      untrusted.length > 0 &&
-      html`<li>
-        <span class="tone-warn"><${Icon} name="droplet" /></span>
-        <div class="row">
-          The run has read untrusted content, which may have steered this call:
-          ${untrusted.map(label => html`<${Taint} label=${label} />`)}
-        </div>
-      </li>`
-    }
-  </ul>`;
-}
-
-/** @param {{ approval: Detail, session: Session }} props */
-export function Requester({ approval, session }) {
-  const { subject, on_behalf_of, run_id, run } = approval;
+/**
+ * Who asks, why the call waits, and the run's taint.
+ * @param {{ approval: Detail, session: Session }} props
+ */
+export function Circumstances({ approval, session }) {
+  const { subject, on_behalf_of, run_id, run, rules, codes } = approval;
   const runName = html`<${Text} value=${run_id} />`;
   const taint = run?.taint.filter(label => label.source !== "tool-output") ?? [];
-  return html`<${Card} title="Request">
-    <${Facts}
-      items=${[
-        ["Agent", html`<${Text} value=${subject} />`],
-        ["On behalf of", on_behalf_of.length ? lines(on_behalf_of) : html`<span class="muted">Itself</span>`],
-        run_id && [
-          "Run",
-          html`<div class="row">
-            ${session.can.runs ? html`<a href=${runHref(run_id)}>${runName}</a>` : runName}
-            ${run && run.mode !== "normal" && html`<${Status} looks=${MODES} value=${run.mode} />`}
-          </div>`,
-        ],
-        run && [
-          "Taint",
-          taint.length
-            ? html`<div class="row">${taint.map(label => html`<${Taint} label=${label} />`)}</div>`
-            : html`<span class="muted">Nothing untrusted</span>`,
-        ],
-        ["Environment", html`<${Text} value=${approval.environment} />`],
-        ["Expires", html`<${Time} value=${approval.expires} format="full" />`],
-        ["Approval", html`<${Copyable} value=${approval.id} short=${13} label="approval id" />`],
-      ]}
-    />
-  <//>`;
+  const untrusted = taint.some(label => isUntrusted(label.source));
+  const reasons = rules.map(
+    ({ id, description }) =>
+      html`<div>
+        ${description && html`<strong><${Text} value=${sentence(description)} /></strong>${" "}`}
+        <span class="muted">Rule <${Text} value=${id} mono /></span>
+      </div>`,
+  );
+  return html`<${Facts}
+    items=${[
+      ["Asked by", html`<${Text} value=${subject} />`],
+      on_behalf_of.length > 0 && ["On behalf of", lines(on_behalf_of)],
+      rules.length + codes.length > 0 && [
+        "Why it waits",
+        rules.length ? reasons : html`<${Text} value=${codes.join(", ")} mono />`,
+      ],
+      run_id && [
+        "Run",
+        html`<div class="row">
+          ${session.can.runs ? html`<a href=${runHref(run_id)}>${runName}</a>` : runName}
+          <span class="muted">in <${Text} value=${approval.environment} /></span>
+          ${run && run.mode !== "normal" && html`<${Status} looks=${MODES} value=${run.mode} />`}
+        </div>`,
+      ],
+      run && [
+        "Taint",
+        html`<div class="row">
+          ${taint.map(label => html`<${Taint} label=${label} />`)}
+          <span class="muted"
+            >${untrusted ? "Untrusted content may have steered this call." : "The run has read nothing untrusted."}</span
+          >
+        </div>`,
+      ],
+    ]}
+  />`;
 }
 
 /** @param {{ vote: import("../../lib/types.js").Vote, session: Session }} props */
@@ -102,15 +90,16 @@ function VoteRow({ vote: { by, action, counted, time, justification }, session }
 /** @param {{ approval: Detail, session: Session }} props */
 export function Votes({ approval: { status, agreed, required, roles, conditions, votes }, session }) {
   const progress = status === "pending" && html`<${Badge} icon="user">${agreed.length} of ${required} agreed<//>`;
+  // A later change, or a revoked credential, cancels a vote. Then the votes alone do not show who agrees.
+  const approvers = votes.filter(vote => vote.counted && VOTES[vote.action]?.tone === "ok").map(vote => vote.by);
+  const differs = status === "pending" && approvers.toSorted().join() !== agreed.toSorted().join();
+  const needs = `${plural(required, "approver")}${roles.length ? ` (${roles.join(", ")})` : ""}`;
   return html`<${Card} title="Votes" actions=${progress}>
-    <div class="stack">
+    <div class="stack tight">
       <${Facts}
         items=${[
-          [
-            "Needs",
-            html`${required === 1 ? "1 approver" : `${required} approvers`}${roles.length > 0 && html`, with the ${roles.length > 1 ? "roles" : "role"} <${Text} value=${roles.join(", ")} />`}`,
-          ],
-          agreed.length > 0 && ["Agreed", lines(agreed)],
+          ["Needs", html`<${Text} value=${needs} />`],
+          differs && ["Agreeing now", agreed.length ? lines(agreed) : "No approver"],
           conditions.length > 0 && ["Conditions", lines(conditions)],
         ]}
       />
@@ -120,7 +109,6 @@ export function Votes({ approval: { status, agreed, required, roles, conditions,
           ${votes.map(vote => html`<${VoteRow} key=${vote.seq} vote=${vote} session=${session} />`)}
         </ul>`
       }
-      ${!votes.length && !agreed.length && html`<p class="muted">No votes yet.</p>`}
     </div>
   <//>`;
 }

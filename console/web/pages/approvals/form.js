@@ -97,6 +97,29 @@ function control(original, property) {
 }
 
 /**
+ * The arguments that a tool's JSON Schema declares.
+ * @param {string | null} text
+ * @returns {{ properties: Map<string, Property>, required: string[] }}
+ */
+function declarations(text) {
+  const root = text ? JSON.parse(text) : {};
+  const schema = /** @type {any} */ (resolve(root, root));
+  const properties = Object.entries(schema.properties ?? {});
+  return {
+    properties: new Map(properties.map(([name, each]) => [name, resolve(root, each)])),
+    required: schema.required ?? [],
+  };
+}
+
+/**
+ * The policy's description of each argument.
+ * @param {string | null} schemaText
+ */
+export function descriptions(schemaText) {
+  return new Map([...declarations(schemaText).properties].map(([name, { description }]) => [name, description]));
+}
+
+/**
  * The call's arguments in their order, then the declared ones that it omits and that may be added.
  * @param {string} text the recorded arguments
  * @param {string | null} schemaText the tool's JSON Schema
@@ -104,20 +127,18 @@ function control(original, property) {
  * @returns {FormField[]}
  */
 export function formFields(text, schemaText, changeable) {
-  const root = schemaText && isJson(schemaText) ? JSON.parse(schemaText) : {};
-  const schema = /** @type {any} */ (resolve(root, root));
-  const properties = new Map(Object.entries(schema.properties ?? {}));
+  const { properties, required } = declarations(schemaText);
   const given = new Map(members(text)?.map(member => [member.name, member.text]));
   return [...new Set([...given.keys(), ...properties.keys()])]
     .map(name => {
-      const [original, property] = [given.get(name) ?? null, resolve(root, properties.get(name))];
+      const [original, property] = [given.get(name) ?? null, properties.get(name) ?? {}];
       const locked = changeable.length > 0 && !changeable.includes(name);
       return {
         name,
         original,
         property,
         locked,
-        required: schema.required?.includes(name) ?? false,
+        required: required.includes(name),
         ...control(original, property),
       };
     })

@@ -4,7 +4,7 @@ import { Badge } from "../../components/badge.js";
 import { Agent } from "../../components/call.js";
 import { Empty } from "../../components/states.js";
 import { Text } from "../../components/text.js";
-import { useData } from "../../lib/data.js";
+import { useErasure, useData } from "../../lib/data.js";
 import { count } from "../../lib/format.js";
 import { useHeld } from "../../lib/held.js";
 import { ENDED_ROW_MS } from "../../lib/limits.js";
@@ -15,6 +15,8 @@ import { TimeLeft, useConsoleTime } from "./expiry.js";
 /** @typedef {import("../../lib/types.js").Approval} Approval */
 /** @typedef {{ approvals: Approval[], more: boolean, now: string }} Listing */
 /** @typedef {{ approval: Approval, endedAt: number | null }} Row */
+
+const GIST_CHARACTERS = 14;
 
 /**
  * Merges a listing into the rows on screen. While they are held, rows keep their places and new ones go to the end.
@@ -44,7 +46,7 @@ function merge(rows, approvals, { held, selected, now }) {
  */
 function usePreviews(approvals) {
   /** @type {import("../../lib/data.js").Resource<Listing>} */
-  const { data, error, reload } = useData("/api/approvals", {}, { on: ["erased", "reset"] });
+  const { data, error, reload } = useData("/api/approvals", {}, useErasure());
   const version = approvals.map(approval => `${approval.id} ${approval.agreed}`).join();
   const read = useRef(version);
   useEffect(() => {
@@ -52,6 +54,20 @@ function usePreviews(approvals) {
     read.current = version;
   }, [version]);
   return new Map(error ? [] : data?.approvals.map(approval => [approval.id, approval.preview]));
+}
+
+/**
+ * The values in the start of some JSON, shortened. They tell similar calls apart better than the names do.
+ * @param {string} start
+ */
+function gist(start) {
+  const tokens = [...start.matchAll(/"((?:\\.|[^"\\])*)"?(\s*:)?|[^\s"{}[\],:]+/g)];
+  const values = tokens.filter(token => !token[2]).map(token => [...(token[1] ?? token[0])]);
+  return values
+    .map(value =>
+      value.length > GIST_CHARACTERS ? `${value.slice(0, GIST_CHARACTERS - 1).join("")}…` : value.join(""),
+    )
+    .join(" · ");
 }
 
 /** @param {{ row: Row, preview?: string | null, selected: boolean, now: number }} props */
@@ -66,9 +82,9 @@ function InboxRow({ row: { approval, endedAt }, preview, selected, now }) {
     >
       <span class="inbox-tool"><${Text} value=${tool} clip /></span>
       ${ended ? html`<span class="muted small">No longer waiting</span>` : html`<${TimeLeft} expires=${expires} now=${now} />`}
-      <span class="muted"><${Agent} subject=${subject} /></span>
+      <span><${Agent} subject=${subject} /></span>
       <span>${!ended && required > 1 && html`<${Badge} icon="user">${agreed.length} of ${required}<//>`}</span>
-      <span class="inbox-preview muted"><${Text} value=${ended ? "" : preview} mono clip /></span>
+      <span class="inbox-preview muted"><${Text} value=${ended ? "" : gist(preview ?? "")} clip /></span>
     </a>
   </li>`;
 }

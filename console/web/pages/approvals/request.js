@@ -1,20 +1,22 @@
 // One approval request, and the bar from which a person decides it.
 
 import { Arguments, useArguments } from "../../components/arguments.js";
+import { Badge } from "../../components/badge.js";
 import { Status } from "../../components/call.js";
-import { Button, CopyButton } from "../../components/controls.js";
+import { Button, CopyButton, Copyable } from "../../components/controls.js";
 import { Icon } from "../../components/icon.js";
 import { Card, Tabs } from "../../components/layout.js";
 import { Loaded, Notice } from "../../components/states.js";
 import { Text } from "../../components/text.js";
 import { Time } from "../../components/time.js";
-import { useData } from "../../lib/data.js";
-import { bytes, sentence } from "../../lib/format.js";
+import { useErasure, useData } from "../../lib/data.js";
+import { bytes, plural, sentence } from "../../lib/format.js";
 import { plainText } from "../../lib/invisible.js";
-import { html, useEffect, useLayoutEffect, useRef, useState } from "../../lib/preact.js";
+import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../../lib/preact.js";
 import { href } from "../../lib/router.js";
-import { Earlier, Reasons, Requester, Votes } from "./context.js";
+import { Circumstances, Earlier, Votes } from "./context.js";
 import { TimeLeft, useConsoleTime } from "./expiry.js";
+import { descriptions } from "./form.js";
 import { ModifyDialog } from "./modify.js";
 import { ApproveDialog, AskDialog, DenyDialog } from "./vote.js";
 
@@ -64,6 +66,7 @@ const DIALOGS = { approve: ApproveDialog, modify: ModifyDialog, deny: DenyDialog
 function ArgumentsCard({ approval, view, session }) {
   const [shape, setShape] = useState("fields");
   const { state, text } = approval.arguments;
+  const notes = useMemo(() => descriptions(approval.schema), [approval.schema]);
   if (state !== "present") {
     const recorded = state === "closed" && approval.seq && session.can.payloads && session.index;
     return html`<${Card} title="Arguments">
@@ -90,7 +93,7 @@ function ArgumentsCard({ approval, view, session }) {
     hint=${approval.status !== "pending" && modified && "As the agent sent them. An approver then changed them."}
     actions=${actions}
     flush
-    >${shape === "raw" ? raw : html`<${Arguments} view=${view} />`}<//
+    >${shape === "raw" ? raw : html`<${Arguments} view=${view} notes=${notes} />`}<//
   >`;
 }
 
@@ -119,9 +122,12 @@ function DecisionBar({ approval, obstacle, editable, next, open }) {
       <p role="status">${obstacle}</p>
       ${onward}
     </div>`;
+  const others = approval.required - approval.agreed.length - 1;
   const blocked = { disabled: Boolean(obstacle), "aria-describedby": obstacle ? "obstacle" : undefined };
   return html`<div class="decision-bar">
-    <p id="obstacle" role="status">${obstacle}</p>
+    <p id="obstacle" role="status" class=${obstacle ? "" : "decision-effect"}>
+      ${obstacle || (others > 0 ? `Needs you and ${plural(others, "more approver")}.` : "Your approval lets the call run.")}
+    </p>
     <div class="decision-buttons" role="group" aria-label="Decide">
       <${Button} icon="message" onClick=${() => open("ask")}>Ask back<//>
       ${editable && html`<${Button} icon="pencil" ...${blocked} onClick=${() => open("modify")}>Modify<//>`}
@@ -171,16 +177,13 @@ function Review({ detail, outdated, session, next, onVote }) {
         <div class="row">
           <h2 ref=${heading} tabindex="-1" data-focus><${Text} value=${approval.tool} /></h2>
           <${Status} looks=${STATUSES} value=${approval.status} />
+          ${approval.tool_category === "irreversible_write" && html`<${Badge}>Irreversible<//>`}
+          ${["high", "critical"].includes(approval.tool_risk_tier ?? "") && html`<${Badge}>Risk: ${approval.tool_risk_tier}<//>`}
         </div>
         ${pending && html`<${TimeLeft} expires=${approval.expires} now=${now} />`}
       </div>
-      <p class="muted">
-        Requested by <${Text} value=${approval.subject} />
-        ${approval.on_behalf_of.length > 0 && html` for <${Text} value=${approval.on_behalf_of.at(-1)} />`}
-        ${approval.requested && html`, <${Time} value=${approval.requested} />`}
-      </p>
       ${approval.tool_description && html`<p class="muted"><${Text} value=${approval.tool_description} block /></p>`}
-      <${Reasons} approval=${approval} />
+      <${Circumstances} approval=${approval} session=${session} />
     </div>
     ${
       changed &&
@@ -193,11 +196,14 @@ function Review({ detail, outdated, session, next, onVote }) {
       <//>`
     }
     <${ArgumentsCard} approval=${approval} view=${view} session=${session} />
-    <div class="grid request-context">
-      <${Requester} approval=${approval} session=${session} />
+    <div class="request-context">
+      ${session.index && approval.run_id && html`<${Earlier} approval=${approval} />`}
       <${Votes} approval=${approval} session=${session} />
     </div>
-    ${session.index && approval.run_id && html`<${Earlier} approval=${approval} />`}
+    <div class="row spread muted small request-foot">
+      <span>${approval.requested && html`Requested <${Time} value=${approval.requested} format="full" />`}</span>
+      <${Copyable} value=${approval.id} label="approval id" />
+    </div>
     <${DecisionBar} approval=${approval} obstacle=${obstacle()} editable=${editable} next=${next} open=${setDialog} />
     ${
       Dialog &&
@@ -221,7 +227,7 @@ export function Request({ id, session, listed, next, onVote }) {
     `/api/approvals/${encodeURIComponent(id)}`,
     {},
     {
-      on: ["approvals", "erased", "reset", "policy", "switches"],
+      ...useErasure(["approvals", "policy", "switches"]),
       when: event => !event?.ids || event.more || event.ids.includes(id),
     },
   );

@@ -56,7 +56,7 @@ function TaintCard({ id, history, state }) {
         (/** @type {typeof label} */ other) => other.source === label.source && other.origin === label.origin,
       ),
     );
-    const denied = after.filter(item => item.call.outcome === "denied").length;
+    const denied = after.filter(item => ["denied", "refused"].includes(item.call.outcome)).length;
     const effects = [
       denied && `${plural(denied, "call")} denied`,
       after.length > denied && `${count(after.length - denied)} held for approval`,
@@ -82,32 +82,18 @@ function TaintCard({ id, history, state }) {
 
 /** @param {{ history?: History, state?: RunState }} props */
 function Budgets({ history, state }) {
-  const charged = history?.budgets ?? [];
-  const limited = state?.budgets ?? [];
-  const rows = [
-    ...limited.map(({ name, used, limit }) => {
-      const unit = charged.find(budget => budget.id === name)?.unit ?? "";
-      const share = limit ? used / limit : 0;
-      const text =
-        limit === null
-          ? quantity(used, unit)
-          : `${unit === "cost_micro_usd" ? quantity(used, unit) : count(used)} of ${quantity(limit, unit)}`;
-      return html`<li>
-        <div class="row spread"><${Text} value=${name} /><span class="muted small num">${text}</span></div>
-        ${limit !== null && html`<${Meter} value=${used} max=${limit} tone=${share >= 1 ? "danger" : share >= 0.8 ? "warn" : "info"} label=${text} />`}
-      </li>`;
-    }),
-    ...charged
-      .filter(budget => !limited.some(({ name }) => name === budget.id))
-      .map(
-        ({ id, unit, reserved }) =>
-          html`<li>
-            <div class="row spread">
-              <${Text} value=${id} /><span class="muted small num">${quantity(reserved, unit)} by this run</span>
-            </div>
-          </li>`,
-      ),
-  ];
+  const rows = (history?.budgets ?? []).map(({ id, unit, reserved }) => {
+    // Limits are in the policy, which not every role reads. A budget that runs share has no limit for one run.
+    const limit = state?.budgets?.find(budget => budget.name === id)?.limit;
+    const used = Number(reserved);
+    const text = limit
+      ? `${unit === "cost_micro_usd" ? quantity(used, unit) : count(used)} of ${quantity(limit, unit)}`
+      : `${quantity(reserved, unit)} by this run`;
+    return html`<li>
+      <div class="row spread"><${Text} value=${id} /><span class="muted small num">${text}</span></div>
+      ${limit && html`<${Meter} value=${used} max=${limit} tone=${used >= limit ? "danger" : used >= 0.8 * limit ? "warn" : "info"} label=${text} />`}
+    </li>`;
+  });
   return html`<${Card} title="Budgets">
     ${
       rows.length
