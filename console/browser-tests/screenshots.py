@@ -28,6 +28,14 @@ LOOKS: dict[str, dict[str, Any]] = {
 }
 
 
+class PacedTenant(Tenant):
+    """A tenant whose agents pause between calls, as a model does."""
+
+    def call(self, *arguments: Any, **more: Any) -> Any:
+        time.sleep(random.uniform(0.2, 1.6))
+        return super().call(*arguments, **more)
+
+
 def pages(approval: str) -> dict[str, tuple[str | None, str]]:
     """The credential and the path of each screenshot."""
     return {
@@ -48,7 +56,6 @@ def trickle(tenant: Tenant, minutes: float) -> None:
     until = time.monotonic() + minutes * 60
     for number in itertools.takewhile(lambda _: time.monotonic() < until, itertools.count(1000)):
         routine_claim(tenant, number)
-        time.sleep(random.expovariate(1 / 3))
 
 
 def shoot(browser: Browser, console: Console, token: Path | None, path: str, stem: Path) -> None:
@@ -72,7 +79,7 @@ def main() -> None:
         stack.callback(ledger.stop)
         console = Console.indexed(ledger)
         stack.callback(console.stop)
-        tenant = Tenant(ledger, "dunmore")
+        tenant = PacedTenant(ledger, "dunmore")
         trickle(tenant, arguments.minutes)
         approval = working_day(tenant)
         browser = launch(stack.enter_context(sync_playwright()))

@@ -4,18 +4,19 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import urllib.request
 import uuid
 from pathlib import Path
 from typing import Any
 
-from playwright.sync_api import Browser, BrowserContext, Locator, Page, Playwright, expect
+from playwright.sync_api import Browser, BrowserContext, Locator, Page, Playwright, Route, expect
 
 from ledger import DEADLINE_SECONDS, PROGRAMS, Ledger, Process
 
 NODE_MODULES = Path(os.environ.get("ASSENT_NODE_MODULES", ""))
-# A directory to serve as /assets instead of the embedded files, so that a change to the pages needs no build.
+# A directory to serve instead of the embedded files, so that a change to the pages needs no build.
 WEB = os.environ.get("ASSENT_WEB")
 
 DESKTOP: dict[str, Any] = {"viewport": {"width": 1360, "height": 860}}
@@ -28,6 +29,15 @@ def launch(playwright: Playwright) -> Browser:
     chromium = os.environ.get("ASSENT_CHROMIUM") or shutil.which("chromium")
     assert chromium, "install chromium (scripts/setup.sh --test), or set ASSENT_CHROMIUM"
     return playwright.chromium.launch(executable_path=chromium)
+
+
+def serve(web: Path, route: Route) -> None:
+    """Responds with a file of `web`. Pages keep the console's own headers, and so its content security policy."""
+    _, is_asset, name = route.request.url.partition("/assets/")
+    if is_asset:
+        route.fulfill(path=web / name)
+    else:
+        route.fulfill(response=route.fetch(), path=web / "index.html")
 
 
 class Console:
@@ -81,7 +91,7 @@ class Visits:
         context.on("request", lambda sent: None if sent.url.startswith(own) else report(f"third party: {sent.url}"))
         context.on("console", lambda said: report(said.text) if "Content Security Policy" in said.text else None)
         if WEB:
-            context.route("**/assets/**", lambda it: it.fulfill(path=Path(WEB, it.request.url.split("/assets/")[1])))
+            context.route(re.compile("^[a-z]+://[^/]+/(?!api/)"), lambda route: serve(Path(WEB), route))
         page = context.new_page()
         page.goto(path)
         return page
