@@ -2,7 +2,9 @@
 //!
 //! Its directory is that of `assentd --dev`, so the program can serve the ledger afterwards.
 
+use std::fs::Permissions;
 use std::ops::Range;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -120,7 +122,10 @@ impl DatedLedger {
 
     fn credential(&self, tenant: TenantId, name: &str, role: Role) -> CommandBody {
         let token = hex::encode(random::bytes::<32>());
-        std::fs::write(self.dir.join(format!("{name}.token")), &token).unwrap();
+        let file = self.dir.join(format!("{name}.token"));
+        std::fs::write(&file, &token).unwrap();
+        // `assent` refuses a token that others can read.
+        std::fs::set_permissions(file, Permissions::from_mode(0o600)).unwrap();
         let new = NewCredential {
             tenant,
             name: name.to_owned(),
