@@ -4,12 +4,13 @@
 //! compares it with the page that it was given.
 //!
 //! Architecture Invariant: this crate is pure, and a released page format never changes, or existing directories would stop verifying. That
-//! covers `v1` and the rules in `scope` and `links` that it relies on. Different wording, or another kind of page, is a new [`PageFormat`].
+//! covers `v1`, [`report`], and the rules in `scope` and `links`. Different wording, or another kind of page, is a new [`PageFormat`].
 
 mod error;
 mod links;
 mod proven;
 mod record;
+pub mod report;
 mod scope;
 mod statement;
 mod v1;
@@ -51,10 +52,9 @@ pub struct Page {
 
 /// Renders the page, after checking that the statement matches the proven entries.
 pub fn render(proven: &Proven, statement: &Statement) -> Result<Page, EvidenceError> {
-    if !statement.attestations.keys().eq(&proven.attestations) {
-        return Err(EvidenceError::Statement("the stated attestations are not those in the directory"));
-    }
+    proven.check_attestations(statement)?;
     match statement.format {
         PageFormat::EvidenceV1 => v1::render(proven, statement),
+        PageFormat::ReportV1 => Err(EvidenceError::Statement("the directory is a report")),
     }
 }

@@ -16,6 +16,7 @@ use assent_ledger::witness::{self, AttestationName};
 
 use crate::error::EvidenceError;
 use crate::record::{Record, kind};
+use crate::statement::Statement;
 use crate::{Files, PAGE};
 
 /// The part of a directory that the root key vouches for.
@@ -35,20 +36,46 @@ impl Proven {
     /// Verifies every file except the page and the signed list. A file that the format does not define is an error, because a reader
     /// would take it for verified.
     pub fn verify(origin: &Origin, root_key: &PublicKey, files: &Files) -> Result<Proven, EvidenceError> {
+        let mut proven = Proven::verify_proofs(origin, root_key, files, &[PAYLOADS], &[SALTS])?;
+        proven.payloads = payloads(files, required(files, SALTS)?, &proven.records)?;
+        Ok(proven)
+    }
+
+    /// Like [`Proven::verify`], for the files of a report other than its chain and findings. A report has no payloads.
+    pub fn verify_report(origin: &Origin, root_key: &PublicKey, files: &Files) -> Result<Proven, EvidenceError> {
+        Proven::verify_proofs(origin, root_key, files, &[], &[])
+    }
+
+    fn verify_proofs(
+        origin: &Origin,
+        root_key: &PublicKey,
+        files: &Files,
+        other_directories: &[&str],
+        other_files: &[&str],
+    ) -> Result<Proven, EvidenceError> {
         let is_defined = |path: &str| match path.split_once('/') {
-            Some((directory, _)) => [ENTRIES, PAYLOADS, witness::FOLDER].contains(&directory),
-            None => [CONTENTS, KEYS, SALTS, PAGE].contains(&path),
+            Some((name, _)) => [ENTRIES, witness::FOLDER].contains(&name) || other_directories.contains(&name),
+            None => [CONTENTS, KEYS, PAGE].contains(&path) || other_files.contains(&path),
         };
         if let Some(path) = files.keys().find(|path| !is_defined(path)) {
             return Err(EvidenceError::file(path, "this file is not part of an evidence directory"));
         }
-        let file = |path: &str| files.get(path).ok_or_else(|| EvidenceError::Missing(path.to_owned()));
-        let keyring = keyring(origin, root_key, file(KEYS)?)?;
+        let keyring = keyring(origin, root_key, required(files, KEYS)?)?;
         let (checkpoint, records) = entries(files, &keyring)?;
-        let payloads = payloads(files, file(SALTS)?, &records)?;
         let attestations = attestations(files, &checkpoint)?;
-        Ok(Proven { checkpoint, records, payloads, attestations })
+        Ok(Proven { checkpoint, records, payloads: BTreeMap::new(), attestations })
     }
+
+    pub(crate) fn check_attestations(&self, statement: &Statement) -> Result<(), EvidenceError> {
+        if statement.attestations.keys().eq(&self.attestations) {
+            return Ok(());
+        }
+        Err(EvidenceError::Statement("the stated attestations are not those in the directory"))
+    }
+}
+
+fn required<'a>(files: &'a Files, path: &str) -> Result<&'a Vec<u8>, EvidenceError> {
+    files.get(path).ok_or_else(|| EvidenceError::Missing(path.to_owned()))
 }
 
 /// Maximum length of a directory's file, in bytes.

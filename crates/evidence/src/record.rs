@@ -15,6 +15,20 @@ pub mod kind {
     pub const ACTIVATED: &str = "assent.bundle.activated";
     /// A policy bundle's source was recorded.
     pub const OFFERED: &str = "assent.bundle.offered";
+    /// An approver voted.
+    pub const VOTE: &str = "dare.hitl.decision";
+    /// An executor asked to redeem a decision.
+    pub const REDEMPTION: &str = "dare.tool.request";
+    /// An executor reported an outcome.
+    pub const OUTCOME: &str = "dare.tool.response";
+    /// A credential read payloads.
+    pub const READ: &str = "assent.payload.read";
+    /// A tenant's retention period was set.
+    pub const RETENTION: &str = "assent.retention.set";
+    /// A span was uploaded to the archive.
+    pub const ANCHORED: &str = "assent.span.anchored";
+    /// The ledger was restored from a backup.
+    pub const RESTORED: &str = "assent.ledger.restored";
     /// The types in `keys.jsonl`.
     pub const KEYS: [&str; 3] = ["assent.ledger.created", "assent.key.endorsed", "assent.key.retired"];
 }
@@ -51,7 +65,11 @@ pub struct Record {
 impl Record {
     /// Parses a leaf.
     pub fn parse(leaf: &[u8]) -> Result<Record, EntryError> {
-        let view = EntryView::parse(leaf)?;
+        Record::of(&EntryView::parse(leaf)?, leaf)
+    }
+
+    /// Like [`Record::parse`], for a leaf whose view exists.
+    pub(crate) fn of(view: &EntryView<'_>, leaf: &[u8]) -> Result<Record, EntryError> {
         Ok(Record {
             seq: view.seq.0,
             tseq: view.tseq.0,
@@ -101,6 +119,11 @@ impl Record {
     /// An integer field of the body; 0 if absent.
     pub(crate) fn number(&self, field: &str) -> u64 {
         self.body.get(field).and_then(Value::as_int).unwrap_or_default()
+    }
+
+    /// The position of the decision that a redemption or an outcome is about, unless the ledger rejected it.
+    pub(crate) fn accepted_decision(&self) -> Option<u64> {
+        self.body.get("decision")?.as_decimal().filter(|_| self.text("verdict") == "allow")
     }
 
     /// The ids of the decisions in an `assent.token.expired` entry.

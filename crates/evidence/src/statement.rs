@@ -19,6 +19,8 @@ const PROGRAM_BYTES_MAX: usize = 100;
 pub enum PageFormat {
     /// The timeline of a run, a decision or a period.
     EvidenceV1,
+    /// The figures and assertions of a period; see [`crate::report`].
+    ReportV1,
 }
 
 impl PageFormat {
@@ -26,11 +28,12 @@ impl PageFormat {
     pub const fn name(self) -> &'static str {
         match self {
             PageFormat::EvidenceV1 => "evidence/1",
+            PageFormat::ReportV1 => "report/1",
         }
     }
 
     fn parse(name: &str) -> Result<Self, EvidenceError> {
-        let known = [PageFormat::EvidenceV1].into_iter().find(|format| format.name() == name);
+        let known = [PageFormat::EvidenceV1, PageFormat::ReportV1].into_iter().find(|format| format.name() == name);
         known.ok_or_else(|| EvidenceError::UnknownFormat(name.to_owned()))
     }
 }

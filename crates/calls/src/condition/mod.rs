@@ -44,6 +44,12 @@ impl Condition {
         self.distinct_paths().into_iter().map(Path::to_string).collect()
     }
 
+    /// Those paths that the condition tests with `has`, and so expects to be absent at times.
+    pub fn optional_paths(&self) -> Vec<String> {
+        let optional = self.distinct_paths().into_iter().filter(|path| self.expression.tests_presence(path));
+        optional.map(Path::to_string).collect()
+    }
+
     /// Those paths that are definitely not in these arguments. A path that no call has is probably mistyped.
     pub fn absent(&self, arguments: &[u8]) -> Vec<String> {
         let Some(root) = arguments::parse(arguments) else { return Vec::new() };

@@ -51,6 +51,14 @@ pub enum Step {
 }
 
 impl Expression {
+    pub fn tests_presence(&self, path: &Path) -> bool {
+        match self {
+            Expression::Any(parts) | Expression::All(parts) => parts.iter().any(|part| part.tests_presence(path)),
+            Expression::Not(inner) => inner.tests_presence(path),
+            Expression::Test(tested, test) => tested == path && *test == Test::Has,
+        }
+    }
+
     pub fn collect_paths<'a>(&'a self, paths: &mut Vec<&'a Path>) {
         match self {
             Expression::Any(parts) | Expression::All(parts) => parts.iter().for_each(|part| part.collect_paths(paths)),

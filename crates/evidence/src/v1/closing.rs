@@ -39,7 +39,7 @@ fn preparer(statement: &Statement) -> String {
     )
 }
 
-fn attestations(statement: &Statement, checkpoint: &Checkpoint) -> String {
+pub fn attestations(statement: &Statement, checkpoint: &Checkpoint) -> String {
     if statement.attestations.is_empty() {
         return "<h2>Third-party timestamps</h2>\n<p>None are included. The times on this page rest on the ledger&#39;s own clocks.</p>\n"
             .to_owned();

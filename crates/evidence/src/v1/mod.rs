@@ -2,10 +2,10 @@
 //!
 //! The page runs no script and loads nothing. Its text comes from this module, proven entries and payloads, and the marked statement.
 
-mod closing;
+pub mod closing;
 mod events;
 pub mod hidden;
-mod html;
+pub mod html;
 mod json;
 mod payloads;
 mod reasons;

@@ -1,0 +1,254 @@
+//! Evaluates assertions over one chain file at a time: it queues the decisions to examine, gets their arguments, and then tallies them.
+//!
+//! Each assertion is tallied twice. The page shows the tally of the maker's stated findings, so that it can be rendered without payloads.
+//! The reader's answer comes from the reader's own findings.
+
+use std::collections::BTreeMap;
+
+use assent_calls::{Call, PayloadRef};
+use assent_ledger::hash::Hash;
+use assent_ledger::payload::commit;
+
+use super::finding::{Answer, Finding};
+use super::pattern;
+use super::result::AssertionResult;
+use super::syntax::{Assertion, Stage};
+use super::tally::{Candidate, Tally};
+use crate::error::EvidenceError;
+use crate::report::limits::BATCH_BYTES;
+
+/// A payload that an assertion reads.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct WantedPayload {
+    /// The position of the entry that commits to it.
+    pub seq: u64,
+    /// The commitment.
+    pub commitment: Hash,
+}
+
+/// Payloads under the commitments that their bytes produce, so that a wrong payload is a missing one.
+#[derive(Debug, Default)]
+pub struct Arguments(BTreeMap<Hash, Vec<u8>>);
+
+impl Arguments {
+    /// Adds a payload.
+    pub fn add(&mut self, salt: &[u8; 32], content: Vec<u8>) {
+        self.0.insert(commit(salt, &content), content);
+    }
+}
+
+enum Step {
+    Decided { assertion: usize, candidate: Candidate, arguments: Option<Hash>, finding: Finding },
+    Redeemed { decision: u64, was_read: bool },
+}
+
+/// An assertion and its state.
+struct Evaluation {
+    assertion: Assertion,
+    paths: Vec<String>,
+    /// Whether any decision in the period has the assertion's tool, agent and environment.
+    seen: [bool; 3],
+    own: Tally,
+    /// `None` for an assertion that the reader added.
+    stated: Option<Tally>,
+}
+
+/// The results of all assertions.
+pub struct Checked {
+    pub stated: Vec<AssertionResult>,
+    pub own: Vec<AssertionResult>,
+    pub findings: u64,
+    pub unconfirmed: u64,
+}
+
+pub struct Checker {
+    evaluations: Vec<Evaluation>,
+    steps: Vec<Step>,
+    /// Commitment and length of the payloads to get, by entry and by their order in it.
+    wanted: BTreeMap<(u64, usize), (Hash, u64)>,
+    findings: u64,
+    unconfirmed: u64,
+}
+
+impl Checker {
+    pub fn new(stated: &[Assertion], added: &[Assertion]) -> Checker {
+        let evaluation = |assertion: &Assertion, is_stated: bool| Evaluation {
+            assertion: assertion.clone(),
+            paths: assertion.condition.as_ref().map(|condition| condition.paths()).unwrap_or_default(),
+            seen: [false; 3],
+            own: Tally::default(),
+            stated: is_stated.then(Tally::default),
+        };
+        let evaluations = stated.iter().map(|a| evaluation(a, true)).chain(added.iter().map(|a| evaluation(a, false)));
+        Checker {
+            evaluations: evaluations.collect(),
+            steps: Vec::new(),
+            wanted: BTreeMap::new(),
+            findings: 0,
+            unconfirmed: 0,
+        }
+    }
+
+    /// Examines a call's latest decision. Every decision is examined, because each one that allows a call is a permission to run it.
+    pub fn decided(&mut self, call: &Call, is_in_period: bool) {
+        let id = (!call.approvals.is_empty()).then_some(call.id);
+        let candidate = Candidate { seq: call.seq, call: id, is_in_period, approvers: approvers(call) };
+        for (index, evaluation) in self.evaluations.iter_mut().enumerate() {
+            if is_in_period {
+                evaluation.note_names(call);
+            }
+            let assertion = &evaluation.assertion;
+            if !(is_in_period || assertion.stage == Stage::Ran) || !is_examined(assertion, call) {
+                continue;
+            }
+            let payload = arguments(assertion.stage, call).filter(|_| assertion.reads_arguments());
+            if let Some(payload) = payload {
+                let order = call.payloads.iter().position(|other| other == payload).unwrap_or_default();
+                self.wanted.insert((call.seq, order), (payload.commitment, payload.length));
+            }
+            let finding = if assertion.reads_arguments() { Finding::UNAVAILABLE } else { Finding::UNCONDITIONAL };
+            let arguments = payload.map(|payload| payload.commitment);
+            self.steps.push(Step::Decided { assertion: index, candidate, arguments, finding });
+        }
+    }
+
+    pub fn redeemed(&mut self, decision: u64, was_read: bool) {
+        self.steps.push(Step::Redeemed { decision, was_read });
+    }
+
+    pub fn wanted(&mut self) -> Vec<WantedPayload> {
+        let (mut batch, mut bytes) = (Vec::new(), 0);
+        while bytes < BATCH_BYTES
+            && let Some(((seq, _), (commitment, length))) = self.wanted.pop_first()
+        {
+            bytes = bytes.saturating_add(length);
+            batch.push(WantedPayload { seq, commitment });
+        }
+        batch
+    }
+
+    pub fn supply(&mut self, supplied: &Arguments) {
+        for step in &mut self.steps {
+            if let Step::Decided { assertion, arguments: Some(commitment), finding, .. } = step
+                && let Some(content) = supplied.0.get(commitment)
+                && let Some(Evaluation { assertion, paths, .. }) = self.evaluations.get(*assertion)
+                && let Some(condition) = &assertion.condition
+            {
+                *finding = Finding::of(condition, paths, content);
+            }
+        }
+    }
+
+    /// The content of the `findings` file for the queued decisions.
+    pub fn findings(&self) -> String {
+        let line = |step: &Step| match step {
+            Step::Decided { assertion, candidate, finding, .. } if self.evaluations.get(*assertion)?.has_findings() => {
+                Some(format!("{} {} {finding}\n", candidate.seq, assertion + 1))
+            }
+            _ => None,
+        };
+        self.steps.iter().filter_map(line).collect()
+    }
+
+    /// Tallies the queued decisions, and compares the stated findings with the own ones.
+    pub fn tally(&mut self, path: &str, stated: &[u8]) -> Result<(), EvidenceError> {
+        let malformed = || EvidenceError::file(path, "the findings are not those of the examined decisions");
+        let mut lines = str::from_utf8(stated).map_err(|_| malformed())?.split_inclusive('\n');
+        self.wanted.clear();
+        for step in std::mem::take(&mut self.steps) {
+            let (index, candidate, own) = match step {
+                Step::Decided { assertion, candidate, finding, .. } => (assertion, candidate, finding),
+                Step::Redeemed { decision, was_read } => {
+                    self.evaluations.iter_mut().for_each(|evaluation| evaluation.redeemed(decision, was_read));
+                    continue;
+                }
+            };
+            let Some(evaluation) = self.evaluations.get_mut(index) else { continue };
+            let mut finding = own;
+            if evaluation.has_findings() {
+                let start = format!("{} {} ", candidate.seq, index + 1);
+                let text = lines.next().and_then(|line| line.strip_prefix(&start)?.strip_suffix('\n'));
+                finding = text.and_then(Finding::parse).ok_or_else(malformed)?;
+                if finding != own && ![finding.answer, own.answer].contains(&Answer::Unavailable) {
+                    let reason = format!(
+                        "the arguments of entry {} contradict the stated result of assertion {}",
+                        candidate.seq,
+                        index + 1
+                    );
+                    return Err(EvidenceError::file(path, reason));
+                }
+                self.findings += 1;
+                self.unconfirmed += u64::from(finding != own);
+            }
+            evaluation.own.decided(&evaluation.assertion, candidate, own);
+            if let Some(tally) = &mut evaluation.stated {
+                tally.decided(&evaluation.assertion, candidate, finding);
+            }
+        }
+        lines.next().map_or(Ok(()), |_| Err(malformed()))
+    }
+
+    pub fn finish(self, is_complete: bool) -> Checked {
+        let Checker { evaluations, findings, unconfirmed, .. } = self;
+        let mut checked = Checked { stated: Vec::new(), own: Vec::new(), findings, unconfirmed };
+        for Evaluation { assertion, seen, own, stated, .. } in evaluations {
+            let names =
+                [("tool", &assertion.tool), ("agent", &assertion.agent), ("environment", &assertion.environment)];
+            let unseen = names.into_iter().zip(seen).filter(|(_, is_seen)| !is_seen);
+            let unseen: Vec<_> = unseen.filter_map(|((noun, name), _)| Some((noun, name.clone()?))).collect();
+            checked.stated.extend(stated.map(|tally| tally.finish(&assertion, unseen.clone(), is_complete)));
+            checked.own.push(own.finish(&assertion, unseen, is_complete));
+        }
+        checked
+    }
+}
+
+impl Evaluation {
+    const fn has_findings(&self) -> bool {
+        self.stated.is_some() && self.assertion.reads_arguments()
+    }
+
+    fn note_names(&mut self, call: &Call) {
+        let (assertion, decision, [tool, agent, environment]) = (&self.assertion, &call.decision, &mut self.seen);
+        *tool = *tool || admits(&assertion.tool, &decision.tool) || admits(&assertion.tool, call.effective_tool());
+        *agent = *agent || admits(&assertion.agent, &decision.subject);
+        *environment = *environment || admits(&assertion.environment, &decision.environment);
+    }
+
+    fn redeemed(&mut self, decision: u64, was_read: bool) {
+        if self.assertion.stage == Stage::Ran {
+            self.stated.iter_mut().chain([&mut self.own]).for_each(|tally| tally.redeemed(decision, was_read));
+        }
+    }
+}
+
+fn admits(clause: &Option<String>, name: &str) -> bool {
+    clause.as_ref().is_none_or(|pattern| pattern::matches(pattern, name))
+}
+
+/// Whether a decision matches every clause except the condition and the approvers.
+fn is_examined(assertion: &Assertion, call: &Call) -> bool {
+    let decision = &call.decision;
+    let is_request = assertion.stage == Stage::Requested;
+    (is_request || !matches!(decision.effective.as_str(), "deny" | "escalate"))
+        && admits(&assertion.tool, if is_request { &decision.tool } else { call.effective_tool() })
+        && admits(&assertion.agent, &decision.subject)
+        && admits(&assertion.environment, &decision.environment)
+        && admits(&assertion.verdict, &decision.verdict)
+        && !assertion.except_agent.as_ref().is_some_and(|except| pattern::matches(except, &decision.subject))
+}
+
+/// A request has the agent's arguments. An allowed call has those that an approver or the policy put in their place.
+fn arguments(stage: Stage, call: &Call) -> Option<&PayloadRef> {
+    if stage == Stage::Requested { call.payload("input") } else { call.arguments() }
+}
+
+/// The kernel's count in the vote that completed the approval. It excludes votes that did not count, that a modification discarded or
+/// whose credential was revoked, and a second vote by the same subject.
+fn approvers(call: &Call) -> Option<u32> {
+    if call.decision.effects.approved_by.is_none() {
+        return Some(0);
+    }
+    let approval = call.granted_approval()?;
+    approval.votes.iter().any(|vote| vote.counted && vote.status == "used").then_some(approval.agreed)
+}

@@ -1,0 +1,221 @@
+//! The answer to an assertion, and its explanation.
+
+use assent_ledger::json::Value;
+
+use super::syntax::{Assertion, Quote, Stage};
+use crate::report::limits::NAMED_MAX;
+use crate::report::wording::{counted, number};
+
+/// Entries that an explanation names.
+const EXPLAINED_MAX: usize = 20;
+
+/// The answer to an assertion.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Status {
+    /// No call in the period contradicts it, and the period is complete.
+    Holds,
+    /// A call contradicts it.
+    Violated,
+    /// Neither is proven.
+    Undecidable,
+}
+
+impl Status {
+    /// The stable name.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Status::Holds => "holds",
+            Status::Violated => "violated",
+            Status::Undecidable => "undecidable",
+        }
+    }
+}
+
+/// The reason why a call may or may not contradict an assertion.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Cause {
+    /// Its arguments were erased or withheld.
+    Unavailable,
+    /// Its arguments have another type, a duplicate key, or are not JSON.
+    Incomparable,
+    /// Its decision or the votes on it precede the report's entries.
+    EarlierEntries,
+    /// It was allowed, and no execution was recorded.
+    NotRedeemed,
+}
+
+impl Cause {
+    /// The stable name.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Cause::Unavailable => "arguments_unavailable",
+            Cause::Incomparable => "arguments_incomparable",
+            Cause::EarlierEntries => "earlier_entries",
+            Cause::NotRedeemed => "not_redeemed",
+        }
+    }
+
+    const fn text(self) -> &'static str {
+        match self {
+            Cause::Unavailable => "The arguments were erased or withheld",
+            Cause::Incomparable => "The arguments cannot be compared (another type, a duplicate key, or not JSON)",
+            Cause::EarlierEntries => "The decision or its votes precede the entries of this report",
+            Cause::NotRedeemed => "The call was allowed and may have run, but the period records no execution",
+        }
+    }
+}
+
+/// A number of decisions, and the positions of the first.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct EntryList {
+    /// The number of all.
+    pub count: u64,
+    /// The positions of the first thousand that were found, ascending.
+    pub first: Vec<u64>,
+}
+
+impl EntryList {
+    pub(super) fn add(&mut self, seq: u64) {
+        self.count += 1;
+        if self.first.len() < NAMED_MAX {
+            self.first.insert(self.first.partition_point(|earlier| *earlier < seq), seq);
+        }
+    }
+
+    fn to_json(&self) -> Value {
+        Value::map([
+            ("count", Value::decimal(self.count)),
+            ("entries", Value::list(self.first.iter().copied().map(Value::decimal))),
+        ])
+    }
+
+    fn text(&self) -> String {
+        let named: Vec<String> = self.first.iter().take(EXPLAINED_MAX).map(u64::to_string).collect();
+        match self.count - named.len() as u64 {
+            _ if self.count == 1 => format!("entry {}", named.concat()),
+            0 => format!("entries {}", named.join(", ")),
+            more => format!("entries {} and {} more", named.join(", "), number(more)),
+        }
+    }
+}
+
+/// The evaluation of an assertion over a period.
+#[derive(Debug, Clone)]
+pub struct AssertionResult {
+    /// The assertion.
+    pub assertion: Assertion,
+    /// Calls in the period that match every clause except the condition and the approvers.
+    pub examined: u64,
+    /// Those whose arguments satisfy the condition.
+    pub satisfying: u64,
+    /// Those that lack an argument of the condition.
+    pub lacking: u64,
+    /// Decisions that contradict the assertion.
+    pub violations: EntryList,
+    /// Decisions that may contradict it.
+    pub undecided: Vec<(Cause, EntryList)>,
+    /// Nouns and names of the assertion that no decision in the period has.
+    pub unseen_names: Vec<(&'static str, String)>,
+    /// Arguments that the condition compares and no examined call has.
+    pub unseen_arguments: Vec<String>,
+    /// Whether the period's end is proven.
+    pub is_complete: bool,
+}
+
+impl AssertionResult {
+    /// The answer.
+    pub fn status(&self) -> Status {
+        if self.violations.count > 0 {
+            Status::Violated
+        } else if self.is_complete && self.undecided.is_empty() && self.unseen_arguments.is_empty() {
+            Status::Holds
+        } else {
+            Status::Undecidable
+        }
+    }
+
+    /// Whether it holds only because no call was examined.
+    pub fn is_vacuous(&self) -> bool {
+        self.status() == Status::Holds && self.examined == 0
+    }
+
+    /// Whether it is undecided for any call because the arguments were not available.
+    pub fn lacks_arguments(&self) -> bool {
+        self.undecided.iter().any(|(cause, _)| *cause == Cause::Unavailable)
+    }
+
+    /// The answer and its explanation for a terminal.
+    pub fn to_text(&self, number: usize) -> String {
+        let quote: Quote = |name| format!("`{name}`");
+        let lines: String = self.explanation(quote).iter().map(|line| format!("  {line}\n")).collect();
+        format!("assertion {number} {}: {}\n{lines}", self.label().to_uppercase(), self.assertion.sentence(quote))
+    }
+
+    /// The answer for programs.
+    pub fn to_json(&self) -> Value {
+        let undecided = self.undecided.iter().map(|(cause, entries)| entries.to_json().with("cause", cause.name()));
+        Value::map([
+            ("assertion", Value::str(self.assertion.source())),
+            ("sentence", Value::str(self.assertion.sentence(|name| format!("`{name}`")))),
+            ("result", Value::str(self.status().name())),
+            ("vacuous", Value::Bool(self.is_vacuous())),
+            ("examined", Value::decimal(self.examined)),
+            ("satisfying", Value::decimal(self.satisfying)),
+            ("lacking", Value::decimal(self.lacking)),
+            ("violations", self.violations.to_json()),
+            ("undecided", Value::list(undecided)),
+            ("unseen_names", Value::list(self.unseen_names.iter().map(|(_, name)| name.as_str()))),
+            ("unseen_arguments", Value::list(self.unseen_arguments.iter().map(String::as_str))),
+        ])
+    }
+
+    /// The answer for people.
+    pub fn label(&self) -> &'static str {
+        match self.status() {
+            Status::Holds if self.is_vacuous() => "Holds, no call matched",
+            Status::Holds => "Holds",
+            Status::Violated => "Violated",
+            Status::Undecidable => "Undecidable",
+        }
+    }
+
+    /// The reasons for the answer, one sentence each.
+    pub fn explanation(&self, quote: Quote) -> Vec<String> {
+        let mut lines = Vec::new();
+        if self.violations.count > 0 {
+            lines.push(format!("Violated at {}.", self.violations.text()));
+        }
+        lines.extend(self.undecided.iter().map(|(cause, entries)| format!("{}: {}.", cause.text(), entries.text())));
+        if !self.is_complete && self.violations.count == 0 {
+            lines.push("No violation was found, but the end of the period is not sealed.".to_owned());
+        }
+        let names = self.unseen_names.iter();
+        lines.extend(names.map(|(noun, name)| {
+            format!(
+                "No call in the period has the {noun} {}. If the name is mistyped, this result means nothing.",
+                quote(name)
+            )
+        }));
+        let arguments = self.unseen_arguments.iter();
+        lines.extend(
+            arguments.map(|path| format!("No examined call has the argument {}, so it may be mistyped.", quote(path))),
+        );
+        lines.push(self.coverage());
+        lines
+    }
+
+    fn coverage(&self) -> String {
+        let (one, many) = match self.assertion.stage {
+            Stage::Requested => ("matching call", "matching calls"),
+            Stage::Allowed | Stage::Ran => ("matching call that was allowed", "matching calls that were allowed"),
+        };
+        let mut text = format!("Examined {}", counted(self.examined, one, many));
+        if self.assertion.reads_arguments() && self.examined > 0 {
+            text.push_str(&format!("; the arguments met the condition in {}", number(self.satisfying)));
+        }
+        if self.lacking > 0 {
+            text.push_str(&format!(", and lacked an argument that it names in {}", number(self.lacking)));
+        }
+        text + "."
+    }
+}

@@ -1,0 +1,223 @@
+//! The text of an assertion, and the English sentence that is generated from it. There is no free text that could claim more.
+
+use std::str::FromStr;
+
+use assent_calls::Condition;
+
+use crate::report::limits::{ARGUMENTS_MAX, ASSERTION_BYTES_MAX, ASSERTIONS_MAX};
+use crate::v1::hidden::is_hidden;
+
+/// Maximum number of approvers that a policy can require.
+const APPROVERS_MAX: u32 = 16;
+
+/// A function that sets a name or a condition off from the sentence around it.
+pub type Quote = fn(&str) -> String;
+
+/// The point in a call's life that an assertion rules out.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Stage {
+    /// The ledger decided the call, with any verdict.
+    Requested,
+    /// The enforced verdict let the call run.
+    Allowed,
+    /// An executor redeemed the decision.
+    Ran,
+}
+
+/// A claim that no call of a certain kind reached a stage, such as `never ran tool pay with fewer than 2 approvers where amount > 500`.
+#[derive(Debug, Clone)]
+pub struct Assertion {
+    source: String,
+    pub(super) stage: Stage,
+    pub(super) tool: Option<String>,
+    pub(super) agent: Option<String>,
+    pub(super) except_agent: Option<String>,
+    pub(super) environment: Option<String>,
+    pub(super) verdict: Option<String>,
+    pub(super) approvers_min: Option<u32>,
+    pub(super) condition: Option<Condition>,
+}
+
+/// The reason why a text is not an assertion.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct AssertionError(String);
+
+fn error<T>(text: impl Into<String>) -> Result<T, AssertionError> {
+    Err(AssertionError(text.into()))
+}
+
+/// Parses a file with one assertion per line. Empty lines and lines that start with `#` are skipped.
+pub fn parse_assertions(text: &str) -> Result<Vec<Assertion>, AssertionError> {
+    let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).zip(1_usize..);
+    let lines = lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#'));
+    let parse = |(line, number): (&str, usize)| line.parse().or_else(|e| error(format!("line {number}: {e}")));
+    let assertions: Vec<Assertion> = lines.take(ASSERTIONS_MAX + 1).map(parse).collect::<Result<_, _>>()?;
+    match assertions.len() {
+        0 => error("the file contains no assertion"),
+        1..=ASSERTIONS_MAX => Ok(assertions),
+        _ => error(format!("the file contains more than {ASSERTIONS_MAX} assertions")),
+    }
+}
+
+/// The unread part of an assertion.
+struct Words<'a>(&'a str);
+
+impl<'a> Words<'a> {
+    fn next(&mut self) -> &'a str {
+        let (word, rest) = self.0.split_once(' ').unwrap_or((self.0, ""));
+        self.0 = rest.trim_start();
+        word
+    }
+
+    /// Skips these words if they come next.
+    fn skip(&mut self, phrase: &str) -> bool {
+        let mut ahead = Words(self.0);
+        let is_next = phrase.split(' ').all(|word| ahead.next() == word);
+        if is_next {
+            self.0 = ahead.0;
+        }
+        is_next
+    }
+
+    fn name(&mut self, clause: &str) -> Result<String, AssertionError> {
+        let name = match self.0.strip_prefix('"').map(|rest| rest.split_once('"')) {
+            Some(Some((name, rest))) => {
+                self.0 = rest.trim_start();
+                name
+            }
+            Some(None) => return error(format!("the quoted name after `{clause}` is not closed")),
+            // These would become part of the name, which would then match nothing.
+            None => match self.next() {
+                name if name.contains([',', '\'', '`', '|']) => {
+                    return error(format!("`{clause}` takes one name, bare or in double quotes; found {name}"));
+                }
+                name => name,
+            },
+        };
+        if name.is_empty() { error(format!("expected a name after `{clause}`")) } else { Ok(name.to_owned()) }
+    }
+
+    fn approvers(&mut self) -> Result<u32, AssertionError> {
+        let number = self.next().parse().ok().filter(|number| (1..=APPROVERS_MAX).contains(number));
+        match number.filter(|_| self.skip("approvers") || self.skip("approver")) {
+            Some(number) => Ok(number),
+            None => error(format!("expected `with fewer than N approvers`, with N from 1 to {APPROVERS_MAX}")),
+        }
+    }
+}
+
+impl FromStr for Assertion {
+    type Err = AssertionError;
+
+    fn from_str(text: &str) -> Result<Assertion, AssertionError> {
+        let source = text.trim();
+        if source.len() > ASSERTION_BYTES_MAX {
+            return error(format!("an assertion is at most {ASSERTION_BYTES_MAX} bytes long"));
+        }
+        if let Some(hidden) = source.chars().find(|c| is_hidden(*c)) {
+            return error(format!("the assertion contains the invisible character U+{:04X}", u32::from(hidden)));
+        }
+        let mut words = Words(source);
+        let stage = match (words.next(), words.next()) {
+            ("never", "requested") => Stage::Requested,
+            ("never", "allowed") => Stage::Allowed,
+            ("never", "ran") => Stage::Ran,
+            _ => return error("an assertion starts with `never requested`, `never allowed` or `never ran`"),
+        };
+        let mut assertion = Assertion {
+            source: source.to_owned(),
+            stage,
+            tool: None,
+            agent: None,
+            except_agent: None,
+            environment: None,
+            verdict: None,
+            approvers_min: None,
+            condition: None,
+        };
+        while !words.0.is_empty() {
+            assertion.read_clause(&mut words)?;
+        }
+        if stage == Stage::Requested && (assertion.verdict.is_some() || assertion.approvers_min.is_some()) {
+            return error("`despite verdict` and `with fewer than` require `never allowed` or `never ran`");
+        }
+        if assertion.verdict.as_ref().is_some_and(|verdict| !["deny", "escalate"].contains(&verdict.as_str())) {
+            return error("expected `deny` or `escalate` after `despite verdict`");
+        }
+        Ok(assertion)
+    }
+}
+
+impl Assertion {
+    fn read_clause(&mut self, words: &mut Words<'_>) -> Result<(), AssertionError> {
+        let twice = |clause: &str| error(format!("`{clause}` is specified twice; write one assertion for each"));
+        if words.skip("where") {
+            let condition = Condition::parse(std::mem::take(&mut words.0));
+            let condition = condition.or_else(|e| error(format!("in the condition after `where`: {e}")))?;
+            if condition.paths().len() > ARGUMENTS_MAX {
+                return error(format!("an assertion reads at most {ARGUMENTS_MAX} different arguments"));
+            }
+            self.condition = Some(condition);
+            return Ok(());
+        }
+        if words.skip("with fewer than") {
+            return self.approvers_min.replace(words.approvers()?).map_or(Ok(()), |_| twice("with fewer than"));
+        }
+        let named = [
+            ("tool", &mut self.tool),
+            ("by agent", &mut self.agent),
+            ("except by agent", &mut self.except_agent),
+            ("in environment", &mut self.environment),
+            ("despite verdict", &mut self.verdict),
+        ];
+        match named.into_iter().find(|(clause, _)| words.skip(clause)) {
+            Some((clause, field)) => field.replace(words.name(clause)?).map_or(Ok(()), |_| twice(clause)),
+            None => error(format!(
+                "expected `tool`, `by agent`, `except by agent`, `in environment`, `despite verdict`, `with fewer than` or \
+                 `where`; found `{}`",
+                words.next()
+            )),
+        }
+    }
+
+    /// The text as it was written.
+    pub fn source(&self) -> &str {
+        &self.source
+    }
+
+    /// Whether checking it requires the calls' arguments.
+    pub const fn reads_arguments(&self) -> bool {
+        self.condition.is_some()
+    }
+
+    /// The claim in English.
+    pub fn sentence(&self, quote: Quote) -> String {
+        let name = |preposition: &str, noun: &str, pattern: &Option<String>| match pattern {
+            Some(pattern) if pattern.contains('*') => format!("{preposition} any {noun} matching {}", quote(pattern)),
+            Some(name) => format!("{preposition} {noun} {}", quote(name)),
+            None => String::new(),
+        };
+        let condition = self.condition.as_ref().map(|condition| format!(" where {}", quote(&condition.to_string())));
+        let stage = match self.stage {
+            Stage::Requested => "was requested",
+            Stage::Allowed => "was allowed",
+            Stage::Ran => "ran",
+        };
+        let approvers = match self.approvers_min {
+            None => String::new(),
+            Some(1) => " without an approver".to_owned(),
+            Some(number) => format!(" with fewer than {number} approvers"),
+        };
+        let verdict = self.verdict.as_deref().map(|verdict| format!(" despite the policy verdict {}", quote(verdict)));
+        format!(
+            "No call{}{}{}{} {stage}{approvers}{}{}.",
+            name(" to", "tool", &self.tool),
+            name(" by", "agent", &self.agent),
+            name(" in", "environment", &self.environment),
+            condition.unwrap_or_default(),
+            verdict.unwrap_or_default(),
+            name(", except by", "agent", &self.except_agent),
+        )
+    }
+}

@@ -1,0 +1,164 @@
+//! Accumulates one assertion's result from the decisions that it examines and their redemptions.
+
+use std::collections::BTreeMap;
+
+use super::finding::{Answer, Finding};
+use super::result::{AssertionResult, Cause, EntryList};
+use super::syntax::{Assertion, Stage};
+use crate::report::limits::AWAITED_MAX;
+
+/// A decision that matches an assertion's names and verdict.
+#[derive(Debug, Clone, Copy)]
+pub struct Candidate {
+    pub seq: u64,
+    /// The call's id, if it involves an approval and so can be decided again.
+    pub call: Option<u64>,
+    /// False for a decision just before the period, which matters only if it is redeemed in the period.
+    pub is_in_period: bool,
+    /// The number of people whose approval it rests on; `None` if their votes precede the entries.
+    pub approvers: Option<u32>,
+}
+
+/// The meaning of a decision for an assertion. For `never ran`, it applies only if the decision is redeemed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Conclusion {
+    Consistent,
+    Violation,
+    Doubt(Cause),
+}
+
+impl Conclusion {
+    fn of(assertion: &Assertion, approvers: Option<u32>, answer: Answer) -> Conclusion {
+        let has_too_few = assertion.approvers_min.map_or(Some(true), |min| approvers.map(|count| count < min));
+        match (answer, has_too_few) {
+            (Answer::False, _) | (_, Some(false)) => Conclusion::Consistent,
+            (Answer::Unavailable, _) => Conclusion::Doubt(Cause::Unavailable),
+            (Answer::Incomparable, _) => Conclusion::Doubt(Cause::Incomparable),
+            (Answer::True, None) => Conclusion::Doubt(Cause::EarlierEntries),
+            (Answer::True, Some(true)) => Conclusion::Violation,
+        }
+    }
+
+    /// An agent that enforces in its own process can run an allowed call without redeeming it, even after the token has expired.
+    const fn unredeemed(self) -> Conclusion {
+        if matches!(self, Conclusion::Violation) { Conclusion::Doubt(Cause::NotRedeemed) } else { self }
+    }
+}
+
+/// The last examined decision of a call, and the totals in which the call is already counted.
+#[derive(Debug, Clone, Copy)]
+struct Examined {
+    seq: u64,
+    conclusion: Conclusion,
+    is_satisfying: bool,
+    is_lacking: bool,
+}
+
+#[derive(Debug, Default)]
+pub struct Tally {
+    examined: u64,
+    satisfying: u64,
+    lacking: u64,
+    /// The arguments that every readable call lacks.
+    always_absent: Option<u16>,
+    violations: EntryList,
+    undecided: BTreeMap<Cause, EntryList>,
+    /// Allowed decisions that matter if they are redeemed, and whether they are in the period.
+    awaited: BTreeMap<u64, (Conclusion, bool)>,
+    /// The calls that can be decided again, by id.
+    repeatable: BTreeMap<u64, Examined>,
+}
+
+impl Tally {
+    pub fn decided(&mut self, assertion: &Assertion, candidate: Candidate, finding: Finding) {
+        let Candidate { seq, is_in_period, approvers, .. } = candidate;
+        let conclusion = Conclusion::of(assertion, approvers, finding.answer);
+        let earlier = if is_in_period { self.count(candidate, finding, conclusion) } else { None };
+        let repeated = earlier.filter(|earlier| earlier.conclusion == conclusion);
+        if assertion.stage != Stage::Ran {
+            if repeated.is_none() {
+                self.record(seq, conclusion);
+            }
+            return;
+        }
+        if let Some(superseded) = repeated {
+            self.awaited.remove(&superseded.seq);
+        }
+        if conclusion != Conclusion::Consistent {
+            self.awaited.insert(seq, (conclusion, is_in_period));
+        }
+        if self.awaited.len() > AWAITED_MAX
+            && let Some((seq, (oldest, _))) = self.awaited.pop_first()
+        {
+            self.record(seq, oldest.unredeemed());
+        }
+    }
+
+    /// Counts a call once, however often it is decided. Returns its earlier decision.
+    fn count(&mut self, candidate: Candidate, finding: Finding, conclusion: Conclusion) -> Option<Examined> {
+        let earlier = candidate.call.and_then(|call| self.repeatable.remove(&call));
+        let (was_satisfying, was_lacking) = earlier.map_or((false, false), |e| (e.is_satisfying, e.is_lacking));
+        let is_satisfying = was_satisfying || finding.answer == Answer::True;
+        let is_lacking = was_lacking || finding.absent != 0;
+        self.examined += u64::from(earlier.is_none());
+        self.satisfying += u64::from(is_satisfying && !was_satisfying);
+        self.lacking += u64::from(is_lacking && !was_lacking);
+        if matches!(finding.answer, Answer::True | Answer::False) {
+            *self.always_absent.get_or_insert(u16::MAX) &= finding.absent;
+        }
+        let examined = Examined { seq: candidate.seq, conclusion, is_satisfying, is_lacking };
+        self.repeatable.extend(candidate.call.map(|call| (call, examined)));
+        if self.repeatable.len() > AWAITED_MAX {
+            self.repeatable.pop_first();
+        }
+        earlier
+    }
+
+    /// A decision was redeemed in the period. `was_read` is false if it precedes the examined entries.
+    pub fn redeemed(&mut self, decision: u64, was_read: bool) {
+        match self.awaited.remove(&decision) {
+            Some((conclusion, _)) => self.record(decision, conclusion),
+            None if was_read => {}
+            None => self.record(decision, Conclusion::Doubt(Cause::EarlierEntries)),
+        }
+    }
+
+    fn record(&mut self, seq: u64, conclusion: Conclusion) {
+        match conclusion {
+            Conclusion::Consistent => {}
+            Conclusion::Violation => self.violations.add(seq),
+            Conclusion::Doubt(cause) => self.undecided.entry(cause).or_default().add(seq),
+        }
+    }
+
+    pub fn finish(
+        mut self,
+        assertion: &Assertion,
+        unseen_names: Vec<(&'static str, String)>,
+        is_complete: bool,
+    ) -> AssertionResult {
+        for (seq, (conclusion, is_in_period)) in std::mem::take(&mut self.awaited) {
+            if is_in_period {
+                self.record(seq, conclusion.unredeemed());
+            }
+        }
+        let condition = assertion.condition.as_ref();
+        let (paths, optional) = condition.map(|c| (c.paths(), c.optional_paths())).unwrap_or_default();
+        let absent = self.always_absent.unwrap_or_default();
+        let unseen = paths
+            .into_iter()
+            .zip(0..u16::BITS)
+            .filter(|(path, bit)| absent >> bit & 1 == 1 && !optional.contains(path));
+        AssertionResult {
+            assertion: assertion.clone(),
+            examined: self.examined,
+            satisfying: self.satisfying,
+            lacking: self.lacking,
+            violations: self.violations,
+            undecided: self.undecided.into_iter().collect(),
+            unseen_names,
+            unseen_arguments: unseen.map(|(path, _)| path).collect(),
+            is_complete,
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! The sections on tool calls, votes and executions.
+
+use super::layout::{Table, figure, figures, name, note, nothing, ranked, section};
+use crate::report::figures::{CallCounts, Executions, Figures, Votes};
+use crate::report::limits::LISTED_ROWS_MAX;
+use crate::report::ranking::{Ranking, Totals};
+use crate::report::wording::{counted, duration, number};
+use crate::v1::html::time;
+
+pub fn call_table(labels: &[&str], ranking: &Ranking<CallCounts>) -> String {
+    let columns = ["Calls", "Allowed", "Changed", "Approved", "Not enforced", "Not approved", "Denied"];
+    let cells = |counts: &CallCounts| [vec![format!("<b>{}</b>", number(counts.weight()))], figures(counts)].concat();
+    ranked(Table::new(labels, &columns), ranking, cells)
+}
+
+pub fn calls(figures: &Figures) -> String {
+    let references = ["EU AI Act Art. 12, 26(5)", "ISO/IEC 42001 A.6.2.6, A.6.2.8", "SOC 2 CC7.2"];
+    let heading = section("calls", "Tool calls", &references);
+    if figures.by_agent.names() == 0 {
+        return heading + &nothing("No call was decided.");
+    }
+    format!(
+        "{heading}<p>Each call is counted once, under the tool that the agent requested and its last decision in the period.</p>\n\
+         <dl class=\"terms\">\n<dt>Allowed</dt><dd>Allowed by the policy as requested.</dd>\n\
+         <dt>Changed</dt><dd>Allowed after the policy changed its arguments or tool.</dd>\n\
+         <dt>Approved</dt><dd>Allowed after people approved it, with or without changes.</dd>\n\
+         <dt>Not enforced</dt><dd>Allowed in observe mode; the policy would have denied, held or changed it.</dd>\n\
+         <dt>Not approved</dt><dd>Held for approval, and refused, lapsed or still waiting.</dd>\n\
+         <dt>Denied</dt><dd>Denied by the policy or by the ledger&#39;s own checks.</dd>\n</dl>\n\
+         <h3>By agent</h3>\n{}<h3>By tool</h3>\n{}<h3>By agent and tool</h3>\n{}",
+        call_table(&["Agent"], &figures.by_agent),
+        call_table(&["Tool"], &figures.by_tool),
+        call_table(&["Agent and tool"], &figures.by_agent_and_tool),
+    )
+}
+
+pub fn oversight(all: &Figures) -> String {
+    let references = ["EU AI Act Art. 14(4), 26(2)", "ISO/IEC 42001 A.6.2.6, A.9.4", "SOC 2 CC6.3"];
+    let mut html = section("oversight", "Approvals by person", &references);
+    if all.votes.names() == 0 {
+        return html + &nothing("No vote was cast.");
+    }
+    let columns =
+        ["Votes", "Approved", "With changes", "Refused", "Asked for details", "Did not count", "Share agreed"];
+    html.push_str(&ranked(Table::new(&["Approver"], &columns), &all.votes, vote_cells));
+    html.push_str(&note(
+        "The share agreed is that of approvals, with or without changes, among the approvals and refusals that counted. A vote does not \
+         count if, for example, it is late, repeated, or cast by the agent&#39;s owner.",
+    ));
+    html.push_str("<h3>Time to answer</h3>\n");
+    let columns = ["Answers timed", "Shortest", "Mean", "Longest"];
+    html.push_str(&ranked(Table::new(&["Approver"], &columns), &all.votes, time_cells));
+    html.push_str(&note(
+        "From the approval request to each approval or refusal that counted, if the request is among the entries.",
+    ));
+    if all.roles.names() > 0 {
+        html.push_str("<h3>Roles in which people approved</h3>\n");
+        html.push_str(&ranked(Table::new(&["Approver", "Role"], &["Votes"]), &all.roles, figures));
+    }
+    html
+}
+
+fn vote_cells(votes: &Votes) -> Vec<String> {
+    let [approved, changed, refused, ..] = votes.counts;
+    let percent = ((approved + changed) * 100).checked_div(approved + changed + refused);
+    let share = percent.map_or("&ndash;".to_owned(), |percent| format!("{percent}%"));
+    [vec![format!("<b>{}</b>", number(votes.weight()))], figures(&votes.counts), vec![share]].concat()
+}
+
+fn time_cells(votes: &Votes) -> Vec<String> {
+    let mean = votes.micros_sum.checked_div(votes.timed.into()).and_then(|mean| u64::try_from(mean).ok());
+    let times = [votes.micros_min, mean, votes.micros_max].map(|micros| micros.map_or("&ndash;".to_owned(), duration));
+    [figure(votes.timed)].into_iter().chain(times).collect()
+}
+
+pub fn executions(executions: &Executions) -> String {
+    let references = ["EU AI Act Art. 12, 26(5)", "ISO/IEC 42001 A.6.2.6", "SOC 2 CC7.2, CC7.3"];
+    let mut html = section("executions", "Executions and open intents", &references);
+    let Executions { started, refused, succeeded, failed, unknown, unobserved, rejected_reports, open, untracked } =
+        executions;
+    let columns = [
+        "Started",
+        "Start refused",
+        "Reported success",
+        "Reported failure",
+        "Reported unknown",
+        "Not observable",
+        "Report rejected",
+    ];
+    let mut table = Table::new(&[], &columns);
+    table.row([started, refused, succeeded, failed, unknown, unobserved, rejected_reports].map(|count| figure(*count)));
+    html.push_str(&table.html());
+    html.push_str(&note(
+        "An executor starts a call by redeeming its decision, and then reports the outcome. An agent that only requests decisions \
+         records neither.",
+    ));
+    html.push_str("<h3>Open intents</h3>\n");
+    let mut table = Table::new(&["Entry", "Started", "Tool", "Executor", "State"], &[]);
+    for intent in open.values().take(LISTED_ROWS_MAX) {
+        let state = if intent.is_reported_unknown { "Reported as unknown" } else { "No outcome reported" };
+        let started = intent.started;
+        table.row([
+            started.seq.to_string(),
+            time(started.time),
+            name(&intent.tool),
+            name(&intent.executor),
+            state.to_owned(),
+        ]);
+    }
+    if open.len() > LISTED_ROWS_MAX {
+        let more = counted((open.len() - LISTED_ROWS_MAX) as u64, "later intent", "later intents");
+        table.summary("others", &format!("{more}; the first {LISTED_ROWS_MAX} are listed."), Vec::new());
+    }
+    html.push_str(&if open.is_empty() { nothing("None.") } else { table.html() });
+    html.push_str(&note("Executions that started in the period and had no known outcome at its end."));
+    if *untracked > 0 {
+        html.push_str(&note(&format!(
+            "Too many were open at once to follow them all: up to {} more may be open.",
+            number(*untracked)
+        )));
+    }
+    html
+}
