@@ -31,6 +31,7 @@ mod power_loss_of_all_nodes;
 mod reads_are_bounded;
 mod recovery;
 mod replica_divergence;
+mod report;
 mod restored_backup;
 mod restored_follower;
 mod revocation_reaches_readers;

@@ -27,7 +27,12 @@ pub struct Coverage {
 
 /// The first attested checkpoint that covers an entry, or else the newest. Attestations are optional, so their absence is only a warning.
 pub async fn covering(source: &Source, seq: u64) -> Result<Coverage, ExportError> {
-    let newest = Coverage { checkpoint: source.covering(seq).await?, attestations: Vec::new(), warning: None };
+    let checkpoint = source.await_checkpoint(seq).await?;
+    if checkpoint.verified.size().0 <= seq {
+        let text = format!("no cosigned checkpoint covers entry {seq} yet; run `assent seal` or retry later");
+        return Err(ExportError::Failed(text));
+    }
+    let newest = Coverage { checkpoint, attestations: Vec::new(), warning: None };
     Ok(match find(source, seq).await {
         Ok(attested) => attested.unwrap_or(newest),
         Err(error) => {

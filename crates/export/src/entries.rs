@@ -28,8 +28,7 @@ impl TenantEntries<'_> {
     ) -> Result<Vec<Record>, ExportError> {
         let (mut found, mut entries) = (Vec::new(), self.stream(request).await?);
         while let Some(entry) = entries.next().await? {
-            let record = Record::parse(&entry.leaf);
-            let record = record.map_err(|e| ExportError::Failed(format!("entry {} is malformed: {e}", entry.seq)))?;
+            let record = parse(&entry)?;
             if filter(&record) {
                 found.push(record);
             }
@@ -38,9 +37,35 @@ impl TenantEntries<'_> {
         Ok(found)
     }
 
+    /// The first entry of a listing that passes a filter.
+    pub async fn find(
+        &self,
+        request: v1::EntriesRequest,
+        filter: impl Fn(&Record) -> bool,
+    ) -> Result<Option<Record>, ExportError> {
+        let mut entries = self.stream(request).await?;
+        while let Some(entry) = entries.next().await? {
+            let record = parse(&entry)?;
+            if filter(&record) {
+                return Ok(Some(record));
+            }
+        }
+        Ok(None)
+    }
+
+    pub async fn newest(&self, request: v1::NewestEntriesRequest) -> Result<Option<Record>, ExportError> {
+        let request = v1::NewestEntriesRequest { tenant: self.tenant.to_owned(), limit: 1, ..request };
+        let mut entries = self.client.newest_entries(request, Deadline::after(self.timeout)).await?;
+        entries.next().await?.as_ref().map(parse).transpose()
+    }
+
     pub async fn first(&self, request: v1::EntriesRequest) -> Result<Option<Record>, ExportError> {
         Ok(self.list(v1::EntriesRequest { limit: 1, ..request }, |_| true).await?.pop())
     }
+}
+
+fn parse(entry: &v1::EntryRecord) -> Result<Record, ExportError> {
+    Record::parse(&entry.leaf).map_err(|e| ExportError::Failed(format!("entry {} is malformed: {e}", entry.seq)))
 }
 
 /// A listing of one entry type.

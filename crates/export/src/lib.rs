@@ -1,14 +1,17 @@
-//! Builds evidence directories from a ledger, for the command line and the console. The format is in `docs/formats/evidence.md`.
+//! Builds evidence directories and reports from a ledger, for the command line and the console. The formats are in `docs/formats`.
 //!
 //! Everything is checked with the verifier's own code before it is signed. This crate prints nothing.
 
 mod attested;
+mod directory;
 mod entries;
 mod error;
 mod evidence;
+mod report;
 mod source;
 
 pub use assent_evidence::{Completeness, Files, Page, Selector, Subject};
 pub use error::ExportError;
 pub use evidence::{Evidence, EvidenceRequest, evidence};
+pub use report::{BuiltReport, ReportRequest, ReportSink, report};
 pub use source::Source;

@@ -32,6 +32,19 @@ pub(crate) struct Payload {
     pub content: Vec<u8>,
 }
 
+impl Payload {
+    pub fn checked(commitment: &Hash, response: &v1::PayloadResponse) -> Result<Payload, ExportError> {
+        match <[u8; 32]>::try_from(response.salt.as_ref()) {
+            Ok(salt) if commit(&salt, &response.content) == *commitment => {
+                Ok(Payload { salt, content: response.content.to_vec() })
+            }
+            _ => Err(ExportError::Failed(format!(
+                "the node returned bytes that do not match the commitment of payload {commitment}"
+            ))),
+        }
+    }
+}
+
 impl Source {
     pub(crate) fn deadline(&self) -> Deadline {
         Deadline::after(self.timeout)
@@ -51,18 +64,14 @@ impl Source {
         TenantEntries { client: &self.client, timeout: self.timeout, tenant }
     }
 
-    /// Waits for a checkpoint that covers an entry. The ledger seals new entries within seconds.
-    pub(crate) async fn covering(&self, seq: u64) -> Result<CheckedCheckpoint, ExportError> {
+    /// Waits for a checkpoint that covers an entry, and returns the newest even if it does not. The ledger seals new entries within seconds.
+    pub(crate) async fn await_checkpoint(&self, seq: u64) -> Result<CheckedCheckpoint, ExportError> {
         let until = self.deadline();
         loop {
             let note = self.client.checkpoint(self.deadline()).await?.note;
             let checkpoint = self.trust()?.checkpoint(&self.client, &note).await?;
-            if checkpoint.verified.size().0 > seq {
+            if checkpoint.verified.size().0 > seq || until.has_passed() {
                 return Ok(checkpoint);
-            }
-            if until.remaining().is_zero() {
-                let text = format!("no cosigned checkpoint covers entry {seq} yet; run `assent seal` or retry later");
-                return Err(ExportError::Failed(text));
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
@@ -94,18 +103,10 @@ impl Source {
             commitment: commitment.as_bytes().to_vec().into(),
             ..Default::default()
         };
-        let answer = match self.payload_reader.payload(request, self.deadline()).await {
-            Ok(answer) => answer,
-            Err(ClientError::Refused { .. }) => return Ok(None),
-            Err(error) => return Err(error.into()),
-        };
-        match <[u8; 32]>::try_from(answer.salt.as_ref()) {
-            Ok(salt) if commit(&salt, &answer.content) == commitment => {
-                Ok(Some(Payload { salt, content: answer.content.to_vec() }))
-            }
-            _ => Err(ExportError::Failed(format!(
-                "the node returned bytes that do not match the commitment of payload {commitment}"
-            ))),
+        match self.payload_reader.payload(request, self.deadline()).await {
+            Ok(response) => Payload::checked(&commitment, &response).map(Some),
+            Err(ClientError::Refused { .. }) => Ok(None),
+            Err(error) => Err(error.into()),
         }
     }
 }

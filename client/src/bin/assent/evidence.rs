@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 
 use assent_evidence::PAGE;
-use assent_export::{Completeness, Evidence, EvidenceRequest, ExportError, Files, Page, Selector, Source, Subject};
+use assent_export::{Completeness, Evidence, EvidenceRequest, ExportError, Page, Selector, Source, Subject};
 use assent_ledger::ids::Time;
 use clap::Args;
 use serde_json::json;
@@ -13,6 +13,7 @@ use serde_json::json;
 use crate::context::Context;
 use crate::files;
 use crate::output::{CliError, warn};
+use crate::staged::StagedDirectory;
 
 /// The program that a directory names as its maker.
 pub const PROGRAM: &str = concat!("assent ", env!("CARGO_PKG_VERSION"));
@@ -69,7 +70,9 @@ pub async fn run(context: &Context, args: EvidenceArgs) -> Result<(), CliError> 
     };
     let Evidence { files, page, payloads, size, warnings } = assent_export::evidence(&source, request, &key).await?;
     warnings.iter().for_each(|warning| warn(warning));
-    write(&args.out, &files)?;
+    let directory = StagedDirectory::create(&args.out)?;
+    files.iter().try_for_each(|(path, bytes)| directory.write(path, bytes))?;
+    directory.publish()?;
 
     let value = json!({
         "folder": args.out, "entries": page.entries, "payloads": payloads, "erased": page.erased,
@@ -111,22 +114,4 @@ fn summary(out: &Path, page: &Page, payloads: usize) -> String {
          open {}; verify with: assent-verify evidence {directory} --root-key FILE",
         out.join(PAGE).display()
     )
-}
-
-/// Writes files that only their owner can read, and renames the directory into place when it is complete.
-fn write(out: &Path, directory: &Files) -> Result<(), CliError> {
-    let failed = |path: &Path, error: std::io::Error| CliError::Failed(format!("{}: {error}", path.display()));
-    let mut name = out.file_name().unwrap_or_default().to_owned();
-    name.push(".unfinished");
-    let unfinished = out.with_file_name(name);
-    if unfinished.exists() {
-        std::fs::remove_dir_all(&unfinished).map_err(|e| failed(&unfinished, e))?;
-    }
-    for (path, bytes) in directory {
-        let path = unfinished.join(path);
-        let parent = path.parent().unwrap_or(&unfinished);
-        std::fs::create_dir_all(parent).map_err(|e| failed(parent, e))?;
-        files::write_secret(&path, bytes)?;
-    }
-    std::fs::rename(&unfinished, out).map_err(|e| failed(out, e))
 }

@@ -11,7 +11,7 @@ const GROUPS: [(&str, &str); 7] = [
     ("Approvers and responders", "approval intents kill-switch signal"),
     ("Tenant administrators", "tenant principal credential payload"),
     ("Operators", "keys cluster doctor kernel seal anchor conformance"),
-    ("Auditors", "entries show export evidence feed checkpoint seals prove check-proof receipt witness"),
+    ("Auditors", "entries show export evidence report feed checkpoint seals prove check-proof receipt witness"),
 ];
 
 /// What holds for all commands.

@@ -53,6 +53,7 @@ mod printed;
 mod proofs;
 #[cfg(all(test, feature = "policy"))]
 mod reference;
+mod report;
 mod response;
 mod run;
 mod seals;
@@ -61,6 +62,7 @@ mod shell;
 mod signal;
 #[cfg(test)]
 mod spellings;
+mod staged;
 mod tenant;
 mod witness;
 
@@ -185,8 +187,10 @@ enum Command {
     Export(export::ExportArgs),
     /// Deliver entries to a SIEM as OCSF events: standard output, a file, OTLP logs or Splunk HEC
     Feed(feed::FeedArgs),
-    /// Write a signed evidence package with a readable report
+    /// Write a signed evidence package with a readable page
     Evidence(evidence::EvidenceArgs),
+    /// Write a verifiable report on a tenant's period, and check assertions
+    Report(report::ReportArgs),
     /// Test that a live deployment enforces its policy, and write a signed report
     Conformance(conformance::ConformanceArgs),
     /// Run attack and benign scenarios against a policy, and print the pass rates
@@ -259,6 +263,7 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Conformance(args) => return conformance::run(&context, args).await,
         Command::Export(args) => export::run(&context, args).await,
         Command::Feed(args) => feed::run(&context, args).await,
+        Command::Report(args) => report::run(&context, args).await,
         Command::Evidence(args) => evidence::run(&context, args).await,
         #[cfg(feature = "policy")]
         Command::Attack(args) => return attack::run(&context, args).await,

@@ -5,17 +5,14 @@ mod selection;
 use std::collections::BTreeMap;
 
 use assent_evidence::{
-    Files, PAGE, Page, PageFormat, Proven, REASON_BYTES_MAX, Selector, Statement, Subject, file_bytes_max, render,
-    salts_file,
+    Files, PAGE, Page, PageFormat, Proven, Selector, Statement, Subject, file_bytes_max, render, salts_file,
 };
-use assent_ledger::evidence::{CONTENTS, Contents, ENTRIES, KEYS, Listed, PAYLOADS, SALTS};
+use assent_ledger::evidence::{CONTENTS, Listed, PAYLOADS, SALTS};
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::Time;
 use assent_ledger::keys::SecretKey;
-use assent_ledger::witness;
 
 use self::selection::Selection;
-use crate::attested;
+use crate::directory;
 use crate::entries::check_size;
 use crate::error::ExportError;
 use crate::source::Source;
@@ -58,19 +55,9 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
         *id = entries.decision_id(id).await?;
     }
     let selection = entries.select(&statement.selector, request.with_policy).await?;
-    let records = || selection.shown.values().chain(&selection.bounds);
+    let records: Vec<_> = selection.shown.values().chain(&selection.bounds).collect();
     let mut files = payloads(source, &request, &selection).await?;
-
-    let last = records().map(|record| record.seq).max().unwrap_or_default();
-    let proof = attested::covering(source, last).await?;
-    for record in records() {
-        files.insert(format!("{ENTRIES}/{}.tlog-proof", record.seq), source.prove(&proof.checkpoint, record).await?);
-    }
-    for attestation in proof.attestations {
-        statement.attestations.insert(attestation.name, attestation.time);
-        files.insert(format!("{}/{}", witness::FOLDER, attestation.name), attestation.bytes);
-    }
-    files.insert(KEYS.to_owned(), source.keys().await?);
+    let warning = directory::add_proofs(source, &records, &mut statement, &mut files).await?;
 
     // These are the verifier's own checks, so a directory that would not verify is never returned.
     let (origin, root_key) = source.pinned().await?;
@@ -81,34 +68,18 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
         return Err(ExportError::Request(format!("{path} would be too large to verify; select fewer entries")));
     }
     let listed = files.iter().map(|(path, bytes)| Listed::new(path.clone(), bytes)).collect();
-    let signed = Contents { origin, signer: key.public(), about: statement.to_lines(), files: listed }.sign(key);
-    let signed = signed.map_err(|e| ExportError::Failed(format!("cannot sign the directory: {e}")))?;
-    files.insert(CONTENTS.to_owned(), signed);
+    files.insert(CONTENTS.to_owned(), directory::sign(origin, statement.to_lines(), listed, key)?);
     let (payloads, size) = (proven.payloads.len(), proven.checkpoint.size.0);
-    Ok(Evidence { files, page, payloads, size, warnings: proof.warning.into_iter().collect() })
+    Ok(Evidence { files, page, payloads, size, warnings: warning.into_iter().collect() })
 }
 
 fn statement(request: &EvidenceRequest) -> Result<Statement, ExportError> {
-    let Selector { tenant, subject, since, until } = &request.selector;
-    if since.zip(*until).is_some_and(|(since, until)| since >= until) {
-        return Err(ExportError::Request("--until must be later than --since".to_owned()));
-    }
+    let Selector { tenant, subject, .. } = &request.selector;
     // The node reads an empty filter as no filter, which would disclose more than was asked for.
     if tenant.is_empty() || matches!(subject, Subject::Run(id) | Subject::Decision(id) if id.is_empty()) {
         return Err(ExportError::Request("--tenant, --run and --decision must not be empty".to_owned()));
     }
-    if request.reason.len() > REASON_BYTES_MAX {
-        return Err(ExportError::Request(format!("--because is longer than {REASON_BYTES_MAX} bytes")));
-    }
-    Ok(Statement {
-        format: PageFormat::EvidenceV1,
-        selector: request.selector.clone(),
-        made: Time(assent_time::now().0 / 1_000_000 * 1_000_000),
-        // The signed list has one line per value.
-        reason: request.reason.replace(char::is_control, " "),
-        program: request.program.clone(),
-        attestations: BTreeMap::new(),
-    })
+    directory::statement(PageFormat::EvidenceV1, request.selector.clone(), &request.reason, &request.program)
 }
 
 /// The payload files and their salts. Erased payloads and those that the credential cannot read are left out.

@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+"""Measures time and peak memory of making and verifying a report over a whole ledger:
+
+    report-memory.py PROGRAMS LEDGER...
+
+Each LEDGER is a data directory of `assentd --dev` with tenant `acme` and its auditor's `acme.token` (docs/performance.md).
+"""
+
+import json
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+ASSERTIONS = ["never ran with fewer than 2 approvers where n < 0", "never ran despite verdict deny"]
+START_SECONDS = 300
+
+
+def measure(command: list[str]) -> tuple[dict[str, str], str]:
+    """The command's JSON output, and its time and peak memory."""
+    start = time.monotonic()
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+        assert process.stdout
+        output = process.stdout.read()
+        _, status, usage = os.wait4(process.pid, 0)
+        process.returncode = os.waitstatus_to_exitcode(status)
+    # 21: the period has no end, so the assertions are undecidable.
+    if process.returncode not in (0, 21):
+        raise SystemExit(f"{command[0]} exited with {process.returncode}: {output}")
+    cpu = usage.ru_utime + usage.ru_stime
+    return json.loads(output), f"{time.monotonic() - start:.1f} s ({cpu:.1f} s CPU), {usage.ru_maxrss >> 10} MiB"
+
+
+def free_port() -> int:
+    with socket.socket() as listener:
+        listener.bind(("127.0.0.1", 0))
+        return int(listener.getsockname()[1])
+
+
+def make(programs: Path, ledger: Path, out: Path) -> tuple[dict[str, str], str]:
+    assent = [f"{programs}/assent", "--config", f"{ledger}/client.toml", "--token-file", f"{ledger}/acme.token", "--json"]
+    (ledger / "acme.token").chmod(0o600)
+    serve = [f"{programs}/assentd", "--dev", "--data", str(ledger), "--port", str(free_port())]
+    with subprocess.Popen(serve, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as node:
+        try:
+            deadline = time.monotonic() + START_SECONDS
+            while subprocess.run([*assent, "--deadline", "2", "checkpoint"], capture_output=True, check=False).returncode:
+                if node.poll() is not None or time.monotonic() > deadline:
+                    raise SystemExit(f"the node did not start: {' '.join(serve)}")
+                time.sleep(1)
+            options = [f"--assert={assertion}" for assertion in ASSERTIONS] + [f"--save-payloads={out}/payloads"]
+            return measure([*assent, "report", "--tenant", "acme", "--since", "1970-01-01", *options, f"{out}/report"])
+        finally:
+            node.terminate()
+
+
+def main(programs: Path, ledgers: list[Path]) -> None:
+    for ledger in ledgers:
+        with tempfile.TemporaryDirectory() as name:
+            out = Path(name)
+            made, making = make(programs, ledger, out)
+            verify = [f"{programs}/assent-verify", "report", f"{out}/report", "--root-key", f"{ledger}/root.pub", "--json"]
+            answer, verifying = measure([*verify, "--payloads", f"{out}/payloads"])
+            size = sum(path.stat().st_size for path in (out / "report").rglob("*") if path.is_file())
+            print(f"{made['entries']} entries, {size >> 20} MiB: made in {making}; {answer['verdict']} in {verifying}")
+
+
+if __name__ == "__main__":
+    if len(sys.argv) < 3:
+        raise SystemExit(__doc__)
+    main(Path(sys.argv[1]), [Path(name).resolve() for name in sys.argv[2:]])

@@ -1,0 +1,68 @@
+//! The parts that evidence directories and reports share: the statement, the proofs and the signed list.
+
+use std::collections::BTreeMap;
+
+use assent_evidence::{Files, PageFormat, REASON_BYTES_MAX, Record, Selector, Statement};
+use assent_ledger::evidence::{Contents, ENTRIES, KEYS, Listed};
+use assent_ledger::ids::{Origin, Time};
+use assent_ledger::keys::SecretKey;
+use assent_ledger::witness;
+
+use crate::attested;
+use crate::error::ExportError;
+use crate::source::Source;
+
+pub fn statement(
+    format: PageFormat,
+    selector: Selector,
+    reason: &str,
+    program: &str,
+) -> Result<Statement, ExportError> {
+    if selector.since.zip(selector.until).is_some_and(|(since, until)| since >= until) {
+        return Err(ExportError::Request("--until must be later than --since".to_owned()));
+    }
+    if reason.len() > REASON_BYTES_MAX {
+        return Err(ExportError::Request(format!("--because is longer than {REASON_BYTES_MAX} bytes")));
+    }
+    Ok(Statement {
+        format,
+        selector,
+        made: Time(assent_time::now().unix_seconds() * 1_000_000),
+        // The signed list has one line per value.
+        reason: reason.replace(char::is_control, " "),
+        program: program.to_owned(),
+        attestations: BTreeMap::new(),
+    })
+}
+
+/// Adds the entries' proofs, their checkpoint's attestations and the ledger's keys. Returns a warning if attestations are missing.
+pub async fn add_proofs(
+    source: &Source,
+    records: &[&Record],
+    statement: &mut Statement,
+    files: &mut Files,
+) -> Result<Option<String>, ExportError> {
+    let last = records.iter().map(|record| record.seq).max().unwrap_or_default();
+    let coverage = attested::covering(source, last).await?;
+    for record in records {
+        files.insert(format!("{ENTRIES}/{}.tlog-proof", record.seq), source.prove(&coverage.checkpoint, record).await?);
+    }
+    for attestation in coverage.attestations {
+        statement.attestations.insert(attestation.name, attestation.time);
+        files.insert(format!("{}/{}", witness::FOLDER, attestation.name), attestation.bytes);
+    }
+    files.insert(KEYS.to_owned(), source.keys().await?);
+    Ok(coverage.warning)
+}
+
+/// The content of the `contents` file.
+pub fn sign(
+    origin: Origin,
+    about: Vec<(String, String)>,
+    mut files: Vec<Listed>,
+    key: &SecretKey,
+) -> Result<Vec<u8>, ExportError> {
+    files.sort();
+    let signed = Contents { origin, signer: key.public(), about, files }.sign(key);
+    signed.map_err(|error| ExportError::Failed(format!("cannot sign the directory: {error}")))
+}
