@@ -36,6 +36,7 @@ DIR is a copy of the write-once storage, or one ledger's directory in it (which 
 Other commands, each with its own --help:
   assent-verify show        print an archive's entries
   assent-verify evidence    verify a directory written by `assent evidence`
+  assent-verify report      verify a directory written by `assent report`, and its assertions
   assent-verify replay      re-evaluate the recorded commands (requires the `replay` build feature)
   assent-verify what-if     evaluate the recorded calls under another policy (requires the same feature)
 

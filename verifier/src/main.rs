@@ -22,6 +22,9 @@ fn main() -> ExitCode {
     if arguments.first().is_some_and(|first| first == "evidence") {
         return evidence(arguments.split_off(1));
     }
+    if arguments.first().is_some_and(|first| first == "report") {
+        return report(arguments.split_off(1));
+    }
     if let Some(what_if) = is_replay(arguments.first().map(String::as_str)) {
         return replay(what_if, arguments.split_off(1));
     }
@@ -80,6 +83,17 @@ fn evidence(arguments: Vec<String>) -> ExitCode {
         Ok(None) => print(evidence::HELP, 0),
         Ok(Some(task)) => match evidence::run(&task) {
             Ok((verdict, text)) => print(&text, verdict.exit_code()),
+            Err(error) => fail(&error.to_string()),
+        },
+        Err(error) => fail(&error.to_string()),
+    }
+}
+
+fn report(arguments: Vec<String>) -> ExitCode {
+    match evidence::report::parse(arguments) {
+        Ok(None) => print(evidence::report::HELP, 0),
+        Ok(Some(task)) => match evidence::report::run(&task) {
+            Ok(answer) => print(&answer.text, answer.code),
             Err(error) => fail(&error.to_string()),
         },
         Err(error) => fail(&error.to_string()),

@@ -6,7 +6,7 @@ use std::io::{self, BufReader};
 use assent_ledger::archive::{PayloadReader, SpanObject};
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, hex32};
-use assent_ledger::payload::{OVERHEAD_BYTES, PayloadError, decrypt};
+use assent_ledger::payload::{OVERHEAD_BYTES, PayloadError, commit, decrypt};
 
 use crate::VerifyError;
 use crate::finding::{Finding, Kind};
@@ -36,6 +36,24 @@ pub fn parse_keys(text: &str) -> Result<Keys, usize> {
         keys.insert(commitment, hex32(key).ok_or(number + 1)?);
     }
     Ok(keys)
+}
+
+/// Reads a line of `<commitment> <salt> <bytes>`, all in hexadecimal, if the bytes match the commitment.
+pub fn parse_opened(line: &str) -> Option<(Hash, [u8; 32], Vec<u8>)> {
+    let mut parts = line.split(' ');
+    let commitment: Hash = parts.next()?.parse().ok()?;
+    let salt = hex32(parts.next()?)?;
+    let bytes = hex_bytes(parts.next()?)?;
+    (parts.next().is_none() && commit(&salt, &bytes) == commitment).then_some((commitment, salt, bytes))
+}
+
+fn hex_bytes(text: &str) -> Option<Vec<u8>> {
+    let digit = |c: u8| char::from(c).to_digit(16).and_then(|d| u8::try_from(d).ok());
+    let pair = |pair: &[u8]| match pair {
+        [high, low] => Some(digit(*high)? << 4 | digit(*low)?),
+        _ => None,
+    };
+    text.as_bytes().chunks(2).map(pair).collect()
 }
 
 /// One ciphertext of the object, still without an entry.

@@ -7,7 +7,7 @@ use std::{fs, io};
 use assent_evidence::{EvidenceError, Files, file_bytes_max};
 use assent_ledger::evidence::{CONTENTS, Contents, Listed};
 
-use super::Failure;
+use super::failure::Failure;
 use crate::layout::read_capped;
 use crate::side_files::{LINE_ENDINGS, is_side_file, line_ending_variants};
 
@@ -74,22 +74,32 @@ impl Directory {
 
     /// The listed files. The directory must contain exactly these.
     pub fn files(&self, contents: &Contents) -> Result<Files, Failure> {
-        let mut files = Files::new();
-        for listed in &contents.files {
-            let bytes = self.read(&listed.path)?;
-            let matches = |bytes: &[u8]| Listed::new(listed.path.clone(), bytes) == *listed;
-            if !matches(&bytes) {
-                let is_converted = line_ending_variants(&bytes).iter().any(|bytes| matches(bytes));
-                let reason = if is_converted { LINE_ENDINGS } else { "the file was altered" };
-                return Err(EvidenceError::file(&listed.path, reason).into());
-            }
-            if files.insert(listed.path.clone(), bytes).is_some() {
-                return Err(EvidenceError::file(&listed.path, "the file is listed twice").into());
-            }
+        self.check_listing(contents)?;
+        let files = contents.files.iter().map(|listed| Ok((listed.path.clone(), self.file(listed)?)));
+        files.collect()
+    }
+
+    /// One listed file.
+    pub fn file(&self, listed: &Listed) -> Result<Vec<u8>, Failure> {
+        let bytes = self.read(&listed.path)?;
+        let matches = |bytes: &[u8]| Listed::new(listed.path.clone(), bytes) == *listed;
+        if matches(&bytes) {
+            return Ok(bytes);
         }
-        match self.paths.iter().find(|path| *path != CONTENTS && !files.contains_key(*path)) {
-            Some(path) => Err(EvidenceError::file(path, "the file was added after the directory was signed").into()),
-            None => Ok(files),
+        let is_converted = line_ending_variants(&bytes).iter().any(|bytes| matches(bytes));
+        let reason = if is_converted { LINE_ENDINGS } else { "the file was altered" };
+        Err(EvidenceError::file(&listed.path, reason).into())
+    }
+
+    /// Checks that every file is listed, and none twice.
+    pub fn check_listing(&self, contents: &Contents) -> Result<(), EvidenceError> {
+        let mut listed = BTreeSet::new();
+        if let Some(twice) = contents.files.iter().find(|file| !listed.insert(file.path.as_str())) {
+            return Err(EvidenceError::file(&twice.path, "the file is listed twice"));
+        }
+        match self.paths.iter().find(|path| *path != CONTENTS && !listed.contains(path.as_str())) {
+            Some(path) => Err(EvidenceError::file(path, "the file was added after the directory was signed")),
+            None => Ok(()),
         }
     }
 

@@ -6,12 +6,13 @@ use std::fs;
 
 use assent_kernel::replay::{Held, Payloads as Source};
 use assent_ledger::archive::PayloadReader;
-use assent_ledger::hash::{Hash, hex32};
+use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
-use assent_ledger::payload::{commit, decrypt};
+use assent_ledger::payload::decrypt;
 
 use super::{ReplayError, Task};
 use crate::PayloadKeys;
+use crate::payloads::parse_opened;
 use crate::stream::Place;
 
 /// Entries whose spans' payloads are kept: more than one command can have, so that a command's payloads are there with its entries.
@@ -36,7 +37,7 @@ impl Payloads {
         for path in &task.payloads {
             let text = fs::read_to_string(path).map_err(|source| ReplayError::Io { path: path.clone(), source })?;
             for (number, line) in text.lines().enumerate().filter(|(_, line)| !line.is_empty()) {
-                let (commitment, bytes) = opened_line(line).ok_or_else(|| ReplayError::Malformed {
+                let (commitment, _, bytes) = parse_opened(line).ok_or_else(|| ReplayError::Malformed {
                     path: path.clone(),
                     reason: format!("line {} is not <commitment> <salt> <bytes> of one payload", number + 1),
                 })?;
@@ -81,23 +82,6 @@ impl Payloads {
             spans.pop_front();
         }
     }
-}
-
-fn opened_line(line: &str) -> Option<(Hash, Vec<u8>)> {
-    let mut parts = line.split(' ');
-    let commitment: Hash = parts.next()?.parse().ok()?;
-    let salt = hex32(parts.next()?)?;
-    let bytes = hex_bytes(parts.next()?)?;
-    (parts.next().is_none() && commit(&salt, &bytes) == commitment).then_some((commitment, bytes))
-}
-
-fn hex_bytes(text: &str) -> Option<Vec<u8>> {
-    let digit = |c: u8| char::from(c).to_digit(16).and_then(|d| u8::try_from(d).ok());
-    let pair = |pair: &[u8]| match pair {
-        [high, low] => Some(digit(*high)? << 4 | digit(*low)?),
-        _ => None,
-    };
-    text.as_bytes().chunks(2).map(pair).collect()
 }
 
 impl Source for Payloads {

@@ -100,7 +100,7 @@ fn the_time_of_an_attestation_cannot_be_misstated() {
 }
 
 /// Changes one byte of, or drops, one file or one line of the statement.
-fn tamper(sample: &mut Sample, (kind, part, at, byte): (u8, Index, Index, u8)) {
+pub(super) fn tamper(sample: &mut Sample, (kind, part, at, byte): (u8, Index, Index, u8)) {
     let paths: Vec<String> = sample.files.keys().cloned().collect();
     let (path, line) = (part.get(&paths), part.index(sample.contents.about.len()));
     let change = |bytes: &mut Vec<u8>| {

@@ -16,6 +16,8 @@ mod mutations;
 mod packed_attacks;
 #[cfg(feature = "replay")]
 mod replay;
+mod report;
+mod report_forgery;
 mod show;
 #[cfg(feature = "timestamps")]
 mod timestamps;

@@ -12,7 +12,12 @@ use tempfile::TempDir;
 /// The directories in each stored archive.
 pub const SAMPLES: [&str; 3] = ["run", "decision", "period"];
 
-/// An evidence directory in memory.
+pub fn unpack(archive: &str, dir: &Path) {
+    let path = format!("{}/../testdata/evidence/{archive}.tar.gz", env!("CARGO_MANIFEST_DIR"));
+    tar::Archive::new(flate2::read::GzDecoder::new(fs::File::open(path).unwrap())).unpack(dir).unwrap();
+}
+
+/// An evidence directory or a report in memory.
 #[derive(Debug, Clone)]
 pub struct Sample {
     pub root_key: PublicKey,
@@ -27,9 +32,8 @@ impl Sample {
     }
 
     pub fn load(archive: &str, name: &str) -> Sample {
-        let (path, dir) =
-            (format!("{}/../testdata/evidence/{archive}.tar.gz", env!("CARGO_MANIFEST_DIR")), TempDir::new().unwrap());
-        tar::Archive::new(flate2::read::GzDecoder::new(fs::File::open(path).unwrap())).unpack(dir.path()).unwrap();
+        let dir = TempDir::new().unwrap();
+        unpack(archive, dir.path());
         let read = |path: &str| (path.to_owned(), fs::read(dir.path().join(name).join(path)).unwrap());
         let contents = Contents::verify(&read(CONTENTS).1).unwrap();
         let files = contents.files.iter().map(|listed| read(&listed.path)).chain([read(CONTENTS)]).collect();

@@ -3,4 +3,5 @@
 pub mod evidence;
 pub mod files;
 pub mod ledger_builder;
+pub mod report;
 pub mod world;

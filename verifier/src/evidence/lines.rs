@@ -1,0 +1,115 @@
+//! The checks and output lines that evidence directories and reports share.
+
+use assent_evidence::{Completeness, EvidenceError, Files, PAGE, Proven, Selector, Statement, Subject};
+use assent_ledger::evidence::Contents;
+use assent_ledger::witness;
+
+use super::directory::Directory;
+use super::failure::Failure;
+use super::task::Task;
+use crate::attesters::{self, Defect};
+use crate::side_files;
+use crate::terminal::printable;
+
+/// The labelled lines below the verdict.
+pub type Lines = Vec<(&'static str, String)>;
+
+pub fn to_text(headline: &str, lines: &Lines) -> String {
+    let lines = lines.iter().map(|(label, text)| format!("  {label:<12} {}\n", printable(text)));
+    format!("{headline}\n{}", lines.collect::<String>())
+}
+
+pub fn compare_page(rendered: &str, given: &[u8]) -> Result<(), EvidenceError> {
+    if rendered.as_bytes() == given {
+        return Ok(());
+    }
+    let same = rendered.bytes().zip(given).take_while(|(expected, found)| expected == *found);
+    let line = 1 + same.filter(|(byte, _)| *byte == b'\n').count();
+    let reason = format!("the page differs from what the proven entries say, starting at line {line}");
+    Err(EvidenceError::file(PAGE, reason))
+}
+
+pub fn completeness(completeness: Completeness) -> String {
+    match completeness {
+        Completeness::Complete => "complete for the period".to_owned(),
+        Completeness::Through { seq, time } => format!("complete only up to entry {seq}, time {time}"),
+        Completeness::Unproven => "completeness is not proven, so other entries may exist".to_owned(),
+    }
+}
+
+pub fn selector(selector: &Selector) -> Lines {
+    let mut lines = vec![("tenant", selector.tenant.clone())];
+    match &selector.subject {
+        Subject::Period => {}
+        Subject::Run(id) => lines.push(("run", id.clone())),
+        Subject::Decision(id) => lines.push(("decision", id.clone())),
+    }
+    lines.extend(selector.since.map(|time| ("since", time.to_string())));
+    lines.extend(selector.until.map(|time| ("until", time.to_string())));
+    lines
+}
+
+pub fn maker(statement: &Statement) -> (&'static str, String) {
+    let Statement { made, program, reason, .. } = statement;
+    let reason = if reason.is_empty() { String::new() } else { format!(" because {reason}") };
+    ("not checked", format!("the maker's statement: made {made} with {program}{reason}"))
+}
+
+/// Checks the attestations, and describes them, the checkpoint and the signer.
+pub fn closing(
+    task: &Task,
+    directory: &Directory,
+    contents: &Contents,
+    files: &Files,
+    proven: &Proven,
+    statement: Option<&Statement>,
+) -> Result<Lines, Failure> {
+    let checkpoint = &proven.checkpoint;
+    let mut lines =
+        vec![("proven by", format!("the signed checkpoint of size {}, root {}", checkpoint.size, checkpoint.root))];
+    lines.extend(attestations(task, files, proven, statement)?);
+    lines.push(match task.signer {
+        Some(signer) => ("signed by", signer.to_string()),
+        None => ("not checked", format!("who made the directory (--signer); it is signed by {}", contents.signer)),
+    });
+    lines
+        .push(("not checked", "whether a ledger key was retired after the fact; that requires the archive".to_owned()));
+    lines.extend(side_files::notice(&directory.side_files).map(|notice| ("notice", notice)));
+    Ok(lines)
+}
+
+/// Every attestation must be about the entries' checkpoint at the time that the page states, and every named party must have made one.
+fn attestations(task: &Task, files: &Files, proven: &Proven, statement: Option<&Statement>) -> Result<Lines, Failure> {
+    let (mut lines, mut silent, mut unknown) = (Lines::new(), task.attesters.names(), 0);
+    for name in &proven.attestations {
+        let path = format!("{}/{name}", witness::FOLDER);
+        let bytes = files.get(&path).ok_or_else(|| EvidenceError::Missing(path.clone()))?;
+        let stated = statement.and_then(|statement| statement.attestations.get(name));
+        let read = attesters::claim(name.kind, bytes).and_then(|claim| Ok((claim, task.attesters.read(name, bytes)?)));
+        let ((about, time), signed) = match read {
+            Ok(read) => read,
+            Err(Defect::Damaged(reason)) => return Err(EvidenceError::file(&path, reason).into()),
+            Err(Defect::Unsupported(reason)) => {
+                lines.push(("not checked", format!("{path}: {reason}")));
+                continue;
+            }
+        };
+        if about != proven.checkpoint.digest() {
+            return Err(EvidenceError::file(&path, "it attests a different checkpoint than the entries'").into());
+        }
+        // The claimed time is that of a note's last signature, which a forger can append.
+        let is_signed_time = |time| signed.as_ref().is_none_or(|signed| signed.by.iter().any(|(_, at)| *at == time));
+        if stated.is_some_and(|stated| *stated != time || !is_signed_time(time)) {
+            return Err(EvidenceError::file(&path, "its time differs from the time on the page").into());
+        }
+        unknown += usize::from(signed.is_none());
+        for (party, time) in signed.into_iter().flat_map(|signed| signed.by) {
+            silent.retain(|other| *other != party);
+            lines.push(("attested", format!("{party}: at {time}")));
+        }
+    }
+    if unknown > 0 {
+        lines.push(("not checked", format!("who signed {unknown} attestations (--witness, --time-authority)")));
+    }
+    silent.into_iter().next().map_or(Ok(lines), |party| Err(Failure::NotAttested(party)))
+}

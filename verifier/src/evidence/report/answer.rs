@@ -1,0 +1,162 @@
+//! The answer of `assent-verify report`: its first line, its exit code, and its text or JSON.
+
+use assent_evidence::Completeness;
+use assent_evidence::Selector;
+use assent_evidence::report::{AssertionResult, Report, Status};
+use assent_ledger::json::Value;
+
+use crate::Verdict;
+use crate::evidence::lines::{Lines, completeness, to_text};
+use crate::terminal::printable;
+
+const EXIT_VIOLATED: u8 = 20;
+const EXIT_UNDECIDABLE: u8 = 21;
+const EXIT_NOT_CHECKED: u8 = 22;
+
+/// The result of verifying a report.
+#[derive(Debug)]
+pub struct Answer {
+    /// The process's exit code.
+    pub code: u8,
+    /// The output, as text or JSON.
+    pub text: String,
+}
+
+/// A report whose page matches its entries and its stated findings.
+pub struct Verified {
+    pub report: Report,
+    pub origin: String,
+    pub selector: Selector,
+    pub has_payloads: bool,
+    pub lines: Lines,
+}
+
+impl Answer {
+    pub(super) fn rejected(verdict: Verdict, reason: &str, json: bool) -> Answer {
+        let (code, headline) = (verdict.exit_code(), format!("{verdict}: {reason}"));
+        Answer {
+            code,
+            text: if json { json_line(&envelope(verdict.name(), code, &headline)) } else { headline + "\n" },
+        }
+    }
+}
+
+impl Verified {
+    /// Without payloads, even a stated "unavailable" could hide a violation.
+    const fn is_page_checked(&self) -> bool {
+        self.report.findings == 0 || (self.has_payloads && self.report.unconfirmed == 0)
+    }
+
+    /// Whether one of the page's assertions needs payloads and the reader supplied none.
+    fn is_unchecked(&self, index: usize, result: &AssertionResult) -> bool {
+        index < self.report.stated.len() && result.lacks_arguments() && !self.has_payloads
+    }
+
+    fn count(&self, status: Status) -> usize {
+        let results = self.report.results.iter().enumerate();
+        results.filter(|(index, result)| result.status() == status && !self.is_unchecked(*index, result)).count()
+    }
+
+    fn code(&self) -> u8 {
+        if self.count(Status::Violated) > 0 {
+            EXIT_VIOLATED
+        } else if !self.is_page_checked() && !self.has_payloads {
+            EXIT_NOT_CHECKED
+        } else if self.count(Status::Undecidable) > 0 {
+            EXIT_UNDECIDABLE
+        } else if self.is_page_checked() {
+            Verdict::Valid.exit_code()
+        } else {
+            EXIT_NOT_CHECKED
+        }
+    }
+
+    fn headline(&self) -> String {
+        let Report { entries, results, findings, unconfirmed, .. } = &self.report;
+        let extent = completeness(self.report.completeness);
+        let subject = format!("{entries} entries of tenant {} in {}; {extent}", self.selector.tenant, self.origin);
+        let labels = [(Status::Violated, "VIOLATED"), (Status::Undecidable, "UNDECIDABLE"), (Status::Holds, "hold")];
+        let counts =
+            labels.into_iter().map(|(status, label)| (self.count(status), label)).filter(|(count, _)| *count > 0);
+        let counts: Vec<String> =
+            counts.map(|(count, label)| format!("{count} of {} {label}", results.len())).collect();
+        let answers = if counts.is_empty() { String::new() } else { format!("; assertions: {}", counts.join(", ")) };
+        if self.is_page_checked() {
+            return format!("VALID: the report on {subject}{answers}");
+        }
+        let cause = if self.has_payloads {
+            format!("for {unconfirmed} of {findings} findings, only the preparer or only you had the arguments")
+        } else {
+            "they require the calls' arguments (--payloads or --payload-keys)".to_owned()
+        };
+        format!(
+            "FIGURES VALID, ASSERTIONS NOT CHECKED: {subject}{answers}; the page's assertion results were not checked: {cause}"
+        )
+    }
+
+    pub fn answer(&self, json: bool) -> Answer {
+        Answer { code: self.code(), text: if json { json_line(&self.to_json()) } else { self.to_text() } }
+    }
+
+    fn to_text(&self) -> String {
+        let mut text = to_text(&self.headline(), &self.lines);
+        for (index, result) in self.report.results.iter().enumerate() {
+            let (number, stated) = (index + 1, self.report.stated.get(index));
+            let mut lines = result.to_text(number);
+            if self.is_unchecked(index, result) {
+                lines = format!(
+                    "assertion {number} NOT CHECKED: {}\n",
+                    result.assertion.sentence(|name| format!("`{name}`"))
+                );
+            }
+            match stated.map(AssertionResult::status) {
+                Some(stated) if stated == result.status() && !self.is_unchecked(index, result) => {}
+                Some(stated) => lines.push_str(&format!("  The page's unconfirmed result is: {}.\n", stated.name())),
+                None => lines.push_str("  This assertion is yours; it is not on the page.\n"),
+            }
+            text.extend(lines.lines().map(|line| printable(line) + "\n"));
+        }
+        text
+    }
+
+    fn to_json(&self) -> Value {
+        let assertion = |(index, result): (usize, &AssertionResult)| {
+            let value = result.to_json();
+            let value = if self.is_unchecked(index, result) { value.with("result", "not_checked") } else { value };
+            self.report
+                .stated
+                .get(index)
+                .into_iter()
+                .fold(value, |value, stated| value.with("page_result", stated.status().name()))
+        };
+        let unchecked = self.lines.iter().filter(|(label, _)| *label == "not checked").map(|(_, text)| text.as_str());
+        let verdict = if self.is_page_checked() { Verdict::Valid.name() } else { "ASSERTIONS_NOT_CHECKED" };
+        let value = envelope(verdict, self.code(), &self.headline())
+            .with("origin", self.origin.as_str())
+            .with("tenant", self.selector.tenant.as_str())
+            .with("entries", Value::decimal(self.report.entries))
+            .with("calls", Value::decimal(self.report.calls))
+            .with("complete", Value::Bool(self.report.completeness == Completeness::Complete))
+            .with("not_checked", Value::list(unchecked))
+            .with("assertions", Value::list(self.report.results.iter().enumerate().map(assertion)));
+        let times = [("since", self.selector.since), ("until", self.selector.until)];
+        times
+            .into_iter()
+            .filter_map(|(key, time)| Some((key, time?)))
+            .fold(value, |value, (key, time)| value.with(key, time.to_string()))
+    }
+}
+
+fn envelope(verdict: &str, code: u8, headline: &str) -> Value {
+    Value::map([
+        ("@v", Value::str("assent/report-verification/1")),
+        ("verdict", Value::str(verdict)),
+        ("exit_code", Value::Int(code.into())),
+        ("headline", Value::str(headline)),
+    ])
+}
+
+fn json_line(value: &Value) -> String {
+    // The keys are narrow and the nesting is shallow, so writing cannot fail.
+    String::from_utf8(value.to_bytes().unwrap_or_default()).unwrap_or_default() + "\n"
+}

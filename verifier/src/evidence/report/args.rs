@@ -1,0 +1,98 @@
+//! The command line of `assent-verify report`.
+
+use std::path::{Path, PathBuf};
+
+use assent_evidence::report::limits::ASSERTIONS_MAX;
+use assent_evidence::report::{Assertion, parse_assertions};
+use assent_ledger::saved;
+
+use crate::args::UsageError;
+use crate::evidence::task::Task as DirectoryTask;
+use crate::layout::read_capped;
+use crate::words::{Known, Words};
+
+/// Maximum length of an assertions file, in bytes.
+const FILE_BYTES_MAX: usize = 1 << 20;
+
+/// Shown by `report --help`.
+pub const HELP: &str = "\
+assent-verify report DIR --root-key FILE|HEX [options]
+
+Verifies a directory written by `assent report`, offline. Checks the tenant's entries against the root key, computes
+every figure again, compares the page with index.html, and answers each assertion: holds, violated or undecidable.
+An assertion with a `where` condition requires the calls' arguments, which the report does not contain.
+
+  --root-key FILE|HEX       the ledger's root public key
+  --payloads FILE           the arguments, from `assent report --save-payloads` or `assent export --payloads`
+  --payload-keys FILE       or their keys, from `assent export --payload-keys`; requires --archive
+  --archive DIR             a copy of the write-once storage, with the encrypted arguments
+  --assert ASSERTION        also check your own assertion (see `assent report --help`); repeatable
+  --assertions FILE         also check the assertions in this file, one per line
+  --signer FILE|HEX         require that this public key signed the directory
+  --witness KEY|FILE        require a cosignature by this witness; repeatable
+  --time-authority FILE     require a timestamp by the RFC 3161 authority with this certificate; repeatable
+  --json                    print the result as one line of JSON
+  --help                    print this help
+
+exit codes  0 VALID, and every assertion holds      2 usage or I/O error
+           10 INVALID     12 INCOMPLETE     14 UNTRUSTED
+           20 an assertion is violated              21 none is violated, but one is undecidable
+           22 the page's assertion results were not checked, because payloads were not supplied or differ
+";
+
+const KNOWN: Known = Known {
+    single: &["--root-key", "--signer", "--payloads", "--payload-keys", "--archive", "--assertions"],
+    repeated: &["--witness", "--time-authority", "--assert"],
+    flags: &["--json"],
+};
+
+/// The files with the calls' arguments.
+#[derive(Debug)]
+pub enum PayloadFiles {
+    Decrypted(PathBuf),
+    Encrypted { keys: PathBuf, archive: PathBuf },
+}
+
+/// A report to verify.
+#[derive(Debug)]
+pub struct Task {
+    pub(super) directory: DirectoryTask,
+    pub(super) payloads: Option<PayloadFiles>,
+    /// The reader's own assertions.
+    pub(super) assertions: Vec<Assertion>,
+    pub(super) json: bool,
+}
+
+/// Parses the arguments after `report`; `None` means `--help`.
+pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Option<Task>, UsageError> {
+    let Some(words) = Words::read(&KNOWN, arguments)? else { return Ok(None) };
+    let path = |option| words.get(option).map(PathBuf::from);
+    let payloads = match (path("--payloads"), path("--payload-keys"), path("--archive")) {
+        (None, None, None) => None,
+        (Some(file), None, None) => Some(PayloadFiles::Decrypted(file)),
+        (None, Some(keys), Some(archive)) => Some(PayloadFiles::Encrypted { keys, archive }),
+        _ => return Err(invalid("--payload-keys", "specify either --payloads, or both --payload-keys and --archive")),
+    };
+    let mut assertions = path("--assertions").map(|path| read_assertions(&path)).transpose()?.unwrap_or_default();
+    for text in words.files("--assert") {
+        assertions.push(text.to_string_lossy().parse().map_err(|error| invalid("--assert", error))?);
+    }
+    if assertions.len() > ASSERTIONS_MAX {
+        return Err(invalid("--assert", format_args!("specify at most {ASSERTIONS_MAX} assertions")));
+    }
+    Ok(Some(Task { directory: DirectoryTask::of(&words)?, payloads, assertions, json: words.has("--json") }))
+}
+
+fn read_assertions(path: &Path) -> Result<Vec<Assertion>, UsageError> {
+    let invalid =
+        |reason: &dyn std::fmt::Display| invalid("--assertions", format_args!("{}: {reason}", path.display()));
+    let bytes = read_capped(path, FILE_BYTES_MAX).map_err(|error| invalid(&error))?;
+    let text = bytes
+        .and_then(|bytes| saved::text(&bytes))
+        .ok_or_else(|| invalid(&"the file is not text, or longer than 1 MiB"))?;
+    parse_assertions(&text).map_err(|error| invalid(&error))
+}
+
+fn invalid(option: &'static str, reason: impl ToString) -> UsageError {
+    UsageError::Invalid { option, reason: reason.to_string() }
+}
