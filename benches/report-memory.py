@@ -41,13 +41,22 @@ def free_port() -> int:
 
 
 def make(programs: Path, ledger: Path, out: Path) -> tuple[dict[str, str], str]:
-    assent = [f"{programs}/assent", "--config", f"{ledger}/client.toml", "--token-file", f"{ledger}/acme.token", "--json"]
+    assent = [
+        f"{programs}/assent",
+        "--config",
+        f"{ledger}/client.toml",
+        "--token-file",
+        f"{ledger}/acme.token",
+        "--json",
+    ]
     (ledger / "acme.token").chmod(0o600)
     serve = [f"{programs}/assentd", "--dev", "--data", str(ledger), "--port", str(free_port())]
     with subprocess.Popen(serve, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as node:
         try:
             deadline = time.monotonic() + START_SECONDS
-            while subprocess.run([*assent, "--deadline", "2", "checkpoint"], capture_output=True, check=False).returncode:
+            while subprocess.run(
+                [*assent, "--deadline", "2", "checkpoint"], capture_output=True, check=False
+            ).returncode:
                 if node.poll() is not None or time.monotonic() > deadline:
                     raise SystemExit(f"the node did not start: {' '.join(serve)}")
                 time.sleep(1)
@@ -62,7 +71,14 @@ def main(programs: Path, ledgers: list[Path]) -> None:
         with tempfile.TemporaryDirectory() as name:
             out = Path(name)
             made, making = make(programs, ledger, out)
-            verify = [f"{programs}/assent-verify", "report", f"{out}/report", "--root-key", f"{ledger}/root.pub", "--json"]
+            verify = [
+                f"{programs}/assent-verify",
+                "report",
+                f"{out}/report",
+                "--root-key",
+                f"{ledger}/root.pub",
+                "--json",
+            ]
             answer, verifying = measure([*verify, "--payloads", f"{out}/payloads"])
             size = sum(path.stat().st_size for path in (out / "report").rglob("*") if path.is_file())
             print(f"{made['entries']} entries, {size >> 20} MiB: made in {making}; {answer['verdict']} in {verifying}")
