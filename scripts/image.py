@@ -81,6 +81,10 @@ def bill_of_materials(version: str, shared: list[str]) -> dict[str, Any]:
         components.append(
             {**component, "licenses": [{"expression": licence.replace("/", " OR ")}]} if licence else component
         )
+    vendored = (ROOT / "console/web/vendor/README.md").read_text()
+    for name, number, licence in sorted(set(re.findall(r"\| (\S+) (\d\S+) \| `\S+` \| (\S+) \|", vendored))):
+        component = {"type": "library", "name": name, "version": number, "purl": f"pkg:npm/{name}@{number}"}
+        components.append({**component, "licenses": [{"expression": licence}]})
     for path in shared:
         digest = hashlib.sha256(Path(path).read_bytes()).hexdigest()
         components.append({"type": "file", "name": path, "hashes": [{"alg": "SHA-256", "content": digest}]})

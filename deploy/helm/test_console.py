@@ -47,7 +47,10 @@ class Console(unittest.TestCase):
     def test_kubernetes_knows_every_field(self) -> None:
         for values in (LEAST, MOST):
             for manifest in render(values):
-                if manifest["metadata"]["name"] == CONSOLE and manifest["kind"] not in ("Certificate", "ServiceMonitor"):
+                if manifest["metadata"]["name"] == CONSOLE and manifest["kind"] not in (
+                    "Certificate",
+                    "ServiceMonitor",
+                ):
                     kubernetes_validate.validate(manifest, "1.30", strict=True)
 
     def test_the_pod_is_restricted_and_has_nothing_of_the_nodes(self) -> None:
@@ -64,7 +67,9 @@ class Console(unittest.TestCase):
         labels = pod(MOST)["metadata"]["labels"].items()
 
         def admits(rule: dict[str, Any]) -> bool:
-            return any(peer["podSelector"]["matchLabels"].items() <= labels for peer in rule["from"] if "podSelector" in peer)
+            return any(
+                peer["podSelector"]["matchLabels"].items() <= labels for peer in rule["from"] if "podSelector" in peer
+            )
 
         rules = one(render(MOST), "NetworkPolicy")["spec"]["ingress"]
         self.assertEqual([rule["ports"] for rule in rules if admits(rule)], [[{"port": "grpc"}]])

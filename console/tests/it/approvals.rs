@@ -61,8 +61,7 @@ async fn an_approver_sees_the_exact_call_its_rule_and_its_schema_and_answers() {
     let ended = show(&ada, &id).await;
     let votes: Vec<_> = ended["votes"].as_array().unwrap().iter().map(|vote| (&vote["by"], &vote["action"])).collect();
     assert_eq!(json!(votes), json!([["ada", "request_more_info"], ["ada", "modify"], ["ada", "approve"]]));
-    assert_eq!(ended["arguments"]["state"], "closed");
-    assert_eq!(show(&world.sign_in("auditor").await, &id).await["arguments"]["text"], arguments);
+    assert_eq!(ended["may_vote"], false);
     assert_eq!(ada.get("/api/approvals").await.json["approvals"], json!([]));
     assert_eq!(ada.get("/api/approvals?status=all").await.json["approvals"][0]["id"], id);
     assert_eq!(ada.get(&format!("/api/approvals/{}", &id[..8])).await.status, 404);
@@ -97,5 +96,7 @@ async fn a_vote_counts_only_for_the_call_that_was_shown_in_full() {
     let id = world.waiting("r", "pay", r#"{"amount":7}"#).await;
     let denied = vote(&ada, &id, json!({"action": "deny", "reason": "private", "tell_agent": "ask finance"})).await;
     assert_eq!(denied.json["status"], "denied");
+    assert_eq!(show(&ada, &id).await["arguments"]["state"], "closed");
+    assert_eq!(show(&admin, &id).await["arguments"]["text"], r#"{"amount":7}"#);
     assert!(world.call("r", "pay", r#"{"amount":7}"#).await.detail.contains("ask finance"));
 }

@@ -5,6 +5,7 @@
 mod access;
 mod actions;
 mod approvals;
+mod command;
 mod evidence;
 mod harness;
 mod index;

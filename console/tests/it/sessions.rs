@@ -141,3 +141,20 @@ async fn a_console_that_others_reach_needs_https_and_sets_a_secure_cookie() {
     assert!(world.url.starts_with("https://"));
     assert_eq!(Browser { http, ..world.visitor() }.get("/api/about").await.json, json!({"demo": false}));
 }
+
+#[tokio::test]
+async fn an_outage_suspends_a_session_without_ending_it() {
+    let mut world = World::start().await;
+    let operator = world.sign_in("operator").await;
+    world.cluster.kill(0).unwrap();
+    let (refused, cluster, session) = tokio::join!(
+        operator.get("/api/approvals?tenant=acme"),
+        operator.get("/api/cluster"),
+        operator.get("/api/session")
+    );
+    assert_eq!((refused.error(), session.status), ((503, "unavailable"), 200));
+    assert!(cluster.text.contains("check that the nodes are running"), "{}", cluster.text);
+    assert_eq!(operator.get("/healthz").await.status, 200);
+    world.cluster.start(0).unwrap();
+    eventually(|| async { (operator.get("/api/approvals?tenant=acme").await.status == 200).then_some(()) }).await;
+}

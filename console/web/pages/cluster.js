@@ -85,6 +85,16 @@ function Results({ checks }) {
   });
 }
 
+/** @param {{ good: boolean, unused: boolean }} props A feature that is not in use neither passes nor fails. */
+function Mark({ good, unused }) {
+  const [tone, icon, word] = !good
+    ? ["tone-warn", "alert", "Needs attention"]
+    : unused
+      ? ["muted", "info", "Note"]
+      : ["tone-ok", "check-circle", "Passed"];
+  return html`<span class=${tone} role="img" aria-label=${word}><${Icon} name=${icon} /></span>`;
+}
+
 /** @param {{ checks: Check[] }} props */
 function CheckList({ checks }) {
   const groups = [...new Set([...SUBJECTS.keys(), ...checks.map(check => check.subject)])]
@@ -97,9 +107,8 @@ function CheckList({ checks }) {
       ({ group, good }) =>
         html`<li key=${group[0].subject} class=${good ? "check" : "check failing"}>
           <span class="check-name">
-            <span class=${good ? "tone-ok" : "tone-warn"}><${Icon} name=${good ? "check-circle" : "alert"} /></span>
+            <${Mark} good=${good} unused=${group[0].found.startsWith("not configured")} />
             <${Text} value=${label(group[0].subject)} />
-            <span class="sr-only">${good ? "passed" : "needs attention"}</span>
           </span>
           <div><${Results} checks=${group} /></div>
         </li>`,

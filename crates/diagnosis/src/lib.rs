@@ -51,7 +51,11 @@ pub async fn member_views(
 }
 
 fn unreachable(member: &MemberInfo, error: &ClientError) -> Finding {
-    let found = format!("is not reachable from this machine at {}: {error}", member.client_address);
+    let cause = match error {
+        ClientError::Unavailable { message, .. } => format!("{message}; start it, or check the network"),
+        error => error.to_string(),
+    };
+    let found = format!("is not reachable from this machine at {}: {cause}", member.client_address);
     Finding { subject: "reach".to_owned(), found, good: false }
 }
 

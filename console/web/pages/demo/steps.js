@@ -32,7 +32,7 @@ function Step({ number, title, done, children }) {
       ${done ? html`<${Icon} name="check" />` : number} </span
     >${title}`;
   return html`<${Card} title=${html`<span class="step-title">${heading}</span>`}
-    ><div class="stack">${children}</div><//
+    ><div class="stack step">${children}</div><//
   >`;
 }
 
@@ -40,7 +40,12 @@ function Step({ number, title, done, children }) {
 function Decision({ decision: { verdict, detail, approval, run_id, seq, tenant } }) {
   const [tone, icon, word] = OUTCOMES[verdict] ?? ["neutral", "info", verdict];
   return html`<div><${Badge} tone=${tone} icon=${icon}>${word}<//></div>
-    ${detail && html`<p class="small"><${Text} value=${detail} /></p>`}
+    ${
+      detail &&
+      html`<p class="small">
+        The agent is told: <q><${Text} value=${detail} /></q>
+      </p>`
+    }
     ${
       verdict === "escalate"
         ? html`<p class="small">
@@ -61,7 +66,9 @@ function Payout({ name, amount, policy }) {
       <div class="stat-value">${amount}</div>
       <div class="muted small">${policy}</div>
     </div>
-    <${Button} icon="play" busy=${busy} onClick=${run}>${data ? "Send again" : "Send the call"}<//>
+    <${Button} kind=${data ? undefined : "primary"} icon="play" busy=${busy} onClick=${run}
+      >${data ? "Send again" : "Send the call"}<//
+    >
     <div class="stack tight" role="status">${data && html`<${Decision} decision=${data} />`}</div>
     <${ErrorNotice} error=${error} />
   </div>`;
@@ -70,10 +77,7 @@ function Payout({ name, amount, policy }) {
 export function Calls() {
   const sent = [useDemoAction("allowed"), useDemoAction("blocked")];
   return html`<${Step} number=${1} title="Act as an agent" done=${sent.every(call => call.data)}>
-    <p class="muted">
-      You are the claims agent of Dunmore, a travel insurer. The ledger decides each call and records it before it may
-      run.
-    </p>
+    <p class="muted">You are a travel insurer's claims agent. Each call is decided and recorded before it may run.</p>
     <div class="payouts">${PAYOUTS.map(payout => html`<${Payout} ...${payout} />`)}</div>
   <//>`;
 }
@@ -89,11 +93,10 @@ export function Forgery() {
   const { run, busy, error, data } = useDemoAction("forge");
   return html`<${Step} number=${2} title="Forge a record" done=${Boolean(data)}>
     <p class="muted">
-      Copy the archive and change one byte of one decision. The offline verifier gets only the copy and the public root
-      key.
+      Change one byte in a copy of the archive. The verifier gets only that copy and the public root key.
     </p>
     <div class="row">
-      <${Button} icon="pencil" busy=${busy} onClick=${run}>Forge and verify<//>
+      <${Button} kind=${data ? undefined : "primary"} icon="pencil" busy=${busy} onClick=${run}>Forge and verify<//>
       ${busy && html`<span class="muted small">Sealing, copying and verifying…</span>`}
     </div>
     <div role="status">
@@ -143,12 +146,10 @@ export function Failover({ cluster }) {
     cluster.reload();
   }
   return html`<${Step} number=${3} title="Kill the leader" done=${Boolean(restart.data)}>
-    <p class="muted">
-      Send SIGKILL to the leading node while agents keep calling. Then restart it, and compare the nodes' Merkle roots.
-    </p>
+    <p class="muted">Send SIGKILL to the leader while agents keep calling. Then restart it and compare Merkle roots.</p>
     <div class="row">
       <${Button}
-        kind=${mustRestart ? "primary" : undefined}
+        kind=${mustRestart ? "primary" : restart.data ? undefined : "danger"}
         icon=${mustRestart ? "refresh" : "zap"}
         busy=${kill.busy || restart.busy}
         onClick=${next}
