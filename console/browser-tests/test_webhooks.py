@@ -10,10 +10,11 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
+from playwright.sync_api import expect
 from standardwebhooks import Webhook, WebhookVerificationError
 
 from ledger import Ledger, Tenant, eventually, subject
-from visits import Console
+from visits import Console, Visits, assert_accessible
 
 
 class Receiver(ThreadingHTTPServer):
@@ -45,12 +46,9 @@ def secret() -> str:
     return f"whsec_{base64.b64encode(os.urandom(32)).decode()}"
 
 
-def test_the_reference_library_verifies_deliveries(
-    ledger: Ledger, tenant: Tenant, receiver: Receiver, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    old, new = secret(), secret()
-    (tmp_path / "secret").write_text(f"{old}\n{new}\n")
-    (tmp_path / "notify.toml").write_text(f"""
+def notifying_console(ledger: Ledger, tenant: Tenant, receiver: Receiver, directory: Path, *secrets: str) -> Console:
+    (directory / "secret").write_text("\n".join(secrets))
+    (directory / "notify.toml").write_text(f"""
         [[notify]]
         name = "receiver"
         kind = "webhook"
@@ -58,10 +56,17 @@ def test_the_reference_library_verifies_deliveries(
         secret_file = "secret"
         tenants = ["{tenant.name}"]
     """)
+    return Console.indexed(ledger, "--notify", directory / "notify.toml")
+
+
+def test_the_reference_library_verifies_deliveries(
+    ledger: Ledger, tenant: Tenant, receiver: Receiver, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    old, new = secret(), secret()
     # The console must ignore this proxy. If it did not, the receiver would see the proxy's password.
     monkeypatch.setenv("HTTP_PROXY", f"http://user:password@127.0.0.1:{receiver.server_port}")
     monkeypatch.setenv("NO_PROXY", "")
-    console = Console.indexed(ledger, "--notify", tmp_path / "notify.toml")
+    console = notifying_console(ledger, tenant, receiver, tmp_path, old, new)
     try:
         approval = tenant.ask("records.import", {"mode": "replace"})
         eventually(lambda: len(receiver.requests) >= 2, "the retry")
@@ -86,3 +91,20 @@ def test_the_reference_library_verifies_deliveries(
     assert data["approval.requested"]["rules"] == ["imports-wait"]
     assert data["run.quarantined"]["agent"] == subject("claims-1")
     assert data["kill_switch.engaged"]["tool"] == "mail.send"
+
+
+def test_the_cluster_page_shows_a_failed_test_message(
+    ledger: Ledger, tenant: Tenant, receiver: Receiver, tmp_path: Path, visits: Visits
+) -> None:
+    console = notifying_console(ledger, tenant, receiver, tmp_path, secret())
+    try:
+        page = visits.open(console, ledger.operator, "/cluster")
+        row = page.get_by_role("row").filter(has_text="receiver")
+        expect(row).to_contain_text(tenant.name)
+        assert_accessible(page)
+        row.get_by_role("button", name="Send test").click()
+        expect(row).to_contain_text("500 Internal Server Error")
+        tenant.post("admin", f"tenants/{tenant.name}/kill-switch", target="tenant", engaged=True)
+        expect(row).to_contain_text("Delivering")
+    finally:
+        console.stop()

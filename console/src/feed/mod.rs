@@ -47,7 +47,10 @@ pub(crate) enum FeedError {
     /// The marked entry is not in the ledger.
     #[error("the ledger is a different one, or was restored from an older copy")]
     HistoryChanged,
-    /// The ledger is unreachable or refuses the credential.
+    /// The console's credential is unknown or revoked.
+    #[error("the ledger rejects the console's own credential; put a valid monitor token in --monitor-token-file")]
+    Credential,
+    /// The ledger is unreachable or refuses the request.
     #[error("cannot read the ledger's entries: {0}")]
     Client(ClientError),
 }
@@ -56,6 +59,7 @@ impl From<ClientError> for FeedError {
     fn from(error: ClientError) -> Self {
         match error {
             ClientError::Refused { code, .. } if code == "HISTORY_CHANGED" => FeedError::HistoryChanged,
+            ClientError::Refused { code, .. } if code == "UNAUTHENTICATED" => FeedError::Credential,
             error => FeedError::Client(error),
         }
     }

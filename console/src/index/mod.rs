@@ -85,6 +85,8 @@ pub(crate) struct Status {
 pub(crate) enum QueryError {
     #[error("the index is not available yet; try again in a few seconds")]
     Unavailable,
+    #[error("the index is not available: {0}")]
+    Disconnected(String),
     #[error("the index is being rebuilt because it is damaged; try again in a few seconds")]
     Damaged,
     #[error("the query failed ({0}); try again with a shorter period")]
@@ -150,6 +152,20 @@ impl Index {
         self.updates.subscribe()
     }
 
+    /// Waits for the store, unless the follower reports why there is none.
+    async fn current_store(&self) -> Result<Arc<Store>, QueryError> {
+        // The follower updates its progress after it has published a store.
+        let mut progress = self.progress.subscribe();
+        loop {
+            let problem = progress.borrow_and_update().problem.clone();
+            let store = self.store.borrow().clone();
+            if let Some(result) = store.map(Ok).or(problem.map(|problem| Err(QueryError::Disconnected(problem)))) {
+                return result;
+            }
+            progress.changed().await.map_err(|_| QueryError::Unavailable)?;
+        }
+    }
+
     /// Runs a query on a blocking thread, against one snapshot of a scope.
     pub(crate) async fn query<T: Send + 'static>(
         &self,
@@ -157,11 +173,11 @@ impl Index {
         query: impl FnOnce(&Snapshot<'_>) -> database::Result<T> + Send + 'static,
     ) -> Result<T, QueryError> {
         let ready = async {
-            let store = self.store.subscribe().wait_for(Option::is_some).await.ok()?.clone()?;
-            Some((store, self.readers.clone().acquire_owned().await.ok()?))
+            let store = self.current_store().await?;
+            Ok((store, self.readers.clone().acquire_owned().await.map_err(|_| QueryError::Unavailable)?))
         };
         let (store, permit) =
-            tokio::time::timeout(QUERY_TIMEOUT, ready).await.ok().flatten().ok_or(QueryError::Unavailable)?;
+            tokio::time::timeout(QUERY_TIMEOUT, ready).await.unwrap_or(Err(QueryError::Unavailable))?;
         let oldest = self.oldest();
         let result = blocking(move || {
             // The thread holds the permit, because it keeps running when the request is cancelled.

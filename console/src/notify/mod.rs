@@ -8,6 +8,7 @@ mod message;
 mod outbox;
 mod sender;
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -74,7 +75,17 @@ enum IntakeError {
 struct Route {
     sender: Sender,
     wake: Notify,
-    last_test: Mutex<Option<Instant>>,
+    /// The last test by the operator (`None`) and by the endpoint's tenant.
+    last_tests: Mutex<BTreeMap<Option<String>, Instant>>,
+}
+
+impl Route {
+    fn admits_test(&self, tenant: Option<&str>) -> bool {
+        let mut last_tests = self.last_tests.lock().unwrap_or_else(PoisonError::into_inner);
+        last_tests.retain(|_, last| last.elapsed() < TEST_INTERVAL);
+        let sender = tenant.map(str::to_owned);
+        !last_tests.contains_key(&sender) && last_tests.insert(sender, Instant::now()).is_none()
+    }
 }
 
 /// The configured endpoints and their outbox.
@@ -97,7 +108,7 @@ impl Notifier {
         let outbox = Outbox::open(&path, &endpoints, now()).map_err(|error| {
             format!("cannot open {}: {error}; deleting it discards the undelivered notifications", path.display())
         })?;
-        let route = |sender| Route { sender, wake: Notify::new(), last_test: Mutex::default() };
+        let route = |sender| Route { sender, wake: Notify::new(), last_tests: Mutex::default() };
         let routes = senders.into_iter().map(route).collect();
         Ok(Notifier { routes, outbox, console: console.to_owned(), is_live: AtomicBool::new(false) })
     }
@@ -224,12 +235,8 @@ impl Notifier {
         if tenant.is_some_and(|tenant| route.sender.endpoint.tenants != [tenant]) {
             return Err(TestError::Shared);
         }
-        {
-            let mut last = route.last_test.lock().unwrap_or_else(PoisonError::into_inner);
-            if last.is_some_and(|last| last.elapsed() < TEST_INTERVAL) {
-                return Err(TestError::TooSoon);
-            }
-            *last = Some(Instant::now());
+        if !route.admits_test(tenant) {
+            return Err(TestError::TooSoon);
         }
         let (time, actor, tenant) = (now(), Some(actor.to_owned()), tenant.unwrap_or_default().to_owned());
         let notice = Notice { id: format!("msg_test_{}", time.0), time, actor, tenant, ..Notice::default() };

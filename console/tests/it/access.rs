@@ -10,6 +10,8 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::harness::{Browser, Reply, World, deadline, eventually};
+use crate::index::until;
+use crate::notifications::{NOTIFY, Receiver};
 
 const GUIDE: &str = include_str!("../../../docs/guides/console.md");
 /// The credential of each column; the last column has none.
@@ -72,7 +74,7 @@ impl Objects {
 
     fn path(&self, route: &str) -> String {
         let id = if route.starts_with("/api/approvals") { &self.approval } else { RUN };
-        let route = route.replace("{change}", &self.change);
+        let route = route.replace("{change}", &self.change).replace("{name}", "hook");
         route.replace("{id}", id).replace("{seq}", &self.seq.to_string()).replace("{commitment}", &self.commitment)
     }
 
@@ -123,8 +125,11 @@ async fn every_route_has_a_row() {
 
 #[tokio::test]
 async fn each_role_gets_what_the_table_says() {
-    let world = World::start().await;
+    let mut world = World::without_console().await;
+    Receiver::start(&world, &[("hook", "webhook", "tenants = ['acme']")]).await;
+    world.start_console(&NOTIFY).await;
     let (objects, mut wrong) = (Objects::create(&world).await, Vec::new());
+    until(&world.sign_in("admin").await, &objects.path("/api/calls/{seq}"), |_| true).await;
     for (column, name) in COLUMNS.into_iter().enumerate() {
         let enter = async || if name == "visitor" { world.visitor() } else { world.sign_in(name).await };
         let mut browser = enter().await;

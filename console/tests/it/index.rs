@@ -11,7 +11,7 @@ use crate::harness::{Browser, World, deadline, eventually};
 const PAYMENT: &str = r#"{"to": "ARGUMENT", "amount": 5}"#;
 
 /// Waits until a route's response meets a condition.
-async fn until(browser: &Browser, path: &str, condition: impl Fn(&Value) -> bool) -> Value {
+pub async fn until(browser: &Browser, path: &str, condition: impl Fn(&Value) -> bool) -> Value {
     eventually(|| async {
         Some(browser.get(path).await).filter(|reply| reply.status == 200).map(|reply| reply.json).filter(&condition)
     })
@@ -39,7 +39,8 @@ async fn eventful_run(world: &World, browser: &Browser) {
 #[tokio::test]
 async fn calls_counts_and_timelines_describe_a_run_only_to_its_tenant() {
     let mut world = World::without_console().await;
-    world.activate(&format!("{}budgets:\n  - {{id: daily, limit: 9, per: day}}\n", include_str!("bundle.yaml"))).await;
+    let budget = "budgets:\n  - {id: all-calls, limit: 9}\n";
+    world.activate(&include_str!("bundle.yaml").replace("budgets:\n", budget)).await;
     world.start_console(&[]).await;
     let approver = world.sign_in("approver").await;
     eventful_run(&world, &approver).await;
@@ -57,13 +58,14 @@ async fn calls_counts_and_timelines_describe_a_run_only_to_its_tenant() {
     assert_eq!((&detail["call"], detail["entries"].as_array().unwrap().len()), (&calls[2], 7));
 
     let timeline = approver.get("/api/runs/job%2F1/timeline").await.json;
+    let budget = timeline["budgets"].as_array().unwrap().iter().find(|budget| budget["id"] == "all-calls").unwrap();
     let kinds = ["opened", "call", "taint", "call", "call", "vote", "call", "vote", "call", "mode"];
     assert_eq!(column(&timeline["items"], "kind"), json!(kinds));
     assert_eq!(
         (&timeline["items"][2]["via"], &timeline["items"][3]["tainted_by"][0]["source"]),
         (&json!("fetch"), &json!("web"))
     );
-    assert_eq!((&timeline["quarantine"]["actor"], &timeline["budgets"][0]["reserved"]), (&json!("alan"), &json!("2")));
+    assert_eq!((&timeline["quarantine"]["actor"], &budget["reserved"]), (&json!("alan"), &json!("2")));
     for query in ["verdict=maybe", "limit=201", "from=never", "before=-1", "from=1h&until=2h"] {
         assert_eq!(approver.get(&format!("/api/calls?{query}")).await.error(), (400, "bad_request"), "{query}");
     }
@@ -142,6 +144,24 @@ async fn the_index_continues_after_the_node_restarts() {
     world.resolve(&approval, ApprovalAction::Approve).await;
     let calls = until(&browser, "/api/calls", |calls| calls["calls"][0]["outcome"] == "allowed").await;
     assert_eq!(calls["calls"].as_array().unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn observed_denials_are_counted_separately_and_a_missing_index_is_explained() {
+    let mut world = World::start().await;
+    let observe = v1::ConfigureTenantRequest { tenant: "acme".into(), observe: true, ..Default::default() };
+    world.client("admin").configure_tenant(observe, deadline()).await.unwrap();
+    world.call("job", "drop", "{}").await;
+    let browser = world.sign_in("admin").await;
+    let series = until(&browser, "/api/activity/series?verdict=deny", |series| series["totals"]["calls"] == 1).await;
+    assert_eq!(series["totals"], json!({"calls": 1, "denied": 0, "would_deny": 1, "waited": 0}));
+
+    let revoke = v1::RevokeCredentialRequest { tenant: "-".into(), name: "monitor".into(), ..Default::default() };
+    world.client("operator").revoke_credential(revoke, deadline()).await.unwrap();
+    until(&browser, "/api/index", |index| index["state"] == "disconnected" && index["problem"].is_string()).await;
+    world.start_console(&[]).await;
+    let reply = world.sign_in("admin").await.get("/api/calls").await;
+    assert!(reply.status == 503 && reply.text.contains("--monitor-token-file"), "{}", reply.text);
 }
 
 /// An event stream and the text that it has sent.

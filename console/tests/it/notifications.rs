@@ -6,14 +6,15 @@ use std::future::ready;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use assent_sdk::v1::ApprovalAction;
+use assent_sdk::v1::{self, ApprovalAction};
 use axum::Router;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use serde_json::{Value, json};
 
-use crate::harness::{Browser, Reply, World, eventually};
+use crate::harness::{Browser, Reply, World, deadline, eventually};
+use crate::index::until;
 
-const NOTIFY: [&str; 2] = ["--notify", "notify.toml"];
+pub const NOTIFY: [&str; 2] = ["--notify", "notify.toml"];
 
 #[derive(Debug, Clone)]
 struct Request {
@@ -26,14 +27,14 @@ struct Request {
 
 /// Records requests to `/ENDPOINT/SECRET`. It accepts them unless the endpoint has another status; 0 never responds.
 #[derive(Clone, Default)]
-struct Receiver {
+pub struct Receiver {
     requests: Arc<Mutex<Vec<Request>>>,
     statuses: Arc<Mutex<BTreeMap<String, u16>>>,
 }
 
 impl Receiver {
     /// Starts a receiver and lists endpoints on it, each given by its name, kind and further keys.
-    async fn start(world: &World, endpoints: &[(&str, &str, &str)]) -> Receiver {
+    pub async fn start(world: &World, endpoints: &[(&str, &str, &str)]) -> Receiver {
         let socket = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (address, receiver) = (socket.local_addr().unwrap(), Receiver::default());
         let section = |(name, kind, keys): &(&str, &str, &str)| {
@@ -184,4 +185,25 @@ async fn a_flood_is_bounded_and_does_not_displace_a_quarantine() {
     world.sign_in("admin").await.post("/api/notifications/hook/test", json!({})).await;
     let types: Vec<_> = receiver.accepted("hook", 3).await.iter().map(|request| request.body["type"].clone()).collect();
     assert_eq!(types, ["test", "run.quarantined", "notifications.dropped"]);
+}
+
+#[tokio::test]
+async fn notifications_and_the_index_continue_on_a_ledger_that_lacks_their_position() {
+    let (mut longer, mut shorter) = tokio::join!(World::without_console(), World::without_console());
+    let receiver = Receiver::start(&longer, &[("hook", "webhook", "tenants = ['acme']")]).await;
+    let (file, state) = (longer.dir.path().join("notify.toml"), longer.dir.path().join("console"));
+    shorter.kill_tool("acme", "history").await;
+    longer.start_console(&NOTIFY).await;
+    let agent = longer.client("agent");
+    let request = v1::EvaluateRequest { environment: "prod".into(), tool: "read".into(), ..Default::default() };
+    agent.evaluate_many(vec![request; 300], deadline()).await.unwrap();
+    longer.kill_tool("acme", "before").await;
+    status_becomes(&longer, "delivered", 1).await;
+    until(&longer.sign_in("admin").await, "/api/calls", |calls| calls["next"].is_u64()).await;
+    longer.stop_console().await;
+
+    shorter.start_console(&["--notify", file.to_str().unwrap(), "--data-dir", state.to_str().unwrap()]).await;
+    shorter.kill_tool("acme", "after").await;
+    assert_eq!(until(&shorter.sign_in("admin").await, "/api/calls", |_| true).await["calls"], json!([]));
+    assert_eq!(receiver.accepted("hook", 2).await[1].body["data"]["tool"], "after");
 }

@@ -2,6 +2,7 @@
 
 import { Badge } from "../components/badge.js";
 import { Button, Command } from "../components/controls.js";
+import { Endpoints } from "../components/endpoints.js";
 import { Icon } from "../components/icon.js";
 import { Card, Page, Stat } from "../components/layout.js";
 import { Nodes, isUp } from "../components/nodes.js";
@@ -191,5 +192,6 @@ export default function ClusterPage({ session }) {
     <${Loaded} resource=${cluster}>
       ${(/** @type {Cluster} */ data) => html`<${Overview} cluster=${data} /><${Diagnosis} checks=${session.can.checks ? checks : null} />`}
     <//>
+    <${Endpoints} canTest=${session.can.checks} />
   <//>`;
 }

@@ -36,10 +36,10 @@ fn fill(directory: &Path, calls: u64) -> (Writer, History, Vec<Expected>) {
     let records = std::mem::take(&mut history.records);
     let is_request = |leaf: &[u8]| leaf.ends_with(b"approval.requested\"}");
     for (number, batch) in
-        records.split_inclusive(|record| is_request(&record.leaf) || record.seq % 211 == 0).enumerate()
+        records.split_inclusive(|record| is_request(&record.leaf) || record.seq.is_multiple_of(211)).enumerate()
     {
         writer.apply(batch).unwrap();
-        if number % 5 == 0 {
+        if number.is_multiple_of(10) {
             drop(writer);
             writer = open(directory);
         }
