@@ -75,17 +75,19 @@ function Value({ argument, open, onOpen }) {
  */
 export function useArguments(text) {
   const list = useMemo(() => (text === null ? [] : parse(text)), [text]);
-  const [opened, setOpened] = useState({ text, places: /** @type {number[]} */ ([]) });
-  const places = opened.text === text ? opened.places : [];
-  return {
-    list,
-    whole: list.every((argument, at) => argument.start === null || places.includes(at)),
-    /** @param {number} at */
-    isOpen: at => places.includes(at),
-    /** @param {number} at */
-    open: at => setOpened({ text, places: [...places, at] }),
-    openAll: () => setOpened({ text, places: list.map((_, at) => at) }),
-  };
+  const [opened, setOpened] = useState({ text, places: /** @type {Set<number>} */ (new Set()) });
+  return useMemo(() => {
+    const places = opened.text === text ? opened.places : new Set();
+    return {
+      list,
+      whole: list.every((argument, at) => argument.start === null || places.has(at)),
+      /** @param {number} at */
+      isOpen: at => places.has(at),
+      /** @param {number} at */
+      open: at => setOpened({ text, places: new Set(places).add(at) }),
+      openAll: () => setOpened({ text, places: new Set(list.keys()) }),
+    };
+  }, [list, opened]);
 }
 
 /** @param {{ view: ReturnType<typeof useArguments>, notes?: Map<string | null, string | undefined> }} props */

@@ -14,19 +14,27 @@ const build = htm.bind(h);
 const spaced = new WeakMap();
 
 /**
+ * htm drops a line break next to a tag or a value, but prettier wraps templates as HTML, where a break is a space. This
+ * keeps the space, except at the start and end of an element's content or of the template.
+ * @param {string} text
+ * @param {number} at
+ * @param {readonly string[]} all
+ */
+function keepSpaces(text, at, all) {
+  return text.replace(/\s*\n\s*/g, (gap, start) => {
+    const [before, after] = [text.slice(0, start), text.slice(start + gap.length)];
+    const opens = before ? before.endsWith(">") && !/(\/|<\/\w+\s*)>$/.test(before) : at === 0;
+    const closes = after ? after.startsWith("</") : at === all.length - 1;
+    return opens || closes ? gap : " ";
+  });
+}
+
+/**
  * Markup from a tagged template. Interpolated strings become text nodes, never HTML.
- *
- * htm drops a line break between a word and a tag or value, so that a reformatted sentence would lose its spaces.
- * Here such a break is a space, as in HTML. A break with no word next to it is still dropped.
  * @param {TemplateStringsArray} strings
  * @param {unknown[]} values
  */
 export function html(strings, ...values) {
-  if (!spaced.has(strings)) {
-    spaced.set(
-      strings,
-      strings.map(text => text.replace(/(?<=[^\s>])\s*\n\s*|\s*\n\s*(?=[^\s<])/g, " ")),
-    );
-  }
+  if (!spaced.has(strings)) spaced.set(strings, strings.map(keepSpaces));
   return build(spaced.get(strings), ...values);
 }

@@ -66,7 +66,11 @@ const DIALOGS = { approve: ApproveDialog, modify: ModifyDialog, deny: DenyDialog
 function ArgumentsCard({ approval, view, session }) {
   const [shape, setShape] = useState("fields");
   const { state, text } = approval.arguments;
-  const notes = useMemo(() => descriptions(approval.schema), [approval.schema]);
+  // The countdown renders the request every second, and a call can have thousands of arguments.
+  const fields = useMemo(
+    () => html`<${Arguments} view=${view} notes=${descriptions(approval.schema)} />`,
+    [view, approval.schema],
+  );
   if (state !== "present") {
     const recorded = state === "closed" && approval.seq && session.can.payloads && session.index;
     return html`<${Card} title="Arguments">
@@ -93,7 +97,7 @@ function ArgumentsCard({ approval, view, session }) {
     hint=${approval.status !== "pending" && modified && "As the agent sent them. An approver then changed them."}
     actions=${actions}
     flush
-    >${shape === "raw" ? raw : html`<${Arguments} view=${view} notes=${notes} />`}<//
+    >${shape === "raw" ? raw : fields}<//
   >`;
 }
 

@@ -86,12 +86,13 @@ function Budgets({ history, state }) {
     // Limits are in the policy, which not every role reads. A budget that runs share has no limit for one run.
     const limit = state?.budgets?.find(budget => budget.name === id)?.limit;
     const used = Number(reserved);
-    const text = limit
-      ? `${unit === "cost_micro_usd" ? quantity(used, unit) : count(used)} of ${quantity(limit, unit)}`
-      : `${quantity(reserved, unit)} by this run`;
+    const text =
+      limit !== undefined
+        ? `${unit === "cost_micro_usd" ? quantity(used, unit) : count(used)} of ${quantity(limit, unit)}`
+        : `${quantity(reserved, unit)} by this run`;
     return html`<li>
       <div class="row spread"><${Text} value=${id} /><span class="muted small num">${text}</span></div>
-      ${limit && html`<${Meter} value=${used} max=${limit} tone=${used >= limit ? "danger" : used >= 0.8 * limit ? "warn" : "info"} label=${text} />`}
+      ${limit !== undefined && html`<${Meter} value=${used} max=${limit} tone=${used >= limit ? "danger" : used >= 0.8 * limit ? "warn" : "info"} label=${text} />`}
     </li>`;
   });
   return html`<${Card} title="Budgets">
@@ -124,8 +125,13 @@ function Details({ id, history, state }) {
 
 /** @param {{ id: string, history: History, session: Session }} props */
 function Events({ id, history: { run, items, earlier, later }, session }) {
-  const [query] = useQuery();
+  const [query, setQuery] = useQuery();
   const marked = Number(query.at);
+  const isOnEarlierPage = earlier !== null && marked > 0 && marked < earlier;
+  useEffect(
+    () => void (isOnEarlierPage && setQuery({ after: marked - 1, before: null }, { replace: true })),
+    [isOnEarlierPage],
+  );
   useEffect(
     () => document.querySelector(".timeline .marked")?.scrollIntoView({ block: "center" }),
     [marked, items.some(item => item.seq === marked)],
@@ -167,25 +173,15 @@ function ModeNotice({ id, mode, history, session, onRelease }) {
   <//>`;
 }
 
-/**
- * The part of the timeline that the address selects.
- * @param {Record<string, string | undefined>} query
- */
-function part({ before, after, at }) {
-  if (before || after) return { before, after };
-  // A marked event comes with what led to it.
-  return Number(at) > 0 ? { after: Math.max(0, Number(at) - TIMELINE_ITEMS / 2) } : { latest: 1 };
-}
-
 /** @param {{ id: string, session: Session }} props */
 export function Run({ id, session }) {
-  const [query] = useQuery();
+  const [{ before, after }] = useQuery();
   const path = `/api${runPath(id)}`;
   const live = {
     on: ["calls", "reset"],
     when: (/** @type {any} */ event) => !event?.runs || event.more || event.runs.includes(id),
   };
-  const request = { ...part(query), limit: TIMELINE_ITEMS };
+  const request = { before, after, latest: before || after ? null : 1, limit: TIMELINE_ITEMS };
   /** @type {import("../../lib/data.js").Resource<History>} */
   const timeline = useData(`${path}/timeline`, request, { ...live, keep: true });
   /** @type {import("../../lib/data.js").Resource<RunState>} */
