@@ -70,6 +70,7 @@ test: ## Run all tests
 	@$(STEP) "Python library" sdk/python/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
 	@$(STEP) "the manual's commands" tests/manual/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
 	@$(STEP) "TypeScript library" sdk/typescript/check.sh "$(CARGO_TARGET_DIR)/sdk/typescript" "$(BIN)"
+	@$(STEP) "the console in a browser" console/browser-tests/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
 	@$(STEP) "example: a second verifier agrees" examples/verifier/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
 	@$(STEP) "Helm chart, alerts and dashboards" deploy/helm/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
 	@$(STEP) "storage, timestamps and witnesses" tests/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)" --quick

@@ -59,7 +59,7 @@ def test_on_a_phone_a_delegated_call_is_questioned_and_denied(visit: Visit, tena
     tenant.ask("payouts.send", payout(90000), **delegated)
     page = visit(tenant, "approver", "/approvals", phone=True)
     page.locator(".inbox-row").tap()
-    expect(page.locator(".request-head")).to_contain_text(f"{subject('claims-2')}On behalf of{subject('claims-1')}")
+    expect(page.locator(".request-head")).to_contain_text(f"{subject('claims-2')} On behalf of {subject('claims-1')}")
     expect(button(page, "Approve")).to_be_in_viewport(ratio=1)
     assert_accessible(page)
 

@@ -61,8 +61,9 @@ def test_a_visitor_takes_the_whole_tour(visits: Visits, demo: Console) -> None:
     send(page, "€90,000", "Blocked")
 
     page.get_by_role("link", name="Answer the request").click()
+    page.get_by_role("button", name="Approve", exact=True).click()
     with page.expect_response("**/vote*"):
-        page.get_by_role("button", name="Approve", exact=True).click()
+        page.get_by_role("button", name="Approve call").click()
     go(page, "Demo")
     send(page, "€1,800", "Allowed")
 
