@@ -81,7 +81,7 @@ def test_a_draft_is_checked_previewed_and_activated(visit: Visit, tenant: Tenant
     dialog = page.get_by_role("dialog")
     expect(dialog).to_contain_text("Of 3 recorded calls: 1 newly denied, 1 newly waiting.")
     press(page, button(dialog, "Activate"))
-    expect(page.get_by_role("region", name="Active bundle")).to_contain_text("tom@dunmore.example")
+    expect(page.get_by_role("region", name="Active bundle", exact=True)).to_contain_text("tom@dunmore.example")
     assert tenant.call("payouts.send", payout(20000))["verdict"] != "allow"
 
     button(page, "History").click()
@@ -119,7 +119,7 @@ def test_observed_calls_become_a_suggested_draft(visit: Visit, tenant: Tenant, t
     activate(tenant, tmp_path / "observe.yaml", f"mode: observe\n{SOURCE}")
     tenant.call("payouts.send", payout(4200))
     page = visit(tenant, "auditor", "/policy?tab=suggestions")
-    expect(page.get_by_role("region", name="Active bundle")).to_contain_text("Observing")
+    expect(page.get_by_role("region", name="Active bundle", exact=True)).to_contain_text("Observing")
     press(page, button(page, "Suggest a policy"))
     expect(page.locator(".diff-add").filter(has_text="called-payouts.send")).to_contain_text("5000")
     button(page, "Review as draft").click()

@@ -64,7 +64,7 @@ export default function PolicyPage({ session }) {
     <${Loaded} resource=${resource}>
       ${(/** @type {Policy} */ policy) =>
         html`<${Environment}
-          key=${policy.environment}
+          key=${policy.environment ?? "prod"}
           policy=${{ ...policy, environment: policy.environment ?? "prod" }}
           session=${session}
           reload=${resource.reload}

@@ -2,6 +2,7 @@
 
 mod bounds;
 mod observed;
+mod spliced;
 mod tightened;
 mod written;
 
@@ -60,7 +61,7 @@ pub async fn suggest(reader: &Reader, request: SuggestionRequest) -> Result<Sugg
             .map_err(|_| AuthoringError::Failed("this release is too old to read the active bundle".to_owned()))?;
         let since = since.to_string();
         let source = match document(&source) {
-            Some(document) => seen.tightened(&document, &active, (&environment, &since))?,
+            Some(document) => seen.tightened((&source, &document), &active, (&environment, &since))?,
             None => seen.written(&environment, &since, &active)?,
         };
         Ok(Suggestion {

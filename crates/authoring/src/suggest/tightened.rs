@@ -1,11 +1,12 @@
 //! A bundle that has rules of its own, with bounds from what was called besides: it goes on to deny what it denied.
 
-use assent_kernel::bundle::{Call, CompiledBundle, compile};
+use assent_kernel::bundle::{Call, CompiledBundle, compile, diff};
 use assent_kernel::verdict::Verdict;
 use serde_json::{Map, Value, json};
 
 use super::bounds::{Bounds, Forms};
 use super::observed::{Bound, ToolCalls};
+use super::spliced::{Additions, spliced};
 use super::written::Seen;
 use crate::error::AuthoringError;
 
@@ -46,7 +47,7 @@ impl Seen {
     /// The active bundle, bounded by what was called. A bound that would change what is said of a call that was seen is left away.
     pub fn tightened(
         &self,
-        document: &Map<String, Value>,
+        (source, document): (&[u8], &Map<String, Value>),
         active: &CompiledBundle,
         (environment, since): (&str, &str),
     ) -> Result<String, AuthoringError> {
@@ -60,12 +61,22 @@ impl Seen {
             comments.push_str(&own.0.comments(calls));
             bounds.push(own);
         }
+        let rewritten = self.bounded(document, (environment, since), &bounds);
+        let settings = [
+            ("version", json!(since).to_string()),
+            ("mode", "enforce".to_owned()),
+            ("unknown_tools", "deny".to_owned()),
+        ];
+        let edited =
+            str::from_utf8(source).map(|source| spliced(source, &settings, &self.additions(document, since, &bounds)));
+        let is_same =
+            |edited: &String| diff(edited.as_bytes(), rewritten.as_bytes()).is_ok_and(|changes| changes.is_empty());
         let text = format!(
             "# The bundle that is active in {environment}, and what {} calls since {since} had in common: the rules whose id begins with `called-` or `bound-`.\n\
              # Read each of them, and compare with `assent policy diff`.\n{}{}",
             self.tools.values().map(ToolCalls::calls).sum::<u64>(),
             comments,
-            self.bounded(document, (environment, since), &bounds)
+            edited.ok().filter(is_same).unwrap_or(rewritten)
         );
         match compile(text.as_bytes()) {
             Ok(_) => Ok(text),
@@ -92,20 +103,31 @@ impl Seen {
                 section => text.push_str(&format!("{name}: {section}\n")),
             }
         }
-        let contracts: Vec<String> =
-            bounds.iter().filter_map(|(bounds, calls)| contract(document, bounds, calls)).collect();
-        if !contracts.is_empty() || items(document, "contract").next().is_some() {
+        let additions = self.additions(document, since, bounds);
+        if !additions.contract.is_empty() || items(document, "contract").next().is_some() {
             text.push_str("contract:\n");
             items(document, "contract").for_each(|rule| text.push_str(&format!("  - {rule}\n")));
-            contracts.iter().for_each(|rule| text.push_str(rule));
+            text.push_str(&additions.contract);
         }
         if items(document, "rules").next().is_some() {
             text.push_str("rules:\n");
-            text.push_str(&self.never_called(document, since));
-            text.extend(bounds.iter().map(|(bounds, _)| bounds.rules(|id| unused(document, id))));
+            text.push_str(&additions.rules);
             items(document, "rules").for_each(|rule| text.push_str(&format!("  - {rule}\n")));
         }
         text
+    }
+
+    /// The items that bound these tools. A document without rules gets none, because they would deny everything else.
+    fn additions(&self, document: &Map<String, Value>, since: &str, bounds: &[(Bounds<'_>, &ToolCalls)]) -> Additions {
+        let mut rules = String::new();
+        if items(document, "rules").next().is_some() {
+            rules.push_str(&self.never_called(document, since));
+            rules.extend(bounds.iter().map(|(bounds, _)| bounds.rules(|id| unused(document, id))));
+        }
+        Additions {
+            contract: bounds.iter().filter_map(|(bounds, calls)| contract(document, bounds, calls)).collect(),
+            rules,
+        }
     }
 
     /// A rule against the tools that have had no allowed or approved call.
@@ -187,7 +209,8 @@ rules:
             );
         }
         let active = compile(ACTIVE.as_bytes()).unwrap();
-        let text = seen.tightened(&document, &active, ("prod", "2026-01-02T03:04:05.000000Z")).unwrap();
+        let text =
+            seen.tightened((ACTIVE.as_bytes(), &document), &active, ("prod", "2026-01-02T03:04:05.000000Z")).unwrap();
         let bundle = compile(text.as_bytes()).unwrap();
         let verdict = |tool: &str, args: &str| {
             let (tool, args) = (bundle.tool(tool).unwrap(), parse_object(args.as_bytes()).unwrap());
@@ -200,8 +223,30 @@ rules:
             assert_eq!(verdict(tool, args), Verdict::Deny, "{tool} {args}: {text}");
         }
         assert!(text.contains("# Not bounded: `to` of pay"), "{text}");
-        let again = seen.tightened(&super::document(text.as_bytes()).unwrap(), &bundle, ("prod", "2")).unwrap();
+        let again = seen
+            .tightened((text.as_bytes(), &super::document(text.as_bytes()).unwrap()), &bundle, ("prod", "2"))
+            .unwrap();
         assert!(again.contains("called-pay_"), "a suggestion can be tightened again: {again}");
+    }
+
+    #[test]
+    fn the_active_bundles_own_text_is_kept_where_it_can_be_edited() {
+        let mut seen = Seen::default();
+        let calls = seen.tools.entry("pay".to_owned()).or_default();
+        calls.count("ann");
+        calls.read("pay", "ann".to_owned(), parse_object(br#"{"amount":5,"to":"bob"}"#).unwrap());
+        let suggest = |source: &str| {
+            let (document, active) = (document(source.as_bytes()).unwrap(), compile(source.as_bytes()).unwrap());
+            seen.tightened((source.as_bytes(), &document), &active, ("prod", "2")).unwrap()
+        };
+        let block =
+            ACTIVE.replace("contract: [", "# The owner's comment\ncontract:\n- ").replace("1000}]}]", "1000}]}");
+        let edited = suggest(&block);
+        let lost: Vec<&str> = block.lines().filter(|line| !edited.lines().any(|kept| kept == *line)).collect();
+        assert_eq!(lost, ["version: \"1\""], "{edited}");
+        // The contract of `ACTIVE` is a flow sequence, so that bundle is rewritten.
+        assert_eq!(diff(edited.as_bytes(), suggest(ACTIVE).as_bytes()), Ok(Vec::new()));
+        assert_eq!(suggest(&edited).matches("# Not bounded").count(), 1);
     }
 
     #[test]
