@@ -49,6 +49,18 @@ struct Event {
     votes: u32,
 }
 
+/// The fields of the entries that can stop a subject.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Stop {
+    engaged: bool,
+    name: String,
+    shadow: bool,
+    subject: String,
+    target: String,
+    to: String,
+}
+
 /// The calls that later entries can still change. Memory depends on their number, which is limited, and not on the number of entries.
 ///
 /// Give it every entry of a ledger or of a tenant. To count each call once, take the calls that [`apply`](Self::apply) returns as
@@ -140,6 +152,12 @@ impl Tracker {
                 let calls = body::<Event>(entry)?.tokens.into_iter().filter_map(|token| self.take_named(&token));
                 return Ok(calls.map(|call| Call { outcome: Outcome::Expired, ended: at, ..call }).collect());
             }
+            "assent.principal.disabled" | "assent.kill-switch.set" | "assent.run.mode" => {
+                let calls = self.take_waiting(entry, &body(entry)?).into_iter();
+                return Ok(calls
+                    .map(|call| Call { outcome: Outcome::Expired, ended: at, is_closed: true, ..call })
+                    .collect());
+            }
             "dare.tool.request" => {
                 let call = accepted(entry)?.and_then(|event| self.take_named(&event));
                 call.map(|call| Call { outcome: Outcome::Running, started: at, ..call })
@@ -173,6 +191,20 @@ impl Tracker {
 
     fn take_linked(&mut self, link: &str) -> Option<Call> {
         self.take(*self.links.get(link)?)
+    }
+
+    /// Removes the waiting calls of the subject that an entry stops. Their approvals become void without an entry.
+    fn take_waiting(&mut self, entry: &EntryView<'_>, stop: &Stop) -> Vec<Call> {
+        let subject = match entry.kind {
+            "assent.kill-switch.set" => (stop.engaged && stop.target == "agent").then_some(&stop.name),
+            "assent.run.mode" => (stop.to == "quarantined" && !stop.shadow).then_some(&stop.subject),
+            _ => Some(&stop.subject),
+        };
+        let Some(subject) = subject else { return Vec::new() };
+        let linked = self.links.values().filter_map(|seq| self.open.get(seq));
+        let own = linked.filter(|call| call.tenant == entry.tenant && call.decision.subject == *subject);
+        let waiting: BTreeSet<u64> = own.filter(|call| call.outcome == Outcome::Waiting).map(|call| call.seq).collect();
+        waiting.into_iter().filter_map(|seq| self.take(seq)).collect()
     }
 
     fn decided(&mut self, entry: &EntryView<'_>, decision: Decision) -> Call {

@@ -41,11 +41,11 @@ pub fn type_of(value: &RawValue) -> &'static str {
 }
 
 /// Whether any value at a path passes a test.
-pub fn any(root: &RawValue, path: &[Step], test: &dyn Fn(Found<'_>) -> Truth) -> Truth {
+pub fn any<'a>(root: &'a RawValue, path: &[Step], test: &dyn Fn(Found<'a>) -> Truth) -> Truth {
     descend(Some(root), path, 0, test)
 }
 
-fn descend(value: Option<&RawValue>, path: &[Step], depth: usize, test: &dyn Fn(Found<'_>) -> Truth) -> Truth {
+fn descend<'a>(value: Option<&'a RawValue>, path: &[Step], depth: usize, test: &dyn Fn(Found<'a>) -> Truth) -> Truth {
     let Some(value) = value.filter(|value| type_of(value) != NULL) else { return test(Found::Absent) };
     let Some(step) = path.get(depth) else { return test(Found::Value(value)) };
     let shown = |steps: usize| describe(path.get(..steps).unwrap_or_default());

@@ -4,6 +4,7 @@ mod arguments;
 mod decimal;
 mod evaluate;
 mod parse;
+mod path;
 mod syntax;
 mod truth;
 
@@ -12,6 +13,7 @@ use std::str::FromStr;
 
 use arguments::Found;
 pub use parse::ConditionError;
+pub use path::ArgumentPath;
 use syntax::{Expression, Path};
 pub use truth::{Cause, Truth};
 

@@ -54,6 +54,14 @@ pub fn parse(source: &str) -> Result<Expression, ConditionError> {
     if parser.rest.is_empty() { Ok(expression) } else { Err(parser.error("expected `and`, `or` or the end")) }
 }
 
+/// Parses a path to one value.
+pub fn parse_path(source: &str) -> Result<Path, ConditionError> {
+    let mut parser = Parser { source, rest: source, comparisons: 0 };
+    let path = parser.path()?;
+    let is_single = parser.rest.is_empty() && !path.0.contains(&Step::Each);
+    if is_single { Ok(path) } else { Err(parser.error("expected the path of one value, without [*]")) }
+}
+
 struct Parser<'a> {
     source: &'a str,
     rest: &'a str,

@@ -41,7 +41,7 @@ fn decision(at: u64, verdict: &str, mut effects: Value) -> Row {
     if verdict == "allow" {
         effects["token_expires"] = micros(at + 300).into();
     }
-    (at, "dare.policy.decision", json!({"effective": verdict, "effects": effects, "verdict": verdict}))
+    (at, "dare.policy.decision", json!({"effective": verdict, "effects": effects, "subject": "a", "verdict": verdict}))
 }
 
 fn request(at: u64, id: &str) -> Row {
@@ -111,12 +111,17 @@ fn every_end_of_an_approval_closes_its_call() {
         (vote(3_602, ("ann", "approve"), false, ("expired", 0)), Outcome::Expired),
         ((2, "assent.approval.void", json!({"approval": "A", "reason": "run"})), Outcome::Expired),
         ((3_602, "assent.approval.expired", json!({"approval": "A"})), Outcome::Expired),
-        // A quarantine voids approvals without an entry.
+        ((2, "assent.principal.disabled", json!({"subject": "a"})), Outcome::Expired),
+        ((2, "assent.kill-switch.set", json!({"engaged": true, "name": "a", "target": "agent"})), Outcome::Expired),
+        ((2, "assent.run.mode", json!({"subject": "a", "to": "quarantined"})), Outcome::Expired),
         ((4_000, "assent.run.opened", json!({})), Outcome::Expired),
     ] {
         let calls = fold(&[waiting(), vec![end]].concat(), 0);
         assert!(calls.len() == 1 && calls[0].is_closed && calls[0].outcome == outcome, "{calls:?}");
     }
+    let observed = (2, "assent.run.mode", json!({"shadow": true, "subject": "a", "to": "quarantined"}));
+    let other = (2, "assent.principal.disabled", json!({"subject": "b"}));
+    assert_eq!(fold(&[waiting(), vec![observed, other]].concat(), 0)[0].outcome, Outcome::Waiting);
 }
 
 #[test]
