@@ -66,7 +66,8 @@ fn show(arguments: Vec<String>) -> ExitCode {
         Ok(None) => print(show::HELP, 0),
         Ok(Some(task)) => {
             let mut out = std::io::BufWriter::new(std::io::stdout().lock());
-            let shown = show::run(&task, &mut out).and_then(|code| Ok(out.flush().map(|()| code)?));
+            let shown = show::run_with_notices(&task, &mut out, &mut std::io::stderr())
+                .and_then(|code| Ok(out.flush().map(|()| code)?));
             match shown {
                 Ok(code) => ExitCode::from(code),
                 // Whoever reads has seen enough, as `head` has.

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::io::{self, BufReader, Write};
 use std::path::PathBuf;
 
+use assent_calls::TextSearch;
 use assent_ledger::archive::{PayloadReader, SpanFolder, SpanObject};
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
@@ -45,7 +46,7 @@ pub struct Wanted {
     pub verdict: Option<String>,
     /// Decisions about this tool.
     pub tool: Option<String>,
-    /// Those that say this, or have it in a payload that can be opened.
+    /// Those that contain this text, or whose opened payloads do, as it is or [encoded](TextSearch).
     pub text: Option<String>,
     /// From this time on.
     pub from: Option<Time>,
@@ -82,6 +83,11 @@ struct Found {
 
 /// Verifies the archive and writes the entries that are wanted; the exit code. Of an archive that is not valid only the report is written.
 pub fn run(task: &Task, out: &mut dyn Write) -> Result<u8, ShowError> {
+    run_with_notices(task, out, &mut io::sink())
+}
+
+/// Like [`run`], and reports to `notices` how many payloads a text search could not open.
+pub fn run_with_notices(task: &Task, out: &mut dyn Write, notices: &mut dyn Write) -> Result<u8, ShowError> {
     let report = verify(&task.options)?;
     if report.verdict != Verdict::Valid {
         let text = if task.json { format!("{}\n", report.to_json()) } else { report.to_text() };
@@ -95,11 +101,12 @@ pub fn run(task: &Task, out: &mut dyn Write) -> Result<u8, ShowError> {
     if !task.json && task.wanted.seq.is_none() {
         out.write_all(text::HEAD.as_bytes())?;
     }
+    let mut unopened = 0;
     for folder in layout::list_spans(&ledger)?.0 {
         if task.wanted.seq.is_some_and(|seq| !(folder.span.start.0..folder.span.end.0).contains(&seq)) {
             continue;
         }
-        let mut found = search(&ledger, folder, &task.wanted, &task.options.payload_keys)?;
+        let mut found = search(&ledger, folder, &task.wanted, &task.options.payload_keys, &mut unopened)?;
         found.sort_by_key(|found| found.seq);
         for found in found {
             let text = match EntryView::parse(&found.leaf) {
@@ -111,18 +118,31 @@ pub fn run(task: &Task, out: &mut dyn Write) -> Result<u8, ShowError> {
             out.write_all(text.as_bytes())?;
         }
     }
+    if unopened > 0 {
+        let cause = match task.options.payload_keys.is_empty() {
+            true => "no keys were given (--payload-keys)",
+            false => "they were erased, or their keys are not in the file",
+        };
+        out.flush()?;
+        writeln!(
+            notices,
+            "assent-verify: payloads that could not be opened and were not searched: {unopened}; {cause}"
+        )?;
+    }
     Ok(0)
 }
 
-/// The entries of a span that are wanted, tenant by tenant.
+/// The entries of a span that are wanted, tenant by tenant. Adds to `unopened` the payloads that a text search had to skip.
 fn search(
     ledger: &LedgerDir,
     folder: SpanFolder,
     wanted: &Wanted,
     keys: &PayloadKeys,
+    unopened: &mut usize,
 ) -> Result<Vec<Found>, ShowError> {
     let span = layout::open_span(ledger, folder)?;
     let mut all = Vec::new();
+    let decoded = wanted.text.as_ref().and_then(|text| TextSearch::new(&[text]).ok());
     for (id, object) in layout::tenant_bundles(&span) {
         let place = span.place(&object);
         let malformed = |error: &dyn core::fmt::Display| ShowError::Malformed {
@@ -136,7 +156,15 @@ fn search(
             let own =
                 view.payloads().filter_map(|of| opened.get(&of.commitment).map(|bytes| (of.commitment, bytes.clone())));
             let own: BTreeMap<Hash, Vec<u8>> = own.collect();
-            if wanted.admits(&view, leaf, &own) {
+            if !wanted.admits(&view) {
+                continue;
+            }
+            let has = |bytes: &[u8], text: &str| {
+                bytes.windows(text.len().max(1)).any(|window| window == text.as_bytes())
+                    || decoded.as_ref().is_some_and(|search| search.find(bytes).is_some())
+            };
+            *unopened += wanted.text.as_ref().map_or(0, |_| view.payloads().count() - own.len());
+            if wanted.text.as_ref().is_none_or(|text| has(leaf, text) || own.values().any(|bytes| has(bytes, text))) {
                 all.push(Found { seq: view.seq.0, leaf: leaf.to_vec(), opened: own });
             }
         }
@@ -165,17 +193,16 @@ fn open(span: &SpanDir, id: Hash, keys: &PayloadKeys) -> Result<BTreeMap<Hash, V
 }
 
 impl Wanted {
-    fn admits(&self, view: &EntryView<'_>, leaf: &[u8], opened: &BTreeMap<Hash, Vec<u8>>) -> bool {
+    /// Whether an entry passes every filter but the text.
+    fn admits(&self, view: &EntryView<'_>) -> bool {
         let is =
             |wanted: &Option<String>, found: Option<&str>| wanted.as_deref().is_none_or(|text| found == Some(text));
-        let has = |bytes: &[u8], text: &str| bytes.windows(text.len()).any(|window| window == text.as_bytes());
         let plain = self.seq.is_none_or(|seq| seq == view.seq.0)
             && is(&self.tenant, Some(view.tenant))
             && is(&self.run, view.run_id.as_deref())
             && is(&self.kind, Some(view.kind))
             && self.from.is_none_or(|from| from <= view.time)
-            && self.until.is_none_or(|until| view.time < until)
-            && self.text.as_deref().is_none_or(|text| has(leaf, text) || opened.values().any(|bytes| has(bytes, text)));
+            && self.until.is_none_or(|until| view.time < until);
         if !plain || (self.verdict.is_none() && self.tool.is_none()) {
             return plain;
         }

@@ -53,6 +53,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
         "assent-client",
         &[
             "assent-bundles",
+            "assent-calls",
             "assent-diagnosis",
             "assent-evidence",
             "assent-export",
@@ -67,7 +68,11 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
         ],
         &["assent-authoring", "assent-kernel"],
     ),
-    ("assent-verifier", &["assent-evidence", "assent-ledger", "assent-time"], &["assent-kernel", "assent-timestamp"]),
+    (
+        "assent-verifier",
+        &["assent-calls", "assent-evidence", "assent-ledger", "assent-time"],
+        &["assent-kernel", "assent-timestamp"],
+    ),
     (
         "assent-gateway",
         &["assent-ledger", "assent-mcp", "assent-platform", "assent-requests", "assent-sdk", "assent-telemetry"],

@@ -28,6 +28,7 @@ mod openraft_suite;
 mod payload_readers;
 mod plain_answers;
 mod power_loss_of_all_nodes;
+mod questions;
 mod reads_are_bounded;
 mod recovery;
 mod replica_divergence;

@@ -18,7 +18,8 @@ Verifies an archive offline, then prints its entries.
   --type TYPE               only this type, such as dare.policy.decision
   --verdict VERDICT         only decisions with this verdict: allow, compute, escalate or deny
   --tool TOOL               only decisions about this tool
-  --text TEXT               only entries that contain this exact text, or whose decrypted payloads do
+  --text TEXT               only entries that contain this text, or whose decrypted payloads do; case, escapes and
+                            Unicode forms are ignored
   --since TIME, --until TIME
                             only entries in this period, end excluded: RFC 3339, a date, or an age such as 7d;
                             a time without an offset is UTC

@@ -63,6 +63,26 @@ fn payloads_are_searched_and_shown_with_their_keys_only() {
 }
 
 #[test]
+fn a_search_decodes_payloads_and_counts_those_that_it_cannot_open() {
+    let dir = TempDir::new().unwrap();
+    let mut ledger = Ledger::new(origin());
+    ledger.tenant_entry("acme", Some(br#"{"text": "J\u00fcrgen M\u00fcller is ill"}"#));
+    ledger.seal(dir.path());
+    let search = |keys| {
+        let mut options = assent_verifier::Options::new(dir.path(), root_key().public());
+        options.payload_keys = keys;
+        let wanted = Wanted { text: Some("MÜLLER".into()), ..Wanted::default() };
+        let (mut out, mut notices) = (Vec::new(), Vec::new());
+        show::run_with_notices(&Task { options: Box::new(options), wanted, json: false }, &mut out, &mut notices)
+            .unwrap();
+        (numbers(core::str::from_utf8(&out).unwrap()).len(), String::from_utf8(notices).unwrap())
+    };
+    assert_eq!(search(ledger.keys.clone()), (1, String::new()));
+    let (found, notice) = search(Default::default());
+    assert!(found == 0 && notice.contains("not searched: 1; no keys"), "{notice}");
+}
+
+#[test]
 fn what_agents_wrote_stays_text() {
     let dir = TempDir::new().unwrap();
     let mut ledger = Ledger::new(origin());

@@ -215,3 +215,17 @@ fn evaluate_uses_the_local_agents_credential() {
     let (is_allowed, shown) = paste(&home, NO_TERMINAL, "assent evaluate --environment notes --tool undeclared");
     assert!(!is_allowed && shown.contains("UNKNOWN_TOOL"), "{shown}");
 }
+
+#[test]
+fn a_bulk_erasure_is_confirmed_at_a_terminal() {
+    let home = Home::new();
+    let mut session = session_under(&home, POLICY);
+    session.call("note_read", json!({"name": "Jürgen"}));
+    let erase = "assent payload erase --tenant local --matching jürgen --receipt receipt";
+    for (answer, words) in [(NO_TERMINAL, "there is no terminal"), ("", "not confirmed")] {
+        let (is_done, shown) = paste(&home, answer, erase);
+        assert!(!is_done && shown.contains(words) && !home.0.path().join("receipt").exists(), "{shown}");
+    }
+    assert!(pasted(&home, "y", erase).split_once("[y/N]").unwrap().0.contains("note_read"));
+    assert!(home.assent(&["payload", "find", "jürgen"]).starts_with("0 payloads selected"));
+}

@@ -44,6 +44,12 @@ impl Terminal {
     }
 }
 
+/// Shows `facts` and asks at the terminal, whichever credential is used. `no_terminal` is the error if there is none.
+pub fn ask(facts: &str, question: &str, no_terminal: &str) -> Result<(), CliError> {
+    let terminal = Terminal::open("").map_err(|_| CliError::Failed(format!("{no_terminal}; nothing was changed")))?;
+    terminal.confirm(facts, question)
+}
+
 impl Context {
     /// Like [`Context::client_as`], but a credential that the CLI picks is used only after a person has seen `facts` and agreed.
     pub async fn confirmed_client(

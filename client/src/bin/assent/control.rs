@@ -1,6 +1,5 @@
-//! `assent kill-switch`, `payload` and `kernel`: switches, erasure and versions.
+//! `assent kill-switch` and `kernel`: switches and versions.
 
-use assent_ledger::hash::Hash;
 use assent_sdk::v1;
 use clap::{Args, Subcommand};
 
@@ -32,30 +31,6 @@ pub struct SwitchArgs {
     /// Only this tool
     #[arg(long, value_name = "TOOL")]
     tool: Option<String>,
-    /// Reason, recorded as a payload of the entry
-    #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
-    because: String,
-}
-
-/// Payload commands.
-#[derive(Debug, Subcommand)]
-pub enum Payload {
-    /// Erase a payload permanently; all proofs remain valid
-    Erase(EraseArgs),
-}
-
-/// What is erased, and why.
-#[derive(Debug, Args)]
-pub struct EraseArgs {
-    /// Tenant
-    #[arg(long)]
-    tenant: String,
-    /// Sequence number of the entry that commits to the payload
-    #[arg(long)]
-    seq: u64,
-    /// Commitment of the payload, as `assent show` prints it
-    #[arg(long, value_name = "HASH")]
-    commitment: Hash,
     /// Reason, recorded as a payload of the entry
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     because: String,
@@ -100,19 +75,6 @@ pub async fn run_kill_switch(context: &Context, command: KillSwitch) -> Result<(
         justification: args.because.into_bytes().into(),
     };
     recorded(context, &context.client()?.set_kill_switch(request, context.deadline()).await?, &text)
-}
-
-pub async fn run_payload(context: &Context, command: Payload) -> Result<(), CliError> {
-    let Payload::Erase(args) = command;
-    let text = format!("payload {} of entry {} erased", args.commitment, args.seq);
-    let request = v1::ErasePayloadRequest {
-        request_id: context.request_id(),
-        tenant: args.tenant,
-        seq: args.seq,
-        commitment: args.commitment.as_bytes().to_vec().into(),
-        justification: args.because.into_bytes().into(),
-    };
-    recorded(context, &context.client()?.erase_payload(request, context.deadline()).await?, &text)
 }
 
 pub async fn run_kernel(context: &Context, command: Kernel) -> Result<(), CliError> {

@@ -25,6 +25,7 @@ mod decision;
 mod doctor;
 mod entries;
 mod envelope;
+mod erasure;
 mod evaluate;
 mod evidence;
 mod execution;
@@ -64,6 +65,7 @@ mod signal;
 mod spellings;
 mod staged;
 mod tenant;
+mod tenant_scope;
 mod witness;
 
 use std::process::ExitCode;
@@ -121,9 +123,9 @@ enum Command {
     /// Report and list risk and load signals about agents
     #[command(subcommand)]
     Signal(signal::Signal),
-    /// Erase payloads
+    /// Find and erase payloads
     #[command(subcommand)]
-    Payload(control::Payload),
+    Payload(erasure::Payload),
     /// Activate a kernel version
     #[command(subcommand)]
     Kernel(control::Kernel),
@@ -236,7 +238,7 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Policy(command) => return policy::run(&context, command).await,
         Command::KillSwitch(command) => control::run_kill_switch(&context, command).await,
         Command::Signal(command) => signal::run(&context, command).await,
-        Command::Payload(command) => control::run_payload(&context, command).await,
+        Command::Payload(command) => erasure::run(&context, command).await,
         Command::Kernel(command) => control::run_kernel(&context, command).await,
         Command::Approval(command) => return approval::run(&context, command).await,
         Command::Capability(command) => return capability::run(&context, command).await,

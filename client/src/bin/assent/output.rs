@@ -143,9 +143,14 @@ pub fn plain_lines(text: &str) -> Cow<'_, str> {
 }
 
 /// Like [`plain`], for JSON: the value stays the same.
-fn plain_json(json: &str) -> Cow<'_, str> {
+pub fn plain_json(json: &str) -> Cow<'_, str> {
     let escape = |c: char| c.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}")).collect();
     escaped(json, |rest| rest.starts_with('\n'), escape)
+}
+
+/// A number with its noun, whose plural ends in s.
+pub fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 /// Lays out rows under a heading in aligned columns; the last column is not padded.

@@ -82,6 +82,19 @@ pub async fn fetch_many(
     answers.into_iter().zip(commitments).map(verified).collect()
 }
 
+/// The bytes of one tenant's payloads, in their order. Here `None` never means "not for this credential": that is an error.
+pub async fn fetch_contents(
+    context: &Context,
+    client: &Client,
+    tenant: &str,
+    commitments: &[Hash],
+) -> Result<Vec<Option<Vec<u8>>>, CliError> {
+    let responses = client.payloads(tenant, commitments, false, context.deadline()).await?;
+    let content = |response, commitment| verify(response, commitment, false).map(|response| response.content.to_vec());
+    let pairs = responses.into_iter().zip(commitments);
+    pairs.map(|(response, commitment)| response.map(|response| content(response, commitment)).transpose()).collect()
+}
+
 fn verify(answer: v1::PayloadResponse, commitment: &Hash, with_key: bool) -> Result<v1::PayloadResponse, CliError> {
     let salt = <[u8; 32]>::try_from(answer.salt.as_ref()).ok();
     if salt.is_none_or(|salt| commit(&salt, &answer.content) != *commitment) {

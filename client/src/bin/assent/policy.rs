@@ -2,6 +2,7 @@
 
 #[cfg(feature = "policy")]
 mod authoring;
+mod history;
 #[cfg(feature = "policy")]
 mod preview;
 #[cfg(feature = "policy")]
@@ -52,6 +53,8 @@ pub enum Policy {
     /// List the active policy of each environment
     #[command(alias = "active")]
     List(ListArgs),
+    /// Show who changed the policy, when, and the diff of each change
+    History(history::HistoryArgs),
 }
 
 pub async fn run(context: &Context, command: Policy) -> Result<ExitCode, CliError> {
@@ -67,6 +70,7 @@ pub async fn run(context: &Context, command: Policy) -> Result<ExitCode, CliErro
             bundle::activate_source(context, ActivateArgs { source, tenant, environment }).await
         }
         Policy::Runtime(args) => bundle::run(context, Bundle::Runtime(args)).await,
+        Policy::History(args) => history::run(context, args).await,
         Policy::List(args) => bundle::run(context, Bundle::Active(args)).await,
     }
     .map(|()| ExitCode::SUCCESS)

@@ -1,10 +1,12 @@
 //! The flags that select calls.
 
+use assent_calls::{Call, Condition, Outcome};
 use assent_ledger::ids::Time;
 use assent_sdk::guard::policy_name;
 use clap::Args;
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 
-use super::call::{Call, Outcome};
+use super::display::{code_name, counted_votes};
 use crate::clock;
 
 /// Calls by their origin and their tool.
@@ -12,16 +14,16 @@ use crate::clock;
 pub struct Selection {
     /// Only calls of this agent, by subject or self-reported name
     #[arg(long, value_name = "NAME")]
-    agent: Option<String>,
+    pub agent: Option<String>,
     /// Only calls in this environment; under `assent mcp` that is the server's name
     #[arg(long, alias = "server", value_name = "NAME")]
-    environment: Option<String>,
+    pub environment: Option<String>,
     /// Only calls of this tool
     #[arg(long)]
-    tool: Option<String>,
+    pub tool: Option<String>,
     /// Only calls in this run
     #[arg(long, value_name = "ID")]
-    run: Option<String>,
+    pub run: Option<String>,
 }
 
 impl Selection {
@@ -39,29 +41,79 @@ impl Selection {
 #[derive(Debug, Args)]
 pub struct Filter {
     #[command(flatten)]
-    selection: Selection,
+    pub selection: Selection,
+    /// Only calls made on behalf of this subject
+    #[arg(long, value_name = "SUBJECT")]
+    pub on_behalf_of: Option<String>,
+    /// Only calls that people approved
+    #[arg(long)]
+    approved: bool,
+    /// Only calls on which this person cast a vote that counted, for or against
+    #[arg(long, value_name = "SUBJECT")]
+    pub approver: Option<String>,
+    /// Only calls that this rule decided, or that have this reason code
+    #[arg(long, value_name = "ID")]
+    pub rule: Option<String>,
     /// Only calls with this verdict, whether enforced or observed
     #[arg(long, value_parser = ["allow", "deny", "escalate", "compute"])]
     verdict: Option<String>,
     /// Only calls with one of these comma-separated outcomes
-    #[arg(long, value_enum, value_delimiter = ',')]
+    #[arg(long, value_delimiter = ',', value_parser = outcomes())]
     outcome: Vec<Outcome>,
     /// Only calls at or after this time
     #[arg(long, value_name = "TIME", value_parser = clock::time)]
     pub since: Option<Time>,
+    /// Only calls before this time
+    #[arg(long, value_name = "TIME", value_parser = clock::time, conflicts_with = "follow")]
+    pub until: Option<Time>,
+    /// Only calls whose arguments satisfy a condition, such as 'amount > 500 and currency = "EUR"'
+    #[arg(long = "where", value_name = "CONDITION", value_parser = condition)]
+    pub condition: Option<Condition>,
+    /// Also list the calls that --where or --rule cannot judge
+    #[arg(long)]
+    pub include_unjudged: bool,
 }
 
 impl Filter {
-    /// The environment that is asked for.
-    pub fn environment(&self) -> Option<&str> {
-        self.selection.environment.as_deref()
-    }
-
-    /// Whether a call passes every filter.
+    /// Whether a call passes the filters that can judge every call: all but `--rule` and `--where`.
     pub fn admits(&self, call: &Call) -> bool {
+        let decision = &call.decision;
         self.selection.admits(call)
-            && self.verdict.as_ref().is_none_or(|verdict| *verdict == call.decision.verdict)
+            && self.on_behalf_of.as_ref().is_none_or(|subject| decision.effects.chain.contains(subject))
+            && (!self.approved || (decision.effects.approved_by.is_some() && decision.effects.approval.is_none()))
+            && self.approver.as_ref().is_none_or(|name| counted_votes(call).any(|vote| vote.approver == *name))
+            && self.verdict.as_ref().is_none_or(|verdict| *verdict == decision.verdict)
             && (self.outcome.is_empty() || self.outcome.contains(&call.outcome))
             && self.since.is_none_or(|since| call.time >= since)
+            && self.until.is_none_or(|until| call.time < until)
     }
+
+    /// Whether a call passes `--rule`; `None` if the rule may be among those that its entry omits.
+    pub fn admits_rule(&self, call: &Call) -> Option<bool> {
+        let (Some(rule), decision) = (&self.rule, &call.decision) else { return Some(true) };
+        let is_named =
+            decision.rules.shown.contains(rule) || decision.codes.iter().any(|code| code_name(*code) == *rule);
+        (is_named || decision.rules.shown.len() as u64 >= u64::from(decision.rules.total)).then_some(is_named)
+    }
+}
+
+fn condition(source: &str) -> Result<Condition, String> {
+    Condition::parse(source).map_err(|error| format!("{}\n\n{}", error.message, error.pointer(source)))
+}
+
+fn outcomes() -> impl TypedValueParser<Value = Outcome> {
+    let values = Outcome::ALL.map(|outcome| {
+        PossibleValue::new(outcome.name()).help(match outcome {
+            Outcome::Denied => "Denied by the policy",
+            Outcome::Waiting => "Waiting for approval",
+            Outcome::Refused => "Denied by an approver",
+            Outcome::NotStarted => "Allowed but not started",
+            Outcome::Expired => "The approval or decision expired or became void before the call started",
+            Outcome::Running => "Started, with no outcome reported yet",
+            Outcome::Success => "Succeeded",
+            Outcome::Failure => "Failed without an effect",
+            Outcome::Unknown => "May or may not have had its effect",
+        })
+    });
+    PossibleValuesParser::new(values).try_map(|name| Outcome::from_name(&name).ok_or("unknown outcome"))
 }

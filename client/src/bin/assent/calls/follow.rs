@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
+use assent_calls::{Call, Outcome, Tracker};
 use assent_sdk::ClientError;
 use tokio::time::sleep;
 
-use super::call::{Call, Outcome};
 use super::filter::Filter;
-use super::history::{History, parse};
+use super::history::{CallId, History, parse};
+use super::judge::Judge;
 use super::listing::Listing;
-use super::tracker::Tracker;
 use crate::output::CliError;
 
 /// How long the line of an allowed call waits for the outcome. Most calls end sooner, and so get one line.
@@ -25,7 +25,7 @@ pub async fn follow(
     listing: Listing,
 ) -> Result<(), CliError> {
     let printed = tracker.open().map(|call| (call.id, call.outcome)).collect();
-    let mut follower = Follower { tracker, filter, listing, printed, held: BTreeMap::new() };
+    let mut follower = Follower { tracker, judge: Judge::new(filter), listing, printed, held: BTreeMap::new() };
     loop {
         match follower.run(&history).await {
             // The local node exits when it is idle, and comes back on another port.
@@ -39,7 +39,7 @@ pub async fn follow(
 
 struct Follower<'a> {
     tracker: Tracker,
-    filter: &'a Filter,
+    judge: Judge<'a>,
     listing: Listing,
     /// The outcome with which each open call was last printed, by its id.
     printed: BTreeMap<u64, Outcome>,
@@ -66,7 +66,7 @@ impl Follower<'_> {
             let Some(record) = record else { return Ok(()) };
             for call in self.tracker.apply(&parse(&record)?)? {
                 let since = self.held.remove(&call.id).map_or_else(Instant::now, |(since, _)| since);
-                if matches!(call.outcome, Outcome::NotStarted | Outcome::Running) {
+                if !call.is_closed && matches!(call.outcome, Outcome::NotStarted | Outcome::Running) {
                     self.held.insert(call.id, (since, call));
                 } else {
                     self.print(history, call).await?;
@@ -77,13 +77,17 @@ impl Follower<'_> {
 
     /// Prints a call if its outcome has changed since its last line.
     async fn print(&mut self, history: &History<'_>, call: Call) -> Result<(), CliError> {
-        let before = match call.outcome.is_final() {
+        let before = match call.is_closed {
             true => self.printed.remove(&call.id),
             false => self.printed.insert(call.id, call.outcome),
         };
-        if before == Some(call.outcome) || !self.filter.admits(&call) {
+        if before == Some(call.outcome) {
             return Ok(());
         }
-        self.listing.print(history, &[call]).await
+        // Its ID and its approvers are in entries before the first one that was read.
+        let call = if call.is_partial { history.find(&CallId::Seq(call.seq)).await? } else { call };
+        let calls = self.judge.select(history, vec![call]).await?;
+        self.judge.report();
+        self.listing.print(history, &calls).await
     }
 }

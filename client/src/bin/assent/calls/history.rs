@@ -1,22 +1,21 @@
-//! Reads calls from the ledger. Entries can only be read forwards, so a search starts shortly before the end and widens until it has enough:
-//! its cost depends on how far back the calls are, not on the ledger's size.
+//! Reads a tenant's entries, and finds single calls in them. A search starts shortly before the end and widens until it has the whole call.
 
-use std::collections::BTreeMap;
+use std::ops::Range;
 
+use assent_calls::{Call, MalformedEntry, Tracker};
 use assent_ledger::entry::EntryView;
 use assent_sdk::{Client, Entries, v1};
 
-use super::call::Call;
-use super::filter::Filter;
-use super::tracker::Tracker;
+use super::limits::{FIRST_WINDOW, GROWTH};
 use crate::context::Context;
 use crate::local_node::LocalNode;
 use crate::output::CliError;
 
-/// Entries that a search reads first.
-const FIRST_WINDOW: u64 = 128;
-/// The factor by which it widens.
-const GROWTH: u64 = 4;
+impl From<MalformedEntry> for CliError {
+    fn from(error: MalformedEntry) -> CliError {
+        CliError::Failed(error.to_string())
+    }
+}
 
 /// A user's reference to a call.
 #[derive(Debug, Clone)]
@@ -41,7 +40,7 @@ impl CallId {
     fn names(&self, call: &Call) -> bool {
         match self {
             CallId::Seq(seq) => call.seq == *seq,
-            CallId::Uuid(id) => call.decision_id == *id || call.approval.as_ref() == Some(id),
+            CallId::Uuid(id) => call.decision_id == *id || call.approval().is_some_and(|known| known.id == *id),
         }
     }
 }
@@ -50,7 +49,7 @@ impl CallId {
 pub struct History<'a> {
     pub context: &'a Context,
     pub client: Client,
-    tenant: String,
+    pub tenant: String,
 }
 
 impl<'a> History<'a> {
@@ -72,45 +71,23 @@ impl<'a> History<'a> {
         Ok(self.client.entries(request, self.context.deadline()).await?)
     }
 
-    async fn size(&self) -> Result<u64, CliError> {
+    /// The number of entries in the ledger.
+    pub async fn size(&self) -> Result<u64, CliError> {
         Ok(self.client.cluster_info(self.context.deadline()).await?.size)
     }
 
-    /// The newest `limit` calls that pass the filter, oldest first, and the tracker from which to follow the ledger.
-    pub(super) async fn newest(&self, filter: &Filter, limit: usize) -> Result<(Vec<Call>, Tracker), CliError> {
-        let mut found = (Vec::new(), Tracker::default());
-        for from in starts(self.size().await?) {
-            let (mut tracker, mut entries) = (Tracker::at(from), self.entries(from, false).await?);
-            let (mut calls, mut has_older) = (BTreeMap::new(), false);
-            let mut keep = |call: &Call| {
-                calls.insert(call.seq, call.clone());
-                if calls.len() > limit {
-                    calls.pop_first();
-                }
-            };
-            while let Some(record) = entries.next().await? {
-                let entry = parse(&record)?;
-                has_older |= filter.since.is_some_and(|since| entry.time < since);
-                let changed = tracker.apply(&entry)?;
-                changed.iter().filter(|call| call.outcome.is_final() && filter.admits(call)).for_each(&mut keep);
-            }
-            tracker.open().filter(|call| filter.admits(call)).for_each(&mut keep);
-            let is_complete = (has_older || calls.len() == limit) && !calls.values().any(|call| call.is_partial);
-            found = (calls.into_values().collect(), tracker);
-            if is_complete {
-                break;
-            }
+    /// The tracker after the entries in a range.
+    pub(super) async fn fold(&self, range: Range<u64>) -> Result<Tracker, CliError> {
+        let (mut tracker, mut entries) = (Tracker::at(range.start), self.entries(range.start, false).await?);
+        while let Some(record) = entries.next().await?.filter(|record| record.seq < range.end) {
+            tracker.apply(&parse(&record)?)?;
         }
-        Ok(found)
+        Ok(tracker)
     }
 
     /// The calls from position `from` on whose outcome is not final.
     pub async fn open_from(&self, from: u64) -> Result<Vec<Call>, CliError> {
-        let (mut tracker, mut entries) = (Tracker::at(from), self.entries(from, false).await?);
-        while let Some(record) = entries.next().await? {
-            tracker.apply(&parse(&record)?)?;
-        }
-        Ok(tracker.open().cloned().collect())
+        Ok(self.fold(from..u64::MAX).await?.into_open().filter(|call| !call.outcome.is_final()).collect())
     }
 
     /// The hexadecimal hash of the bundle that asked for an approval.
@@ -148,7 +125,7 @@ impl<'a> History<'a> {
                 }
             }
             let is_passed = matches!(id, CallId::Seq(seq) if record.seq >= *seq);
-            if found.as_ref().map_or(is_passed, |call| call.outcome.is_final()) {
+            if found.as_ref().map_or(is_passed, |call| call.is_closed) {
                 break;
             }
         }

@@ -2,94 +2,135 @@
 
 use std::collections::BTreeMap;
 
+use assent_calls::{Call, PayloadRef};
 use serde_json::value::RawValue;
 
-use super::call::Call;
+use super::csv::{self, ArgumentColumns};
+use super::display::{self, code_name, counted_votes};
 use super::history::History;
-use super::payloads::{Content, INPUT, REPLACEMENT};
-use crate::output::{CliError, plain};
+use super::limits::{BATCH_CALLS_MAX, CELL_CHARS_MAX};
+use super::payloads::{INPUT, REPLACEMENT, with_contents};
+use crate::output::{CliError, Out, plain};
 
 const HEADING: [&str; 11] =
     ["ID", "TIME", "AGENT", "ENVIRONMENT", "TOOL", "ARGUMENTS", "VERDICT", "RULE", "APPROVER", "OUTCOME", "DURATION"];
-/// Characters in a cell. `assent calls show` prints everything.
-const CELL_CHARS_MAX: usize = 48;
 
 type Row = [String; HEADING.len()];
 
-/// A table that is printed in parts: the heading once, and columns that only widen.
-#[derive(Default)]
+/// The form of a listing.
+pub enum Layout {
+    Table,
+    JsonLines,
+    Csv(ArgumentColumns),
+}
+
+/// A list that is printed in parts: the heading once, and a table's columns only widen.
 pub struct Listing {
-    widths: Option<[usize; HEADING.len()]>,
+    layout: Layout,
+    out: Out,
+    /// The paths of the arguments that a table shows first.
+    leading: Vec<String>,
+    has_heading: bool,
+    widths: [usize; HEADING.len()],
 }
 
 impl Listing {
-    /// Prints calls, for people or as JSON.
+    pub fn new(layout: Layout, leading: Vec<String>) -> Self {
+        let out = Out::new(matches!(layout, Layout::JsonLines));
+        Listing { layout, out, leading, has_heading: false, widths: Default::default() }
+    }
+
+    /// Prints calls.
     pub async fn print(&mut self, history: &History<'_>, calls: &[Call]) -> Result<(), CliError> {
-        let out = history.context.out();
-        if !out.is_json() {
-            return self.lines(history, calls).await?.iter().try_for_each(|line| out.line(line));
-        }
-        for call in calls {
-            let mut value = call.to_json();
-            if let Some(members) = value.as_object_mut() {
-                members.insert("arguments".to_owned(), history.content(call, INPUT).await?.to_json());
-                members.insert("replacement".to_owned(), history.content(call, REPLACEMENT).await?.to_json());
+        for calls in calls.chunks(BATCH_CALLS_MAX) {
+            match &self.layout {
+                Layout::Table => self.lines(history, calls).await?.iter().try_for_each(|line| self.out.line(line))?,
+                Layout::JsonLines => {
+                    let inputs = history.contents(each(calls, |call| call.payload(INPUT))).await?;
+                    let replacements = history.contents(each(calls, |call| call.payload(REPLACEMENT))).await?;
+                    for ((call, input), replacement) in calls.iter().zip(&inputs).zip(&replacements) {
+                        let contents = [("arguments", input), ("replacement", replacement)];
+                        self.out.line(&with_contents(&display::to_json(call), &contents)?)?;
+                    }
+                }
+                Layout::Csv(columns) => {
+                    let wanted = each(calls, |call| call.arguments().filter(|_| !columns.is_empty()));
+                    let arguments = history.contents(wanted).await?;
+                    if !std::mem::replace(&mut self.has_heading, true) {
+                        csv::print_heading(self.out, columns)?;
+                    }
+                    for (call, arguments) in calls.iter().zip(&arguments) {
+                        csv::print_row(self.out, call, columns, arguments)?;
+                    }
+                }
             }
-            out.line(&value.to_string())?;
         }
         Ok(())
     }
 
-    /// The lines of calls for people; the first ones come with the heading.
+    /// Prints a list without calls.
+    pub fn print_empty(&self) -> Result<(), CliError> {
+        match &self.layout {
+            Layout::Table => self.out.line("none"),
+            Layout::JsonLines => Ok(()),
+            Layout::Csv(columns) => csv::print_heading(self.out, columns),
+        }
+    }
+
+    /// The table's lines for some calls; the first ones come with the heading.
     pub async fn lines(&mut self, history: &History<'_>, calls: &[Call]) -> Result<Vec<String>, CliError> {
         if calls.is_empty() {
             return Ok(Vec::new());
         }
-        let mut rows: Vec<Row> = self.widths.is_none().then(|| HEADING.map(str::to_owned)).into_iter().collect();
-        for call in calls {
-            let arguments = match history.content(call, REPLACEMENT).await? {
-                Content::Absent => history.content(call, INPUT).await?,
-                replacement => replacement,
-            };
-            rows.push(row(call, arguments.text()));
-        }
-        let widths = self.widths.get_or_insert_default();
+        let arguments = history.contents(each(calls, Call::arguments)).await?;
+        let heading = (!std::mem::replace(&mut self.has_heading, true)).then(|| HEADING.map(str::to_owned));
+        let body =
+            calls.iter().zip(&arguments).map(|(call, arguments)| row(call, brief(&arguments.text(), &self.leading)));
+        let rows: Vec<Row> = heading.into_iter().chain(body).collect();
         for row in &rows {
-            widths.iter_mut().zip(row).for_each(|(width, cell)| *width = cell.chars().count().max(*width));
+            self.widths.iter_mut().zip(row).for_each(|(width, cell)| *width = cell.chars().count().max(*width));
         }
-        let line = |row: &Row| row.iter().zip(*widths).map(|(cell, width)| format!("{cell:<width$}  ")).collect();
+        let line = |row: &Row| row.iter().zip(self.widths).map(|(cell, width)| format!("{cell:<width$}  ")).collect();
         Ok(rows.iter().map(line).map(|line: String| line.trim_end().to_owned()).collect())
     }
 }
 
-fn row(call: &Call, arguments: &str) -> Row {
+fn each<'a>(
+    calls: &'a [Call],
+    payload: impl Fn(&'a Call) -> Option<&'a PayloadRef>,
+) -> Vec<(&'a Call, Option<&'a PayloadRef>)> {
+    calls.iter().map(|call| (call, payload(call))).collect()
+}
+
+fn row(call: &Call, arguments: String) -> Row {
     let time = call.time.to_string();
-    let mut approvers: Vec<&str> = call.votes.iter().map(|vote| vote.approver.as_str()).collect();
+    let mut approvers: Vec<&str> = counted_votes(call).map(|vote| vote.approver.as_str()).collect();
     approvers.dedup();
     let cells = [
         call.id.to_string(),
         format!("{}Z", time.split('.').next().unwrap_or_default()),
-        call.agent(),
+        display::agent(call),
         call.decision.environment.clone(),
-        call.tool(),
-        brief(arguments),
+        display::tool(call),
+        arguments,
         call.verdict(),
-        call.cause(),
+        call.cause(code_name),
         approvers.join(", "),
-        call.outcome.name(),
-        call.duration(),
+        call.outcome.name().to_owned(),
+        display::duration(call),
     ];
     cells.map(|text| cell(&text))
 }
 
-/// Arguments as `name=value`, the shortest first: a file's content must not hide its path.
-fn brief(arguments: &str) -> String {
+/// Arguments as `name=value`, those of the `leading` paths and then the shortest first: a file's content must not hide its path.
+fn brief(arguments: &str, leading: &[String]) -> String {
     let Ok(members) = serde_json::from_str::<BTreeMap<String, &RawValue>>(arguments) else {
         return arguments.to_owned();
     };
-    let mut pairs: Vec<String> = members.iter().map(|(name, value)| format!("{name}={value}")).collect();
-    pairs.sort_by_key(String::len);
-    pairs.join(" ")
+    let is_leading = |name: &str| leading.iter().any(|path| path.split(['.', '[']).next() == Some(name));
+    let mut members: Vec<_> = members.into_iter().collect();
+    members.sort_by_key(|(name, value)| (!is_leading(name), name.len() + value.get().len()));
+    members.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" ")
 }
 
 /// A text escaped and cut to a cell's width.
@@ -110,7 +151,8 @@ mod tests {
     #[test]
     fn a_long_argument_does_not_hide_a_short_one() {
         let arguments = format!(r#"{{"content": "{}", "path": "/a", "n": 12345678901234567890123}}"#, "é".repeat(999));
-        assert_eq!(cell(&brief(&arguments)), r#"path="/a" n=12345678901234567890123 content="éé…"#);
-        assert_eq!((cell(&brief("{}")), cell(&brief("no\njson"))), ("-".to_owned(), r"no\njson".to_owned()));
+        assert!(brief(&arguments, &["n".to_owned()]).starts_with("n=123"));
+        assert_eq!(cell(&brief(&arguments, &[])), r#"path="/a" n=12345678901234567890123 content="éé…"#);
+        assert_eq!((cell(&brief("{}", &[])), cell(&brief("no\njson", &[]))), ("-".to_owned(), r"no\njson".to_owned()));
     }
 }

@@ -1,25 +1,36 @@
 //! `assent calls`: the ledger's entries, put together into one record for each tool call.
 
-mod call;
+mod csv;
 mod detail;
+mod display;
 mod filter;
 mod follow;
 mod history;
+mod judge;
+mod limits;
 mod listing;
+mod names;
 mod payloads;
-mod tracker;
+mod query;
+mod scan;
 
-use clap::{Args, Subcommand};
+use assent_calls::{ArgumentPath, Condition};
+pub use assent_calls::{Call, Outcome, verdict_text};
+use clap::{Args, Subcommand, ValueEnum};
 
 use crate::context::Context;
-use crate::output::{CliError, warn};
-pub use call::{Call, Outcome, code_name, verdict_text};
+use crate::output::{CliError, Out, warn};
+use crate::tenant_scope;
+use csv::ArgumentColumns;
 pub use detail::with_results;
+pub use display::code_name;
 use filter::Filter;
 pub use filter::Selection;
 use history::CallId;
-pub use history::History;
-use listing::Listing;
+pub use history::{History, parse};
+use limits::LISTED;
+use listing::{Layout, Listing};
+use query::Query;
 
 /// The calls to list, or the one to show.
 #[derive(Debug, Args)]
@@ -38,6 +49,26 @@ pub struct CallsArgs {
     /// Keep listing calls as they happen
     #[arg(long, short)]
     follow: bool,
+    /// Output format [default: table, or jsonl with --json]
+    #[arg(long, value_enum)]
+    format: Option<Format>,
+    /// With --format csv: add a column with all arguments as JSON
+    #[arg(long)]
+    arguments: bool,
+    /// With --format csv: add a column with one argument, such as amount or customer.id; repeatable
+    #[arg(long, value_name = "PATH")]
+    argument: Vec<ArgumentPath>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Format {
+    /// Aligned columns with shortened cells
+    Table,
+    /// One JSON object per line, with complete arguments
+    #[value(alias = "json")]
+    Jsonl,
+    /// For spreadsheets
+    Csv,
 }
 
 #[derive(Debug, Subcommand)]
@@ -53,35 +84,62 @@ enum Command {
     },
 }
 
-/// Calls in the default listing.
-const LISTED: usize = 20;
+impl CallsArgs {
+    /// The format, if the flags are consistent.
+    fn checked_format(&self, out: Out) -> Result<Format, CliError> {
+        let format = self.format.unwrap_or(if out.is_json() { Format::Jsonl } else { Format::Table });
+        let problem = if out.is_json() && format != Format::Jsonl {
+            "--json contradicts --format"
+        } else if format != Format::Csv && (self.arguments || !self.argument.is_empty()) {
+            "--arguments and --argument need --format csv; the other formats always have the arguments"
+        } else if self.filter.since.zip(self.filter.until).is_some_and(|(since, until)| since >= until) {
+            "--until must be later than --since, and is excluded: for one day, give the next day's date"
+        } else {
+            return Ok(format);
+        };
+        Err(CliError::Usage(problem.to_owned()))
+    }
+
+    fn listing(&self, format: Format) -> Listing {
+        let layout = match format {
+            Format::Table => Layout::Table,
+            Format::Jsonl => Layout::JsonLines,
+            Format::Csv => Layout::Csv(ArgumentColumns { paths: self.argument.clone(), whole: self.arguments }),
+        };
+        Listing::new(layout, self.filter.condition.as_ref().map(Condition::paths).unwrap_or_default())
+    }
+}
 
 pub async fn run(context: &Context, args: CallsArgs) -> Result<(), CliError> {
     if let Some(Command::Show { id, tenant }) = args.command {
         let history = History::new(context, tenant)?;
         return detail::show(&history, &history.find(&id).await?).await;
     }
-    let limit = match args.limit {
-        None if args.filter.since.is_none() => LISTED,
-        None | Some(0) => usize::MAX,
-        Some(limit) => limit,
-    };
-    let (history, mut listing) = (History::new(context, args.tenant.clone())?, Listing::default());
-    let (calls, tracker) = history.newest(&args.filter, limit).await?;
-    listing.print(&history, &calls).await?;
-    if let Some(environment) = args.filter.environment().filter(|_| calls.is_empty()) {
+    let format = args.checked_format(context.out())?;
+    let limit = args.limit.or(args.filter.since.is_none().then_some(LISTED)).filter(|limit| *limit > 0);
+    let (history, mut listing) = (History::new(context, args.tenant.clone())?, args.listing(format));
+    if !args.tenant.is_empty() {
+        tenant_scope::require(context, &history.client, &args.tenant).await?;
+    }
+    let mut query = Query::new(&history, &args.filter);
+    let count = query.print(limit, &mut listing).await?;
+    if let Some(environment) = args.filter.selection.environment.as_ref().filter(|_| count == 0) {
         crate::activation::list_environments(context, &args.tenant, environment).await;
     }
     if args.follow {
+        query.judge.report();
+        let tracker = query.tracker;
         return follow::follow(history, tracker, &args.filter, listing).await;
     }
-    if context.out().is_json() {
-        return Ok(());
+    if count == 0 {
+        query.names.check(&history).await?;
     }
-    if calls.is_empty() {
-        context.out().line("none")?;
-    } else if args.limit.is_none() && calls.len() == limit {
-        warn(&format!("These are the latest {limit} calls; --limit and --since list more."));
+    query.judge.check_paths(count == 0)?;
+    if count == 0 {
+        listing.print_empty()?;
+    } else if args.limit.is_none() && Some(count) == limit && format != Format::Jsonl {
+        warn(&format!("These are the latest {count} calls; --limit and --since list more."));
     }
+    query.judge.report();
     Ok(())
 }

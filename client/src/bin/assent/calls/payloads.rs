@@ -1,11 +1,19 @@
 //! A call's arguments and result, as far as the credential may read them.
 
-use serde_json::Value;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 
-use super::call::Call;
+use assent_calls::{Call, PayloadRef};
+use assent_ledger::hash::Hash;
+use assent_sdk::ClientError;
+use futures::{StreamExt, TryStreamExt};
+use serde_json::Value;
+use serde_json::value::RawValue;
+
 use super::history::History;
+use super::limits::PAYLOAD_REQUESTS_MAX;
 use crate::output::CliError;
-use crate::payload::fetch_of_entry;
+use crate::payload::{fetch_contents, fetch_of_entry};
 
 /// The role of the arguments that the agent sent.
 pub const INPUT: &str = "input";
@@ -18,37 +26,82 @@ pub enum Content {
     Absent,
     /// It was erased, or the credential may not read it.
     Unreadable,
-    /// Its bytes, with U+FFFD for those that are not UTF-8.
-    Text(String),
+    /// Its bytes.
+    Bytes(Vec<u8>),
 }
 
 impl Content {
-    /// The content for machines: a JSON value, a string if it is not JSON, or null.
-    pub fn to_json(&self) -> Value {
-        match self {
-            Content::Absent | Content::Unreadable => Value::Null,
-            Content::Text(text) => serde_json::from_str(text).unwrap_or_else(|_| Value::from(text.as_str())),
+    /// The content as one line of JSON: the recorded value with all its digits, a string if it is not JSON, or null.
+    pub fn to_json(&self) -> String {
+        let Content::Bytes(_) = self else { return Value::Null.to_string() };
+        let text = self.text();
+        match serde_json::from_str::<Value>(&text) {
+            // In JSON these characters occur only between tokens.
+            Ok(_) => text.trim().replace(['\n', '\r', '\t'], " "),
+            Err(_) => Value::from(text).to_string(),
         }
     }
 
-    /// The content for people, exactly as it was recorded.
-    pub fn text(&self) -> &str {
+    /// The content for people, exactly as it was recorded, with U+FFFD for bytes that are not UTF-8.
+    pub fn text(&self) -> Cow<'_, str> {
         match self {
-            Content::Absent => "",
-            Content::Unreadable => "(erased, or not readable with this credential)",
-            Content::Text(text) => text,
+            Content::Absent => "".into(),
+            Content::Unreadable => "(erased, or not readable with this credential)".into(),
+            Content::Bytes(bytes) => String::from_utf8_lossy(bytes),
         }
     }
+}
+
+/// A JSON object with contents as further members. They are not parsed into values, which would round long numbers.
+pub fn with_contents(object: &Value, contents: &[(&str, &Content)]) -> Result<String, CliError> {
+    let build = || {
+        let mut members: BTreeMap<String, Box<RawValue>> = serde_json::from_str(&object.to_string())?;
+        for (name, content) in contents {
+            members.insert((*name).to_owned(), RawValue::from_string(content.to_json())?);
+        }
+        serde_json::to_string(&members)
+    };
+    build().map_err(|error| CliError::Failed(format!("cannot write a call as JSON: {error}")))
 }
 
 impl History<'_> {
     /// The call's newest payload of a role.
     pub(super) async fn content(&self, call: &Call, role: &str) -> Result<Content, CliError> {
-        let Some(found) = call.payloads.iter().rfind(|found| found.payload.role == role) else {
-            return Ok(Content::Absent);
-        };
-        let bytes = fetch_of_entry(self.context, &self.client, (&call.tenant, found.seq), &found.payload.commitment);
-        let text = bytes.await?.map(|answer| String::from_utf8_lossy(&answer.content).into_owned());
-        Ok(text.map_or(Content::Unreadable, Content::Text))
+        self.read(call, call.payload(role)).await
+    }
+
+    /// One payload of each call, in order.
+    pub(super) async fn contents(&self, wanted: Vec<(&Call, Option<&PayloadRef>)>) -> Result<Vec<Content>, CliError> {
+        if wanted.iter().filter(|(_, payload)| payload.is_some()).count() > PAYLOAD_REQUESTS_MAX {
+            match self.read_batches(&wanted).await {
+                // Batches are for admins and auditors; an agent reads its own payloads one by one.
+                Err(CliError::Client(ClientError::Refused { .. })) => {}
+                result => return result,
+            }
+        }
+        let reads = futures::stream::iter(wanted).map(|(call, payload)| self.read(call, payload));
+        reads.buffered(PAYLOAD_REQUESTS_MAX).try_collect().await
+    }
+
+    async fn read(&self, call: &Call, payload: Option<&PayloadRef>) -> Result<Content, CliError> {
+        let Some(payload) = payload else { return Ok(Content::Absent) };
+        let response = fetch_of_entry(self.context, &self.client, (&call.tenant, payload.seq), &payload.commitment);
+        Ok(response.await?.map_or(Content::Unreadable, |response| Content::Bytes(response.content.to_vec())))
+    }
+
+    async fn read_batches(&self, wanted: &[(&Call, Option<&PayloadRef>)]) -> Result<Vec<Content>, CliError> {
+        let (mut by_tenant, mut read) = (BTreeMap::<&str, Vec<Hash>>::new(), BTreeMap::new());
+        for (call, payload) in wanted {
+            by_tenant.entry(&call.tenant).or_default().extend(payload.map(|payload| payload.commitment));
+        }
+        for (tenant, commitments) in by_tenant {
+            let contents = fetch_contents(self.context, &self.client, tenant, &commitments).await?;
+            read.extend(commitments.into_iter().zip(contents));
+        }
+        let contents = wanted.iter().map(|(_, payload)| match payload {
+            Some(payload) => read.remove(&payload.commitment).flatten().map_or(Content::Unreadable, Content::Bytes),
+            None => Content::Absent,
+        });
+        Ok(contents.collect())
     }
 }

@@ -1,0 +1,125 @@
+//! Lists the calls that pass a filter. The cost depends on the period and on how far back the listed calls are, not on the ledger's size.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use assent_calls::{Call, Tracker};
+use assent_ledger::ids::Time;
+use assent_sdk::guard::policy_name;
+use assent_sdk::{ClientError, v1};
+
+use super::filter::Filter;
+use super::history::History;
+use super::judge::Judge;
+use super::limits::{FIRST_WINDOW, GROWTH};
+use super::listing::Listing;
+use super::names::{Field, Names};
+use super::scan::Scan;
+use crate::output::CliError;
+
+/// One execution of `assent calls`.
+pub struct Query<'a> {
+    history: &'a History<'a>,
+    filter: &'a Filter,
+    pub judge: Judge<'a>,
+    pub names: Names<'a>,
+    /// The state from which to follow the ledger.
+    pub tracker: Tracker,
+}
+
+impl<'a> Query<'a> {
+    pub fn new(history: &'a History<'a>, filter: &'a Filter) -> Self {
+        Query { history, filter, judge: Judge::new(filter), names: Names::new(filter), tracker: Tracker::default() }
+    }
+
+    /// Prints the newest `limit` calls, or all, oldest first, and returns their number.
+    pub async fn print(&mut self, limit: Option<usize>, listing: &mut Listing) -> Result<usize, CliError> {
+        let size = self.history.size().await?;
+        let start =
+            self.position(self.filter.since).await?.unwrap_or(if self.filter.since.is_some() { size } else { 0 });
+        let period = start..self.position(self.filter.until).await?.unwrap_or(u64::MAX);
+        if let Some(limit) = limit {
+            let calls = self.newest(period, size, limit).await?;
+            return listing.print(self.history, &calls).await.map(|()| calls.len());
+        }
+        let (mut scan, mut count) = (Scan::new(self.history, &self.filter.selection, period).await?, 0);
+        while let Some(calls) = self.next_batch(&mut scan).await? {
+            count += calls.len();
+            listing.print(self.history, &calls).await?;
+        }
+        self.tracker = scan.into_tracker();
+        Ok(count)
+    }
+
+    async fn next_batch(&mut self, scan: &mut Scan<'_>) -> Result<Option<Vec<Call>>, CliError> {
+        let batch = scan.next_batch(&mut self.names).await?;
+        if batch.is_empty() { Ok(None) } else { self.judge.select(self.history, batch).await.map(Some) }
+    }
+
+    /// The position of the first entry at or after a time. The node finds it by bisection.
+    async fn position(&self, time: Option<Time>) -> Result<Option<u64>, CliError> {
+        let Some(time) = time else { return Ok(None) };
+        let History { client, context, tenant } = self.history;
+        let request =
+            v1::EntriesRequest { tenant: tenant.clone(), from_time: time.to_string(), limit: 1, ..Default::default() };
+        Ok(client.entries(request, context.deadline()).await?.next().await?.map(|record| record.seq))
+    }
+
+    /// Scans ever wider windows, from the period's end backwards, until it has enough calls.
+    async fn newest(&mut self, period: Range<u64>, size: u64, limit: usize) -> Result<Vec<Call>, CliError> {
+        let (mut found, mut end, mut width) = (BTreeMap::new(), period.end, FIRST_WINDOW.max(limit as u64));
+        let mut newest_tracker = None;
+        loop {
+            let start = end.min(size).saturating_sub(width).max(period.start);
+            let mut scan = Scan::new(self.history, &self.filter.selection, start..end).await?;
+            while let Some(calls) = self.next_batch(&mut scan).await? {
+                found.extend(calls.into_iter().map(|call| (call.seq, call)));
+                while found.len() > limit {
+                    found.pop_first();
+                }
+            }
+            newest_tracker.get_or_insert(scan.into_tracker());
+            if found.len() == limit || start == period.start {
+                break;
+            }
+            (end, width) = (self.skip_back(period.start..start).await?, width.saturating_mul(GROWTH));
+            if end == period.start {
+                break;
+            }
+        }
+        // Listed calls of older windows can still change, too.
+        let tracker = newest_tracker.unwrap_or_default();
+        let (next, mut open) =
+            (tracker.next, tracker.into_open().map(|call| (call.seq, call)).collect::<BTreeMap<_, _>>());
+        open.extend(found.values().filter(|call| !call.is_closed).map(|call| (call.seq, call.clone())));
+        self.tracker = Tracker::resume(next, open.into_values());
+        Ok(found.into_values().collect())
+    }
+
+    /// The end of the part of a range that has decisions of the selected run or tool. The node searches newest first.
+    async fn skip_back(&mut self, range: Range<u64>) -> Result<u64, CliError> {
+        let History { client, context, tenant } = self.history;
+        let (run, tool) = (&self.filter.selection.run, &self.filter.selection.tool);
+        let mut request = v1::NewestEntriesRequest {
+            from_seq: range.start,
+            before_seq: range.end,
+            limit: 1,
+            tenant: tenant.clone(),
+            r#type: "dare.policy.decision".to_owned(),
+            ..Default::default()
+        };
+        match (run, tool) {
+            (Some(run), _) if !tenant.is_empty() => request.run_id.clone_from(run),
+            (_, Some(tool)) if policy_name(tool) == *tool => request.tool.clone_from(tool),
+            _ => return Ok(range.end),
+        }
+        let examined = request.run_id.is_empty().then_some(Field::Tool);
+        let newest = match client.newest_entries(request, context.deadline()).await {
+            // A node of an earlier release.
+            Err(ClientError::Refused { code, .. }) if code == "UNIMPLEMENTED" => return Ok(range.end),
+            entries => entries?.next().await?,
+        };
+        self.names.restrict_to(examined);
+        Ok(newest.map_or(range.start, |record| record.seq + 1))
+    }
+}
