@@ -28,7 +28,9 @@ def test_arguments_are_exact_and_must_be_shown_whole(visit: Visit, tenant: Tenan
     expect(approve).to_be_disabled()
     expect(page.get_by_role("button", name="Modify")).to_be_disabled()
     expect(approve).to_have_accessible_description("An argument is cut short. Show everything to approve.")
-    page.get_by_role("button", name=f"Show all {len(LONG):,} characters").click()
+    expect(page.get_by_role("button", name=f"Show all {len(LONG):,} characters")).to_be_visible()
+    page.get_by_role("button", name="Show everything").click()
+    expect(page.get_by_role("group", name="long")).to_be_focused()
     expect(approve).to_be_enabled()
 
     assert page.locator(".arguments dt").all_text_contents() == [*strings, "fileU+200B", "2", "1"]
@@ -53,14 +55,14 @@ def test_arguments_are_exact_and_must_be_shown_whole(visit: Visit, tenant: Tenan
 
 def test_denied_input_is_shown_as_it_was_sent(visit: Visit, tenant: Tenant) -> None:
     duplicate = tenant.call("claims.get", '{"a":1234567890123456789012345,"a":"\\ud800"}')
-    broken = tenant.call("claims.get", '{"a": <b>1</b>')
+    broken = tenant.call("claims.get", '{"a": <b>e' + "\u0301" * 6)
     deep = tenant.call("claims.get", f'{{"a":{"[" * 50_000}{"]" * 50_000}}}')
 
     page = visit(tenant, "auditor", f"/activity?call={duplicate['seq']}")
     expect(page.locator(".arguments dt")).to_have_text(["a", "a"])
     expect(page.locator(".value")).to_have_text(["1234567890123456789012345", "U+D800"])
     page.goto(f"/activity?call={broken['seq']}")
-    expect(page.locator(".value")).to_have_text('{"a": <b>1</b>')
+    expect(page.locator(".value")).to_have_text('{"a": <b>e' + "\u0301" * 4 + "U+0301 U+0301")
     page.goto(f"/activity?call={deep['seq']}")
     page.get_by_role("button", name="Show all 100,000 characters").click()
     assert "".join(page.locator(".value.code").inner_text().split()) == "[" * 50_000 + "]" * 50_000

@@ -24,7 +24,8 @@ export function Dialog({ title, onClose, onSubmit, footer, wide, drawer, childre
     dialog?.showModal();
     /** @type {HTMLElement | null | undefined} */
     const first = dialog?.querySelector(".dialog-body :is(input, select, textarea):enabled");
-    first?.focus();
+    // On a touch screen, the focus opens a keyboard that covers the dialog.
+    if (first?.matches(":required") || !matchMedia("(pointer: coarse)").matches) first?.focus();
     return () => {
       dialog?.close();
       // The action may have removed the button that opened the dialog.

@@ -5,8 +5,12 @@
 const HIDDEN = String.raw`[[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800\uFFFC\u{1D159}]--[ ]]`;
 const HIDDEN_IN_BLOCK = String.raw`[${HIDDEN}--[\n\t]]`;
 
-/** @param {string} hidden */
-function patterns(hidden) {
+// No script needs more marks on one letter, and a pile of them is drawn as if it were one.
+const PILED_MARK = String.raw`\p{M}(?<=\p{M}{5})`;
+
+/** @param {string} characters */
+function patterns(characters) {
+  const hidden = `(?:${characters}|${PILED_MARK})`;
   // A standard emoji may contain joiners and selectors. Any further ones after it are reported.
   const emoji = String.raw`(?=\p{Emoji})\p{RGI_Emoji}`;
   return { any: new RegExp(hidden, "v"), each: new RegExp(`${emoji}|(${hidden}+)`, "gv") };

@@ -33,11 +33,7 @@ export default function Activity({ session }) {
   const setLast = value => setFilters({ last: value, from: null, until: null });
 
   const periods = html`<${Tabs} label="Period" value=${last} options=${PERIODS} onChange=${setLast} />`;
-  return html`<${Page}
-    title="Activity"
-    subtitle="Every call that agents made, as the ledger decided it."
-    actions=${periods}
-  >
+  return html`<${Page} title="Activity" subtitle="Every call, as the ledger decided it." actions=${periods}>
     <${IndexState} />
     <div class="row filters" role="search">
       <${Search} label="Search agents, tools and rules" />

@@ -26,7 +26,7 @@ const DAY_MS = 86_400_000;
 const CHARTS = /** @type {const} */ ([
   { measure: "calls", label: "Calls", tone: "neutral" },
   { measure: "denied", label: "Denied", tone: "danger" },
-  { measure: "waited", label: "Waited for approval", tone: "warn" },
+  { measure: "waited", label: "Waited", tone: "warn" },
 ]);
 
 /**

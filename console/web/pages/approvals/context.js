@@ -36,7 +36,7 @@ export function Circumstances({ approval, session }) {
     ({ id, description }) =>
       html`<div>
         ${description && html`<strong><${Text} value=${sentence(description)} /></strong>${" "}`}
-        <span class="muted">Rule <${Text} value=${id} mono /></span>
+        <span class="muted rule">Rule <${Text} value=${id} mono /></span>
       </div>`,
   );
   return html`<${Facts}
@@ -44,7 +44,7 @@ export function Circumstances({ approval, session }) {
       ["Asked by", html`<${Text} value=${subject} />`],
       on_behalf_of.length > 0 && ["On behalf of", lines(on_behalf_of)],
       rules.length + codes.length > 0 && [
-        "Why it waits",
+        approval.status === "pending" ? "Why it waits" : "Why it waited",
         rules.length ? reasons : html`<${Text} value=${codes.join(", ")} mono />`,
       ],
       run_id && [

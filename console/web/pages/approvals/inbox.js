@@ -8,7 +8,7 @@ import { useErasure, useData } from "../../lib/data.js";
 import { count } from "../../lib/format.js";
 import { useHeld } from "../../lib/held.js";
 import { ENDED_ROW_MS } from "../../lib/limits.js";
-import { html, useEffect, useRef } from "../../lib/preact.js";
+import { html, useEffect, useMemo, useRef } from "../../lib/preact.js";
 import { href } from "../../lib/router.js";
 import { TimeLeft, useConsoleTime } from "./expiry.js";
 
@@ -63,17 +63,17 @@ function usePreviews(approvals) {
 function gist(start) {
   const tokens = [...start.matchAll(/"((?:\\.|[^"\\])*)"?(\s*:)?|[^\s"{}[\],:]+/g)];
   const values = tokens.filter(token => !token[2]).map(token => [...(token[1] ?? token[0])]);
-  return values
-    .map(value =>
-      value.length > GIST_CHARACTERS ? `${value.slice(0, GIST_CHARACTERS - 1).join("")}…` : value.join(""),
-    )
-    .join(" · ");
+  return values.map((value, at) => {
+    const shown = value.length > GIST_CHARACTERS ? [...value.slice(0, GIST_CHARACTERS - 1), "…"] : value;
+    return html`${at > 0 && " · "}<${Text} value=${shown.join("")} />`;
+  });
 }
 
 /** @param {{ row: Row, preview?: string | null, selected: boolean, now: number }} props */
 function InboxRow({ row: { approval, endedAt }, preview, selected, now }) {
   const { id, tool, subject, agreed, required, expires } = approval;
   const ended = endedAt !== null;
+  const values = useMemo(() => gist(preview ?? ""), [preview]);
   return html`<li>
     <a
       class=${ended ? "inbox-row ended" : "inbox-row"}
@@ -84,7 +84,7 @@ function InboxRow({ row: { approval, endedAt }, preview, selected, now }) {
       ${ended ? html`<span class="muted small">No longer waiting</span>` : html`<${TimeLeft} expires=${expires} now=${now} />`}
       <span><${Agent} subject=${subject} /></span>
       <span>${!ended && required > 1 && html`<${Badge} icon="user">${agreed.length} of ${required}<//>`}</span>
-      <span class="inbox-preview muted"><${Text} value=${ended ? "" : gist(preview ?? "")} clip /></span>
+      <span class="inbox-preview muted">${!ended && values}</span>
     </a>
   </li>`;
 }

@@ -88,7 +88,7 @@ function ArgumentsCard({ approval, view, session }) {
     <${Tabs} label="View" value=${shape} options=${VIEWS} onChange=${setShape} />
     <${CopyButton} value=${text} label="arguments" />`;
   const raw = html`<div class="arguments-none">
-    <div class="code" tabindex="0" role="group" aria-label="Recorded text" dir="ltr">
+    <div class="code raw" tabindex="0" role="group" aria-label="Recorded text">
       <${Text} value=${text} block />
     </div>
   </div>`;
@@ -160,6 +160,14 @@ function Review({ detail, outdated, session, next, onVote }) {
     return () => void (document.title = document.title.replace(/^.* · (?=Approvals · Assent$)/, ""));
   }, [approval.tool]);
 
+  function showEverything() {
+    view.openAll();
+    // The value may be off screen, and opening it must bring it into view.
+    setTimeout(() =>
+      /** @type {HTMLElement | null} */ (document.querySelector(".request :is(.value.code, .raw)"))?.focus(),
+    );
+  }
+
   function obstacle() {
     if (!approval.may_approve)
       return html`<${Text} value=${sentence(approval.why_not ?? "you cannot approve this call")} />`;
@@ -168,7 +176,7 @@ function Review({ detail, outdated, session, next, onVote }) {
     if (changed) return "The arguments have changed. Review them to approve.";
     if (view.whole) return null;
     return html`An argument is cut short.
-      <button type="button" class="link" onClick=${view.openAll}>Show everything</button> to approve.`;
+      <button type="button" class="link" onClick=${showEverything}>Show everything</button> to approve.`;
   }
 
   // A dialog stays open while the request changes under it, so that the person sees why it cannot be sent.
@@ -181,12 +189,14 @@ function Review({ detail, outdated, session, next, onVote }) {
         <div class="row">
           <h2 ref=${heading} tabindex="-1" data-focus><${Text} value=${approval.tool} /></h2>
           <${Status} looks=${STATUSES} value=${approval.status} />
-          ${approval.tool_category === "irreversible_write" && html`<${Badge}>Irreversible<//>`}
-          ${["high", "critical"].includes(approval.tool_risk_tier ?? "") && html`<${Badge}>Risk: ${approval.tool_risk_tier}<//>`}
         </div>
         ${pending && html`<${TimeLeft} expires=${approval.expires} now=${now} />`}
       </div>
-      ${approval.tool_description && html`<p class="muted"><${Text} value=${approval.tool_description} block /></p>`}
+      <div class="row muted">
+        ${approval.tool_description && html`<${Text} value=${approval.tool_description} block />`}
+        ${approval.tool_category === "irreversible_write" && html`<${Badge}>Irreversible<//>`}
+        ${["high", "critical"].includes(approval.tool_risk_tier ?? "") && html`<${Badge}>Risk: ${approval.tool_risk_tier}<//>`}
+      </div>
       <${Circumstances} approval=${approval} session=${session} />
     </div>
     ${
