@@ -47,7 +47,7 @@ def test_rules_show_how_often_they_fired_and_the_playground_explains_a_call(visi
     press(page, button(page, "Explain"))
     decision = page.get_by_role("region", name="Decision")
     expect(decision).to_contain_text("Escalated")
-    expect(decision.get_by_role("listitem").filter(has_text="decides escalate")).to_contain_text("rule large-payouts")
+    expect(decision.get_by_role("listitem").filter(has_text="decides escalate")).to_contain_text("Rule large-payouts")
     assert_accessible(page)
     arguments.fill("{}")
     button(page, "Explain").click()

@@ -27,6 +27,7 @@ function nodes({ valid, outside }) {
   /** @param {Iterable<string>} names */
   const ids = names => html`<span class="mono">${Array.from(names, name => name.split("/").at(-1)).join(", ")}</span>`;
   return [
+    valid.size === 1 ? "Node " : "Nodes ",
     ids(valid.keys()),
     outside.length > 0 && html`<div>Not counted, outside their interval: ${ids(outside)}</div>`,
   ];
@@ -48,7 +49,7 @@ const STEPS = [
       checkpoint && html`Size ${checkpoint.size.toLocaleString("en")}, root ${hash(toHex(checkpoint.root))}`,
   },
   { title: "A quorum of nodes cosigned it", detail: ({ quorum }) => quorum && nodes(quorum) },
-  { title: "The entry's bytes give a leaf hash", detail: ({ leaf }) => leaf && hash(leaf) },
+  { title: "The entry's bytes give a leaf hash", detail: ({ leaf }) => leaf && html`SHA-256 ${hash(leaf)}` },
   { title: "The inclusion path joins leaf and checkpoint", detail: result => result.path && path(result.path) },
 ];
 
