@@ -15,9 +15,9 @@ use serde_json::{Value, json};
 
 use super::error::ApiError;
 use super::{ApiResult, Json, Path, Query, TenantQuery};
-use crate::Person;
 use crate::app::{App, deadline};
 use crate::limits::SEALS_PER_PAGE;
+use crate::session::Person;
 
 /// The routes under `/api/evidence`. Every role may read them, as it may on a node.
 pub fn routes() -> Router<App> {

@@ -14,7 +14,7 @@ use super::state::{PolicyState, Shared};
 use crate::api::error::ApiError;
 use crate::api::{ApiResult, Json, Query, TenantQuery};
 use crate::app::deadline;
-use crate::{Person, Role};
+use crate::session::{Person, Role};
 
 #[derive(Deserialize)]
 pub struct ActivateBody {

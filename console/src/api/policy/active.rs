@@ -15,7 +15,7 @@ use super::state::Shared;
 use crate::api::error::ApiError;
 use crate::api::{ApiResult, Json, Path, Query, TenantQuery};
 use crate::limits::{LEDGER_TIMEOUT, POLICY_CHANGES_MAX};
-use crate::{Person, Role};
+use crate::session::{Person, Role};
 
 #[derive(Deserialize)]
 pub struct EnvironmentQuery {

@@ -19,7 +19,7 @@ use super::state::{PolicyState, Shared};
 use crate::api::error::ApiError;
 use crate::api::{ApiResult, Json, Query, TenantQuery};
 use crate::limits::LEDGER_TIMEOUT;
-use crate::{Person, Role};
+use crate::session::{Person, Role};
 
 /// The roles that work with drafts. An operator can activate one, but cannot read a tenant's sources or calls.
 const AUTHORS: [Role; 3] = [Role::TenantAdmin, Role::Auditor, Role::Operator];

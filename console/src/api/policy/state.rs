@@ -8,9 +8,9 @@ use axum::http::StatusCode;
 use tokio::sync::{Mutex, Semaphore};
 
 use super::history::Histories;
-use crate::Person;
 use crate::api::error::ApiError;
 use crate::limits::{ANALYSES_MAX, ANALYSIS_TIMEOUT, COMPILATIONS_MAX, LEDGER_TIMEOUT};
+use crate::session::Person;
 
 /// The extractor of [`PolicyState`].
 pub type Shared = Extension<Arc<PolicyState>>;
