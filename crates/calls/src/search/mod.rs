@@ -6,6 +6,8 @@ mod fold;
 use crate::limits::{DECODINGS_MAX, EXCERPT_CHARS, SEARCH_TEXT_BYTES_MAX, SEARCH_TEXTS_MAX};
 use fold::fold;
 
+const CONNECTORS: [char; 3] = ['.', '-', '_'];
+
 /// Texts to look for. The search ignores case, Unicode forms, invisible characters and the amount of white space, but not accents.
 #[derive(Debug, Clone)]
 pub struct TextSearch {
@@ -69,7 +71,8 @@ impl TextSearch {
             for (at, _) in folded.match_indices(text.as_str()) {
                 let (before, after) = (folded.get(..at)?, folded.get(at + text.len()..)?);
                 let is_joined = joins(before.chars().next_back(), text.chars().next())
-                    || joins(text.chars().next_back(), decode::first_char(after));
+                    || joins(text.chars().next_back(), decode::first_char(after))
+                    || (is_identifier(text) && (continues(before.chars().rev()) || continues(after.chars())));
                 if is_binary || !is_joined {
                     return Some(Occurrence { is_whole: true, excerpt: excerpt(before, text, after) });
                 }
@@ -84,6 +87,16 @@ impl TextSearch {
 fn joins(left: Option<char>, right: Option<char>) -> bool {
     let is_letter = |c: char| c.is_alphabetic() && matches!(c, ..'\u{e00}' | '\u{1e00}'..'\u{2000}');
     left.zip(right).is_some_and(|(a, b)| (is_letter(a) && is_letter(b)) || (a.is_numeric() && b.is_numeric()))
+}
+
+/// Whether a text is an address or a number such as `C-1001`, in which punctuation does not separate words.
+fn is_identifier(text: &str) -> bool {
+    !text.contains(' ') && (text.contains('@') || (text.contains(CONNECTORS) && text.contains(char::is_numeric)))
+}
+
+/// Whether the characters next to an identifier make it a longer one, such as `C-1001-2`.
+fn continues(mut next: impl Iterator<Item = char>) -> bool {
+    next.next().is_some_and(|c| CONNECTORS.contains(&c)) && next.next().is_some_and(char::is_alphanumeric)
 }
 
 fn excerpt(before: &str, text: &str, after: &str) -> String {

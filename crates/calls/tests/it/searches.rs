@@ -33,6 +33,8 @@ fn a_name_is_found_in_every_spelling() {
         ("ismail", "İSMAİL"),
         ("𠮷田", r#""\ud842\udfb7\u7530さん""#),
         ("O'Brien", "O’Brien"),
+        ("O'Brien-Weiß", "name = 'O''Brien\u{2011}Weiß'"),
+        ("zoe@example.org", r"Write to zoe@example.org.\nThanks"),
         (r"CORP\nancy", r#""CORP\\nancy""#),
         ("a+b@x.com", "to=a%2Bb%40x.com"),
         ("müller", "müller2024_final.pdf"),
@@ -45,6 +47,8 @@ fn a_name_is_found_in_every_spelling() {
 fn other_people_are_not_whole_matches() {
     for (text, payload, expected) in [
         ("C-1001", "C-10012", Some(false)),
+        ("C-1001", "C-1001-2", Some(false)),
+        ("zoe@example.org", "not.zoe@example.org zoe@example.org.uk", Some(false)),
         ("Ann", "planning", Some(false)),
         ("Ann", r#""Ann\u00e9e" "Ann\\u00e9e""#, Some(false)),
         ("Ann", "planning with Ann.", Some(true)),

@@ -78,6 +78,7 @@ pub async fn erase(context: &Context, tenant: &str, args: &BulkArgs, because: &s
         let total = counted(preview.count(), "payload");
         return context.out().emit(&value, || format!("{}Dry run: {total} would be erased.", preview.to_text()));
     };
+    preview.warn(because);
     let is_shown = preview.count() > 0 && !args.yes;
     if is_shown {
         let question = format!("Erase {} of {tenant} permanently?", counted(preview.count(), "payload"));
@@ -128,6 +129,17 @@ impl<'a> Preview<'a> {
 
     fn count(&self) -> u64 {
         (self.earlier.len() + self.findings.map_or(0, |findings| findings.selected.len())) as u64
+    }
+
+    /// Warns of what the flags do not show.
+    fn warn(&self, because: &str) {
+        let earlier = counted(self.earlier.len() as u64, "payload");
+        match self.findings {
+            _ if self.earlier.is_empty() => {}
+            Some(_) => warn(&format!("note: this also erases {earlier} that an earlier search planned in the receipt")),
+            None if because.is_empty() => {}
+            None => warn("note: --because is recorded with each erasure; make sure that it does not name the person"),
+        }
     }
 
     fn to_text(&self) -> String {
