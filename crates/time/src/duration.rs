@@ -51,7 +51,7 @@ impl Unit {
     }
 }
 
-/// Parses whole numbers with the units `w`, `d`, `h`, `m`, `s` and `ms`, longest unit first. Case and spaces are ignored.
+/// Parses whole numbers with the units `w`, `d`, `h`, `m`, `s` and `ms`, longest unit first. Case and spaces are ignored, but `M` alone is ambiguous.
 pub fn parse_duration(text: &str) -> Result<Duration, ParseError> {
     let millis = millis(text).ok_or(ParseError::Duration)?;
     Ok(u64::try_from(millis).map_or(Duration::MAX, Duration::from_millis))
@@ -66,6 +66,10 @@ pub fn parse_in(text: &str, unit: Unit, range: RangeInclusive<u64>) -> Result<u6
 }
 
 fn millis(text: &str) -> Option<u128> {
+    // Many tools read `1M` as a month.
+    if split_while(text.trim(), char::is_ascii_digit).1 == "M" {
+        return None;
+    }
     // Shared by all parts, so that each unit occurs at most once and in order.
     let mut suffixes = SUFFIXES.iter();
     let (mut rest, mut total) = (text.trim(), 0);

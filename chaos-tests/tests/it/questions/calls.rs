@@ -4,6 +4,8 @@ use serde_json::{Value, json};
 
 use super::{Desk, text};
 
+const SUBSTITUTION: &str = "{tool: note}, decision: compute, compute: {tool: pay, set: {amount: 3}}";
+
 fn amounts(calls: &[Value]) -> Value {
     calls.iter().map(|call| call["arguments"]["amount"].clone()).collect()
 }
@@ -52,6 +54,7 @@ async fn filters_select_exactly_and_report_what_they_cannot_judge() {
         ("--approver ann", json!([501])),
         ("--rule large --outcome waiting", json!([700])),
         ("--rule ARGUMENTS_INVALID --agent agent-1", json!(["9000"])),
+        ("--subject agent-1 --approved", json!([501])),
         ("--approver ann --until 2001-01-01", json!([])),
     ] {
         assert_eq!(amounts(&desk.json("auditor", &format!("calls {flags}")).await), expected, "{flags}");
@@ -79,5 +82,16 @@ async fn filters_select_exactly_and_report_what_they_cannot_judge() {
     ] {
         desk.refused("auditor", &format!("calls {flags}"), message).await;
     }
+    for (line, note) in [
+        ("calls --run A", "no matching call has this run"),
+        ("entries --type payload.read", "did you mean assent.payload.read"),
+        ("entries --tool Pay", "compared exactly"),
+    ] {
+        assert!(desk.ok("auditor", line).await.err.contains(note), "{line}");
+    }
+    desk.write("swap.yaml", &super::POLICY.replace("{tool: note}, decision: allow", SUBSTITUTION));
+    desk.ok("admin", "policy activate swap.yaml --tenant acme --environment prod").await;
+    desk.call("swapped", "note", "{}").await;
+    assert_eq!(desk.json("auditor", "calls --tool pay --where 'amount = 3'").await.len(), 1);
     desk.refused("operator", "calls --tenant acne", "there is no tenant acne").await;
 }

@@ -11,7 +11,8 @@ use serde_json::{Value, json};
 use crate::calls::verdict_text;
 use crate::clock;
 use crate::context::Context;
-use crate::output::{CliError, fields, plain};
+use crate::feed::known_types;
+use crate::output::{CliError, fields, plain, warn};
 
 /// Which entries.
 #[derive(Debug, Args)]
@@ -147,6 +148,7 @@ pub async fn list(context: &Context, args: EntriesArgs) -> Result<(), CliError> 
     }
     // A run is looked up in a tenant, which the local operator does not have.
     let client = if args.run.is_empty() { context.client()? } else { context.reader(&args.tenant)? };
+    let mut note = note_if_empty(&args);
     let mut entries = Listing::open(context, &client, args).await?;
     if !context.out().is_json() {
         context.out().line(&row(["SEQ", "TIME", "TENANT", "TYPE", "VERDICT", "TOOL OR ACTOR"]))?;
@@ -155,8 +157,24 @@ pub async fn list(context: &Context, args: EntriesArgs) -> Result<(), CliError> 
         let value = to_json(&record)?;
         let text = if record.leaf.is_empty() { hidden(&record) } else { line(&record.leaf)? };
         context.out().emit(&value, || text)?;
+        note = None;
     }
+    note.inspect(|note| warn(note));
     Ok(())
+}
+
+/// The likely cause of an empty listing. An unknown type is no error, because a newer node may have it.
+fn note_if_empty(args: &EntriesArgs) -> Option<String> {
+    let kind = &args.kind;
+    if !kind.is_empty() && !known_types().any(|known| known == kind) {
+        let lower = kind.to_lowercase();
+        let similar: Vec<&str> =
+            known_types().filter(|known| known.contains(&lower) || lower.contains(known)).collect();
+        let hint = if similar.is_empty() { String::new() } else { format!("; did you mean {}?", similar.join(", ")) };
+        return Some(format!("note: --type {kind:?} is not an entry type of this release{hint}"));
+    }
+    let has_names = !args.tool.is_empty() || !args.run.is_empty();
+    has_names.then(|| "note: no entry matches; --tool and --run are compared exactly, including case".to_owned())
 }
 
 pub async fn show(context: &Context, args: ShowArgs) -> Result<(), CliError> {
@@ -203,8 +221,9 @@ fn line(leaf: &[u8]) -> Result<String, CliError> {
     let view = EntryView::parse(leaf).map_err(|e| CliError::Failed(format!("an entry is malformed: {e}")))?;
     let body = view.body_value().map_err(|e| malformed(view.seq.0, &e.to_string()))?;
     let text = |field: &str| body.get(field).and_then(LedgerValue::as_str).unwrap_or_default().to_owned();
-    let tool = text("tool");
-    let what = if tool.is_empty() { view.actor.as_deref().unwrap_or_default().to_owned() } else { tool };
+    // The actor of a count of payload reads is the node, which is of less interest than the reader.
+    let named = ["tool", "reader"].into_iter().map(text).find(|name| !name.is_empty());
+    let what = named.unwrap_or_else(|| view.actor.as_deref().unwrap_or_default().to_owned());
     let (seq, time) = (view.seq.to_string(), view.time.to_string());
     let verdict = verdict_text(&text("verdict"), &text("effective"), true);
     Ok(row([&seq, &time, view.tenant, view.kind, &verdict, &plain(&what)]))

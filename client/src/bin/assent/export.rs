@@ -22,7 +22,7 @@ use serde_json::json;
 use self::copy::{LedgerCopy, Tally};
 use self::hashes::LeafHashes;
 use crate::context::Context;
-use crate::output::CliError;
+use crate::output::{CliError, warn};
 
 /// Arguments of `assent export`.
 #[derive(Debug, Args)]
@@ -59,6 +59,13 @@ pub async fn run(context: &Context, args: ExportArgs) -> Result<(), CliError> {
         true => Some(payloads::export(context, &client, &args).await?),
         false => None,
     };
+    for (file, is_rewritten) in [("payloads", args.payloads), ("payload-keys", args.payload_keys)] {
+        if !is_rewritten && args.out.join(file).exists() {
+            warn(&format!(
+                "note: {file} is from an earlier export and may disclose erased payloads; add --{file} to rewrite it"
+            ));
+        }
+    }
     let &Tally { count, hashes_only, .. } = copy.tally();
     let value = json!({
         "entries": count.to_string(), "new": (count - resumed).to_string(), "hashes_only": hashes_only.to_string(),

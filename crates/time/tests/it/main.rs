@@ -57,7 +57,7 @@ fn durations_need_units_in_descending_order() {
     for (text, seconds) in [("90m", 5_400), ("12H", 43_200), (" 7 d", 604_800), ("1w 1s", 604_801), ("2000ms", 2)] {
         assert_eq!(parse_duration(text), Ok(Duration::from_secs(seconds)), "{text}");
     }
-    for text in ["", "7", "d", "7ä", "1h30", "30m1h", "1h1h", "1.5h", "1y", "1 2h"] {
+    for text in ["", "7", "d", "7ä", "1h30", "30m1h", "1h1h", "1.5h", "1y", "1M", "1 2h"] {
         assert_eq!(parse_duration(text), Err(ParseError::Duration), "{text}");
     }
 }

@@ -18,7 +18,7 @@ pub struct Selection {
     /// Only calls in this environment; under `assent mcp` that is the server's name
     #[arg(long, alias = "server", value_name = "NAME")]
     pub environment: Option<String>,
-    /// Only calls of this tool
+    /// Only calls that requested this tool, or in which a rule substituted it
     #[arg(long)]
     pub tool: Option<String>,
     /// Only calls in this run
@@ -29,10 +29,10 @@ pub struct Selection {
 impl Selection {
     /// Whether a call is selected.
     pub fn admits(&self, call: &Call) -> bool {
-        let decision = &call.decision;
+        let (decision, tools) = (&call.decision, [call.decision.tool.as_str(), call.effective_tool()]);
         self.agent.as_ref().is_none_or(|agent| [&decision.subject, &decision.agent.name].contains(&agent))
             && self.environment.as_ref().is_none_or(|environment| *environment == decision.environment)
-            && self.tool.as_ref().is_none_or(|tool| *tool == decision.tool || policy_name(tool) == decision.tool)
+            && self.tool.as_ref().is_none_or(|tool| tools.iter().any(|own| own == tool || *own == policy_name(tool)))
             && self.run.as_ref().is_none_or(|run| *run == call.run_id)
     }
 }
@@ -42,6 +42,9 @@ impl Selection {
 pub struct Filter {
     #[command(flatten)]
     pub selection: Selection,
+    /// Only calls of this subject, whatever name the agent reports
+    #[arg(long)]
+    pub subject: Option<String>,
     /// Only calls made on behalf of this subject
     #[arg(long, value_name = "SUBJECT")]
     pub on_behalf_of: Option<String>,
@@ -79,6 +82,7 @@ impl Filter {
     pub fn admits(&self, call: &Call) -> bool {
         let decision = &call.decision;
         self.selection.admits(call)
+            && self.subject.as_ref().is_none_or(|subject| *subject == decision.subject)
             && self.on_behalf_of.as_ref().is_none_or(|subject| decision.effects.chain.contains(subject))
             && (!self.approved || (decision.effects.approved_by.is_some() && decision.effects.approval.is_none()))
             && self.approver.as_ref().is_none_or(|name| counted_votes(call).any(|vote| vote.approver == *name))

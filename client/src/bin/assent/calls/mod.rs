@@ -133,6 +133,9 @@ pub async fn run(context: &Context, args: CallsArgs) -> Result<(), CliError> {
     }
     if count == 0 {
         query.names.check(&history).await?;
+        if let Some(run) = &args.filter.selection.run {
+            warn(&format!("note: --run {run:?}: no matching call has this run; `assent run list` lists open runs"));
+        }
     }
     query.judge.check_paths(count == 0)?;
     if count == 0 {

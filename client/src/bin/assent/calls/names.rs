@@ -14,8 +14,9 @@ use crate::output::{CliError, warn};
 
 /// A filter that takes a name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Field {
+enum Field {
     Agent,
+    Subject,
     OnBehalfOf,
     Approver,
     Tool,
@@ -26,6 +27,7 @@ impl Field {
     const fn flag(self) -> &'static str {
         match self {
             Field::Agent => "--agent",
+            Field::Subject => "--subject",
             Field::OnBehalfOf => "--on-behalf-of",
             Field::Approver => "--approver",
             Field::Tool => "--tool",
@@ -37,9 +39,10 @@ impl Field {
         let decision = &call.decision;
         match self {
             Field::Agent => vec![decision.subject.clone(), decision.agent.name.clone()],
+            Field::Subject => vec![decision.subject.clone()],
             Field::OnBehalfOf => decision.effects.chain.clone(),
             Field::Approver => call.votes().map(|vote| vote.approver.clone()).collect(),
-            Field::Tool => vec![decision.tool.clone()],
+            Field::Tool => vec![decision.tool.clone(), call.effective_tool().to_owned()],
             Field::Rule => {
                 decision.rules.shown.iter().cloned().chain(decision.codes.iter().copied().map(code_name)).collect()
             }
@@ -54,6 +57,7 @@ impl<'a> Names<'a> {
     pub fn new(filter: &'a Filter) -> Self {
         let all = [
             (Field::Agent, &filter.selection.agent),
+            (Field::Subject, &filter.subject),
             (Field::OnBehalfOf, &filter.on_behalf_of),
             (Field::Approver, &filter.approver),
             (Field::Tool, &filter.selection.tool),
@@ -72,9 +76,9 @@ impl<'a> Names<'a> {
         });
     }
 
-    /// Forgets the other fields, whose names may be in calls that were skipped.
-    pub fn restrict_to(&mut self, field: Option<Field>) {
-        self.0.retain(|(own, ..)| Some(*own) == field);
+    /// Forgets all names, because they may be in calls that were skipped.
+    pub fn clear(&mut self) {
+        self.0.clear();
     }
 
     /// Refuses a name that the tenant does not have, or that resembles one that occurs. Other names that no call has get a note.
@@ -107,14 +111,14 @@ impl<'a> Names<'a> {
 
 /// Whether the tenant has a principal or an approver with this subject; `None` if the credential cannot tell.
 async fn is_known(history: &History<'_>, field: Field, name: &str) -> Option<bool> {
-    if !matches!(field, Field::Agent | Field::Approver) {
+    if !matches!(field, Field::Agent | Field::Subject | Field::Approver) {
         return None;
     }
     let History { client, context, tenant } = history;
     let tenant = crate::tenant_scope::resolve(context, client, tenant.clone()).await.ok()?;
     let mut request = v1::ListRequest { tenant, limit: 1_000, ..Default::default() };
     loop {
-        let (is_listed, next) = if field == Field::Agent {
+        let (is_listed, next) = if field != Field::Approver {
             let page = client.principals(request.clone(), context.deadline()).await.ok()?;
             (page.principals.iter().any(|principal| principal.subject == name), page.next_after)
         } else {

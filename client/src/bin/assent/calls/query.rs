@@ -5,7 +5,6 @@ use std::ops::Range;
 
 use assent_calls::{Call, Tracker};
 use assent_ledger::ids::Time;
-use assent_sdk::guard::policy_name;
 use assent_sdk::{ClientError, v1};
 
 use super::filter::Filter;
@@ -13,7 +12,7 @@ use super::history::History;
 use super::judge::Judge;
 use super::limits::{FIRST_WINDOW, GROWTH};
 use super::listing::Listing;
-use super::names::{Field, Names};
+use super::names::Names;
 use super::scan::Scan;
 use crate::output::CliError;
 
@@ -96,30 +95,27 @@ impl<'a> Query<'a> {
         Ok(found.into_values().collect())
     }
 
-    /// The end of the part of a range that has decisions of the selected run or tool. The node searches newest first.
+    /// The end of the part of a range that has decisions of the selected run. The node searches newest first.
     async fn skip_back(&mut self, range: Range<u64>) -> Result<u64, CliError> {
         let History { client, context, tenant } = self.history;
-        let (run, tool) = (&self.filter.selection.run, &self.filter.selection.tool);
-        let mut request = v1::NewestEntriesRequest {
+        let Some(run_id) = self.filter.selection.run.clone().filter(|_| !tenant.is_empty()) else {
+            return Ok(range.end);
+        };
+        let request = v1::NewestEntriesRequest {
             from_seq: range.start,
             before_seq: range.end,
             limit: 1,
             tenant: tenant.clone(),
+            run_id,
             r#type: "dare.policy.decision".to_owned(),
             ..Default::default()
         };
-        match (run, tool) {
-            (Some(run), _) if !tenant.is_empty() => request.run_id.clone_from(run),
-            (_, Some(tool)) if policy_name(tool) == *tool => request.tool.clone_from(tool),
-            _ => return Ok(range.end),
-        }
-        let examined = request.run_id.is_empty().then_some(Field::Tool);
         let newest = match client.newest_entries(request, context.deadline()).await {
             // A node of an earlier release.
             Err(ClientError::Refused { code, .. }) if code == "UNIMPLEMENTED" => return Ok(range.end),
             entries => entries?.next().await?,
         };
-        self.names.restrict_to(examined);
+        self.names.clear();
         Ok(newest.map_or(range.start, |record| record.seq + 1))
     }
 }

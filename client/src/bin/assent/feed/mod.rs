@@ -18,6 +18,7 @@ use clap::{ArgGroup, Args};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
 
+pub use self::ocsf::known_types;
 use crate::context::Context;
 use crate::output::CliError;
 use follower::{Follower, Options};
@@ -91,7 +92,7 @@ pub struct FeedArgs {
 
 /// A mistyped pattern would move the position past the entries that it was meant to select.
 fn type_pattern(pattern: &str) -> Result<String, String> {
-    let is_known = ocsf::known_types().any(|kind| position::matches(pattern, kind));
+    let is_known = known_types().any(|kind| position::matches(pattern, kind));
     let unknown = || "no entry type matches; examples are dare.policy.decision and 'assent.span.*'".to_owned();
     is_known.then(|| pattern.to_owned()).ok_or_else(unknown)
 }
