@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::files::{Files, ending};
 
 /// The source directories that are checked.
-const ROOTS: [&str; 3] = ["client/src/bin/assent/", "gateway/src/", "sdk/rust/src/"];
+const ROOTS: [&str; 4] = ["client/src/bin/assent/", "console/src/", "gateway/src/", "sdk/rust/src/"];
 const CYCLE_FILES_MAX: usize = 4;
 
 /// A module's path from the crate root.

@@ -8,8 +8,8 @@ use futures::{StreamExt, TryStreamExt};
 use serde_json::{Value, json};
 
 use super::error::ApiError;
+use super::extract::{ApiResult, Json, Path};
 use super::search::Search;
-use super::{ApiResult, Json, Path};
 use crate::app::{App, deadline};
 use crate::index::Status;
 use crate::index::limits::{ENTRY_READS, HOUR, LIST_ROWS, TIMELINE_ROWS, TOP_ROWS};

@@ -7,9 +7,8 @@ use axum::routing::get;
 use serde_json::{Value, json};
 use tokio::sync::Mutex;
 
-use super::ApiResult;
 use super::error::ApiError;
-use super::extract::Json;
+use super::extract::{ApiResult, Json};
 use crate::app::App;
 use crate::limits::{EXAMINE_TIMEOUT, NODE_TIMEOUT};
 use crate::session::{Role, UnconfirmedPerson};

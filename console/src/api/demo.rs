@@ -16,8 +16,8 @@ use tokio::process::Command;
 use tokio::sync::Mutex;
 
 use super::error::ApiError;
-use super::extract::{Json, Path};
-use super::{ApiResult, cluster, session};
+use super::extract::{ApiResult, Json, Path};
+use super::{cluster, session};
 use crate::app::App;
 use crate::error::StartError;
 use crate::launch::read_token;

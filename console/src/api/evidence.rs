@@ -14,7 +14,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::error::ApiError;
-use super::{ApiResult, Json, Path, Query, TenantQuery};
+use super::extract::{ApiResult, Json, Path, Query, TenantQuery};
 use crate::app::{App, deadline};
 use crate::limits::SEALS_PER_PAGE;
 use crate::session::Person;

@@ -11,6 +11,9 @@ use serde::{Deserialize, Serialize};
 use super::error::ApiError;
 use crate::limits::RECEIVE_TIMEOUT;
 
+/// The result of a route that answers with JSON.
+pub type ApiResult<T> = Result<Json<T>, ApiError>;
+
 /// A JSON body, of a request or a response.
 #[derive(Debug)]
 pub struct Json<T>(pub T);

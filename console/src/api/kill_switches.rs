@@ -6,9 +6,8 @@ use axum::routing::get;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::ApiResult;
 use super::error::ApiError;
-use super::extract::{Json, Query, TenantQuery};
+use super::extract::{ApiResult, Json, Query, TenantQuery};
 use crate::app::{App, deadline};
 use crate::limits::LIST_PAGE;
 use crate::session::{Person, Role};

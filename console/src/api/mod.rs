@@ -21,13 +21,9 @@ pub(crate) mod streams;
 
 use axum::Router;
 use axum::extract::DefaultBodyLimit;
-pub use extract::{Json, Path, Query, TenantQuery};
 
 use crate::app::App;
 use crate::limits::BODY_BYTES_MAX;
-
-/// The result of a route that answers with JSON.
-pub type ApiResult<T> = Result<Json<T>, error::ApiError>;
 
 /// All routes under `/api/`, except those of the demo.
 pub fn routes() -> Router<App> {

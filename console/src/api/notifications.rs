@@ -7,7 +7,7 @@ use axum::routing::{get, post};
 use serde_json::{Value, json};
 
 use super::error::ApiError;
-use super::{ApiResult, Json, Path, Query, TenantQuery};
+use super::extract::{ApiResult, Json, Path, Query, TenantQuery};
 use crate::app::App;
 use crate::notify::TestError;
 use crate::session::{Person, Role};

@@ -7,9 +7,8 @@ use axum::Router;
 use axum::routing::get;
 use serde::Serialize;
 
-use super::ApiResult;
 use super::error::ApiError;
-use super::extract::{Json, Path, Query, TenantQuery};
+use super::extract::{ApiResult, Json, Path, Query, TenantQuery};
 use crate::app::{App, deadline};
 use crate::session::Person;
 

@@ -18,8 +18,8 @@ use tokio::sync::Semaphore;
 use zeroize::Zeroizing;
 
 use super::error::ApiError;
-use super::extract::{Json, Path, Query, TenantQuery};
-use super::{ApiResult, budgets, kill_switches, lookup};
+use super::extract::{ApiResult, Json, Path, Query, TenantQuery};
+use super::{budgets, kill_switches, lookup};
 use crate::app::{App, deadline};
 use crate::limits::{EXPORTS_MAX, LEDGER_TIMEOUT};
 use crate::session::{Person, Role};

@@ -9,8 +9,8 @@ use axum::http::request::Parts;
 use serde::de::DeserializeOwned;
 use serde::de::value::{Error, StrDeserializer};
 
-use super::Query;
 use super::error::ApiError;
+use super::extract::Query;
 use crate::app::App;
 use crate::feed::{database, now};
 use crate::index::limits::{FILTER_BYTES_MAX, MINUTE};

@@ -8,10 +8,10 @@ use super::history::{self, Escalation, Vote};
 use super::policy;
 use super::request::{PENDING, Summary, binding, status};
 use crate::api::error::ApiError;
-use crate::api::extract::{Json, Path, Query, TenantQuery};
+use crate::api::extract::{ApiResult, Json, Path, Query, TenantQuery};
+use crate::api::lookup;
 use crate::api::payloads::{self, Availability, Payload};
 use crate::api::runs::Run;
-use crate::api::{ApiResult, lookup};
 use crate::app::deadline;
 use crate::session::{Person, Role};
 

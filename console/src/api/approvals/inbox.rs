@@ -5,9 +5,8 @@ use axum::extract::State;
 use serde::{Deserialize, Serialize};
 
 use super::request::{PENDING, Summary};
-use crate::api::ApiResult;
 use crate::api::error::ApiError;
-use crate::api::extract::{Json, Query};
+use crate::api::extract::{ApiResult, Json, Query};
 use crate::app::{App, deadline};
 use crate::limits::{INBOX_MAX, INBOX_PAGES_MAX, LIST_PAGE};
 use crate::session::Person;

@@ -11,8 +11,8 @@ use tokio::sync::{Mutex, MutexGuard};
 use super::detail::VOTERS;
 use super::request::{PENDING, binding};
 use crate::api::error::ApiError;
-use crate::api::extract::{Json, Path, Query, TenantQuery};
-use crate::api::{ApiResult, lookup};
+use crate::api::extract::{ApiResult, Json, Path, Query, TenantQuery};
+use crate::api::lookup;
 use crate::app::deadline;
 use crate::session::Person;
 

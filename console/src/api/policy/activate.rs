@@ -12,7 +12,7 @@ use super::draft::bytes_of;
 use super::history::newest;
 use super::state::{PolicyState, Shared};
 use crate::api::error::ApiError;
-use crate::api::{ApiResult, Json, Query, TenantQuery};
+use crate::api::extract::{ApiResult, Json, Query, TenantQuery};
 use crate::app::deadline;
 use crate::session::{Person, Role};
 

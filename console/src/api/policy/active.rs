@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::history::newest;
 use super::state::Shared;
 use crate::api::error::ApiError;
-use crate::api::{ApiResult, Json, Path, Query, TenantQuery};
+use crate::api::extract::{ApiResult, Json, Path, Query, TenantQuery};
 use crate::limits::{LEDGER_TIMEOUT, POLICY_CHANGES_MAX};
 use crate::session::{Person, Role};
 

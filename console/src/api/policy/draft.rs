@@ -17,7 +17,7 @@ use super::active::{comparison, source};
 use super::history::newest;
 use super::state::{PolicyState, Shared};
 use crate::api::error::ApiError;
-use crate::api::{ApiResult, Json, Query, TenantQuery};
+use crate::api::extract::{ApiResult, Json, Query, TenantQuery};
 use crate::limits::LEDGER_TIMEOUT;
 use crate::session::{Person, Role};
 
