@@ -197,9 +197,9 @@ pub async fn drive(dir: &Path, fleet: &Path, calls: usize, binaries: Binaries, s
         millis(990),
         options.receipts.display()
     ));
-    // Only this drive's runs, because the console's trickle sends calls too.
-    let runs: BTreeSet<_> = (0..workload.len()).filter_map(|at| Some(workload.request(at)?.run_id)).collect();
-    let recorded = decisions(&client, |run| runs.contains(run)).await?;
+    // Only this drive's requests, because the console's trickle sends calls too.
+    let ids: BTreeSet<&str> = workload.planned().iter().map(|call| call.request_id.as_str()).collect();
+    let recorded = decisions(&client, |id| ids.contains(id)).await?;
     let planned = workload.len() as u64;
     if outcome.different > 0 {
         return Err(HarnessError::new(format!(
@@ -214,14 +214,15 @@ pub async fn drive(dir: &Path, fleet: &Path, calls: usize, binaries: Binaries, s
     }
 }
 
-/// Decisions on the ledger, in the runs that are wanted.
+/// Decisions on the ledger, whose request ids are wanted.
 async fn decisions(client: &Client, is_wanted: impl Fn(&str) -> bool) -> Result<u64> {
     let request = v1::EntriesRequest { r#type: DECISION_KIND.to_owned(), ..v1::EntriesRequest::default() };
     let mut entries = client.entries(request, Deadline::after(READ_MAX)).await?;
     let mut count = 0;
     while let Some(record) = entries.next().await? {
         let entry = EntryView::parse(&record.leaf).map_err(|e| HarnessError::new(e.to_string()))?;
-        count += u64::from(is_wanted(entry.run_id.as_deref().unwrap_or_default()));
+        let body = entry.body_value().map_err(|e| HarnessError::new(e.to_string()))?;
+        count += u64::from(body.get("request_id").and_then(|id| id.as_str()).is_some_and(&is_wanted));
     }
     Ok(count)
 }
