@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+use assent_sdk::v1;
 use assent_testkit::cluster::Cluster;
 use assent_testkit::error::{HarnessError, Result};
 use assent_testkit::fleet::{Fleet, settle_credential, token_file};
@@ -82,6 +83,7 @@ pub async fn start(cluster: &Cluster, fleet: &Path, listen: Option<&str>) -> Res
     if !program.is_file() {
         return Err(HarnessError::at(&program, "does not exist; build it with: make up"));
     }
+    upgrade(cluster).await?;
     desk(&fleet)?.settle(cluster).await?;
     let monitor = settle_credential(cluster, "-", ("console", "monitor", "")).await?;
     let manifest = json!({"command": [own, "--fleet", fleet, "act", "--dir", dir], "roles": roles(cluster).await?});
@@ -96,6 +98,16 @@ pub async fn start(cluster: &Cluster, fleet: &Path, listen: Option<&str>) -> Res
     trickle.arg("--fleet").arg(fleet).args([TRICKLE.marker, "--dir"]).arg(dir);
     TRICKLE.start(dir, trickle)?;
     console_address(dir).await
+}
+
+/// Activates the newest kernel version on a cluster of an earlier release, which knows no monitor role.
+async fn upgrade(cluster: &Cluster) -> Result<()> {
+    let (client, info) = (cluster.client()?, cluster.info(0).await?);
+    if let Some(version) = info.kernel_versions.into_iter().max().filter(|newest| *newest > info.kernel_version) {
+        let request = v1::ActivateKernelVersionRequest { version, ..Default::default() };
+        client.activate_kernel_version(request, agent::deadline()).await?;
+    }
+    Ok(())
 }
 
 /// The roles that a visitor can try, each with the files of its tokens.
