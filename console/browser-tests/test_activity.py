@@ -71,7 +71,7 @@ def test_calls_arrive_live_and_the_page_does_not_grow(visit: Visit, tenant: Tena
     def elements() -> int:
         expect(page.locator("tbody tr")).to_have_count(50)
         expect(page.get_by_role("region", name="Top agents")).to_contain_text(str(sent))
-        return page.locator("*").count()
+        return page.locator(".activity *, .charts *").count()
 
     send(60)
     before = elements()

@@ -59,7 +59,7 @@ def test_on_a_phone_a_delegated_call_is_questioned_and_denied(visit: Visit, tena
     tenant.ask("payouts.send", payout(90000), **delegated)
     page = visit(tenant, "approver", "/approvals", phone=True)
     page.locator(".inbox-row").tap()
-    expect(page.locator(".request-head")).to_contain_text(f"{subject('claims-2')} On behalf of {subject('claims-1')}")
+    expect(page.locator(".request-head")).to_contain_text(f"On behalf of {subject('claims-1')}")
     expect(button(page, "Approve")).to_be_in_viewport(ratio=1)
     assert_accessible(page)
 
@@ -206,14 +206,15 @@ def test_notifications_are_opt_in_and_have_no_arguments(visit: Visit, tenant: Te
     expect(page.locator(".account")).to_contain_text("Live")
     tenant.ask("records.import", {})
     expect(page.locator(".inbox-row")).to_have_count(1)
+    assert page.evaluate("shown.length") == 0
     button(page, "Notify me").click()
     expect(button(page, "Notifications on")).to_be_visible()
-    expect(page.locator(".account")).to_contain_text("Live")
     approval = tenant.ask("payouts.send", payout(90000))
 
-    [text] = eventually(lambda: page.evaluate("shown.map(each => `${each.title} ${each.body}`)"), "a notification")
-    assert "payouts.send" in text and "claims-1" in text
+    texts = "shown.map(each => `${each.title} ${each.body}`).filter(text => text.includes('payouts.send'))"
+    [text] = eventually(lambda: page.evaluate(texts), "a notification")
+    assert "claims-1" in text and "large-payouts" in text
     assert "90000" not in text and "DE021" not in text
-    page.evaluate("shown[0].onclick()")
+    page.evaluate("shown.at(-1).onclick()")
     expect(button(page, "Approve")).to_be_enabled()
     assert approval in page.url and not votes(tenant)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import subprocess
-import tarfile
 from pathlib import Path
 
 from playwright.sync_api import expect
@@ -83,8 +82,7 @@ def test_exported_evidence_verifies(visit: Visit, dunmore: Tenant, tmp_path: Pat
     dunmore.cli("operator", "seal")
     with page.expect_download() as started:
         page.get_by_role("button", name="Export evidence").click()
-    with tarfile.open(started.value.path()) as archive:
-        archive.extractall(tmp_path, filter="data")
+    subprocess.run(["tar", "-xzf", started.value.path(), "-C", tmp_path], check=True)
     [directory] = tmp_path.iterdir()
     command = [PROGRAMS / "assent-verify", "evidence", directory, "--root-key", dunmore.ledger.data / "root.pub"]
     verified = subprocess.run(command, capture_output=True, text=True)

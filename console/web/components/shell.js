@@ -6,7 +6,7 @@ import { useData } from "../lib/data.js";
 import { connect, connection, useEvent } from "../lib/events.js";
 import { count } from "../lib/format.js";
 import { plainText } from "../lib/invisible.js";
-import { notifications, notificationsOn } from "../lib/notifications.js";
+import { notificationsOn } from "../lib/notifications.js";
 import { html, useEffect, useLayoutEffect, useState } from "../lib/preact.js";
 import { href, navigate, useQuery } from "../lib/router.js";
 import { currentTenant, endSession, lastTenant, sessionKey } from "../lib/session.js";
@@ -96,8 +96,7 @@ export function Shell({ session }) {
   const routes = ROUTES.filter(route => route.allowed(session));
   const section = match(url.pathname).route?.name ?? "";
 
-  useStore(notifications);
-  useEffect(() => connect(notificationsOn()), [tenant, notificationsOn(), useStore(sessionKey)]);
+  useEffect(() => connect(notificationsOn), [tenant, useStore(sessionKey)]);
   useEvent("signed_out", endSession);
   useLayoutEffect(() => {
     setMenuOpen(false);

@@ -49,14 +49,15 @@ export function useEvent(name, listener) {
 
 /**
  * Opens the stream for the current tenant, and reopens it after failures.
- * @param {boolean} inBackground keep it open in a hidden tab. Browsers allow six HTTP/1.1 connections to a host, so
- *   streams of forgotten tabs would block the visible one.
+ * @param {() => boolean} inBackground whether it stays open in a hidden tab. Browsers allow six HTTP/1.1 connections to
+ *   a host, so streams of forgotten tabs would block the visible one.
  * @returns {() => void} a function that closes it
  */
 export function connect(inBackground) {
   const abort = new AbortController();
   let [failures, timer] = [0, 0];
 
+  const isWanted = () => !document.hidden || inBackground();
   function close() {
     clearTimeout(timer);
     source?.close();
@@ -64,7 +65,7 @@ export function connect(inBackground) {
   }
   function open() {
     close();
-    if (document.hidden && !inBackground) return;
+    if (!isWanted()) return;
     source = new EventSource(apiUrl("/api/events", { key: sessionKey.value }));
     for (const name of listeners.keys()) source.addEventListener(name, dispatch);
     source.onopen = () => {
@@ -81,7 +82,7 @@ export function connect(inBackground) {
   }
 
   open();
-  if (!inBackground) document.addEventListener("visibilitychange", open, { signal: abort.signal });
+  document.addEventListener("visibilitychange", () => (source && isWanted()) || open(), { signal: abort.signal });
   return () => {
     abort.abort();
     close();
