@@ -59,11 +59,18 @@ execute claim-1003 claims.get "$(printf '{"query": "from\342\200\217 12 34\363\2
 ask claim-1003 shell.run '{}'
 until=$(now)
 ask claim-1004 claims.get '{"query": "after the period"}'
+# An approver changes a call, and the agent repeats it to learn the answer before it runs it.
+ask claim-1005 payouts.send '{"amount": 800}'
+as ada approval resolve "$(field .terms.approval_id)" request-more-info --because 'Which invoice?' || true
+as ada approval resolve "$(field .terms.approval_id)" modify --inputs '{"amount": 600}'
+ask claim-1005 payouts.send '{"amount": 800}'
+ask claim-1005 payouts.send '{"amount": 800}'
 assent payload erase --tenant dunmore --seq "$erased" --commitment "$input" --because 'Erasure request 17'
 assent seal
 
 evidence() { as audit evidence --tenant dunmore --because 'Prepared by A. Clerk for the insurer' --sign-with "$work/clerk.key" "$@"; }
 evidence --run claim-1001 run
+evidence --run claim-1005 repeated
 evidence --decision "$decision" decision
 evidence --since "$since" --until "$until" period
 cp "$work/dev/root.pub" .

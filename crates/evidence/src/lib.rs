@@ -54,7 +54,7 @@ pub struct Page {
 pub fn render(proven: &Proven, statement: &Statement) -> Result<Page, EvidenceError> {
     proven.check_attestations(statement)?;
     match statement.format {
-        PageFormat::EvidenceV1 => v1::render(proven, statement),
+        PageFormat::EvidenceV1 | PageFormat::EvidenceV2 => v1::render(proven, statement),
         PageFormat::ReportV1 => Err(EvidenceError::Statement("the directory is a report")),
     }
 }

@@ -19,6 +19,8 @@ const PROGRAM_BYTES_MAX: usize = 100;
 pub enum PageFormat {
     /// The timeline of a run, a decision or a period.
     EvidenceV1,
+    /// The same, with calls and votes counted as in a report.
+    EvidenceV2,
     /// The figures and assertions of a period; see [`crate::report`].
     ReportV1,
 }
@@ -28,12 +30,15 @@ impl PageFormat {
     pub const fn name(self) -> &'static str {
         match self {
             PageFormat::EvidenceV1 => "evidence/1",
+            PageFormat::EvidenceV2 => "evidence/2",
             PageFormat::ReportV1 => "report/1",
         }
     }
 
     fn parse(name: &str) -> Result<Self, EvidenceError> {
-        let known = [PageFormat::EvidenceV1, PageFormat::ReportV1].into_iter().find(|format| format.name() == name);
+        let known = [PageFormat::EvidenceV1, PageFormat::EvidenceV2, PageFormat::ReportV1]
+            .into_iter()
+            .find(|format| format.name() == name);
         known.ok_or_else(|| EvidenceError::UnknownFormat(name.to_owned()))
     }
 }

@@ -25,6 +25,10 @@ pub struct Directory {
 impl Directory {
     /// Lists a directory. If its only content is another directory, lists that one: no file is left outside the verdict.
     pub fn open(path: &Path) -> io::Result<Directory> {
+        if path.is_file() {
+            let advice = "if it is a zip or tar archive, unpack it and verify the directory";
+            return Err(io::Error::other(format!("{} is a file, not a directory; {advice}", path.display())));
+        }
         let mut directory = Directory { root: path.to_owned(), paths: BTreeSet::new(), side_files: Vec::new() };
         for _ in 0..WRAPPERS_MAX {
             let (entries, side_files) = list(&directory.root)?;

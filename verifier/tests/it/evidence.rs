@@ -54,3 +54,29 @@ fn converted_line_endings_are_named_as_the_cause() {
         sample.expect(Verdict::Invalid, &format!("{path}: its line endings were converted"));
     }
 }
+
+#[test]
+fn format_2_counts_a_repeated_call_once_and_names_who_changed_it() {
+    for name in SAMPLES {
+        Sample::load("evidence-2", name).expect(Verdict::Valid, "VALID: ");
+    }
+    let sample = Sample::load("evidence-2", "repeated");
+    sample.expect(Verdict::Valid, "VALID: ");
+    let page = sample.page();
+    for text in [
+        "1 on this page: 1 allowed with changes after approval",
+        "votes</dt><dd>2</dd>",
+        "An approver changed the call",
+    ] {
+        assert!(page.contains(text), "{text}\n{page}");
+    }
+    assert_eq!(page.matches("This decision was superseded by").count(), 3);
+    assert!(!page.contains("The policy replaced"));
+}
+
+#[test]
+fn an_archive_has_to_be_unpacked() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let (verdict, text) = Sample::current("run").verify_at(file.path(), &[]);
+    assert!(verdict.is_none() && text.contains("unpack it"), "{text}");
+}

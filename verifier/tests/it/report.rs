@@ -18,6 +18,7 @@ fn stored_reports_verify_with_an_exit_code_for_each_answer() {
         "Examined 6 matching calls that were allowed; the arguments met the condition in 2.",
         "assertion 2 VIOLATED: No call ran despite the policy verdict `deny`.",
         "assertion 3 HOLDS, NO CALL MATCHED",
+        "2 of 6 hold (1 with NO MATCHING CALL)",
         "assertion 4 HOLDS:",
         "assertion 5 VIOLATED",
         "may have run, but the period records no execution",
@@ -48,6 +49,7 @@ fn the_page_has_the_figures_of_the_story() {
         "audit|none recorded|auditor|tenant|",
         "retention period was 2,555 days",
         "Retention set days 3650",
+        "Approvals discarded at a later vote: 1.",
     ] {
         assert!(page.contains(row), "{row}\n{page}");
     }
@@ -82,6 +84,13 @@ fn withheld_payloads_are_undecidable_and_damaged_ones_are_an_error() {
     };
     let payloads = fs::read_to_string(stored("payloads")).unwrap();
     expect(with(payloads.replace('\n', "\r\n")), 0, &["VALID: "]);
+    expect(with(format!("\u{feff}{payloads}")), 0, &["VALID: "]);
+    expect(with(String::new()), 21, &["Your file lacks these arguments"]);
+    expect(
+        holding.verify_report(&["--assert", "never ran where amount > 1"]),
+        22,
+        &["Supply the arguments with --payloads"],
+    );
     expect(with(String::new()), 21, &["ASSERTIONS NOT CHECKED", "erased or withheld", "unconfirmed result is: holds"]);
     expect(with(payloads.replace('\n', "20\n")), 2, &["malformed or damaged"]);
     expect(with(fs::read_to_string(stored("payload-keys")).unwrap()), 2, &["malformed or damaged"]);
@@ -120,4 +129,14 @@ fn each_command_names_the_other_for_its_directories() {
     let (verdict, text) = Sample::report("holding").verify(&[]);
     assert!(verdict.is_none() && text.contains("assent-verify report"), "{text}");
     expect(Sample::current("period").verify_report(&[]), 2, &["assent-verify evidence"]);
+}
+
+#[test]
+fn an_assertions_file_in_a_legacy_encoding_is_named_as_such() {
+    let dir = TempDir::new().unwrap();
+    let path = dir.path().join("assertions");
+    fs::write(&path, b"never ran tool gr\xf6\xdfe").unwrap();
+    let arguments = ["report", "--assertions", path.to_str().unwrap()].map(str::to_owned);
+    let error = assent_verifier::evidence::report::parse(arguments).unwrap_err().to_string();
+    assert!(error.contains("save it as UTF-8"), "{error}");
 }

@@ -40,7 +40,7 @@ pub struct ReportArgs {
     #[arg(long, default_value = "", hide_default_value = true)]
     tenant: String,
     /// A year, quarter, month or day in UTC: 2026, 2026-Q4, 2026-12 or 2026-12-24
-    #[arg(long, value_parser = period, conflicts_with_all = ["since", "until"], required_unless_present_any = ["since", "until"])]
+    #[arg(long, value_parser = period, conflicts_with_all = ["since", "until"])]
     period: Option<(Time, Time)>,
     /// From this time on [default: the tenant's creation]
     #[arg(long, value_name = "TIME", value_parser = clock::time)]
@@ -110,7 +110,8 @@ pub async fn run(context: &Context, args: ReportArgs) -> Result<(), CliError> {
 
 fn read_assertions(path: &Path) -> Result<Vec<Assertion>, CliError> {
     let invalid = |reason: &dyn std::fmt::Display| CliError::Usage(format!("{}: {reason}", path.display()));
-    let text = saved::text(&files::read(path)?).ok_or_else(|| invalid(&"the file is not text"))?;
+    let text = saved::text(&files::read(path)?)
+        .ok_or_else(|| invalid(&"the file has an unsupported encoding; save it as UTF-8"))?;
     parse_assertions(&text).map_err(|error| invalid(&error))
 }
 
@@ -126,6 +127,7 @@ fn summary(report: &Report, out: &Path, until: Option<Time>, payloads: Option<&P
         Some(_) => "the period's end is not sealed; that requires a later, sealed entry of the tenant",
     };
     let completeness = match report.completeness {
+        Completeness::Complete if report.predates_tenant => "the tenant did not exist in the period".to_owned(),
         Completeness::Complete => "complete for the period".to_owned(),
         Completeness::Through { seq, time } => {
             format!("INTERIM, complete up to entry {seq} ({}): {cause}", time.to_minute())

@@ -56,9 +56,10 @@ fn descend<'a>(value: Option<&'a RawValue>, path: &[Step], depth: usize, test: &
     let next = |value| descend(value, path, depth + 1, test);
     let children = match step {
         Step::Key(key) => serde_json::Deserializer::from_str(value.get()).deserialize_map(Members(key)),
-        Step::Index(_) | Step::Each => serde_json::from_str(value.get()),
+        Step::Index(_) | Step::Each => serde_json::from_str(value.get()).map(Some),
     };
     let Ok(children) = children else { return Truth::Unknown(Cause::NotJson) };
+    let Some(children) = children else { return Truth::Unknown(Cause::OtherCase { path: shown(depth + 1) }) };
     match step {
         Step::Key(_) if children.len() > 1 => Truth::Unknown(Cause::DuplicateKey { path: shown(depth + 1) }),
         Step::Key(_) => next(children.first().copied()),
@@ -67,23 +68,30 @@ fn descend<'a>(value: Option<&'a RawValue>, path: &[Step], depth: usize, test: &
     }
 }
 
-/// A visitor that collects an object's values under one key.
+/// A visitor that collects an object's values under one key; `None` if another key differs from it only by case.
 struct Members<'k>(&'k str);
 
 impl<'de> Visitor<'de> for Members<'_> {
-    type Value = Vec<&'de RawValue>;
+    type Value = Option<Vec<&'de RawValue>>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(OBJECT)
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-        let mut values = Vec::new();
+        let (mut values, mut has_other_case) = (Vec::new(), false);
         while let Some((key, value)) = map.next_entry::<String, &RawValue>()? {
             if key == self.0 {
                 values.push(value);
+            } else {
+                has_other_case |= caseless(&key).eq(caseless(self.0));
             }
         }
-        Ok(values)
+        Ok((!has_other_case).then_some(values))
     }
+}
+
+/// Both conversions are needed for letters such as `ſ`, which Go's JSON decoder takes for `s`.
+fn caseless(key: &str) -> impl Iterator<Item = char> {
+    key.chars().flat_map(char::to_uppercase).flat_map(char::to_lowercase)
 }

@@ -29,15 +29,18 @@ fn passes(value: &RawValue, test: &Test, path: &Path) -> Result<Truth, Cause> {
     }
 }
 
-/// Whether a string has a substring, or a list an equal element.
+/// Whether a string has a substring, or a list a string with that substring or an equal element.
 fn contains(value: &RawValue, literal: &Literal, path: &Path) -> Result<Truth, Cause> {
     match (type_of(value), literal) {
         (TEXT, Literal::Text(part)) => Ok(text(value)?.contains(part).into()),
         (LIST, _) => {
             let elements: Vec<&RawValue> = serde_json::from_str(value.get()).map_err(|_| Cause::NotJson)?;
             let present = elements.into_iter().filter(|element| type_of(element) != NULL);
-            let orders = present.map(|element| compare(element, literal, || format!("{path}[*]")));
-            Ok(Truth::any(orders.map(|order| order.map_or_else(Truth::Unknown, |order| order.is_eq().into()))))
+            let matches = present.map(|element| match literal {
+                Literal::Text(part) if type_of(element) == TEXT => text(element).map(|text| text.contains(part)),
+                _ => compare(element, literal, || format!("{path}[*]")).map(Ordering::is_eq),
+            });
+            Ok(Truth::any(matches.map(|matches| matches.map_or_else(Truth::Unknown, Truth::from))))
         }
         (found, _) => {
             let expected = if matches!(literal, Literal::Text(_)) { "a string or a list" } else { LIST };

@@ -206,12 +206,12 @@ impl<'a> Parser<'a> {
         }
         let (word, rest) = self.peek(|c| !c.is_whitespace() && !"()&|".contains(c));
         let exponent = word.split_once(['e', 'E']).map_or("", |(_, digits)| digits.trim_start_matches(['+', '-']));
-        let literal = match (word, Decimal::parse(word)) {
+        let literal = match (word.to_ascii_lowercase().as_str(), Decimal::parse(word)) {
             (_, Some(_)) if exponent.len() > EXPONENT_DIGITS_MAX => {
                 return Err(self.error(format!("the exponent has more than {EXPONENT_DIGITS_MAX} digits")));
             }
             (_, Some(number)) => Literal::Number(number),
-            ("true" | "false", _) => Literal::Boolean(word == "true"),
+            ("true" | "false", _) => Literal::Boolean(word.eq_ignore_ascii_case("true")),
             ("null", _) => return Err(self.error("null counts as missing; write `has NAME` or `not has NAME`")),
             _ if word.starts_with(|c: char| c.is_ascii_digit() || "+-.".contains(c)) => {
                 return Err(self.error("expected a number such as 10000 or 0.5, without separators; quote a string"));

@@ -25,6 +25,12 @@ pub enum Cause {
         /// The path as the condition has it.
         path: String,
     },
+    /// An object has the key in another case, and the tool may ignore case.
+    #[error("`{path}` occurs with different capitalization")]
+    OtherCase {
+        /// The path as the condition has it.
+        path: String,
+    },
     /// A value does not have the type that the condition needs.
     #[error("`{path}` is {found}, not {expected}")]
     WrongType {

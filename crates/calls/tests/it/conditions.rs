@@ -41,11 +41,12 @@ fn numbers_compare_exactly() {
 
 #[test]
 fn paths_operators_and_precedence() {
-    let arguments = r#" {"to": "J\u00fcrgen@x.com", "ok": true, "memo": null, "tags": ["a", null], "first name": "C:\\x",
+    let arguments = r#" {"to": "J\u00fcrgen@x.com", "ok": true, "memo": null, "list": ["x", "spy@evil.example"], "tags": ["a", null], "first name": "C:\\x",
         "order": {"items": [{"price": 5}, {"price": 70}]}} "#;
     for (condition, expected) in [
         (r#"to contains "Jürgen" AND ok = true"#, true),
         (r#"tags contains "a" and not tags contains 'b'"#, true),
+        (r#"list contains "@evil" and not list contains "@good" and ok = TRUE"#, true),
         (r#"["first name"] == 'C:\x'"#, true),
         ("order.items[1].price=70&&order.items[*].price<6", true),
         ("order.items[*].price > 70 or order.items[2].price > 0", false),
@@ -68,6 +69,10 @@ fn arguments_that_cannot_be_judged_are_not_a_mismatch() {
         ("a > 500", r#"{"a": "9000"}"#, "`a` is a string, not a number"),
         ("not a > 500", r#"{"a": [9000]}"#, "`a` is a list, not a number"),
         ("a > 500", r#"{"a": 1, "\u0061": 9000}"#, "`a` occurs more than once"),
+        ("qty > 100", r#"{"Qty": 999}"#, "`qty` occurs with different capitalization"),
+        ("has qty", r#"{"QTY": 999}"#, "`qty` occurs with different capitalization"),
+        ("qty > 100", r#"{"qty": 1, "Qty": 999}"#, "`qty` occurs with different capitalization"),
+        ("a[*].b > 1", r#"{"a": [{"b": 1}, {"B": 9}]}"#, "`a[*].b` occurs with different capitalization"),
         ("a.b > 500", r#"{"a": "{\"b\": 9000}"}"#, "`a` is a string, not an object"),
         ("a contains 1", r#"{"a": [2, "1"]}"#, "`a[*]` is a string, not a number"),
         ("a > 500", r#"{"a": 9000} x"#, "the arguments are not a valid JSON object"),

@@ -87,6 +87,11 @@ impl Chain {
         }
     }
 
+    /// Whether the tenant's first entry is after the period.
+    pub fn predates_tenant(&self) -> bool {
+        self.first.is_some_and(|first| first.tseq == 0 && first.phase == Phase::After)
+    }
+
     /// Number of entries within the period.
     pub fn entries(&self) -> u64 {
         self.within.map_or(0, |(first, last)| last.tseq.saturating_sub(first.tseq).saturating_add(1))

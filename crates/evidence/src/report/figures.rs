@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use assent_calls::{Call, Position};
 
 use super::changes::{Changes, short_version};
+use super::discards::Discards;
 use super::limits::NAMES_MAX;
 use super::ranking::{Ranking, Totals};
 use crate::record::{Record, items, kind};
@@ -99,6 +100,7 @@ pub struct Figures {
     pub by_agent_and_tool: Ranking<CallCounts>,
     pub by_policy: Ranking<CallCounts>,
     pub votes: Ranking<Votes>,
+    pub discards: Discards,
     /// Counted approvals by approver and by the roles in which they were given.
     pub roles: Ranking<[u64; 1]>,
     pub executions: Executions,

@@ -8,6 +8,7 @@
 mod assertion;
 mod chain;
 mod changes;
+mod discards;
 mod figures;
 pub mod limits;
 mod page;

@@ -3,6 +3,7 @@
 use assent_calls::{Call, MalformedEntry, Tracker};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
+use assent_ledger::json::Value;
 
 use super::assertion::{Arguments, Assertion, AssertionResult, Checker, WantedPayload};
 use super::chain::{Chain, Phase};
@@ -28,6 +29,8 @@ pub struct Report {
     pub calls: u64,
     /// How much of the period is proven.
     pub completeness: Completeness,
+    /// Whether the period ended before the tenant was created.
+    pub predates_tenant: bool,
     /// The assertion results that the page states.
     pub stated: Vec<AssertionResult>,
     /// The results from the supplied arguments alone: the page's assertions, then the added ones.
@@ -88,23 +91,27 @@ impl Reporter {
             self.figures.kinds.add(&[entry.kind], &[1]);
         }
         if entry.kind == kind::DECISION {
-            return self.add_decision(entry, is_within).map_err(malformed);
+            return self.add_decision(entry).map_err(malformed);
         }
         let calls = self.approvals.apply(entry).map_err(malformed)?;
         calls.iter().filter(|call| call.is_closed).for_each(|call| self.count(call));
         let record = Record::of(entry, leaf).map_err(|error| EvidenceError::file(path, error))?;
+        let redeemed = record.accepted_decision().filter(|_| record.kind == kind::REDEMPTION);
+        self.figures.discards.add(&record, is_within);
         if is_within {
             self.figures.add_entry(&record, &calls);
-            if let Some(decision) = record.accepted_decision().filter(|_| record.kind == kind::REDEMPTION) {
+            if let Some(decision) = redeemed {
                 self.checker.redeemed(decision, self.checked_from.is_some_and(|from| decision >= from));
             }
+        } else if let Some(decision) = redeemed {
+            self.checker.redeemed_earlier(decision);
         } else if record.kind == kind::RETENTION {
             self.figures.earlier_retention = Some(record);
         }
         Ok(())
     }
 
-    fn add_decision(&mut self, entry: &EntryView<'_>, is_within: bool) -> Result<(), MalformedEntry> {
+    fn add_decision(&mut self, entry: &EntryView<'_>) -> Result<(), MalformedEntry> {
         let mut calls = Tracker::default().apply(entry)?;
         let is_tracked = calls.iter().any(|call| call.is_partial || !call.approvals.is_empty());
         if is_tracked {
@@ -112,7 +119,9 @@ impl Reporter {
         }
         for call in &calls {
             if call.seq == entry.seq.0 && self.checked_from.is_some() {
-                self.checker.decided(call, is_within);
+                let is_attested = self.checker.reads_agents()
+                    && entry.body_value().is_ok_and(|body| body.get("attested").and_then(Value::as_bool) == Some(true));
+                self.checker.decided(call, self.selector.since, is_attested);
             }
             if call.is_closed || !is_tracked {
                 self.count(call);
@@ -152,9 +161,10 @@ impl Reporter {
         proven.check_attestations(&statement.common)?;
         let supporting = Supporting::new(&self.selector.tenant, &self.chain, &proven.records)?;
         std::mem::take(&mut self.approvals).into_open().for_each(|call| self.count(&call));
-        let Reporter { chain, figures, checker, .. } = self;
+        let Reporter { chain, figures, checker, checked_from, .. } = self;
+        let has_lead_in = chain.first.is_some_and(|first| first.tseq == 0 || checked_from != Some(first.seq));
         let completeness = chain.completeness();
-        let checked = checker.finish(completeness == Completeness::Complete);
+        let checked = checker.finish(has_lead_in, completeness == Completeness::Complete);
         let html = page::render(&Content {
             statement: &statement.common,
             checkpoint: &proven.checkpoint,
@@ -168,6 +178,7 @@ impl Reporter {
             entries: chain.entries(),
             calls: figures.by_agent.total.weight(),
             completeness,
+            predates_tenant: chain.predates_tenant(),
             stated: checked.stated,
             results: checked.own,
             findings: checked.findings,

@@ -1,10 +1,9 @@
 //! Describes an entry for a reader who does not know the ledger: one sentence and the facts behind it.
 
-use std::collections::BTreeMap;
-
 use assent_ledger::ids::Time;
 use assent_ledger::json::Value;
 
+use super::decisions::Decisions;
 use super::html::{Facts, entry_link, time, value, values};
 use super::reasons;
 use crate::record::{Record, items, kind};
@@ -17,9 +16,6 @@ const PLAIN: &str = "plain";
 
 /// A style class and a sentence in HTML.
 pub type Headline = (&'static str, String);
-
-/// The positions of the timeline's decisions by event id.
-pub type Decisions<'a> = BTreeMap<&'a str, u64>;
 
 /// Returns an entry's headline and adds its details to `facts`.
 pub fn describe(record: &Record, decisions: &Decisions<'_>, facts: &mut Facts) -> Headline {
@@ -91,7 +87,7 @@ fn optional(text: &str) -> String {
 
 /// A decision by its entry number if it is on the page, otherwise by its id.
 fn reference(id: &str, decisions: &Decisions<'_>) -> String {
-    decisions.get(id).map_or_else(|| optional(id), |seq| format!("See {}", entry_link(*seq)))
+    decisions.positions.get(id).map_or_else(|| optional(id), |seq| format!("See {}", entry_link(*seq)))
 }
 
 fn strings(list: Option<&Value>) -> String {
@@ -99,7 +95,9 @@ fn strings(list: Option<&Value>) -> String {
 }
 
 fn decision(record: &Record, decisions: &Decisions<'_>, facts: &mut Facts) -> Headline {
-    facts.add("Reason", reasons::html(record)).add("Deciding rule", rules(record));
+    facts
+        .add("Reason", reasons::with_replacement(record, decisions.replacement(record)))
+        .add("Deciding rule", rules(record));
     if let Some(bundle) = record.hash("bundle") {
         let link = format!("<a href=\"#policy-{bundle}\">{}</a>", value(short_version(&bundle.to_string())));
         facts.add("Policy version", format!("{link} in environment {}", field(record, "environment")));

@@ -1,8 +1,9 @@
-//! Page format `evidence/1`. Frozen: any change to the output invalidates existing directories. `testdata/evidence` pins it.
+//! Page formats `evidence/1` and `evidence/2`. Frozen: any change to the output invalidates existing directories. `testdata/evidence` pins them.
 //!
 //! The page runs no script and loads nothing. Its text comes from this module, proven entries and payloads, and the marked statement.
 
 pub mod closing;
+mod decisions;
 mod events;
 pub mod hidden;
 pub mod html;
@@ -17,8 +18,8 @@ use std::collections::BTreeSet;
 use assent_ledger::evidence::PAYLOADS;
 use assent_ledger::hash::Hash;
 
-use self::events::Decisions;
-use self::html::{Facts, block, escape, time, value};
+use self::decisions::Decisions;
+use self::html::{Facts, block, entry_link, escape, time, value};
 use self::payloads::{Payloads, Presence};
 use crate::error::EvidenceError;
 use crate::proven::Proven;
@@ -44,13 +45,12 @@ pub fn render(proven: &Proven, statement: &Statement) -> Result<Page, EvidenceEr
         erased: presences().filter(|presence| matches!(presence, Presence::Erased(_))).count(),
         completeness: scope.completeness,
     };
-    page.html.push_str(&summary::html(selector, &scope, &page));
+    let decisions = Decisions::new(statement.format, &scope.timeline);
+    page.html.push_str(&summary::html(selector, &scope, &decisions, &page));
     page.html.push_str("<h2>What happened</h2>\n");
     if scope.timeline.is_empty() {
         page.html.push_str("<p>The ledger recorded nothing for this tenant in this period.</p>\n");
     }
-    let decisions = scope.timeline.iter().filter(|record| record.kind == kind::DECISION);
-    let decisions: Decisions<'_> = decisions.map(|record| (record.event_id.as_str(), record.seq)).collect();
     page.html.extend(scope.timeline.iter().map(|record| entry(record, selector, &decisions, &payloads)));
     page.html.push_str(&policies(&scope, &payloads));
     page.html.push_str(&closing::html(statement, &proven.checkpoint));
@@ -82,7 +82,13 @@ fn head(proven: &Proven, statement: &Statement) -> String {
 
 fn entry(record: &Record, selector: &Selector, decisions: &Decisions<'_>, payloads: &Payloads<'_>) -> String {
     let mut facts = Facts::default();
-    let (class, sentence) = events::describe(record, decisions, &mut facts);
+    let (class, mut sentence) = events::describe(record, decisions, &mut facts);
+    if let Some(next) = decisions.superseded.get(&record.seq) {
+        sentence.push_str(&format!(
+            " This decision was superseded by {}, which is about the same call.",
+            entry_link(*next)
+        ));
+    }
     let run = record.run.as_ref().filter(|run| !matches!(&selector.subject, Subject::Run(id) if id == *run));
     let late = if selector.is_late(record) { " (after the period)" } else { "" };
     let leaf = String::from_utf8_lossy(&record.leaf);

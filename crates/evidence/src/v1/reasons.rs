@@ -5,7 +5,14 @@ use crate::record::{Record, items};
 
 /// An entry's reasons, one per line. A code that is newer than this format is shown by its number.
 pub fn html(record: &Record) -> String {
-    let reason = |code: u64| match REASONS.iter().find(|(known, _)| *known == code) {
+    with_replacement(record, None)
+}
+
+/// Like [`html`], with another text for replaced arguments.
+pub fn with_replacement(record: &Record, text: Option<&str>) -> String {
+    const ARGUMENTS_REPLACED: u64 = 850;
+    let replacement = text.map(|text| (ARGUMENTS_REPLACED, text));
+    let reason = |code: u64| match replacement.iter().chain(REASONS).find(|(known, _)| *known == code) {
         Some((_, text)) => format!("{} <small>(code {code})</small>", escape(text)),
         None => format!("Code {code}"),
     };

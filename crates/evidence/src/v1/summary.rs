@@ -1,24 +1,25 @@
 //! The first section of the page: what it covers, how complete it is, and one row per call.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use super::decisions::Decisions;
 use super::events::{caller, is_unenforced, verdict};
 use super::html::{Facts, count, exact_time, time, value};
 use crate::Page;
-use crate::record::{Record, kind};
+use crate::record::Record;
 use crate::scope::{Completeness, Scope, Selector, Subject};
 
 /// With more calls than this, the summary gives only totals.
 const ROWS_MAX: usize = 40;
 
-pub fn html(selector: &Selector, scope: &Scope<'_>, page: &Page) -> String {
-    let calls = calls(&scope.timeline);
+pub fn html(selector: &Selector, scope: &Scope<'_>, decisions: &Decisions<'_>, page: &Page) -> String {
+    let calls = decisions.calls(&scope.timeline);
     let mut facts = Facts::default();
     facts
         .add("Period", period(selector))
         .add("Entries", entries(&scope.timeline))
         .add("Tool calls", call_totals(&calls))
-        .add("Approvers&#39; votes", votes(&scope.timeline))
+        .add("Approvers&#39; votes", votes(&scope.timeline, decisions.is_v1))
         .add("Missing content", missing(page));
     format!("<h2>Summary</h2>\n{}{}{}", facts.html(), completeness(selector, scope), table(&calls, &scope.timeline))
 }
@@ -41,13 +42,6 @@ fn entries(timeline: &[&Record]) -> String {
     }
 }
 
-/// The last decision about each call, so that an approved call counts once.
-fn calls<'a>(timeline: &[&'a Record]) -> Vec<&'a Record> {
-    let decisions = || timeline.iter().copied().filter(|record| record.kind == kind::DECISION);
-    let replaced: BTreeSet<&str> = decisions().map(|record| record.effect_text("replaces")).collect();
-    decisions().filter(|record| !replaced.contains(&*record.event_id)).collect()
-}
-
 fn decision(record: &Record) -> String {
     let unenforced = if is_unenforced(record) { " (policy not enforced)" } else { "" };
     format!("{}{unenforced}", verdict(record, "effective"))
@@ -66,8 +60,9 @@ fn call_totals(calls: &[&Record]) -> String {
     }
 }
 
-fn votes(timeline: &[&Record]) -> String {
-    let is_vote = |r: &&&Record| r.kind == "dare.hitl.decision" && r.text("action") != "request_more_info";
+fn votes(timeline: &[&Record], omits_questions: bool) -> String {
+    let is_vote =
+        |r: &&&Record| r.kind == "dare.hitl.decision" && !(omits_questions && r.text("action") == "request_more_info");
     let votes = || timeline.iter().filter(is_vote);
     match (votes().count(), votes().filter(|vote| !vote.flag("counted")).count()) {
         (0, _) => String::new(),

@@ -27,13 +27,17 @@ fn an_allowed_call_without_a_redemption_may_have_run() {
 #[test]
 fn a_call_decided_before_the_period_counts_if_it_ran_in_it() {
     let mut chain = Chain::at(SINCE - 5);
-    let [earlier, _unused, late] = [(); 3].map(|()| chain.pay(LARGE));
+    let [earlier, unused, late] = [(); 3].map(|()| chain.pay(LARGE));
     chain.redeem(earlier, "allow");
     chain.add("assent.run.opened", fields(&[]), None);
     chain.seconds = SINCE;
     chain.redeem(late, "allow");
     let result = chain.close().check(FOUR_EYES);
-    assert_eq!((result.violations.first.clone(), doubts(&result)), (vec![late], vec![]));
+    assert_eq!(
+        (result.violations.first.clone(), doubts(&result)),
+        (vec![late], vec![(Cause::NotRedeemed, vec![unused])])
+    );
+    assert_eq!((result.examined, result.satisfying), (2, 2));
     assert_eq!(chain.check("never allowed tool pay").status(), Status::Holds);
 
     // A preparer who starts the chain after the decision cannot hide the call.
@@ -123,4 +127,58 @@ fn calls_beyond_the_memory_limit_are_still_counted() {
     let result = chain.close().check("never ran tool pay");
     let [(Cause::NotRedeemed, entries)] = &result.undecided[..] else { panic!("{result:?}") };
     assert_eq!((result.examined, entries.count, entries.first.len()), (10_050, 10_050, 1_000));
+}
+
+#[test]
+fn an_unredeemed_call_before_the_period_matters_while_its_token_is_valid() {
+    for (expires, status) in [(SINCE - 1, Status::Holds), (SINCE + 59, Status::Undecidable)] {
+        let mut chain = Chain::at(SINCE - 61);
+        chain.decide(("bot", "pay"), "allow", &[("token_expires", &format!("{expires}000000"))], LARGE);
+        chain.start = chain.add("assent.run.opened", fields(&[]), None);
+        assert_eq!(chain.close().check(FOUR_EYES).status(), Status::Undecidable, "the preparer omitted the decision");
+        chain.start = 0;
+        assert_eq!(chain.check(FOUR_EYES).status(), status);
+    }
+}
+
+#[test]
+fn escaped_tools_match_and_similar_names_are_undecidable() {
+    let (mut chain, long) = (Chain::at(SINCE), "x".repeat(93));
+    for tool in ["Scan#20file", "gr#C3#B6#C3#9Fe", "wipe", "shellcheck", &format!("{long}#00abc")] {
+        chain.decide(("bot-b", tool), "allow", &[], "{}");
+    }
+    chain.close();
+    for (status, clauses) in [
+        (Status::Violated, &[r#"tool "Scan file""#, r#"tool "Scan f*""#, "tool größe", "TOOL Scan#20file"][..]),
+        (
+            Status::Undecidable,
+            &["tool wipe.", "tool WIPE", "tool scan_*", r#"by agent "bot–b""#, "in environment Prod"],
+        ),
+        (Status::Undecidable, &[&format!("tool {long}{long}")]),
+        (Status::Holds, &["tool shell.*", "tool wiper"]),
+    ] {
+        for clause in clauses {
+            assert_eq!(chain.check(&format!("NEVER Allowed {clause}")).status(), status, "{clause}");
+        }
+    }
+    assert!(chain.report(&["never ran tool wiper"]).html.contains("hold with no matching call</a> <b>1</b>"));
+    let optional = chain.check("never allowed where has amout").to_text(1);
+    assert!(optional.contains("HOLDS") && optional.contains("No examined call has the argument `amout`"), "{optional}");
+}
+
+#[test]
+fn an_asserted_agent_does_not_excuse_a_call() {
+    let mut chain = Chain::at(SINCE);
+    chain.pay(SMALL);
+    chain.is_asserted = true;
+    let asserted = chain.pay(SMALL);
+    chain.redeem(asserted, "allow");
+    chain.close();
+    for assertion in ["never ran tool pay except by agent bot", "never allowed by agent other"] {
+        let result = chain.check(assertion);
+        assert_eq!((doubts(&result), result.asserted), (vec![(Cause::AssertedAgent, vec![asserted])], 1));
+    }
+    let result = chain.check("never ran except by agent bot where amount > 10");
+    assert_eq!((result.status(), result.asserted), (Status::Holds, 1));
+    assert_eq!(chain.check("never ran by agent bot").violations.first, [asserted]);
 }

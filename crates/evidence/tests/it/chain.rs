@@ -22,6 +22,8 @@ pub struct Chain {
     pub payloads: BTreeMap<u64, Vec<u8>>,
     /// The first entry that the report includes.
     pub start: u64,
+    /// Whether callers only assert their subject.
+    pub is_asserted: bool,
 }
 
 fn origin() -> Origin {
@@ -80,6 +82,7 @@ impl Chain {
             ("effective", verdict),
             ("environment", "prod"),
         ]);
+        let body = body.with("attested", Value::Bool(!self.is_asserted));
         self.add("dare.policy.decision", body.with("effects", fields(effects)), Some(input))
     }
 

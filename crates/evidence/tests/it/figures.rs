@@ -40,3 +40,19 @@ fn the_time_to_answer_starts_at_a_request_before_the_period() {
         ["2", "1 min 30 s", "1 h 1 min", "2 h 1 min"].map(|cell| format!("<td class=\"n\">{cell}</td>")).concat();
     assert!(page.contains(&total), "{page}");
 }
+
+#[test]
+fn discarded_approvals_are_counted() {
+    let mut chain = Chain::at(SINCE);
+    chain.hold("{}");
+    chain.vote("revoked", "pending", 1);
+    chain.vote("ada", "pending", 1);
+    chain.vote("ben", "used", 2);
+    assert!(chain.close().report(&[]).html.contains("Approvals discarded at a later vote: 1."));
+}
+
+#[test]
+fn a_period_before_the_tenant_says_so() {
+    let report = Chain::default().close().report(&[]);
+    assert!(report.predates_tenant && report.html.contains("The tenant did not exist in this period"));
+}

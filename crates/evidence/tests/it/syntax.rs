@@ -40,6 +40,9 @@ fn a_malformed_assertion_is_refused_with_its_line() {
         ("no payout ran", "starts with `never requested`"),
         ("never ran tool", "expected a name after `tool`"),
         ("never ran tool a,b", "takes one name"),
+        ("never ran tool “a”", "typographic"),
+        ("never ran tool ‘a’", "typographic"),
+        ("never ran by agent a–b", "typographic"),
         ("never ran tool 'a'", "takes one name"),
         ("never ran tool \"a", "is not closed"),
         ("never ran tool a tool b", "specified twice"),
@@ -55,4 +58,12 @@ fn a_malformed_assertion_is_refused_with_its_line() {
         assert!(error.starts_with("line 3: ") && error.contains(reason), "{text}: {error}");
     }
     assert!(parse_assertions("# only a comment").is_err() && parse_assertions(&"never ran\n".repeat(21)).is_err());
+}
+
+#[test]
+fn every_kind_of_line_end_ends_a_comment() {
+    for end in ["\r", "\u{85}", "\u{2028}", "\u{2029}"] {
+        let text = format!("never ran tool a\n# comment{end}never ran despite verdict DENY");
+        assert_eq!(parse_assertions(&text).unwrap().len(), 2, "{end:?}");
+    }
 }

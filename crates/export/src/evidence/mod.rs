@@ -79,7 +79,7 @@ fn statement(request: &EvidenceRequest) -> Result<Statement, ExportError> {
     if tenant.is_empty() || matches!(subject, Subject::Run(id) | Subject::Decision(id) if id.is_empty()) {
         return Err(ExportError::Request("--tenant, --run and --decision must not be empty".to_owned()));
     }
-    directory::statement(PageFormat::EvidenceV1, request.selector.clone(), &request.reason, &request.program)
+    directory::statement(PageFormat::EvidenceV2, request.selector.clone(), &request.reason, &request.program)
 }
 
 /// The payload files and their salts. Erased payloads and those that the credential cannot read are left out.

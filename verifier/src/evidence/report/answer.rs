@@ -13,6 +13,9 @@ const EXIT_VIOLATED: u8 = 20;
 const EXIT_UNDECIDABLE: u8 = 21;
 const EXIT_NOT_CHECKED: u8 = 22;
 
+const NO_PAYLOADS: &str = "  Supply the arguments with --payloads FILE, from `assent report --save-payloads` or `assent export --payloads`.\n";
+const MORE_PAYLOADS: &str = "  Your file lacks these arguments. Unless they were erased, use --payloads with the file from `assent export --payloads`.\n";
+
 /// The result of verifying a report.
 #[derive(Debug)]
 pub struct Answer {
@@ -73,9 +76,16 @@ impl Verified {
 
     fn headline(&self) -> String {
         let Report { entries, results, findings, unconfirmed, .. } = &self.report;
-        let extent = completeness(self.report.completeness);
+        let mut extent = completeness(self.report.completeness);
+        if self.report.predates_tenant {
+            extent.push_str(", in which the tenant did not exist yet");
+        }
         let subject = format!("{entries} entries of tenant {} in {}; {extent}", self.selector.tenant, self.origin);
-        let labels = [(Status::Violated, "VIOLATED"), (Status::Undecidable, "UNDECIDABLE"), (Status::Holds, "hold")];
+        let hold = match results.iter().filter(|result| result.is_vacuous()).count() {
+            0 => "hold".to_owned(),
+            vacuous => format!("hold ({vacuous} with NO MATCHING CALL)"),
+        };
+        let labels = [(Status::Violated, "VIOLATED"), (Status::Undecidable, "UNDECIDABLE"), (Status::Holds, &*hold)];
         let counts =
             labels.into_iter().map(|(status, label)| (self.count(status), label)).filter(|(count, _)| *count > 0);
         let counts: Vec<String> =
@@ -108,6 +118,9 @@ impl Verified {
                     "assertion {number} NOT CHECKED: {}\n",
                     result.assertion.sentence(|name| format!("`{name}`"))
                 );
+            }
+            if result.lacks_arguments() {
+                lines.push_str(if self.has_payloads { MORE_PAYLOADS } else { NO_PAYLOADS });
             }
             match stated.map(AssertionResult::status) {
                 Some(stated) if stated == result.status() && !self.is_unchecked(index, result) => {}

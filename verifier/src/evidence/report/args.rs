@@ -87,9 +87,8 @@ fn read_assertions(path: &Path) -> Result<Vec<Assertion>, UsageError> {
     let invalid =
         |reason: &dyn std::fmt::Display| invalid("--assertions", format_args!("{}: {reason}", path.display()));
     let bytes = read_capped(path, FILE_BYTES_MAX).map_err(|error| invalid(&error))?;
-    let text = bytes
-        .and_then(|bytes| saved::text(&bytes))
-        .ok_or_else(|| invalid(&"the file is not text, or longer than 1 MiB"))?;
+    let bytes = bytes.ok_or_else(|| invalid(&"the file is longer than 1 MiB"))?;
+    let text = saved::text(&bytes).ok_or_else(|| invalid(&"the file has an unsupported encoding; save it as UTF-8"))?;
     parse_assertions(&text).map_err(|error| invalid(&error))
 }
 

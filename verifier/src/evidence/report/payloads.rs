@@ -49,11 +49,16 @@ impl Lines {
         loop {
             line.clear();
             let length =
-                (&mut self.reader).take(LINE_BYTES_MAX).read_line(&mut line).map_err(|error| unusable(path, error))?;
+                (&mut self.reader).take(LINE_BYTES_MAX).read_line(&mut line).map_err(|error| match error.kind() {
+                    io::ErrorKind::InvalidData => {
+                        unusable(path, "the file has an unsupported encoding; save it as UTF-8")
+                    }
+                    _ => unusable(path, error),
+                })?;
             let malformed =
                 move || unusable(path, format_args!("the line at byte {offset} is malformed or damaged; see --help"));
             offset += length as u64;
-            let text = line.trim_end_matches(['\r', '\n']);
+            let text = line.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']);
             match text.split_once(' ').map(|(commitment, _)| commitment.parse::<Hash>()) {
                 None if length == 0 => return Ok(()),
                 None if text.is_empty() => {}

@@ -105,7 +105,8 @@ fn each<'a>(
 fn row(call: &Call, arguments: String) -> Row {
     let time = call.time.to_string();
     let mut approvers: Vec<&str> = counted_votes(call).map(|vote| vote.approver.as_str()).collect();
-    approvers.dedup();
+    let mut listed = std::collections::BTreeSet::new();
+    approvers.retain(|approver| listed.insert(*approver));
     let cells = [
         call.id.to_string(),
         format!("{}Z", time.split('.').next().unwrap_or_default()),

@@ -7,13 +7,14 @@ use std::collections::BTreeMap;
 
 use assent_calls::{Call, PayloadRef};
 use assent_ledger::hash::Hash;
+use assent_ledger::ids::Time;
 use assent_ledger::payload::commit;
 
 use super::finding::{Answer, Finding};
 use super::pattern;
 use super::result::AssertionResult;
 use super::syntax::{Assertion, Stage};
-use super::tally::{Candidate, Tally};
+use super::tally::{AgentMatch, Candidate, Coverage, Tally};
 use crate::error::EvidenceError;
 use crate::report::limits::BATCH_BYTES;
 
@@ -40,14 +41,35 @@ impl Arguments {
 enum Step {
     Decided { assertion: usize, candidate: Candidate, arguments: Option<Hash>, finding: Finding },
     Redeemed { decision: u64, was_read: bool },
+    RedeemedEarlier { decision: u64 },
+}
+
+/// The closest that a recorded name came to one of an assertion's names.
+#[derive(Clone, Default, PartialEq, Eq)]
+enum Sighting {
+    #[default]
+    None,
+    Similar(String),
+    Exact,
+}
+
+impl Sighting {
+    fn note(&mut self, clause: &Option<String>, name: &str, matches: fn(&str, &str) -> bool) {
+        let Some(pattern) = clause.as_ref().filter(|_| *self != Sighting::Exact) else { return };
+        if matches(pattern, name) {
+            *self = Sighting::Exact;
+        } else if *self == Sighting::None && pattern::resembles(pattern, name) {
+            *self = Sighting::Similar(name.to_owned());
+        }
+    }
 }
 
 /// An assertion and its state.
 struct Evaluation {
     assertion: Assertion,
     paths: Vec<String>,
-    /// Whether any decision in the period has the assertion's tool, agent and environment.
-    seen: [bool; 3],
+    /// Whether any decision has the assertion's tool, agent and environment.
+    seen: [Sighting; 3],
     own: Tally,
     /// `None` for an assertion that the reader added.
     stated: Option<Tally>,
@@ -75,7 +97,7 @@ impl Checker {
         let evaluation = |assertion: &Assertion, is_stated: bool| Evaluation {
             assertion: assertion.clone(),
             paths: assertion.condition.as_ref().map(|condition| condition.paths()).unwrap_or_default(),
-            seen: [false; 3],
+            seen: Default::default(),
             own: Tally::default(),
             stated: is_stated.then(Tally::default),
         };
@@ -89,18 +111,27 @@ impl Checker {
         }
     }
 
+    /// Whether any result depends on who made a call.
+    pub fn reads_agents(&self) -> bool {
+        self.evaluations.iter().any(|evaluation| evaluation.assertion.reads_agent())
+    }
+
     /// Examines a call's latest decision. Every decision is examined, because each one that allows a call is a permission to run it.
-    pub fn decided(&mut self, call: &Call, is_in_period: bool) {
+    pub fn decided(&mut self, call: &Call, since: Option<Time>, is_attested: bool) {
+        let is_in_period = since.is_none_or(|since| call.time >= since);
+        let expires = call.decision.effects.token_expires.as_ref().and_then(|micros| micros.parse().ok().map(Time));
+        let is_expired = expires.zip(since).is_some_and(|(expires, since)| expires < since);
         let id = (!call.approvals.is_empty()).then_some(call.id);
-        let candidate = Candidate { seq: call.seq, call: id, is_in_period, approvers: approvers(call) };
+        let approvers = approvers(call);
         for (index, evaluation) in self.evaluations.iter_mut().enumerate() {
-            if is_in_period {
-                evaluation.note_names(call);
-            }
-            let assertion = &evaluation.assertion;
-            if !(is_in_period || assertion.stage == Stage::Ran) || !is_examined(assertion, call) {
+            if !is_in_period && evaluation.assertion.stage != Stage::Ran {
                 continue;
             }
+            evaluation.note_names(call);
+            let assertion = &evaluation.assertion;
+            let agent = agent_match(assertion, &call.decision.subject, is_attested);
+            let Some(agent) = agent.filter(|_| is_examined(assertion, call)) else { continue };
+            let candidate = Candidate { seq: call.seq, call: id, is_in_period, is_expired, agent, approvers };
             let payload = arguments(assertion.stage, call).filter(|_| assertion.reads_arguments());
             if let Some(payload) = payload {
                 let order = call.payloads.iter().position(|other| other == payload).unwrap_or_default();
@@ -114,6 +145,10 @@ impl Checker {
 
     pub fn redeemed(&mut self, decision: u64, was_read: bool) {
         self.steps.push(Step::Redeemed { decision, was_read });
+    }
+
+    pub fn redeemed_earlier(&mut self, decision: u64) {
+        self.steps.push(Step::RedeemedEarlier { decision });
     }
 
     pub fn wanted(&mut self) -> Vec<WantedPayload> {
@@ -159,7 +194,11 @@ impl Checker {
             let (index, candidate, own) = match step {
                 Step::Decided { assertion, candidate, finding, .. } => (assertion, candidate, finding),
                 Step::Redeemed { decision, was_read } => {
-                    self.evaluations.iter_mut().for_each(|evaluation| evaluation.redeemed(decision, was_read));
+                    self.execution_tallies().for_each(|tally| tally.redeemed(decision, was_read));
+                    continue;
+                }
+                Step::RedeemedEarlier { decision } => {
+                    self.execution_tallies().for_each(|tally| tally.redeemed_earlier(decision));
                     continue;
                 }
             };
@@ -188,16 +227,29 @@ impl Checker {
         lines.next().map_or(Ok(()), |_| Err(malformed()))
     }
 
-    pub fn finish(self, is_complete: bool) -> Checked {
+    /// The tallies of the `never ran` assertions.
+    fn execution_tallies(&mut self) -> impl Iterator<Item = &mut Tally> {
+        let evaluations = self.evaluations.iter_mut().filter(|evaluation| evaluation.assertion.stage == Stage::Ran);
+        evaluations.flat_map(|evaluation| evaluation.stated.iter_mut().chain([&mut evaluation.own]))
+    }
+
+    /// `has_lead_in` is whether the entries include every decision that can have been redeemed in the period.
+    pub fn finish(self, has_lead_in: bool, is_complete: bool) -> Checked {
         let Checker { evaluations, findings, unconfirmed, .. } = self;
         let mut checked = Checked { stated: Vec::new(), own: Vec::new(), findings, unconfirmed };
         for Evaluation { assertion, seen, own, stated, .. } in evaluations {
             let names =
                 [("tool", &assertion.tool), ("agent", &assertion.agent), ("environment", &assertion.environment)];
-            let unseen = names.into_iter().zip(seen).filter(|(_, is_seen)| !is_seen);
-            let unseen: Vec<_> = unseen.filter_map(|((noun, name), _)| Some((noun, name.clone()?))).collect();
-            checked.stated.extend(stated.map(|tally| tally.finish(&assertion, unseen.clone(), is_complete)));
-            checked.own.push(own.finish(&assertion, unseen, is_complete));
+            let unseen = names.into_iter().zip(&seen).filter(|(_, sighting)| **sighting != Sighting::Exact);
+            let unseen_names = unseen.filter_map(|((noun, name), _)| Some((noun, name.clone()?))).collect();
+            let similar = seen.into_iter().filter_map(|sighting| match sighting {
+                Sighting::Similar(name) => Some(name),
+                Sighting::None | Sighting::Exact => None,
+            });
+            let starts_late = assertion.stage == Stage::Ran && !has_lead_in;
+            let coverage = Coverage { unseen_names, similar_names: similar.collect(), starts_late, is_complete };
+            checked.stated.extend(stated.map(|tally| tally.finish(&assertion, coverage.clone())));
+            checked.own.push(own.finish(&assertion, coverage));
         }
         checked
     }
@@ -210,15 +262,10 @@ impl Evaluation {
 
     fn note_names(&mut self, call: &Call) {
         let (assertion, decision, [tool, agent, environment]) = (&self.assertion, &call.decision, &mut self.seen);
-        *tool = *tool || admits(&assertion.tool, &decision.tool) || admits(&assertion.tool, call.effective_tool());
-        *agent = *agent || admits(&assertion.agent, &decision.subject);
-        *environment = *environment || admits(&assertion.environment, &decision.environment);
-    }
-
-    fn redeemed(&mut self, decision: u64, was_read: bool) {
-        if self.assertion.stage == Stage::Ran {
-            self.stated.iter_mut().chain([&mut self.own]).for_each(|tally| tally.redeemed(decision, was_read));
-        }
+        tool.note(&assertion.tool, &decision.tool, pattern::matches_tool);
+        tool.note(&assertion.tool, call.effective_tool(), pattern::matches_tool);
+        agent.note(&assertion.agent, &decision.subject, pattern::matches);
+        environment.note(&assertion.environment, &decision.environment, pattern::matches);
     }
 }
 
@@ -226,16 +273,25 @@ fn admits(clause: &Option<String>, name: &str) -> bool {
     clause.as_ref().is_none_or(|pattern| pattern::matches(pattern, name))
 }
 
-/// Whether a decision matches every clause except the condition and the approvers.
+/// `None` if the credential proves a subject that the assertion is not about.
+fn agent_match(assertion: &Assertion, subject: &str, is_attested: bool) -> Option<AgentMatch> {
+    let is_excepted = assertion.except_agent.as_ref().is_some_and(|except| pattern::matches(except, subject));
+    let matches = admits(&assertion.agent, subject) && !is_excepted;
+    if is_attested || !assertion.reads_agent() {
+        return matches.then_some(AgentMatch::Certain);
+    }
+    Some(if matches { AgentMatch::Asserted } else { AgentMatch::Possible })
+}
+
+/// Whether a decision matches the assertion's stage, tool, environment and verdict.
 fn is_examined(assertion: &Assertion, call: &Call) -> bool {
     let decision = &call.decision;
     let is_request = assertion.stage == Stage::Requested;
+    let tool = if is_request { &decision.tool } else { call.effective_tool() };
     (is_request || !matches!(decision.effective.as_str(), "deny" | "escalate"))
-        && admits(&assertion.tool, if is_request { &decision.tool } else { call.effective_tool() })
-        && admits(&assertion.agent, &decision.subject)
+        && assertion.tool.as_ref().is_none_or(|pattern| pattern::matches_tool(pattern, tool))
         && admits(&assertion.environment, &decision.environment)
         && admits(&assertion.verdict, &decision.verdict)
-        && !assertion.except_agent.as_ref().is_some_and(|except| pattern::matches(except, &decision.subject))
 }
 
 /// A request has the agent's arguments. An allowed call has those that an approver or the policy put in their place.

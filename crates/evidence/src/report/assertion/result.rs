@@ -36,12 +36,14 @@ impl Status {
 pub enum Cause {
     /// Its arguments were erased or withheld.
     Unavailable,
-    /// Its arguments have another type, a duplicate key, or are not JSON.
+    /// Its arguments have another type, a key twice or in another case, or are not JSON.
     Incomparable,
     /// Its decision or the votes on it precede the report's entries.
     EarlierEntries,
     /// It was allowed, and no execution was recorded.
     NotRedeemed,
+    /// Only its agent's name excludes it, and the caller's credential does not prove that name.
+    AssertedAgent,
 }
 
 impl Cause {
@@ -52,15 +54,19 @@ impl Cause {
             Cause::Incomparable => "arguments_incomparable",
             Cause::EarlierEntries => "earlier_entries",
             Cause::NotRedeemed => "not_redeemed",
+            Cause::AssertedAgent => "agent_asserted",
         }
     }
 
     const fn text(self) -> &'static str {
         match self {
-            Cause::Unavailable => "The arguments were erased or withheld",
-            Cause::Incomparable => "The arguments cannot be compared (another type, a duplicate key, or not JSON)",
+            Cause::Unavailable => "The arguments were not supplied, or were erased or withheld",
+            Cause::Incomparable => {
+                "The arguments cannot be compared (another type, a key twice or in another case, or not JSON)"
+            }
             Cause::EarlierEntries => "The decision or its votes precede the entries of this report",
             Cause::NotRedeemed => "The call was allowed and may have run, but the period records no execution",
+            Cause::AssertedAgent => "Only the name of the agent excludes the call, and no credential proves that name",
         }
     }
 }
@@ -104,12 +110,14 @@ impl EntryList {
 pub struct AssertionResult {
     /// The assertion.
     pub assertion: Assertion,
-    /// Calls in the period that match every clause except the condition and the approvers.
+    /// Calls that can match every clause except the condition and the approvers.
     pub examined: u64,
     /// Those whose arguments satisfy the condition.
     pub satisfying: u64,
     /// Those that lack an argument of the condition.
     pub lacking: u64,
+    /// Those whose agent was only asserted by the caller, if the assertion depends on the agent.
+    pub asserted: u64,
     /// Decisions that contradict the assertion.
     pub violations: EntryList,
     /// Decisions that may contradict it.
@@ -118,6 +126,12 @@ pub struct AssertionResult {
     pub unseen_names: Vec<(&'static str, String)>,
     /// Arguments that the condition compares and no examined call has.
     pub unseen_arguments: Vec<String>,
+    /// Arguments that the condition tests with `has` and no examined call has.
+    pub unseen_optional: Vec<String>,
+    /// Recorded names that resemble one of the unseen names.
+    pub similar_names: Vec<String>,
+    /// Whether the report omits earlier decisions that can have run in the period.
+    pub starts_late: bool,
     /// Whether the period's end is proven.
     pub is_complete: bool,
 }
@@ -125,9 +139,10 @@ pub struct AssertionResult {
 impl AssertionResult {
     /// The answer.
     pub fn status(&self) -> Status {
+        let may_be_mistyped = !self.unseen_arguments.is_empty() || !self.similar_names.is_empty();
         if self.violations.count > 0 {
             Status::Violated
-        } else if self.is_complete && self.undecided.is_empty() && self.unseen_arguments.is_empty() {
+        } else if self.is_complete && !self.starts_late && self.undecided.is_empty() && !may_be_mistyped {
             Status::Holds
         } else {
             Status::Undecidable
@@ -162,9 +177,12 @@ impl AssertionResult {
             ("examined", Value::decimal(self.examined)),
             ("satisfying", Value::decimal(self.satisfying)),
             ("lacking", Value::decimal(self.lacking)),
+            ("asserted", Value::decimal(self.asserted)),
             ("violations", self.violations.to_json()),
             ("undecided", Value::list(undecided)),
             ("unseen_names", Value::list(self.unseen_names.iter().map(|(_, name)| name.as_str()))),
+            ("similar_names", Value::list(self.similar_names.iter().map(String::as_str))),
+            ("unseen_optional", Value::list(self.unseen_optional.iter().map(String::as_str))),
             ("unseen_arguments", Value::list(self.unseen_arguments.iter().map(String::as_str))),
         ])
     }
@@ -189,6 +207,11 @@ impl AssertionResult {
         if !self.is_complete && self.violations.count == 0 {
             lines.push("No violation was found, but the end of the period is not sealed.".to_owned());
         }
+        if self.starts_late {
+            lines.push(
+                "The report omits the minutes before the period, in which a call may have been allowed.".to_owned(),
+            );
+        }
         let names = self.unseen_names.iter();
         lines.extend(names.map(|(noun, name)| {
             format!(
@@ -196,10 +219,15 @@ impl AssertionResult {
                 quote(name)
             )
         }));
-        let arguments = self.unseen_arguments.iter();
+        lines.extend(self.similar_names.iter().map(|name| format!("A call has the similar name {}.", quote(name))));
+        let arguments = self.unseen_arguments.iter().chain(&self.unseen_optional);
         lines.extend(
             arguments.map(|path| format!("No examined call has the argument {}, so it may be mistyped.", quote(path))),
         );
+        if self.asserted > 0 {
+            let calls = counted(self.asserted, "examined call", "examined calls");
+            lines.push(format!("In {calls}, the agent was stated by the caller and not proven by its credential."));
+        }
         lines.push(self.coverage());
         lines
     }

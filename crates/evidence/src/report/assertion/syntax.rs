@@ -10,6 +10,9 @@ use crate::v1::hidden::is_hidden;
 /// Maximum number of approvers that a policy can require.
 const APPROVERS_MAX: u32 = 16;
 
+/// The characters that an editor may show as the end of a line.
+const LINE_ENDS: [char; 7] = ['\n', '\u{b}', '\u{c}', '\r', '\u{85}', '\u{2028}', '\u{2029}'];
+
 /// A function that sets a name or a condition off from the sentence around it.
 pub type Quote = fn(&str) -> String;
 
@@ -49,7 +52,8 @@ fn error<T>(text: impl Into<String>) -> Result<T, AssertionError> {
 
 /// Parses a file with one assertion per line. Empty lines and lines that start with `#` are skipped.
 pub fn parse_assertions(text: &str) -> Result<Vec<Assertion>, AssertionError> {
-    let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).zip(1_usize..);
+    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+    let lines = text.split(LINE_ENDS).map(str::trim).zip(1_usize..);
     let lines = lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#'));
     let parse = |(line, number): (&str, usize)| line.parse().or_else(|e| error(format!("line {number}: {e}")));
     let assertions: Vec<Assertion> = lines.take(ASSERTIONS_MAX + 1).map(parse).collect::<Result<_, _>>()?;
@@ -58,6 +62,12 @@ pub fn parse_assertions(text: &str) -> Result<Vec<Assertion>, AssertionError> {
         1..=ASSERTIONS_MAX => Ok(assertions),
         _ => error(format!("the file contains more than {ASSERTIONS_MAX} assertions")),
     }
+}
+
+/// Whether a word processor may have substituted this character for a quote, a hyphen or a space.
+const fn is_typographic(c: char) -> bool {
+    matches!(c, '«' | '»' | '´' | '\u{2010}'..='\u{201f}' | '\u{2032}'..='\u{203a}' | '\u{2212}' | '\u{ff02}' | '\u{ff07}' | '\u{ff0d}')
+        || c.is_whitespace()
 }
 
 /// The unread part of an assertion.
@@ -73,7 +83,7 @@ impl<'a> Words<'a> {
     /// Skips these words if they come next.
     fn skip(&mut self, phrase: &str) -> bool {
         let mut ahead = Words(self.0);
-        let is_next = phrase.split(' ').all(|word| ahead.next() == word);
+        let is_next = phrase.split(' ').all(|word| ahead.next().eq_ignore_ascii_case(word));
         if is_next {
             self.0 = ahead.0;
         }
@@ -89,7 +99,12 @@ impl<'a> Words<'a> {
             Some(None) => return error(format!("the quoted name after `{clause}` is not closed")),
             // These would become part of the name, which would then match nothing.
             None => match self.next() {
-                name if name.contains([',', '\'', '`', '|']) => {
+                name if name.contains(is_typographic) => {
+                    return error(format!(
+                        "the name after `{clause}` has a typographic quote, dash or space; use plain \" and -; found {name}"
+                    ));
+                }
+                name if name.contains([',', '"', '\'', '`', '|']) => {
                     return error(format!("`{clause}` takes one name, bare or in double quotes; found {name}"));
                 }
                 name => name,
@@ -119,7 +134,7 @@ impl FromStr for Assertion {
             return error(format!("the assertion contains the invisible character U+{:04X}", u32::from(hidden)));
         }
         let mut words = Words(source);
-        let stage = match (words.next(), words.next()) {
+        let stage = match (words.next().to_ascii_lowercase().as_str(), words.next().to_ascii_lowercase().as_str()) {
             ("never", "requested") => Stage::Requested,
             ("never", "allowed") => Stage::Allowed,
             ("never", "ran") => Stage::Ran,
@@ -142,6 +157,7 @@ impl FromStr for Assertion {
         if stage == Stage::Requested && (assertion.verdict.is_some() || assertion.approvers_min.is_some()) {
             return error("`despite verdict` and `with fewer than` require `never allowed` or `never ran`");
         }
+        assertion.verdict = assertion.verdict.map(|verdict| verdict.to_ascii_lowercase());
         if assertion.verdict.as_ref().is_some_and(|verdict| !["deny", "escalate"].contains(&verdict.as_str())) {
             return error("expected `deny` or `escalate` after `despite verdict`");
         }
@@ -189,6 +205,11 @@ impl Assertion {
     /// Whether checking it requires the calls' arguments.
     pub const fn reads_arguments(&self) -> bool {
         self.condition.is_some()
+    }
+
+    /// Whether the result depends on who made a call.
+    pub(super) const fn reads_agent(&self) -> bool {
+        self.agent.is_some() || self.except_agent.is_some()
     }
 
     /// The claim in English.

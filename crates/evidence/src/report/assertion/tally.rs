@@ -15,8 +15,31 @@ pub struct Candidate {
     pub call: Option<u64>,
     /// False for a decision just before the period, which matters only if it is redeemed in the period.
     pub is_in_period: bool,
+    /// Whether its token expired before the period.
+    pub is_expired: bool,
+    pub agent: AgentMatch,
     /// The number of people whose approval it rests on; `None` if their votes precede the entries.
     pub approvers: Option<u32>,
+}
+
+/// How a decision's subject relates to an assertion's agent clauses.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum AgentMatch {
+    /// The credential proves a matching subject, or the assertion has no such clause.
+    Certain,
+    /// The caller asserted a matching subject.
+    Asserted,
+    /// The caller asserted a subject that does not match.
+    Possible,
+}
+
+/// What the period shows about an assertion, apart from the examined calls.
+#[derive(Debug, Clone)]
+pub struct Coverage {
+    pub unseen_names: Vec<(&'static str, String)>,
+    pub similar_names: Vec<String>,
+    pub starts_late: bool,
+    pub is_complete: bool,
 }
 
 /// The meaning of a decision for an assertion. For `never ran`, it applies only if the decision is redeemed.
@@ -28,13 +51,15 @@ enum Conclusion {
 }
 
 impl Conclusion {
-    fn of(assertion: &Assertion, approvers: Option<u32>, answer: Answer) -> Conclusion {
+    fn of(assertion: &Assertion, candidate: Candidate, answer: Answer) -> Conclusion {
+        let approvers = candidate.approvers;
         let has_too_few = assertion.approvers_min.map_or(Some(true), |min| approvers.map(|count| count < min));
         match (answer, has_too_few) {
             (Answer::False, _) | (_, Some(false)) => Conclusion::Consistent,
             (Answer::Unavailable, _) => Conclusion::Doubt(Cause::Unavailable),
             (Answer::Incomparable, _) => Conclusion::Doubt(Cause::Incomparable),
             (Answer::True, None) => Conclusion::Doubt(Cause::EarlierEntries),
+            (Answer::True, _) if candidate.agent == AgentMatch::Possible => Conclusion::Doubt(Cause::AssertedAgent),
             (Answer::True, Some(true)) => Conclusion::Violation,
         }
     }
@@ -59,21 +84,26 @@ pub struct Tally {
     examined: u64,
     satisfying: u64,
     lacking: u64,
+    asserted: u64,
     /// The arguments that every readable call lacks.
     always_absent: Option<u16>,
     violations: EntryList,
     undecided: BTreeMap<Cause, EntryList>,
-    /// Allowed decisions that matter if they are redeemed, and whether they are in the period.
-    awaited: BTreeMap<u64, (Conclusion, bool)>,
+    /// Allowed decisions that matter if they are redeemed.
+    awaited: BTreeMap<u64, Conclusion>,
+    /// Unredeemed decisions from before the period. They are counted once they ran in it, or may have.
+    lead_in: BTreeMap<u64, (Candidate, Finding, Conclusion)>,
     /// The calls that can be decided again, by id.
     repeatable: BTreeMap<u64, Examined>,
 }
 
 impl Tally {
     pub fn decided(&mut self, assertion: &Assertion, candidate: Candidate, finding: Finding) {
-        let Candidate { seq, is_in_period, approvers, .. } = candidate;
-        let conclusion = Conclusion::of(assertion, approvers, finding.answer);
-        let earlier = if is_in_period { self.count(candidate, finding, conclusion) } else { None };
+        let (seq, conclusion) = (candidate.seq, Conclusion::of(assertion, candidate, finding.answer));
+        if !candidate.is_in_period {
+            return self.decided_earlier(candidate, finding, conclusion);
+        }
+        let earlier = self.count(candidate, finding, conclusion);
         let repeated = earlier.filter(|earlier| earlier.conclusion == conclusion);
         if assertion.stage != Stage::Ran {
             if repeated.is_none() {
@@ -85,10 +115,22 @@ impl Tally {
             self.awaited.remove(&superseded.seq);
         }
         if conclusion != Conclusion::Consistent {
-            self.awaited.insert(seq, (conclusion, is_in_period));
+            self.awaited.insert(seq, conclusion);
         }
         if self.awaited.len() > AWAITED_MAX
-            && let Some((seq, (oldest, _))) = self.awaited.pop_first()
+            && let Some((seq, oldest)) = self.awaited.pop_first()
+        {
+            self.record(seq, oldest.unredeemed());
+        }
+    }
+
+    fn decided_earlier(&mut self, candidate: Candidate, finding: Finding, conclusion: Conclusion) {
+        if candidate.call.is_some() {
+            self.lead_in.retain(|_, (other, _, known)| other.call != candidate.call || *known != conclusion);
+        }
+        self.lead_in.insert(candidate.seq, (candidate, finding, conclusion));
+        if self.lead_in.len() > AWAITED_MAX
+            && let Some((seq, (_, _, oldest))) = self.lead_in.pop_first()
         {
             self.record(seq, oldest.unredeemed());
         }
@@ -101,6 +143,7 @@ impl Tally {
         let is_satisfying = was_satisfying || finding.answer == Answer::True;
         let is_lacking = was_lacking || finding.absent != 0;
         self.examined += u64::from(earlier.is_none());
+        self.asserted += u64::from(earlier.is_none() && candidate.agent != AgentMatch::Certain);
         self.satisfying += u64::from(is_satisfying && !was_satisfying);
         self.lacking += u64::from(is_lacking && !was_lacking);
         if matches!(finding.answer, Answer::True | Answer::False) {
@@ -114,10 +157,19 @@ impl Tally {
         earlier
     }
 
+    /// A decision was redeemed before the period.
+    pub fn redeemed_earlier(&mut self, decision: u64) {
+        self.lead_in.remove(&decision);
+    }
+
     /// A decision was redeemed in the period. `was_read` is false if it precedes the examined entries.
     pub fn redeemed(&mut self, decision: u64, was_read: bool) {
+        if let Some((candidate, finding, conclusion)) = self.lead_in.remove(&decision) {
+            self.count(candidate, finding, conclusion);
+            return self.record(decision, conclusion);
+        }
         match self.awaited.remove(&decision) {
-            Some((conclusion, _)) => self.record(decision, conclusion),
+            Some(conclusion) => self.record(decision, conclusion),
             None if was_read => {}
             None => self.record(decision, Conclusion::Doubt(Cause::EarlierEntries)),
         }
@@ -131,33 +183,37 @@ impl Tally {
         }
     }
 
-    pub fn finish(
-        mut self,
-        assertion: &Assertion,
-        unseen_names: Vec<(&'static str, String)>,
-        is_complete: bool,
-    ) -> AssertionResult {
-        for (seq, (conclusion, is_in_period)) in std::mem::take(&mut self.awaited) {
-            if is_in_period {
+    pub fn finish(mut self, assertion: &Assertion, coverage: Coverage) -> AssertionResult {
+        for (seq, (candidate, finding, conclusion)) in std::mem::take(&mut self.lead_in) {
+            if !candidate.is_expired
+                && self.count(candidate, finding, conclusion).is_none_or(|later| later.conclusion != conclusion)
+            {
                 self.record(seq, conclusion.unredeemed());
             }
         }
+        for (seq, conclusion) in std::mem::take(&mut self.awaited) {
+            self.record(seq, conclusion.unredeemed());
+        }
+        let Coverage { unseen_names, similar_names, starts_late, is_complete } = coverage;
         let condition = assertion.condition.as_ref();
         let (paths, optional) = condition.map(|c| (c.paths(), c.optional_paths())).unwrap_or_default();
         let absent = self.always_absent.unwrap_or_default();
-        let unseen = paths
-            .into_iter()
-            .zip(0..u16::BITS)
-            .filter(|(path, bit)| absent >> bit & 1 == 1 && !optional.contains(path));
+        let unseen = paths.into_iter().zip(0..u16::BITS).filter(|(_, bit)| absent >> bit & 1 == 1);
+        let (unseen_optional, unseen_arguments) =
+            unseen.map(|(path, _)| path).partition(|path| optional.contains(path));
         AssertionResult {
             assertion: assertion.clone(),
             examined: self.examined,
             satisfying: self.satisfying,
             lacking: self.lacking,
+            asserted: self.asserted,
             violations: self.violations,
             undecided: self.undecided.into_iter().collect(),
             unseen_names,
-            unseen_arguments: unseen.map(|(path, _)| path).collect(),
+            unseen_arguments,
+            unseen_optional,
+            similar_names,
+            starts_late,
             is_complete,
         }
     }

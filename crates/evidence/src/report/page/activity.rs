@@ -40,13 +40,29 @@ pub fn oversight(all: &Figures) -> String {
     if all.votes.names() == 0 {
         return html + &nothing("No vote was cast.");
     }
-    let columns =
-        ["Votes", "Approved", "With changes", "Refused", "Asked for details", "Did not count", "Share agreed"];
+    let columns = [
+        "Votes",
+        "Approved",
+        "With changes",
+        "Refused",
+        "Asked for details",
+        "Did not count when cast",
+        "Share agreed",
+    ];
     html.push_str(&ranked(Table::new(&["Approver"], &columns), &all.votes, vote_cells));
     html.push_str(&note(
-        "The share agreed is that of approvals, with or without changes, among the approvals and refusals that counted. A vote does not \
-         count if, for example, it is late, repeated, or cast by the agent&#39;s owner.",
+        "The table shows each vote as it stood when it was cast. The share agreed is that of approvals, with or without changes, among \
+         the approvals and refusals that counted then. A vote does not count if, for example, it is late, repeated, or cast by the \
+         agent&#39;s owner.",
     ));
+    if all.discards.count > 0 || all.discards.is_partial {
+        html.push_str(&format!(
+            "<p><strong>Approvals discarded at a later vote: {}{}.</strong> The request was changed, or the approver lost access, before \
+             the approval was complete. Those cast in the period remain in the table; no call or assertion counts them.</p>\n",
+            if all.discards.is_partial { "at least " } else { "" },
+            number(all.discards.count)
+        ));
+    }
     html.push_str("<h3>Time to answer</h3>\n");
     let columns = ["Answers timed", "Shortest", "Mean", "Longest"];
     html.push_str(&ranked(Table::new(&["Approver"], &columns), &all.votes, time_cells));

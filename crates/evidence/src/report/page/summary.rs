@@ -25,6 +25,11 @@ fn completeness(content: &Content<'_>) -> String {
         Some(_) => "The end of the period is not sealed: that requires a later, sealed entry of the tenant.",
     };
     let (class, text) = match chain.completeness() {
+        Completeness::Complete if chain.predates_tenant() => (
+            "warn",
+            "<strong>The tenant did not exist in this period.</strong> Its first entry is after the period&#39;s end."
+                .to_owned(),
+        ),
         Completeness::Complete => (
             "good",
             format!(
@@ -72,9 +77,11 @@ fn attention(content: &Content<'_>) -> String {
     let (changes, executions, [.., uncounted]) = (&figures.changes, &figures.executions, figures.votes.total.counts);
     let with_status = |status: Status| results.iter().filter(|result| result.status() == status).count() as u64;
     let with_payloads = results.iter().filter(|result| result.assertion.reads_arguments()).count() as u64;
+    let vacuous = results.iter().filter(|result| result.is_vacuous()).count() as u64;
     let points = [
         ("assertions", "Assertions violated", with_status(Status::Violated)),
         ("assertions", "Assertions that are undecidable", with_status(Status::Undecidable)),
+        ("assertions", "Assertions that hold with no matching call", vacuous),
         ("assertions", "Assertion results that can be verified only with the payloads", with_payloads),
         (
             "calls",
@@ -83,6 +90,7 @@ fn attention(content: &Content<'_>) -> String {
         ),
         ("policy", "Times that the tenant was set to observe mode", changes.policy.count(OBSERVING)),
         ("oversight", "Votes that did not count", uncounted),
+        ("oversight", "Approvals discarded at a later vote", figures.discards.count),
         ("executions", "Executions without a known outcome", executions.open.len() as u64),
         ("executions", "Executions whose outcome this report did not follow", executions.untracked),
         ("interventions", "Kill switches engaged", changes.switches.count(SWITCH_ENGAGED)),
@@ -114,7 +122,7 @@ pub fn assertions(results: &[AssertionResult]) -> String {
     html + &note(
         "A call <i>ran</i> if an executor redeemed its decision in the period, whatever the outcome. Allowed calls are judged by the tool \
          and arguments that were allowed, after any change by an approver or the policy. Approvers are distinct subjects whose votes \
-         counted. A comparison with an argument that a call does not have is false.",
+         still counted when the approval was complete. A comparison with an argument that a call does not have is false.",
     )
 }
 
