@@ -31,6 +31,12 @@ pub enum Cause {
         /// The path as the condition has it.
         path: String,
     },
+    /// A negated `contains` is true of some elements of a list and false of others.
+    #[error("only some elements of `{path}` contain the text")]
+    MixedList {
+        /// The path as the condition has it.
+        path: String,
+    },
     /// A value does not have the type that the condition needs.
     #[error("`{path}` is {found}, not {expected}")]
     WrongType {

@@ -74,6 +74,7 @@ fn arguments_that_cannot_be_judged_are_not_a_mismatch() {
         ("qty > 100", r#"{"qty": 1, "Qty": 999}"#, "`qty` occurs with different capitalization"),
         ("a[*].b > 1", r#"{"a": [{"b": 1}, {"B": 9}]}"#, "`a[*].b` occurs with different capitalization"),
         ("a.b > 500", r#"{"a": "{\"b\": 9000}"}"#, "`a` is a string, not an object"),
+        (r#"not a contains "@corp""#, r#"{"a": ["x@corp", "y@evil"]}"#, "only some elements of `a` contain the text"),
         ("a contains 1", r#"{"a": [2, "1"]}"#, "`a[*]` is a string, not a number"),
         ("a > 500", r#"{"a": 9000} x"#, "the arguments are not a valid JSON object"),
         ("a > 500", "[]", "the arguments are not a valid JSON object"),
