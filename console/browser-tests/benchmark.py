@@ -8,6 +8,7 @@ from __future__ import annotations
 import argparse
 import json
 import random
+import shutil
 import statistics
 import tempfile
 import threading
@@ -155,7 +156,7 @@ def watch_memory(page: Page, reader: Reader, seconds: int) -> None:
 def measure(ledger: Ledger, console: Console, options: argparse.Namespace) -> None:
     bundle = ledger.directory / "policy.json"
     bundle.write_text(policy())
-    tenant = Tenant(ledger, "dunmore", bundle)
+    tenant = Tenant(ledger, "acme", bundle, exists=options.ledger is not None)
     fleet, token, start = Fleet(tenant), tenant.token("auditor"), time.monotonic()
     reader = Reader(console, token)
     with ThreadPoolExecutor() as threads:
@@ -183,8 +184,11 @@ def main() -> None:
     parser.add_argument("--entries", type=int, default=1_000_000, help="entries before the measurement")
     parser.add_argument("--rate", type=int, default=10_000, help="calls per minute during the measurement")
     parser.add_argument("--seconds", type=int, default=180, help="how long to watch the Activity page")
+    parser.add_argument("--ledger", type=Path, help="begin with a copy of a ledger that the one-hour benchmark kept")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
+        if options.ledger:
+            shutil.copytree(options.ledger, Path(directory) / "data")
         ledger = Ledger(Path(directory))
         try:
             console = Console.indexed(ledger)

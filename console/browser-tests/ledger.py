@@ -130,11 +130,12 @@ class Ledger:
 class Tenant:
     """A new tenant whose environment `prod` enforces policy.yaml."""
 
-    def __init__(self, ledger: Ledger, name: str, policy: Path = POLICY) -> None:
+    def __init__(self, ledger: Ledger, name: str, policy: Path = POLICY, exists: bool = False) -> None:
         self.ledger = ledger
         self.name = name
         self._tokens = {"operator": ledger.operator}
-        ledger.cli("tenant", "create", name)
+        if not exists:
+            ledger.cli("tenant", "create", name)
         ledger.cli("policy", "activate", policy, "--tenant", name, "--environment", "prod")
 
     def token(self, name: str) -> Path:
