@@ -31,7 +31,9 @@ pub fn pasted(home: &Home, answer: &str, line: &str) -> String {
 
 /// Checks that a command records nothing without a terminal or after a no, and then confirms it. Returns what the person saw before answering.
 fn confirmed(home: &Home, line: &str) -> String {
-    let entries = || home.assent(&["entries", "--tenant", "local"]);
+    // The node records a count of earlier payload reads at a time of its own.
+    let is_action = |line: &&str| !line.contains("assent.payload.read");
+    let entries = || home.assent(&["entries", "--tenant", "local"]).lines().filter(is_action).collect::<String>();
     let before = entries();
     for (answer, words) in [(NO_TERMINAL, "there is no terminal"), ("", "not confirmed")] {
         let (is_done, shown) = paste(home, answer, line);

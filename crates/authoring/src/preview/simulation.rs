@@ -151,7 +151,8 @@ impl Simulation {
             }
             _ if !in_period => {}
             Some(EventBody::Decision(decision)) if decision.environment == self.environment => {
-                if self.decide(&recorded, decision, payloads) {
+                let is_decided = self.decide(&recorded, decision, payloads);
+                if is_decided {
                     return self.consequences.clear();
                 }
             }
@@ -162,9 +163,8 @@ impl Simulation {
                 return self.consequences.push(recorded);
             }
             Some(EventBody::ToolResponse(_)) if self.needs(&recorded, OUTPUT_ROLE) => {
-                if recorded.payload(OUTPUT_ROLE, payloads).is_some_and(|held| held.bytes().is_none()) {
-                    self.erased_results.extend(recorded.entry.run_id.clone());
-                }
+                let is_erased = recorded.payload(OUTPUT_ROLE, payloads).is_some_and(|held| held.bytes().is_none());
+                self.erased_results.extend(recorded.entry.run_id.clone().filter(|_| is_erased));
             }
             Some(
                 EventBody::MemoryAccess(_)
