@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 from playwright.sync_api import Locator, Page, expect
 
 from conftest import Visit
-from ledger import Tenant, eventually, subject
+from ledger import POLICY, Tenant, eventually, subject
 from stories import payout
 from visits import assert_accessible, tab_to
 
@@ -218,3 +219,41 @@ def test_notifications_are_opt_in_and_have_no_arguments(visit: Visit, tenant: Te
     page.evaluate("shown.at(-1).onclick()")
     expect(button(page, "Approve")).to_be_enabled()
     assert approval in page.url and not votes(tenant)
+
+
+def test_a_change_that_escalates_again_shows_both_versions(visit: Visit, tenant: Tenant) -> None:
+    approval = tenant.ask("payouts.send", payout(90000))
+    tenant.vote("approver", approval, "modify", inputs=payout(450000))
+    page = visit(tenant, "admin", f"/approvals/{approval}")
+    expect(page.locator(".decision-bar")).to_contain_text("opened a new request (very-large-payouts")
+    for caption, amount in (("As the agent sent them", "90000"), ("As an approver changed them", "450000")):
+        expect(page.get_by_role("region").filter(has_text=caption)).to_contain_text(amount)
+    expect(page.get_by_role("link", name="Open the new request")).to_be_visible()
+
+    page.goto(f"/activity?call={tenant.entries('dare.policy.decision')[0]['seq']}")
+    expect(page.get_by_role("heading", name="Arguments as an approver changed them")).to_have_count(1)
+
+
+def test_hazards_are_shown_before_the_vote(visit: Visit, tenant: Tenant, tmp_path: Path) -> None:
+    arguments = {"to": "p\u0430ypal", "note": "\u041f\u0440\u0438\u0432\u0435\u0442 PDF\u3092", "amount": 1800}
+    page = visit(tenant, "approver", f"/approvals/{tenant.ask('records.import', arguments)}")
+    expect(page.locator(".arguments mark")).to_have_text(["p\u0430ypal"])
+    expect(page.locator(".arguments")).to_contain_text("Mixes scripts: U+0430")
+
+    button(page, "Approve").click()
+    page.get_by_text("Attach conditions").click()
+    page.get_by_label("Conditions").fill("max_amount:1000")
+    expect(page.get_by_role("dialog")).to_contain_text("These conditions deny the call")
+    button(page, "Submit anyway").click()
+    expect(page.locator(".decision-bar")).to_contain_text("conditions that it does not meet")
+
+    page.goto(f"/approvals/{tenant.ask('payouts.send', payout(90000))}")
+    expect(button(page, "Approve")).to_be_enabled()
+    (tmp_path / "policy.yaml").write_text(POLICY.read_text().replace("min: 50001", "min: 10001"))
+    tenant.cli(
+        "admin", "policy", "activate", tmp_path / "policy.yaml", "--tenant", tenant.name, "--environment", "prod"
+    )
+    expect(page.get_by_text("A policy was activated after this request")).to_be_visible()
+    tenant.post("admin", f"tenants/{tenant.name}/kill-switch", target="tool", name="payouts.send", engaged=True)
+    expect(page.get_by_text("A kill switch is engaged on this tool")).to_be_visible()
+    expect(button(page, "Approve")).to_be_disabled()

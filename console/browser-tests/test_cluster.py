@@ -28,3 +28,12 @@ def test_a_tenant_has_neither_this_page_nor_the_demo(visit: Visit, tenant: Tenan
     expect(page.get_by_text("You do not have access")).to_be_visible()
     for name in ("Cluster", "Demo"):
         expect(page.get_by_role("link", name=name)).to_have_count(0)
+
+
+def test_without_a_response_no_node_is_said_to_be_up(visits: Visits, console: Console, ledger: Ledger) -> None:
+    page = visits.open(console, ledger.operator, "/cluster")
+    expect(page.get_by_text("In sync")).to_be_visible()
+    page.route(lambda url: "/api/cluster" in url, lambda route: route.abort())
+    expect(page.get_by_text("The state of the nodes is unknown")).to_be_visible()
+    for claim in ("In sync", "Nodes up"):
+        expect(page.get_by_text(claim)).to_have_count(0)

@@ -91,3 +91,17 @@ def test_without_webcrypto_the_page_gives_the_commands(visit: Visit, dunmore: Te
     expect(page.get_by_text("only over HTTPS and on localhost")).to_be_visible()
     expect(page.get_by_text("assent-verify archive --root-key root.pub")).to_be_visible()
     expect(page.locator(".proof-steps")).to_have_count(0)
+
+
+def test_an_edit_clears_the_result(visit: Visit, dunmore: Tenant) -> None:
+    page = visit(dunmore, "auditor", f"/evidence?seq={denial(dunmore)}")
+    for label, text in (("Public root key", root_key(dunmore.ledger)), ("Entry number", "1")):
+        page.get_by_role("button", name="Check proof").click()
+        expect(page.locator(".proof-steps")).to_be_visible()
+        page.get_by_label(label).fill(text)
+        expect(page.locator(".proof-steps")).to_have_count(0)
+
+
+def test_a_position_beyond_the_ledger_is_not_an_outage(visit: Visit, dunmore: Tenant) -> None:
+    page = visit(dunmore, "auditor", "/evidence?seq=99999999")
+    expect(page.get_by_role("alert")).to_contain_text("no entry 99999999 that you can read; the newest is")

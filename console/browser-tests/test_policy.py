@@ -38,6 +38,7 @@ def test_rules_show_how_often_they_fired_and_the_playground_explains_a_call(visi
     page = visit(dunmore, "auditor", "/policy")
     expect(page.get_by_role("row").filter(has_text="imports-wait").get_by_role("cell").nth(3)).to_have_text("1")
     expect(page.get_by_role("row").filter(has_text="freezes-wait-briefly")).to_contain_text("Never fired")
+    expect(page.get_by_role("row").filter(has_text="secret-then-mail")).to_contain_text("a behaviour rule")
     assert_accessible(page)
 
     press(page, button(page, "Playground"))

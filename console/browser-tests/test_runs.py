@@ -33,7 +33,7 @@ def test_a_quarantine_is_explained_and_released(visit: Visit, tenant: Tenant) ->
             "Refused",
             "ada@dunmore.example denied",
             "vault.read",
-            "BEHAVIOUR_SEQUENCE",
+            "Rule secret-then-mail, BEHAVIOUR_SEQUENCE",
             "Quarantined",
         ]
     )

@@ -101,3 +101,23 @@ def test_the_operator_switches_tenant_and_theme_and_signs_out(visit: Visit, dunm
     expect(page.get_by_text("Your session has ended")).to_have_count(0)
     page.reload()
     expect(page.get_by_label("Token")).to_be_visible()
+
+
+def test_many_tabs_share_one_stream(visit: Visit, tenant: Tenant) -> None:
+    first = visit(tenant, "approver", "/approvals")
+    expect(first.locator(".account")).to_contain_text("Live")
+    streams: list[str] = []
+    first.context.on("request", lambda sent: streams.append(sent.url) if "/api/events" in sent.url else None)
+    tabs = [first.context.new_page() for _ in range(6)]
+    for tab in tabs:
+        tab.goto("/runs")
+        expect(tab.locator(".account")).to_contain_text("Live")
+    assert not streams
+
+    first.close()
+    tenant.call("claims.get", {"claim_id": "C-1"}, run="relayed")
+    expect(tabs[-1].get_by_role("link", name="relayed")).to_be_visible()
+    assert len(streams) == 1
+    tabs[-1].get_by_role("button", name="Sign out").click()
+    for tab in tabs:
+        expect(tab.get_by_label("Token")).to_be_visible()

@@ -32,7 +32,7 @@ impl ApiError {
 
     /// 401: the request has no open session.
     pub fn signed_out() -> ApiError {
-        let message = "you are not signed in, your session has expired, or your credential was revoked; sign in again";
+        let message = "you are not signed in: the session expired, the console restarted, or the credential was revoked; sign in again";
         ApiError::new(StatusCode::UNAUTHORIZED, "signed_out", message)
     }
 

@@ -119,6 +119,13 @@ async fn proof(person: Person, Path(seq): Path<u64>, Query(query): Query<TenantQ
         person.tenant_for(query.tenant.as_deref())?;
     }
     let client = &person.client;
+    // A node reports a position beyond its ledger as its own lag.
+    let request = v1::NewestEntriesRequest { limit: 1, ..Default::default() };
+    let newest = client.newest_entries(request, deadline()).await?.next().await?.map(|entry| entry.seq);
+    if let Some(newest) = newest.filter(|newest| *newest < seq) {
+        let scope = if person.tenant.is_some() { " that you can read" } else { "" };
+        return Err(ApiError::not_found(format!("there is no entry {seq}{scope}; the newest is {newest}")));
+    }
     let request =
         v1::NewestEntriesRequest { from_seq: seq, before_seq: seq.saturating_add(1), limit: 1, ..Default::default() };
     let entry = client.newest_entries(request, deadline()).await?.next().await?;

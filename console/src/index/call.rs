@@ -26,6 +26,8 @@ pub(crate) struct CallRow {
     observe: bool,
     rules_total: u32,
     codes: Vec<u16>,
+    /// The rules or reason codes behind the latest verdict.
+    cause: String,
     shadow_rule: Option<String>,
     pub(super) approval: Option<String>,
     duration_ms: Option<u64>,
@@ -96,6 +98,9 @@ impl CallRow {
                 shape.rules.push(rule.clone());
             }
         }
+        let is_denied_by_rule = decision.codes.contains(&ReasonCode::RuleDenied.number());
+        shape.denied_by = if is_denied_by_rule { decision.rules.shown.clone() } else { Vec::new() };
+        self.cause = call.cause(|code| ReasonCode::from_number(code).map_or("UNKNOWN", ReasonCode::name).to_owned());
         self.is_declared = body.text("tool_schema").is_some();
         self.observe = decision.observe;
         self.rules_total = self.rules_total.max(decision.rules.total);
@@ -104,6 +109,18 @@ impl CallRow {
         self.decision_seq = call.seq;
         self.reserved = effects.list("reserved").filter_map(Reservation::of).collect();
         self.output_labels = effects.list("output_labels").map(Label::of).collect();
+    }
+
+    /// Adds the behaviour rule that denied the call. Only the run's change of mode names it.
+    pub(super) fn blame(&mut self, rule: &str) {
+        if !self.codes.contains(&ReasonCode::BehaviourSequence.number()) {
+            return;
+        }
+        self.cause = format!("{rule}, {}", self.cause);
+        self.shape.denied_by.push(rule.to_owned());
+        if !self.shape.rules.iter().any(|known| known == rule) {
+            self.shape.rules.push(rule.to_owned());
+        }
     }
 
     /// The amounts that the call holds or has used. An unused decision is refunded.
@@ -130,6 +147,7 @@ impl CallRow {
             "waited": shape.waited,
             "rules_total": rules.len().max(self.rules_total as usize),
             "rules": rules,
+            "cause": self.cause,
             "shadow_rule": self.shadow_rule,
             "reasons": self.codes.iter().map(reason).collect::<Vec<_>>(),
             "approval": self.approval,

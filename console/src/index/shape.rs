@@ -68,6 +68,9 @@ pub(super) struct Shape {
     pub(super) tool: String,
     /// The rules of all its decisions, including a shadow rule.
     pub(super) rules: Vec<String>,
+    /// Those of them that denied it. The others merely matched.
+    #[serde(default)]
+    pub(super) denied_by: Vec<String>,
     /// Whether a decision had more rules than its entry names.
     pub(super) has_more_rules: bool,
     pub(super) verdict: Verdict,
@@ -130,6 +133,7 @@ impl Catalog {
         }
         if shapes.len() >= SHAPES_MAX {
             (shape.agent, shape.rules, shape.has_more_rules) = (OTHERS.to_owned(), vec![OTHERS.to_owned()], true);
+            shape.denied_by.clear();
         }
         shapes.get(&shape).copied().ok_or(shape)
     }

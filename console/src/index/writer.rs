@@ -50,6 +50,8 @@ pub(super) struct Writer {
 /// The state that is carried from one entry to the next.
 struct Fold {
     tracker: Tracker,
+    /// The behaviour rule that changed a run's mode, until the decision of the same command.
+    behaviour: Option<String>,
     notices: NoticeReader,
     /// The leaf of an approval request whose decision has not been read. A resumed tracker needs it again.
     request: Option<String>,
@@ -75,7 +77,7 @@ impl Writer {
             // The calls that this entry's time closes were closed when it was first applied.
             let _ = tracker.apply(&entry);
         }
-        let fold = Fold { tracker, notices: NoticeReader::default(), request };
+        let fold = Fold { tracker, behaviour: None, notices: NoticeReader::default(), request };
         Ok(Writer { store: Arc::new(store), mark, connection, fold, pruned: Time(0) })
     }
 
@@ -175,10 +177,20 @@ impl Fold {
             Vec::new()
         });
         let own_call = calls.iter().find(|call| call.last_seq == seq).map(|call| call.id);
+        if entry.kind == "assent.run.mode" {
+            self.behaviour = body.owned("rule").filter(|_| !body.flag("shadow"));
+        }
+        // The decision directly follows the change. Any other entry ends its relevance.
+        let behaviour = if entry.kind == "assent.run.mode" { None } else { self.behaviour.take() };
         for call in calls {
             let is_new = call.id == seq && !pending.calls.contains_key(&seq);
             let new = is_new.then(|| PendingCall { row: CallRow::new(entry), stored_shape: None });
-            change_call(pending, call.id, new, |row| row.update(&call, entry, body))?;
+            change_call(pending, call.id, new, |row| {
+                row.update(&call, entry, body);
+                if let Some(rule) = behaviour.as_deref().filter(|_| call.seq == seq) {
+                    row.blame(rule);
+                }
+            })?;
             pending.tracked.insert(call.id, call);
         }
         if let Some(EndedApprovals::OfAgent(agent)) = EndedApprovals::of(entry) {

@@ -159,6 +159,11 @@ fn read_text(path: &Path) -> Result<Zeroizing<String>, String> {
 
 fn address(what: &str, text: &str) -> Result<Url, String> {
     let url = Url::parse(text.trim()).map_err(|error| format!("{what} is not a URL: {error}"))?;
+    // The parser drops an empty port, which usually comes from an unset variable.
+    let authority = text.trim().split(['/', '\\', '?', '#']).skip(1).find(|part| !part.is_empty());
+    if authority.is_some_and(|authority| authority.ends_with(':')) {
+        return Err(format!("{what} has an empty port; add the number, or remove the colon"));
+    }
     if matches!(url.scheme(), "http" | "https") { Ok(url) } else { Err(format!("{what} must start with https://")) }
 }
 
@@ -199,6 +204,8 @@ mod tests {
             (format!("{SLACK}{URL}queue = 'https://hooks.example/SECRET'"), "line 6: "),
             (format!("{SLACK}url_file = 'https://hooks.example/SECRET'"), "move that value into a file"),
             (format!("{SLACK}url = 'http://hooks.example/SECRET'"), "allow_http"),
+            (format!("{SLACK}url = 'http://127.0.0.1:/SECRET'"), "url has an empty port"),
+            (format!("{SLACK}{URL}proxy = 'http://[::1]:'"), "proxy has an empty port"),
             (format!("{SLACK}url = 'file:///SECRET'"), "must start with https://"),
             (format!("{SLACK}{URL}{SLACK}{URL}"), "two endpoints are named chat"),
             (format!("{SLACK}{URL}events = ['test']"), "events must list"),

@@ -100,3 +100,30 @@ async fn a_vote_counts_only_for_the_call_that_was_shown_in_full() {
     assert_eq!(show(&admin, &id).await["arguments"]["text"], r#"{"amount":7}"#);
     assert!(world.call("r", "pay", r#"{"amount":7}"#).await.detail.contains("ask finance"));
 }
+
+#[tokio::test]
+async fn a_vote_reports_what_the_policy_then_decided() {
+    let mut world = World::without_console().await;
+    let rules = "rules:
+  - {id: limit, match: {tool: pay, parameters: {amount: {min: 10000}}}, decision: deny}
+  - {id: two, match: {tool: pay, parameters: {amount: {min: 5000}}}, decision: escalate, approval: {required: 2}}
+";
+    world.activate(&include_str!("bundle.yaml").replace("rules:\n", rules)).await;
+    world.start_console(&[]).await;
+    let (ada, admin) = (world.sign_in("approver").await, world.sign_in("admin").await);
+    for (asked, changed, verdict, rule) in [(1500, 15000, "deny", "limit"), (1600, 6000, "escalate", "two")] {
+        let [asked, changed] = [asked, changed].map(|amount| json!({"amount": amount}).to_string());
+        let id = world.waiting("r", "pay", &asked).await;
+        let reply = vote(&ada, &id, json!({"action": "modify", "arguments": changed})).await.json;
+        assert!(reply["verdict"] == verdict && reply["message"].as_str().unwrap().contains(rule), "{reply}");
+        assert_eq!(reply["successor"].is_string(), verdict == "escalate");
+
+        let shown = show(&admin, &id).await;
+        assert_eq!(shown["result"]["verdict"], verdict);
+        assert_eq!(shown["arguments_modified"], shown["arguments"]["text"] == changed);
+        for (version, text) in [("original", &asked), ("modified", &changed)] {
+            let (seq, commitment) = (&shown[version]["seq"], shown[version]["commitment"].as_str().unwrap());
+            assert_eq!(admin.get(&format!("/api/payloads/{seq}/{commitment}")).await.json["text"], *text);
+        }
+    }
+}

@@ -53,6 +53,8 @@ async fn calls_counts_and_timelines_describe_a_run_only_to_its_tenant() {
     assert_eq!(approver.get("/api/activity/series").await.json["totals"], totals);
     let rules = approver.get("/api/rules?environment=prod").await.json;
     assert_eq!(column(&rules["rules"], "name"), json!(["payments-wait", "never-drop", "reading", "wires-need-two"]));
+    // An approver, not `payments-wait`, refused the second payment.
+    assert_eq!((column(&rules["rules"], "denied"), &calls[3]["cause"]), (json!([0, 1, 0, 0]), &json!("never-drop")));
     let one = format!("/api/calls/{}", calls[2]["updated_seq"]);
     let detail = approver.get(&one).await.json;
     assert_eq!((&detail["call"], detail["entries"].as_array().unwrap().len()), (&calls[2], 7));

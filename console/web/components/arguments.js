@@ -1,10 +1,11 @@
 // A call's arguments, exactly as recorded.
 
 import { count, plural } from "../lib/format.js";
-import { plainText, splitInvisible } from "../lib/invisible.js";
+import { codePoints, plainText, splitInvisible } from "../lib/invisible.js";
 import { indent, members, stringValue, tokenize } from "../lib/json.js";
-import { COLLAPSED_CHARACTERS, COLLAPSED_LINES } from "../lib/limits.js";
+import { COLLAPSED_CHARACTERS, COLLAPSED_LINES, STRAY_LETTERS_MAX } from "../lib/limits.js";
 import { html, useLayoutEffect, useMemo, useRef, useState } from "../lib/preact.js";
+import { splitMixed, strayLetters } from "../lib/scripts.js";
 import { Badge } from "./badge.js";
 import { Button } from "./controls.js";
 import { highlighted } from "./json.js";
@@ -18,6 +19,7 @@ import { Text, revealed } from "./text.js";
  * @property {string | null} start the part that is shown at first, if the value is long
  * @property {number} characters
  * @property {boolean} invisible
+ * @property {string} stray the first letters that are foreign to their words
  */
 
 /**
@@ -39,6 +41,9 @@ function parse(text) {
       start: start === shown ? null : start,
       characters: string === null ? [...text].length : characters.length,
       invisible: splitInvisible(shown, true).some(part => part.hidden),
+      stray: [...new Set(splitMixed(shown).flatMap(part => (part.mixed ? [...strayLetters(part.text)] : [])))]
+        .slice(0, STRAY_LETTERS_MAX)
+        .join(""),
     };
   });
 }
@@ -98,11 +103,12 @@ export function Arguments({ view, notes }) {
   if (view.list[0].name === null) return html`<div class="arguments-none">${value(0)}</div>`;
   return html`<dl class="arguments">
     ${view.list.map(
-      ({ name, invisible }, at) =>
+      ({ name, invisible, stray }, at) =>
         html`<div>
           <dt><${Text} value=${name} mono /></dt>
           <dd>
             ${value(at)}${invisible && html`<${Badge} tone="warn" icon="eye-off">Contains invisible characters<//>`}
+            ${stray && html`<${Badge} tone="warn" icon="alert">Mixes scripts: ${codePoints(stray)}<//>`}
             ${notes?.get(name) && html`<span class="argument-note"><${Text} value=${notes.get(name)} /></span>`}
           </dd>
         </div>`,

@@ -105,11 +105,13 @@ function Body({ detail: { call, entries }, session }) {
   const payloads = entries
     .flatMap(({ seq, payloads }) => payloads.map(payload => ({ seq, payload })))
     .filter(({ payload }) => PAYLOAD_NAMES.has(payload.role))
-    // A call that waited records the same arguments with each of its decisions.
-    .filter(
-      ({ payload }, at, all) =>
-        payload.role !== "input" || at === all.findIndex(other => other.payload.role === "input"),
-    );
+    // A call that waited repeats its arguments, and an approver's change, in each later decision.
+    .filter(({ seq, payload: { role } }, at, all) => {
+      const isVote = entries.some(entry => entry.seq === seq && entry.type === "dare.hitl.decision");
+      return (
+        isVote || !["input", "modified"].includes(role) || at === all.findIndex(other => other.payload.role === role)
+      );
+    });
   return html`<div class="row"><${Status} looks=${OUTCOMES} value=${call.outcome} /><${CallRemark} call=${call} /></div>
     <${Facts}
       items=${[
@@ -121,7 +123,8 @@ function Body({ detail: { call, entries }, session }) {
         call.run && ["Run", html`<a href=${runHref(call.run, { at: call.seq })}><${Text} value=${call.run} /></a>`],
         ["Environment", html`<${Text} value=${call.environment} />`],
         ["Verdict", html`<${Verdict} value=${call.verdict} />`],
-        call.rules.length > 0 && ["Rules", [list(call.rules), more > 0 && `and ${count(more)} more`]],
+        call.cause && ["Decided by", html`<${Text} value=${call.cause} mono />`],
+        call.rules.length > 0 && ["Rules that matched", [list(call.rules), more > 0 && `and ${count(more)} more`]],
         ["Reasons", list(call.reasons.map(reason => `${reason.code} ${reason.name}`))],
         call.approval && [
           "Approval",

@@ -61,17 +61,6 @@ export function CallRemark({ call }) {
 }
 
 /**
- * The rule that decided a call or, if no rule stopped it, the reason code.
- * @param {Call} call
- */
-export function cause(call) {
-  if (call.verdict !== "deny") return call.rules[0] ?? "";
-  // A decision also lists the rules that would have allowed the call.
-  const byRule = call.reasons.some(reason => reason.name === "RULE_DENIED");
-  return (byRule && call.rules[0]) || (call.reasons[0]?.name ?? "");
-}
-
-/**
  * A subject on one line. Of a SPIFFE ID only the last segment is shown, because the start is the same for most agents.
  * @param {{ subject: string | null }} props
  */

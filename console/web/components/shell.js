@@ -28,7 +28,7 @@ const THEMES = [
   { value: "light", label: "Light theme", icon: "sun" },
   { value: "dark", label: "Dark theme", icon: "moon" },
 ];
-const CONNECTION = { connecting: "Connecting", live: "Live", offline: "Reconnecting" };
+const CONNECTION = { connecting: "Connecting", live: "Live", polling: "Polling", offline: "Reconnecting" };
 
 /** @param {{ session: Session, section: string }} props */
 function Tenant({ session, section }) {

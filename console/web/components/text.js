@@ -2,17 +2,25 @@
 
 import { codePoints, plainText, splitInvisible } from "../lib/invisible.js";
 import { html, useMemo } from "../lib/preact.js";
+import { splitMixed, strayLetters } from "../lib/scripts.js";
+
+/** @param {{ text: string, mixed: boolean }} part */
+function marked({ text, mixed }) {
+  return mixed
+    ? html`<mark class="mixed" title="Mixes scripts: ${codePoints(strayLetters(text))}">${text}</mark>`
+    : text;
+}
 
 /**
- * Text nodes, with a visible marker in place of each run of invisible characters.
+ * Text nodes, with a visible marker in place of each run of invisible characters. Words that mix scripts are marked.
  * @param {string} value
  * @param {boolean} [block]
  */
 export function revealed(value, block) {
-  return splitInvisible(value, block).map(part =>
+  return splitInvisible(value, block).flatMap(part =>
     part.hidden
       ? html`<span class="invisible" dir="ltr" title="Invisible characters">${codePoints(part.text)}</span>`
-      : part.text,
+      : splitMixed(part.text).map(marked),
   );
 }
 

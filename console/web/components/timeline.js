@@ -3,7 +3,7 @@
 import { count, duration, plural } from "../lib/format.js";
 import { html } from "../lib/preact.js";
 import { href } from "../lib/router.js";
-import { CallRemark, MODES, OUTCOMES, Status, Taint, cause, isUntrusted } from "./call.js";
+import { CallRemark, MODES, OUTCOMES, Status, Taint, isUntrusted } from "./call.js";
 import { Icon } from "./icon.js";
 import { Text } from "./text.js";
 import { Time } from "./time.js";
@@ -42,12 +42,12 @@ export function modeCause({ trigger, rule, actor }) {
  */
 function callRow({ call, tainted_by, reserved }) {
   const look = OUTCOMES[call.outcome];
-  const why = call.verdict !== "allow" && cause(call);
+  const why = call.verdict !== "allow" && call.cause;
   const charges = reserved.map(
     (/** @type {any} */ { id, unit, amount }) => html`<span>${quantity(amount, unit)} charged to ${name(id)}</span>`,
   );
   const detail = [
-    why && html`<span>${why === call.rules[0] && "Rule "}${name(why)}</span>`,
+    why && html`<span>${call.rules.includes(why.split(", ")[0]) && "Rule "}${name(why)}</span>`,
     tainted_by.length > 0 && html`<span class="row">while tainted by ${taints(tainted_by)}</span>`,
     ...charges,
   ].filter(Boolean);

@@ -1,7 +1,7 @@
-// The tab's one stream of live events.
+// Live events. Tabs share few streams, because browsers allow only six HTTP/1.1 connections to a host.
 
 import { apiUrl, refreshSession } from "./api.js";
-import { RECONNECT_MAX_MS } from "./limits.js";
+import { POLL_MS, RECONNECT_MAX_MS, STREAMS_MAX } from "./limits.js";
 import { useEffect, useRef } from "./preact.js";
 import { sessionKey } from "./session.js";
 import { Store } from "./store.js";
@@ -9,19 +9,34 @@ import { Store } from "./store.js";
 /** A local event: the stream has opened, and events before it were missed. */
 export const RECONNECTED = "open";
 
-/** @typedef {"connecting" | "live" | "offline"} Connection */
+/** @typedef {"connecting" | "live" | "polling" | "offline"} Connection */
 
 export const connection = new Store(/** @type {Connection} */ ("connecting"));
 
 /** @type {Map<string, Set<(data: any) => void>>} */
 const listeners = new Map();
-/** @type {EventSource | null} */
-let source = null;
 
-/** @param {Event} event */
-function dispatch(event) {
-  const data = event instanceof MessageEvent && event.data ? JSON.parse(event.data) : null;
-  for (const listener of [...(listeners.get(event.type) ?? [])]) listener(data);
+/** The events of the stream. A tab relays all of them, whichever it needs itself. */
+const NAMES = [
+  RECONNECTED,
+  "hello",
+  "index",
+  "calls",
+  "approvals",
+  "erased",
+  "policy",
+  "switches",
+  "reset",
+  "notice",
+  "signed_out",
+];
+
+/** @typedef {{ state?: Connection, name?: string, data?: unknown, joined?: boolean }} Message */
+
+/** @param {Message} message */
+function receive({ state, name, data }) {
+  if (state) connection.set(state);
+  for (const listener of [...(listeners.get(name ?? "") ?? [])]) listener(data);
 }
 
 /**
@@ -32,7 +47,6 @@ function dispatch(event) {
 export function listen(name, listener) {
   const named = listeners.get(name) ?? new Set();
   listeners.set(name, named.add(listener));
-  source?.addEventListener(name, dispatch);
   return () => void named.delete(listener);
 }
 
@@ -48,44 +62,130 @@ export function useEvent(name, listener) {
 }
 
 /**
- * Opens the stream for the current tenant, and reopens it after failures.
- * @param {() => boolean} inBackground whether it stays open in a hidden tab. Browsers allow six HTTP/1.1 connections to
- *   a host, so streams of forgotten tabs would block the visible one.
- * @returns {() => void} a function that closes it
+ * Keeps a stream open, also after failures, until the signal aborts.
+ * @param {string} url
+ * @param {(message: Message) => void} emit
+ * @param {AbortSignal} signal
+ */
+async function stream(url, emit, signal) {
+  for (let failures = 0; !signal.aborted; failures++) {
+    const source = new EventSource(url);
+    source.onopen = () => ((failures = 0), emit({ state: "live" }));
+    for (const name of NAMES) {
+      source.addEventListener(name, event => emit({ name, data: event.data ? JSON.parse(event.data) : null }));
+    }
+    await until(done => (source.onerror = done), signal);
+    source.close();
+    if (signal.aborted) return;
+    emit({ state: failures ? "offline" : "connecting" });
+    // The console ends the stream of a revoked credential, and EventSource does not expose the status.
+    refreshSession().catch(() => {});
+    await until(done => setTimeout(done, Math.min(RECONNECT_MAX_MS, 500 * 2 ** failures)), signal);
+  }
+}
+
+/**
+ * Resolves when `start` calls its argument or the signal aborts.
+ * @param {(done: () => void) => unknown} start
+ * @param {AbortSignal} signal
+ * @returns {Promise<void>}
+ */
+function until(start, signal) {
+  return new Promise(resolve => {
+    const done = () => (signal.removeEventListener("abort", done), resolve());
+    signal.addEventListener("abort", done);
+    if (signal.aborted) done();
+    else start(done);
+  });
+}
+
+/**
+ * One interval without a stream, after which pages read their data again.
+ * @param {(message: Message) => void} emit
+ * @param {AbortSignal} signal
+ */
+async function poll(emit, signal) {
+  if (!signal.aborted) emit({ state: "polling" });
+  await until(done => setTimeout(done, POLL_MS), signal);
+  if (!signal.aborted) emit({ name: RECONNECTED });
+}
+
+/**
+ * Joins the tabs with the same session and tenant. The one with the lock streams, if a slot is free, and relays.
+ * @param {string} url
+ * @param {AbortSignal} signal
+ */
+function share(url, signal) {
+  const channel = new BroadcastChannel(url);
+  signal.addEventListener("abort", () => channel.close());
+  let leads = false;
+  /** @param {Message} message */
+  const emit = message => (signal.aborted || channel.postMessage(message), receive(message));
+  channel.onmessage = ({ data }) => {
+    if (data.joined) return void (leads && channel.postMessage({ state: connection.value }));
+    // This tab missed the events before it joined.
+    const isFirst = connection.value === "connecting" && data.state === "live";
+    receive(isFirst ? { ...data, name: RECONNECTED } : data);
+  };
+  channel.postMessage({ joined: true });
+
+  async function lead() {
+    leads = true;
+    while (!signal.aborted) {
+      for (let slot = 0; slot < STREAMS_MAX; slot++) {
+        await navigator.locks.request(
+          `stream ${slot}`,
+          { ifAvailable: true },
+          lock => lock && stream(url, emit, signal),
+        );
+      }
+      await poll(emit, signal);
+    }
+  }
+  navigator.locks.request(url, { signal }, lead).catch(() => alone(url, signal));
+}
+
+/**
+ * Without locks, as over plain HTTP to another host, only the tab with the focus streams.
+ * @param {string} url
+ * @param {AbortSignal} signal
+ */
+async function alone(url, signal) {
+  while (!signal.aborted) {
+    const [change, focused] = [new AbortController(), document.hasFocus()];
+    const period = AbortSignal.any([signal, change.signal]);
+    addEventListener(focused ? "blur" : "focus", () => change.abort(), { signal: period });
+    await (focused ? stream(url, receive, period) : poll(receive, period));
+    change.abort();
+  }
+}
+
+/**
+ * Receives the current tenant's events.
+ * @param {() => boolean} inBackground whether a hidden tab receives them too
+ * @returns {() => void} a function that stops it
  */
 export function connect(inBackground) {
-  const abort = new AbortController();
-  let [failures, timer] = [0, 0];
+  const url = apiUrl("/api/events", { key: sessionKey.value });
+  /** @type {AbortController | null} */
+  let active = null;
 
-  const isWanted = () => !document.hidden || inBackground();
-  function close() {
-    clearTimeout(timer);
-    source?.close();
-    source = null;
-  }
-  function open() {
-    close();
-    if (!isWanted()) return;
-    source = new EventSource(apiUrl("/api/events", { key: sessionKey.value }));
-    for (const name of listeners.keys()) source.addEventListener(name, dispatch);
-    source.onopen = () => {
-      failures = 0;
-      connection.set("live");
-    };
-    source.onerror = () => {
-      close();
-      connection.set(failures ? "offline" : "connecting");
-      // The console ends the stream of a revoked credential, and EventSource does not expose the status.
-      refreshSession().catch(() => {});
-      timer = setTimeout(open, Math.min(RECONNECT_MAX_MS, 500 * 2 ** failures++));
-    };
-  }
-
-  open();
-  document.addEventListener("visibilitychange", () => (source && isWanted()) || open(), { signal: abort.signal });
-  return () => {
-    abort.abort();
-    close();
+  function stop() {
+    active?.abort();
+    active = null;
     connection.set("connecting");
+  }
+  function update() {
+    if (document.hidden && !inBackground()) return stop();
+    if (active) return;
+    active = new AbortController();
+    (navigator.locks ? share : alone)(url, active.signal);
+  }
+
+  update();
+  document.addEventListener("visibilitychange", update);
+  return () => {
+    document.removeEventListener("visibilitychange", update);
+    stop();
   };
 }

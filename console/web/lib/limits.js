@@ -28,3 +28,7 @@ export const PAGE_ROWS = 50;
 export const TIMELINE_ITEMS = 200;
 /** Bars in one chart. Further points are merged. */
 export const BARS_MAX = 64;
+/** Event streams of all tabs together. Browsers allow six HTTP/1.1 connections to a host, and requests need the rest. */
+export const STREAMS_MAX = 3;
+/** Code points that the warning about mixed scripts lists. */
+export const STRAY_LETTERS_MAX = 3;

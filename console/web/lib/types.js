@@ -16,6 +16,7 @@
  * @property {boolean} waited
  * @property {string[]} rules
  * @property {number} rules_total
+ * @property {string} cause the rules or reason codes behind the latest verdict
  * @property {Reason[]} reasons
  * @property {string | null} approval
  * @property {string} outcome
@@ -101,6 +102,11 @@
  * @typedef {object} ApprovalContext
  * @property {string} now the console's clock
  * @property {PayloadText} arguments
+ * @property {boolean} arguments_modified whether `arguments` are an approver's version
+ * @property {{ seq: number, commitment: string } | null} original
+ * @property {{ seq: number, commitment: string } | null} modified
+ * @property {{ verdict: string, cause: string, approval: string | null } | null} result the decision after the last vote
+ * @property {string | null} void_reason
  * @property {string | null} binding identifies the call and the arguments that a vote refers to
  * @property {number | null} seq
  * @property {string | null} requested

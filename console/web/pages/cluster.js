@@ -162,6 +162,19 @@ function Overview({ cluster }) {
     <${Nodes} nodes=${nodes} detailed />`;
 }
 
+/**
+ * Replaces the last known state, which would claim that nodes are up.
+ * @param {{ cluster: Cluster }} props
+ */
+function Unknown({ cluster }) {
+  return html`<${Card} title="Nodes">
+    <${Empty} icon="server" title="The state of the nodes is unknown">
+      <p>Check that these nodes are running, and that the console can reach them:</p>
+      ${cluster.nodes.map(node => html`<p><${Text} value="${node.name} at ${node.address}" /></p>`)}
+    <//>
+  <//>`;
+}
+
 /** @param {{ session: import("../lib/session.js").Session }} props */
 export default function ClusterPage({ session }) {
   /** @type {import("../lib/data.js").Resource<Cluster>} */
@@ -190,7 +203,7 @@ export default function ClusterPage({ session }) {
     subtitle=${html`<${Text} value=${cluster.data?.origin ?? session.origin ?? ""} />`}
   >
     <${Loaded} resource=${cluster}>
-      ${(/** @type {Cluster} */ data) => html`<${Overview} cluster=${data} /><${Diagnosis} checks=${session.can.checks ? checks : null} />`}
+      ${(/** @type {Cluster} */ data) => (cluster.error ? html`<${Unknown} cluster=${data} />` : html`<${Overview} cluster=${data} /><${Diagnosis} checks=${session.can.checks ? checks : null} />`)}
     <//>
     <${Endpoints} canTest=${session.can.checks} />
   <//>`;

@@ -39,7 +39,7 @@ export default function SignIn({ demo }) {
     <img src="/assets/logo.svg" alt="" width="40" height="40" />
     <h1 tabindex="-1">Sign in to Assent</h1>
     <form class="card stack" onSubmit=${submit}>
-      ${ended && !action.error && html`<${Notice} tone="warn" title="Your session has ended">It expired, or its credential was revoked. Sign in again to continue.<//>`}
+      ${ended && !action.error && html`<${Notice} tone="warn" title="Your session has ended">The console restarted, the session expired or was signed out, or its credential was revoked. Sign in again to continue.<//>`}
       <${ErrorNotice} error=${action.error} />
       <${Field}
         label="Token"

@@ -66,19 +66,26 @@ pub fn verdict_text(verdict: &str, effective: &str, ran: bool) -> String {
     }
 }
 
+impl Decision {
+    /// The cause of the verdict: the rules, and the reason codes of a denial that no rule made, as `code_name` names them.
+    pub fn cause(&self, code_name: impl Fn(u16) -> String) -> String {
+        let Decision { codes, rules, .. } = self;
+        let denials: Vec<u16> = codes.iter().copied().filter(|code| *code < FIRST_NON_DENIAL).collect();
+        let is_by_rule = !rules.shown.is_empty() && (denials.is_empty() || denials.contains(&RULE_DENIED));
+        let others = denials.into_iter().filter(|code| !is_by_rule || *code != RULE_DENIED).map(code_name);
+        rules.shown.iter().filter(|_| is_by_rule).cloned().chain(others).collect::<Vec<_>>().join(", ")
+    }
+}
+
 impl Call {
     /// The verdict for people.
     pub fn verdict(&self) -> String {
         verdict_text(&self.decision.verdict, &self.decision.effective, self.outcome.has_started())
     }
 
-    /// The cause of the verdict: the rules, and the reason codes of a denial that no rule made, as `code_name` names them.
+    /// The cause of the latest decision's verdict; see [`Decision::cause`].
     pub fn cause(&self, code_name: impl Fn(u16) -> String) -> String {
-        let Decision { codes, rules, .. } = &self.decision;
-        let denials: Vec<u16> = codes.iter().copied().filter(|code| *code < FIRST_NON_DENIAL).collect();
-        let is_by_rule = !rules.shown.is_empty() && (denials.is_empty() || denials.contains(&RULE_DENIED));
-        let others = denials.into_iter().filter(|code| !is_by_rule || *code != RULE_DENIED).map(code_name);
-        rules.shown.iter().filter(|_| is_by_rule).cloned().chain(others).collect::<Vec<_>>().join(", ")
+        self.decision.cause(code_name)
     }
 
     /// The latest approval.

@@ -4,6 +4,7 @@ use assent_sdk::v1;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::ending::{self, Ending};
 use super::history::{self, Escalation, Vote};
 use super::policy;
 use super::request::{PENDING, Summary, binding, status};
@@ -26,6 +27,13 @@ pub struct Detail {
     summary: Summary,
     now: String,
     arguments: Payload,
+    /// Whether `arguments` are an approver's version.
+    arguments_modified: bool,
+    /// Where to read the agent's arguments, and the latest change to them.
+    original: Option<Value>,
+    modified: Option<Value>,
+    #[serde(flatten)]
+    ending: Ending,
     binding: String,
     seq: Option<u64>,
     requested: Option<String>,
@@ -54,6 +62,13 @@ pub async fn show(person: Person, Path(id): Path<String>, Query(query): Query<Te
         read_policy(voter.as_ref().unwrap_or(&person), &tenant, &id),
     )?;
     let arguments = arguments(&person, &tenant, &info, escalation.as_ref()).await?;
+    let ending = match votes.iter().find(|vote| vote.status != PENDING) {
+        Some(vote) => ending::read(&person.client, &tenant, &info, (vote.seq, vote.status.as_str())).await?,
+        None => Ending::default(),
+    };
+    let original = escalation.as_ref().and_then(|found| Some(history::reference(found.seq, found.input?)));
+    let inherited = escalation.as_ref().and_then(|found| Some(history::reference(found.seq, found.modified?)));
+    let modified = votes.iter().rev().filter(|vote| vote.counted).find_map(|vote| vote.modified.clone()).or(inherited);
     let no_vote = match &voter {
         _ if status(&info) != PENDING => Some("This request has ended.".to_owned()),
         None => Some(format!("You are signed in as {}; only approvers can answer.", person.role.noun())),
@@ -62,6 +77,7 @@ pub async fn show(person: Person, Path(id): Path<String>, Query(query): Query<Te
     let has_agreed = voter.and_then(|voter| voter.subject).is_some_and(|subject| info.agreed.contains(&subject));
     let no_approval = match arguments.state {
         Availability::Present => has_agreed.then_some("You have approved this call; it waits for other approvers."),
+        Availability::Erased => Some("The arguments were erased, so this call cannot be approved."),
         _ => Some("The arguments cannot be shown in full, so this call cannot be approved."),
     };
     let reason = |id: &String| policy.reasons.iter().find(|reason| reason.name == *id).map(|reason| &reason.value);
@@ -70,6 +86,10 @@ pub async fn show(person: Person, Path(id): Path<String>, Query(query): Query<Te
     Ok(Json(Detail {
         now: assent_time::now().to_string(),
         arguments,
+        arguments_modified: modified.is_some() && !info.inputs.is_empty(),
+        original,
+        modified,
+        ending,
         binding: binding(&info),
         rules: rules.map(|id| json!({"id": id, "description": reason(id)})).collect(),
         codes: escalation.as_ref().map(|found| history::code_names(&found.decision.codes)).unwrap_or_default(),
@@ -96,7 +116,7 @@ async fn read_policy(person: &Person, tenant: &str, id: &str) -> Result<v1::Appr
     Ok(person.client.approval_policy(request, deadline()).await?)
 }
 
-/// The arguments that would run. After the request has ended, those that the agent sent, for a person who reads payloads.
+/// The arguments that would run. Once the ledger no longer lists them, those that the agent sent, for a person who reads payloads.
 async fn arguments(
     person: &Person,
     tenant: &str,

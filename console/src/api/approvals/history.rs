@@ -19,19 +19,23 @@ pub struct Escalation {
     pub decision: Decision,
     /// The commitment of the arguments that the agent sent.
     pub input: Option<Hash>,
+    /// The commitment of the arguments as the approver of an earlier request changed them.
+    pub modified: Option<Hash>,
 }
 
 /// One vote, counted or not.
 #[derive(Serialize)]
 pub struct Vote {
-    seq: u64,
+    pub seq: u64,
     time: String,
     by: String,
     action: String,
-    counted: bool,
+    pub counted: bool,
+    /// The request's status after the vote.
+    pub status: String,
     codes: Vec<&'static str>,
     justification: Option<Value>,
-    modified: Option<Value>,
+    pub modified: Option<Value>,
 }
 
 #[derive(Deserialize, Default)]
@@ -41,6 +45,7 @@ struct Body {
     approver: String,
     action: String,
     counted: bool,
+    status: String,
     codes: Vec<u16>,
 }
 
@@ -49,7 +54,19 @@ pub fn code_names(codes: &[u16]) -> Vec<&'static str> {
     codes.iter().filter_map(|code| ReasonCode::from_number(*code)).map(ReasonCode::name).collect()
 }
 
-fn parse<T: DeserializeOwned>(record: &v1::EntryRecord) -> Option<(EntryView<'_>, T)> {
+/// Where a page can read a payload.
+pub fn reference(seq: u64, commitment: Hash) -> Value {
+    json!({"seq": seq, "commitment": commitment.to_string()})
+}
+
+/// A request for the entries of one type in an approval's run.
+pub fn of_kind(tenant: &str, info: &v1::ApprovalInfo, kind: &str, from_seq: u64, limit: u64) -> v1::EntriesRequest {
+    let (tenant, run_id, r#type) = (tenant.to_owned(), info.run_id.clone(), kind.to_owned());
+    v1::EntriesRequest { from_seq, limit, tenant, run_id, r#type, ..Default::default() }
+}
+
+/// An entry with its body.
+pub fn parse<T: DeserializeOwned>(record: &v1::EntryRecord) -> Option<(EntryView<'_>, T)> {
     let entry = EntryView::parse(&record.leaf).ok()?;
     let body = serde_json::from_str(entry.body).ok()?;
     Some((entry, body))
@@ -66,19 +83,17 @@ pub async fn read(
     info: &v1::ApprovalInfo,
 ) -> Result<(Option<Escalation>, Vec<Vote>), ClientError> {
     let Some(from_seq) = requested_at(client, tenant, info).await? else { return Ok((None, Vec::new())) };
-    let of_kind = |kind: &str, limit| {
-        let (tenant, run_id, r#type) = (tenant.to_owned(), info.run_id.clone(), kind.to_owned());
-        client.entries(v1::EntriesRequest { from_seq, limit, tenant, run_id, r#type, ..Default::default() }, deadline())
-    };
+    let list = |kind: &str, limit| client.entries(of_kind(tenant, info, kind, from_seq, limit), deadline());
     // The decision directly follows its request.
-    let record = of_kind("dare.policy.decision", 1).await?.next().await?;
+    let record = list("dare.policy.decision", 1).await?.next().await?;
     let escalation = record.as_ref().and_then(parse).map(|(entry, decision)| Escalation {
         seq: entry.seq.0,
         time: entry.time.to_string(),
         decision,
         input: commitment(&entry, "input"),
+        modified: commitment(&entry, "modified"),
     });
-    let (mut entries, mut votes) = (of_kind("dare.hitl.decision", APPROVAL_ENTRIES_MAX).await?, Vec::new());
+    let (mut entries, mut votes) = (list("dare.hitl.decision", APPROVAL_ENTRIES_MAX).await?, Vec::new());
     while let Some(record) = entries.next().await? {
         votes.extend(parse::<Body>(&record).filter(|(_, body)| body.approval == info.approval_id).map(vote));
     }
@@ -104,13 +119,14 @@ async fn requested_at(client: &Client, tenant: &str, info: &v1::ApprovalInfo) ->
 
 fn vote((entry, body): (EntryView<'_>, Body)) -> Vote {
     let seq = entry.seq.0;
-    let payload = |role| commitment(&entry, role).map(|hash| json!({"seq": seq, "commitment": hash.to_string()}));
+    let payload = |role| commitment(&entry, role).map(|hash| reference(seq, hash));
     Vote {
         seq,
         time: entry.time.to_string(),
         by: body.approver,
         action: body.action,
         counted: body.counted,
+        status: body.status,
         codes: code_names(&body.codes),
         justification: payload("justification"),
         modified: payload("modified"),

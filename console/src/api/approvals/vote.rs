@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use tokio::sync::{Mutex, MutexGuard};
 
 use super::detail::VOTERS;
+use super::ending::{self, Ending, Redecision};
 use super::request::{PENDING, binding};
 use crate::api::error::ApiError;
 use crate::api::extract::{ApiResult, Json, Path, Query, TenantQuery};
@@ -53,10 +54,17 @@ pub async fn cast(
     let (action, shown) = (ballot.action, ballot.binding.clone());
     let request = to_request(&id, ballot)?;
     let _lock = lock(&id).await;
+    let info = lookup::approval(&voter.client, &tenant, &id).await?;
     if matches!(action, Action::Approve | Action::Modify) {
-        check_shown(&lookup::approval(&voter.client, &tenant, &id).await?, shown.as_deref())?;
+        check_shown(&info, shown.as_deref())?;
     }
-    Ok(Json(describe(action, &voter.client.resolve_approval(request, deadline()).await?)))
+    let ruling = voter.client.resolve_approval(request, deadline()).await?;
+    // A late vote ends nothing, so the entries after it are about other calls.
+    let is_late = detail(&ruling, "counted") != Some("true") && detail(&ruling, "status") != Some("void");
+    let status = detail(&ruling, "status").filter(|_| !is_late).unwrap_or_default();
+    // The vote is recorded, so a failed read must not be reported as its failure.
+    let ending = ending::read(&voter.client, &tenant, &info, (ruling.seq, status)).await.unwrap_or_default();
+    Ok(Json(describe(action, &ruling, &ending)))
 }
 
 async fn lock(id: &str) -> Option<MutexGuard<'static, ()>> {
@@ -94,7 +102,10 @@ fn check_shown(info: &v1::ApprovalInfo, shown: Option<&str>) -> Result<(), ApiEr
     if info.status != PENDING {
         return refuse("ended", "this request has ended; your vote was not recorded");
     }
-    if info.inputs.is_empty() || std::str::from_utf8(&info.inputs).is_err() {
+    if info.inputs.is_empty() {
+        return refuse("unreadable", "the arguments were erased, so this call cannot be approved");
+    }
+    if std::str::from_utf8(&info.inputs).is_err() {
         return refuse("unreadable", "the arguments cannot be shown in full, so this call cannot be approved");
     }
     if shown != Some(binding(info).as_str()) {
@@ -106,20 +117,21 @@ fn check_shown(info: &v1::ApprovalInfo, shown: Option<&str>) -> Result<(), ApiEr
     Ok(())
 }
 
-fn describe(action: Action, ruling: &v1::RulingResponse) -> Value {
-    let detail = |name| ruling.details.iter().find(|detail| detail.name == name).map(|detail| detail.value.as_str());
+fn detail<'a>(ruling: &'a v1::RulingResponse, name: &str) -> Option<&'a str> {
+    ruling.details.iter().find(|detail| detail.name == name).map(|detail| detail.value.as_str())
+}
+
+fn describe(action: Action, ruling: &v1::RulingResponse, ending: &Ending) -> Value {
     let codes: Vec<&str> = ruling.codes.iter().map(|code| code.name.as_str()).collect();
-    let (counted, status, successor) = (detail("counted") == Some("true"), detail("status"), detail("successor"));
-    let verdict = ruling.verdict().as_str_name().trim_start_matches("VERDICT_").to_ascii_lowercase();
-    let message = match (action, status) {
-        _ if successor.is_some() => "The call now waits for a new approval, because its requirements have changed.",
-        _ if !counted => why_not_counted(&codes),
-        (Action::Deny, _) => "Denied. The call will not run.",
-        (Action::Ask, _) => "Your question is recorded. The call keeps waiting; also contact the agent's owner.",
-        (_, Some(PENDING)) => "Your approval is recorded. The call waits for more approvers.",
-        (_, Some("denied")) => "The call does not meet the conditions, so it is denied.",
-        _ if verdict == "deny" => "Your approval is recorded, but the policy now denies this call.",
-        _ => "Approved. The call runs when the agent repeats it, or immediately if the agent is waiting.",
+    let (counted, status) = (detail(ruling, "counted") == Some("true"), detail(ruling, "status"));
+    let result = ending.result.as_ref();
+    let successor = detail(ruling, "successor").or_else(|| result?.approval.as_deref());
+    let own_verdict = || ruling.verdict().as_str_name().trim_start_matches("VERDICT_").to_ascii_lowercase();
+    let verdict = result.map_or_else(own_verdict, |result| result.verdict.clone());
+    let message = match result {
+        Some(result) => decided(counted, result),
+        None if counted => recorded(action, status).to_owned(),
+        None => why_void(ending).unwrap_or_else(|| why_not_counted(&codes)).to_owned(),
     };
     json!({
         "counted": counted, "status": status, "verdict": verdict, "codes": codes, "successor": successor,
@@ -127,11 +139,48 @@ fn describe(action: Action, ruling: &v1::RulingResponse) -> Value {
     })
 }
 
+/// The message for a vote after which the policy decided the call again.
+fn decided(counted: bool, result: &Redecision) -> String {
+    let cause = if result.cause.is_empty() { String::new() } else { format!(" ({})", result.cause) };
+    let effect = match result.verdict.as_str() {
+        "deny" => format!("denied the call{cause}. It will not run."),
+        "escalate" => format!("opened a new request{cause}. The call keeps waiting."),
+        _ if counted => {
+            return "Approved. The call runs when the agent repeats it, or immediately if the agent is waiting.".into();
+        }
+        _ => format!("allowed the call{cause}."),
+    };
+    if counted {
+        format!("Your approval is recorded, but the policy then {effect}")
+    } else {
+        format!("Not counted: another policy was activated after this request. It {effect}")
+    }
+}
+
+fn recorded(action: Action, status: Option<&str>) -> &'static str {
+    match (action, status) {
+        (Action::Deny, _) => "Denied. The call will not run.",
+        (Action::Ask, _) => "Your question is recorded. The call keeps waiting; also contact the agent's owner.",
+        (_, Some(PENDING)) => "Your approval is recorded. The call waits for more approvers.",
+        (_, Some("denied")) => "The call does not meet the conditions, so it is denied, and refused for ten minutes.",
+        _ => "Your approval is recorded. The request's page shows what the policy then decided.",
+    }
+}
+
+fn why_void(ending: &Ending) -> Option<&'static str> {
+    match ending.void_reason.as_deref()? {
+        "stopped" => Some("The request is void: a kill switch is engaged, or the agent is disabled."),
+        "run" => Some("The request is void: the run or the agent is quarantined, or the run is closed."),
+        "erased" => Some("The request is void: the arguments or an approver's conditions were erased."),
+        _ => None,
+    }
+}
+
 fn why_not_counted(codes: &[&str]) -> &'static str {
     match codes.first().copied().unwrap_or_default() {
         "APPROVAL_EXPIRED" => "The request has expired. The agent must repeat the call.",
         "APPROVAL_VOID" => {
-            "The request no longer counts, because the policy, the run or the agent's status has changed."
+            "The request no longer counts, because of a kill switch or a change to the policy, the run or the agent."
         }
         "APPROVAL_CONSUMED" | "APPROVAL_DENIED" => "Other approvers have already decided.",
         "SEPARATION_OF_DUTIES" => "Not counted: the call is made for you or by an agent that you own.",

@@ -193,7 +193,11 @@ impl Snapshot<'_> {
 fn by_name<'a>(shapes: &ShapeCounts<'a>, kind: NameKind) -> Vec<NamedCounts<'a>> {
     let mut totals: HashMap<&str, Counts> = HashMap::new();
     for (_, shape, counts) in shapes {
-        kind.of(shape).for_each(|name| *totals.entry(name).or_default() += *counts);
+        for name in kind.of(shape) {
+            let is_cause = !matches!(kind, NameKind::Rule) || shape.denied_by.iter().any(|rule| rule == name);
+            let own = if is_cause { *counts } else { Counts { denied: 0, would_deny: 0, ..*counts } };
+            *totals.entry(name).or_default() += own;
+        }
     }
     let mut rows: Vec<_> =
         totals.into_iter().map(|(name, counts)| NamedCounts { name, counts, last_time: None }).collect();

@@ -1,6 +1,6 @@
 // The newest calls. The list is replaced, never appended to, so its size does not depend on the traffic.
 
-import { Agent, CallRemark, OUTCOMES, Status, cause } from "../../components/call.js";
+import { Agent, CallRemark, OUTCOMES, Status } from "../../components/call.js";
 import { Button, Command } from "../../components/controls.js";
 import { Pager } from "../../components/filters.js";
 import { Card } from "../../components/layout.js";
@@ -43,7 +43,7 @@ function columns(query, dated) {
       secondary: true,
       width: "32%",
       cell: call =>
-        html`<div class="cause muted"><${CallRemark} call=${call} /><${Text} value=${cause(call)} clip /></div>`,
+        html`<div class="cause muted"><${CallRemark} call=${call} /><${Text} value=${call.cause} clip /></div>`,
     },
   ];
 }

@@ -6,15 +6,18 @@ import { Status } from "../../components/call.js";
 import { Button, CopyButton, Copyable } from "../../components/controls.js";
 import { Icon } from "../../components/icon.js";
 import { Card, Tabs } from "../../components/layout.js";
+import { Payload, Withheld } from "../../components/payload.js";
 import { Loaded, Notice } from "../../components/states.js";
 import { Text } from "../../components/text.js";
 import { Time } from "../../components/time.js";
 import { useErasure, useData } from "../../lib/data.js";
 import { bytes, plural, sentence } from "../../lib/format.js";
 import { plainText } from "../../lib/invisible.js";
+import { POLL_MS } from "../../lib/limits.js";
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../../lib/preact.js";
 import { href } from "../../lib/router.js";
 import { Circumstances, Earlier, Votes } from "./context.js";
+import { standing } from "./ending.js";
 import { TimeLeft, useConsoleTime } from "./expiry.js";
 import { descriptions } from "./form.js";
 import { ModifyDialog } from "./modify.js";
@@ -23,30 +26,6 @@ import { ApproveDialog, AskDialog, DenyDialog } from "./vote.js";
 /** @typedef {import("../../lib/types.js").ApprovalDetail} Detail */
 /** @typedef {import("../../lib/session.js").Session} Session */
 
-/** @type {Record<string, import("../../components/call.js").Look & { text: string }>} */
-const STATUSES = {
-  pending: { tone: "warn", icon: "clock", label: "Waiting", text: "" },
-  used: {
-    tone: "ok",
-    icon: "check",
-    label: "Approved",
-    text: "Enough approvers agreed. Policy still applies when the agent repeats the call.",
-  },
-  denied: { tone: "danger", icon: "x", label: "Denied", text: "An approver denied this call. It will not run." },
-  expired: {
-    tone: "neutral",
-    icon: "clock",
-    label: "Expired",
-    text: "The time to decide has passed. The agent must repeat the call.",
-  },
-  void: {
-    tone: "neutral",
-    icon: "x",
-    label: "Void",
-    text: "The policy, the run or the agent's status changed, or the arguments were erased.",
-  },
-};
-
 /** @type {Record<string, string | undefined>} */
 const WITHHELD = {
   erased: "The arguments were erased, so this call cannot be approved.",
@@ -54,6 +33,8 @@ const WITHHELD = {
   binary: "The arguments are not text and cannot be shown, so this call cannot be approved here.",
   closed: "The ledger lists arguments only while a call waits.",
 };
+
+const CAPTIONS = { original: "As the agent sent them", modified: "As an approver changed them" };
 
 const VIEWS = [
   { value: "fields", label: "Fields" },
@@ -83,7 +64,6 @@ function ArgumentsCard({ approval, view, session }) {
       </p>
     <//>`;
   }
-  const modified = approval.votes.some(vote => vote.action === "modify" && vote.counted);
   const actions = html`<span class="muted small num">${bytes(approval.arguments.bytes ?? 0)}</span>
     <${Tabs} label="View" value=${shape} options=${VIEWS} onChange=${setShape} />
     <${CopyButton} value=${text} label="arguments" />`;
@@ -94,11 +74,62 @@ function ArgumentsCard({ approval, view, session }) {
   </div>`;
   return html`<${Card}
     title="Arguments"
-    hint=${approval.status !== "pending" && modified && "As the agent sent them. An approver then changed them."}
+    hint=${approval.modified && CAPTIONS[approval.arguments_modified ? "modified" : "original"]}
     actions=${actions}
     flush
     >${shape === "raw" ? raw : fields}<//
   >`;
+}
+
+/** @param {{ text: string }} props */
+function Recorded({ text }) {
+  return html`<div class="boxed"><${Arguments} view=${useArguments(text)} /></div>`;
+}
+
+/**
+ * The version of a modified call that the Arguments card does not show.
+ * @param {{ approval: Detail, session: Session }} props
+ */
+function OtherVersion({ approval, session }) {
+  const version = approval.arguments_modified ? "original" : "modified";
+  const payload = approval[version];
+  if (!approval.modified || !payload) return null;
+  /** @param {string} text */
+  const show = text => html`<${Recorded} text=${text} />`;
+  return html`<${Card} title=${version === "original" ? "Original call" : "Changed call"} hint=${CAPTIONS[version]}>
+    ${session.can.payloads ? html`<${Payload} ...${payload}>${show}<//>` : html`<${Withheld} payload=${{ state: "forbidden" }} />`}
+  <//>`;
+}
+
+/**
+ * The engaged kill switch that stops a waiting call, if any.
+ * @param {Detail} approval
+ */
+function useKillSwitch({ status, tool, subject, on_behalf_of }) {
+  /** @type {import("../../lib/data.js").Resource<{ switches: import("../../lib/types.js").KillSwitch[] }>} */
+  const { data } = useData(
+    status === "pending" ? "/api/kill-switches" : null,
+    {},
+    { on: ["switches"], every: POLL_MS },
+  );
+  const names = { tool: [tool], agent: [subject, ...on_behalf_of] };
+  return data?.switches.find(
+    ({ target, name, engaged }) => engaged && (target === "tenant" || names[target].includes(name)),
+  );
+}
+
+/**
+ * Warns that the request may belong to a policy that no longer holds.
+ * @param {{ approval: Detail }} props
+ */
+function PolicyChange({ approval: { environment, requested } }) {
+  const { data } = useData("/api/policy", { environment }, { on: ["policy"] });
+  const activated = data?.active?.change?.time;
+  if (!requested || !activated || Date.parse(activated) <= Date.parse(requested)) return null;
+  return html`<${Notice} tone="warn" title="A policy was activated after this request">
+    If it differs from the earlier one, an approval does not count. Instead the new policy decides the call, and may
+    allow it, deny it or open a new request.
+  <//>`;
 }
 
 /**
@@ -113,11 +144,11 @@ function DecisionBar({ approval, obstacle, editable, next, open }) {
     ${next ? "Next request" : "Back to the inbox"}<${Icon} name="arrow-right" />
   </a>`;
   if (approval.status !== "pending") {
-    const successor =
-      approval.successor &&
-      html`<a class="button primary" href=${href(`/approvals/${approval.successor}`)}>Open the new request</a>`;
+    const { label, text } = standing(approval);
+    const id = approval.successor ?? approval.result?.approval;
+    const successor = id && html`<a class="button primary" href=${href(`/approvals/${id}`)}>Open the new request</a>`;
     return html`<div class="decision-bar">
-      <p role="status"><strong>${STATUSES[approval.status]?.label}.</strong> ${STATUSES[approval.status]?.text}</p>
+      <p role="status"><strong>${label}.</strong> <${Text} value=${text} /></p>
       ${successor || onward}
     </div>`;
   }
@@ -153,6 +184,7 @@ function Review({ detail, outdated, session, next, onVote }) {
   // Another approver can change the arguments while this person reads them.
   const [reviewed, setReviewed] = useState(approval.arguments.text);
   const changed = pending && present && reviewed !== approval.arguments.text;
+  const killSwitch = useKillSwitch(approval);
   const heading = useRef(/** @type {HTMLElement | null} */ (null));
   useLayoutEffect(() => heading.current?.focus({ preventScroll: true }), []);
   useEffect(() => {
@@ -172,6 +204,7 @@ function Review({ detail, outdated, session, next, onVote }) {
     if (!approval.may_approve)
       return html`<${Text} value=${sentence(approval.why_not ?? "you cannot approve this call")} />`;
     if (!present) return WITHHELD[approval.arguments.state];
+    if (killSwitch) return "A kill switch stops this call. Approving is possible again when it is released.";
     if (outdated) return "The request could not be refreshed. Approving is possible again when it is.";
     if (changed) return "The arguments have changed. Review them to approve.";
     if (view.whole) return null;
@@ -180,7 +213,7 @@ function Review({ detail, outdated, session, next, onVote }) {
   }
 
   // A dialog stays open while the request changes under it, so that the person sees why it cannot be sent.
-  const ended = !pending && `This request is no longer waiting. ${STATUSES[approval.status]?.text}`;
+  const ended = !pending && `This request is no longer waiting. ${standing(approval).text}`;
   const approves = dialog === "approve" || dialog === "modify";
   const Dialog = dialog && DIALOGS[dialog];
   const editable = approval.fields[0] !== "(none)" && view.list[0]?.name !== null;
@@ -188,7 +221,7 @@ function Review({ detail, outdated, session, next, onVote }) {
       <div class="row spread">
         <div class="row">
           <h2 ref=${heading} tabindex="-1" data-focus><${Text} value=${approval.tool} /></h2>
-          <${Status} looks=${STATUSES} value=${approval.status} />
+          <${Status} looks=${{ [approval.status]: standing(approval) }} value=${approval.status} />
         </div>
         ${pending && html`<${TimeLeft} expires=${approval.expires} now=${now} />`}
       </div>
@@ -209,7 +242,10 @@ function Review({ detail, outdated, session, next, onVote }) {
         An approver modified the call. These are the arguments that would run now.
       <//>`
     }
+    ${killSwitch && html`<${Notice} tone="danger" title="A kill switch is engaged on this ${killSwitch.target}">Any vote, even a denial or a question, now makes the request void.<//>`}
+    ${pending && approval.may_vote && html`<${PolicyChange} approval=${approval} />`}
     <${ArgumentsCard} approval=${approval} view=${view} session=${session} />
+    <${OtherVersion} approval=${approval} session=${session} />
     <div class="request-context">
       ${session.index && approval.run_id && html`<${Earlier} approval=${approval} />`}
       <${Votes} approval=${approval} session=${session} />

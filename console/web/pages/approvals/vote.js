@@ -10,6 +10,7 @@ import { useAction } from "../../lib/data.js";
 import { plural, sentence } from "../../lib/format.js";
 import { html, useState } from "../../lib/preact.js";
 import { currentTenant } from "../../lib/session.js";
+import { unmet } from "./conditions.js";
 
 /** @typedef {import("../../lib/preact.js").Children} Children */
 
@@ -40,7 +41,7 @@ export function useVote({ approval, obstacle, onClose, onVote }) {
     onVote(result.counted ? ballot.arguments : undefined);
     if (!result.counted) throw new Error(result.message);
     const overruled = ballot.action !== "deny" && result.verdict === "deny";
-    toast(sentence(result.message), overruled ? "danger" : "ok");
+    toast(sentence(result.message), overruled ? "danger" : result.successor ? "info" : "ok");
     onClose();
   });
 }
@@ -99,19 +100,17 @@ export function ApproveDialog(props) {
   const [reason, reasonInput] = useInput();
   const [conditions, conditionsInput] = useInput();
   const others = required - agreed.length - 1;
-  const send = () =>
-    vote.run({
-      action: "approve",
-      reason,
-      conditions: conditions
-        .split("\n")
-        .map(line => line.trim())
-        .filter(Boolean),
-    });
+  const lines = conditions
+    .split("\n")
+    .map(line => line.trim())
+    .filter(Boolean);
+  const violated = unmet([...props.approval.conditions, ...lines], props.approval.arguments.text ?? "");
+  const send = () => vote.run({ action: "approve", reason, conditions: lines });
   return html`<${VoteDialog}
     ...${props}
     title=${html`Approve <${Text} value=${tool} />?`}
-    submit="Approve call"
+    submit=${violated.length ? "Submit anyway" : "Approve call"}
+    kind=${violated.length ? "danger" : "primary"}
     vote=${vote}
     onSubmit=${send}
   >
@@ -129,6 +128,13 @@ export function ApproveDialog(props) {
         <textarea class="mono" rows="2" spellcheck=${false} ...${conditionsInput} />
       <//>
     </details>
+    ${
+      violated.length > 0 &&
+      html`<${Notice} tone="warn" title="These conditions deny the call">
+        It does not meet <${Text} value=${violated.join(", ")} mono />. Once enough approvers agree, the call is denied,
+        and refused for ten minutes. A condition does not change an argument; Modify does.
+      <//>`
+    }
   <//>`;
 }
 

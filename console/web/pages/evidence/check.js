@@ -35,6 +35,8 @@ export function ProofCheck({ consoleKey, sealed }) {
   const [query, setQuery] = useQuery();
   const pasted = parseRootKey(useStore(ownKey));
   const [attempt, setAttempt] = useState(0);
+  const [edited, setEdited] = useState(false);
+  useEffect(() => setEdited(false), [query.seq]);
   const [blocked, setBlocked] = useState(/** @type {Awaited<ReturnType<typeof obstacle>> | undefined} */ (undefined));
   useEffect(() => void obstacle().then(setBlocked), []);
 
@@ -42,10 +44,12 @@ export function ProofCheck({ consoleKey, sealed }) {
   function check(seq) {
     setQuery({ seq });
     setAttempt(attempt + 1);
+    setEdited(false);
   }
   const seq = query.seq && position(query.seq);
   const outcome =
     seq &&
+    !edited &&
     blocked === null &&
     html`<${Outcome}
       key="${seq} ${attempt} ${pasted}"
@@ -62,7 +66,12 @@ export function ProofCheck({ consoleKey, sealed }) {
       ${
         blocked
           ? html`<${Notice} tone="warn" title="This browser cannot check proofs here">${OBSTACLES[blocked]}<//>`
-          : html`<${Form} seq=${query.seq ?? ""} newest=${Math.max(0, sealed - 1)} onCheck=${check} />`
+          : html`<${Form}
+              seq=${query.seq ?? ""}
+              newest=${Math.max(0, sealed - 1)}
+              onCheck=${check}
+              onEdit=${() => setEdited(true)}
+            />`
       }
       ${outcome}
       <${Independent} rootKey=${pasted} open=${Boolean(blocked)} />
@@ -79,8 +88,8 @@ function position(text) {
   return /^\d{1,15}$/.test(digits) ? String(Number(digits)) : null;
 }
 
-/** @param {{ seq: string, newest: number, onCheck: (seq: string) => void }} props */
-function Form({ seq, newest, onCheck }) {
+/** @param {{ seq: string, newest: number, onCheck: (seq: string) => void, onEdit: () => void }} props */
+function Form({ seq, newest, onCheck, onEdit }) {
   const [entry, setEntry] = useState(seq);
   const [key, setKey] = useState(ownKey.value);
   const [submitted, setSubmitted] = useState(Boolean(seq));
@@ -100,7 +109,7 @@ function Form({ seq, newest, onCheck }) {
     ownKey.set(key.trim());
     onCheck(wanted);
   }
-  return html`<form class="proof-form" ref=${form} onSubmit=${submit}>
+  return html`<form class="proof-form" ref=${form} onSubmit=${submit} onInput=${onEdit}>
     <${Field} label="Entry number" error=${submitted && !wanted && "Enter a whole number."}>
       <input
         inputmode="numeric"

@@ -60,7 +60,7 @@ export function Rules({ policy: { environment, active } }) {
         html`${calls ? html`<a class="row-link" href=${href("/activity", { rule: id, ...range })}><${Text} value=${id} mono /></a>` : html`<${Text} value=${id} mono />`}
           <div class="muted small">
             <${Text}
-              value=${decision || !active?.bundle ? about : "Not a rule of this bundle's list: Rego, runtime rules, the baseline or an earlier bundle"}
+              value=${decision || !active?.bundle ? about : "Not a rule of this bundle's list: a behaviour rule, Rego, runtime rules, the baseline or an earlier bundle"}
               block
             />
           </div>`,
@@ -94,9 +94,10 @@ export function Rules({ policy: { environment, active } }) {
       cell: row => html`<span class="muted"><${Time} value=${row.last_time} /></span>`,
     },
   ];
+  const idleNote = idle ? `, of which ${count(idle)} never fired in this period` : ", and each fired in this period";
   const hint = !active?.bundle
     ? "Only rules that fired are listed, because the source is not available to you"
-    : `${plural(declared.length, "rule")}${isComplete ? `, of which ${idle ? count(idle) : "none"} never fired in this period` : ""}`;
+    : `${plural(declared.length, "rule")}${isComplete ? idleNote : ""}`;
   const actions = html`<${Period}
     value=${period}
     options=${RULE_PERIODS}
