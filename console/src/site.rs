@@ -28,7 +28,8 @@ impl FromStr for PublicUrl {
     }
 }
 
-fn is_loopback(url: &Url) -> bool {
+/// Whether traffic to this address stays on the machine.
+pub fn is_loopback(url: &Url) -> bool {
     match url.host() {
         Some(Host::Domain(name)) => name == "localhost",
         Some(Host::Ipv4(address)) => address.is_loopback(),

@@ -6,13 +6,14 @@ use assent_ledger::ids::TenantId;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
-use url::{Host, Url};
+use url::Url;
 use zeroize::Zeroizing;
 
 use super::limits::{
     CHAT_PER_MINUTE, ENDPOINTS_MAX, NAME_BYTES_MAX, PER_MINUTE, QUEUE, QUEUE_DEFAULT, SECRET_BYTES, WEBHOOK_PER_MINUTE,
 };
 use crate::feed::notice::NoticeType;
+use crate::site::is_loopback;
 
 /// The value of `tenants` that selects every tenant.
 const ALL_TENANTS: &str = "*";
@@ -165,15 +166,6 @@ fn address(what: &str, text: &str) -> Result<Url, String> {
         return Err(format!("{what} has an empty port; add the number, or remove the colon"));
     }
     if matches!(url.scheme(), "http" | "https") { Ok(url) } else { Err(format!("{what} must start with https://")) }
-}
-
-fn is_loopback(url: &Url) -> bool {
-    match url.host() {
-        Some(Host::Domain(name)) => name == "localhost",
-        Some(Host::Ipv4(address)) => address.is_loopback(),
-        Some(Host::Ipv6(address)) => address.is_loopback(),
-        None => false,
-    }
 }
 
 fn secrets(text: &str) -> Result<Vec<Zeroizing<Vec<u8>>>, String> {
