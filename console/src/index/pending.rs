@@ -140,7 +140,7 @@ impl<'a> Pending<'a> {
             let id = store.catalog().next_id;
             let row = (id, &call.tenant, serde_json::to_string(&shape)?);
             self.connection.execute("INSERT INTO shapes VALUES (?, ?, ?)", row)?;
-            store.catalog_mut().insert(&call.tenant, shape, id);
+            store.catalog_mut().insert(&call.tenant, *shape, id);
             Ok(id)
         })
     }

@@ -122,8 +122,8 @@ pub(super) struct Catalog {
 
 impl Catalog {
     /// The id under which a call is indexed, or else the shape to add for it, which has fewer names if the tenant has too many shapes.
-    pub(super) fn find(&self, tenant: &str, shape: &Shape, is_declared: bool) -> Result<u32, Shape> {
-        let Some(shapes) = self.tenants.get(tenant) else { return Err(shape.clone()) };
+    pub(super) fn find(&self, tenant: &str, shape: &Shape, is_declared: bool) -> Result<u32, Box<Shape>> {
+        let Some(shapes) = self.tenants.get(tenant) else { return Err(Box::new(shape.clone())) };
         if let Some(id) = shapes.get(shape) {
             return Ok(*id);
         }
@@ -135,7 +135,7 @@ impl Catalog {
             (shape.agent, shape.rules, shape.has_more_rules) = (OTHERS.to_owned(), vec![OTHERS.to_owned()], true);
             shape.denied_by.clear();
         }
-        shapes.get(&shape).copied().ok_or(shape)
+        shapes.get(&shape).copied().ok_or_else(|| Box::new(shape))
     }
 
     pub(super) fn insert(&mut self, tenant: &str, shape: Shape, id: u32) {
@@ -154,12 +154,12 @@ mod tests {
         let mut catalog = Catalog::default();
         for number in 0..UNDECLARED_SHAPES_MAX + 100 {
             if let Err(new) = catalog.find("acme", &shape(number.to_string()), false) {
-                catalog.insert("acme", new, catalog.next_id);
+                catalog.insert("acme", *new, catalog.next_id);
             }
         }
         assert_eq!(catalog.tenants["acme"].len(), UNDECLARED_SHAPES_MAX + 1);
         let pay = shape("pay".to_owned());
-        assert_eq!(catalog.find("acme", &pay, true), Err(pay.clone()));
-        assert_eq!(catalog.find("other", &pay, false), Err(pay));
+        assert_eq!(catalog.find("acme", &pay, true), Err(Box::new(pay.clone())));
+        assert_eq!(catalog.find("other", &pay, false), Err(Box::new(pay)));
     }
 }
