@@ -70,7 +70,9 @@ def libraries(program: Path) -> set[str]:
 
 def bill_of_materials(version: str, shared: list[str]) -> dict[str, Any]:
     """All that the programs are made of, as CycloneDX lists it."""
-    packages = [word for name in ("node", "client", "verifier", "gateway", "console") for word in ("-p", f"assent-{name}")]
+    packages = [
+        word for name in ("node", "client", "verifier", "gateway", "console") for word in ("-p", f"assent-{name}")
+    ]
     tree = ["cargo", "tree", "--locked", "--edges", "normal", "--prefix", "none", "--no-dedupe", "--format", "{p}|{l}"]
     lines = said_by(*tree, *packages, "--features", "assent-verifier/replay").splitlines()
     components = []

@@ -20,7 +20,7 @@ pub const LEAD_IN_MICROS: u64 = 600_000_000;
 /// Payload bytes that are in memory at a time.
 pub(super) const BATCH_BYTES: u64 = 16 << 20;
 /// Matching decisions per assertion that can await their execution. Older ones become undecidable.
-pub(super) const AWAITED_MAX: usize = 10_000;
+pub(super) const UNREDEEMED_MAX: usize = 10_000;
 /// Entries that an assertion's result names.
 pub(super) const NAMED_MAX: usize = 1_000;
 /// Names that a table counts separately. Later names are counted together.

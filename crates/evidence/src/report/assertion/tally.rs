@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::finding::{Answer, Finding};
 use super::result::{AssertionResult, Cause, EntryList};
 use super::syntax::{Assertion, Stage};
-use crate::report::limits::AWAITED_MAX;
+use crate::report::limits::UNREDEEMED_MAX;
 
 /// A decision that matches an assertion's names and verdict.
 #[derive(Debug, Clone, Copy)]
@@ -90,7 +90,7 @@ pub struct Tally {
     violations: EntryList,
     undecided: BTreeMap<Cause, EntryList>,
     /// Allowed decisions that matter if they are redeemed.
-    awaited: BTreeMap<u64, Conclusion>,
+    unredeemed: BTreeMap<u64, Conclusion>,
     /// Unredeemed decisions from before the period. They are counted once they ran in it, or may have.
     lead_in: BTreeMap<u64, (Candidate, Finding, Conclusion)>,
     /// The calls that can be decided again, by id.
@@ -112,13 +112,13 @@ impl Tally {
             return;
         }
         if let Some(superseded) = repeated {
-            self.awaited.remove(&superseded.seq);
+            self.unredeemed.remove(&superseded.seq);
         }
         if conclusion != Conclusion::Consistent {
-            self.awaited.insert(seq, conclusion);
+            self.unredeemed.insert(seq, conclusion);
         }
-        if self.awaited.len() > AWAITED_MAX
-            && let Some((seq, oldest)) = self.awaited.pop_first()
+        if self.unredeemed.len() > UNREDEEMED_MAX
+            && let Some((seq, oldest)) = self.unredeemed.pop_first()
         {
             self.record(seq, oldest.unredeemed());
         }
@@ -129,7 +129,7 @@ impl Tally {
             self.lead_in.retain(|_, (other, _, known)| other.call != candidate.call || *known != conclusion);
         }
         self.lead_in.insert(candidate.seq, (candidate, finding, conclusion));
-        if self.lead_in.len() > AWAITED_MAX
+        if self.lead_in.len() > UNREDEEMED_MAX
             && let Some((seq, (_, _, oldest))) = self.lead_in.pop_first()
         {
             self.record(seq, oldest.unredeemed());
@@ -151,7 +151,7 @@ impl Tally {
         }
         let examined = Examined { seq: candidate.seq, conclusion, is_satisfying, is_lacking };
         self.repeatable.extend(candidate.call.map(|call| (call, examined)));
-        if self.repeatable.len() > AWAITED_MAX {
+        if self.repeatable.len() > UNREDEEMED_MAX {
             self.repeatable.pop_first();
         }
         earlier
@@ -168,7 +168,7 @@ impl Tally {
             self.count(candidate, finding, conclusion);
             return self.record(decision, conclusion);
         }
-        match self.awaited.remove(&decision) {
+        match self.unredeemed.remove(&decision) {
             Some(conclusion) => self.record(decision, conclusion),
             None if was_read => {}
             None => self.record(decision, Conclusion::Doubt(Cause::EarlierEntries)),
@@ -191,7 +191,7 @@ impl Tally {
                 self.record(seq, conclusion.unredeemed());
             }
         }
-        for (seq, conclusion) in std::mem::take(&mut self.awaited) {
+        for (seq, conclusion) in std::mem::take(&mut self.unredeemed) {
             self.record(seq, conclusion.unredeemed());
         }
         let Coverage { unseen_names, similar_names, starts_late, is_complete } = coverage;
