@@ -12,6 +12,9 @@ from ledger import POLICY, Tenant, eventually, subject
 from stories import payout
 from visits import assert_accessible, tab_to
 
+# A sooner tap would count as the second of a double tap, which dialogs ignore.
+DOUBLE_TAP_MS = 600
+
 
 def button(scope: Page | Locator, name: str) -> Locator:
     return scope.get_by_role("button", name=name, exact=True)
@@ -66,14 +69,17 @@ def test_on_a_phone_a_delegated_call_is_questioned_and_denied(visit: Visit, tena
 
     button(page, "Ask back").tap()
     page.get_by_label("Question").fill("Whose account is this?")
+    page.wait_for_timeout(DOUBLE_TAP_MS)
     button(page, "Record question").tap()
     expect(page.get_by_role("region", name="Votes")).to_contain_text("ada@dunmore.example asked for more information")
 
     button(page, "Deny").tap()
+    page.wait_for_timeout(DOUBLE_TAP_MS)
     button(page, "Deny call").tap()
     expect(page.get_by_label("Reason")).to_be_focused()
     page.get_by_label("Reason").fill("wrong account")
     page.get_by_label("Message to the agent").fill("Use the account on file.")
+    page.wait_for_timeout(DOUBLE_TAP_MS)
     button(page, "Deny call").tap()
     expect(page.locator(".decision-bar")).to_contain_text("Denied.")
     assert [tenant.payload(vote, "justification") for vote in votes(tenant)] == [

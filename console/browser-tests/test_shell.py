@@ -63,7 +63,7 @@ def test_loading_and_error_states(visit: Visit, dunmore: Tenant) -> None:
     page = visit(dunmore, "approver", "/no/such/page")
     expect(page.get_by_text("There is no page at this address")).to_be_visible()
     held: list[Route] = []
-    page.route("**/api/runs?*", lambda route: held.append(route))
+    page.route("**/api/runs?*", lambda route: route.abort() if held else held.append(route))
     page.get_by_role("link", name="Runs").click()
     expect(page.get_by_text("Loading…")).to_be_attached()
     expect(page).to_have_title("Runs · Assent")

@@ -43,10 +43,20 @@ export function Dialog({ title, onClose, onSubmit, footer, wide, drawer, childre
   }
   /** @param {Event} event */
   const outside = event => drawer && event.target === ref.current && onClose();
+  // Escape fires `cancel` immediately, but `close` only with the next frame, after further keys. A file input's `cancel` bubbles.
+  /** @param {Event} event */
+  const cancelled = event => event.target === ref.current && onClose();
   const closed = () => ref.current?.isConnected && onClose();
 
   const classes = ["dialog", wide && "wide", drawer && "drawer"].filter(Boolean).join(" ");
-  return html`<dialog ref=${ref} class=${classes} aria-labelledby=${id} onClose=${closed} onMouseDown=${outside}>
+  return html`<dialog
+    ref=${ref}
+    class=${classes}
+    aria-labelledby=${id}
+    onCancel=${cancelled}
+    onClose=${closed}
+    onMouseDown=${outside}
+  >
     <form onSubmit=${submit}>
       <div class="dialog-head">
         <h2 id=${id}>${title}</h2>
