@@ -128,7 +128,8 @@ def paths(call: int) -> list[str]:
     ]
     searches = [f"{route}?{query}" for query in filters for route in ("calls", "activity/series", "activity/top")]
     runs = ["runs", "runs?mode=quarantined", "runs?q=run-1", "runs/run-0-0", "runs/run-0-0/timeline?latest=1"]
-    return [*searches, *runs, f"calls/{call}", "rules?environment=prod", "approvals", "index"]
+    others = ["policy", "rules?environment=prod", "evidence", "approvals", "index"]
+    return [*searches, *others, *runs, f"calls/{call}"]
 
 
 def time_routes(reader: Reader) -> None:

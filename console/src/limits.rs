@@ -12,6 +12,8 @@ pub const RECEIVE_TIMEOUT: Duration = Duration::from_secs(75);
 pub const CONNECTIONS_MAX: usize = 4096;
 /// Longest wait for requests in progress at shutdown.
 pub const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long the Run page waits for the policy history, from which it gets the limits of budgets.
+pub const BUDGETS_WAIT: Duration = Duration::from_secs(2);
 /// Longest time for one request to the ledger, including retries during an election.
 pub const LEDGER_TIMEOUT: Duration = Duration::from_secs(15);
 

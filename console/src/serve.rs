@@ -39,7 +39,7 @@ pub async fn run(config: Config) -> Result<(), StartError> {
 
 fn router(app: &App) -> Result<Router, StartError> {
     let demo = app.config().demo.as_deref().map(api::demo::routes).transpose()?.unwrap_or_default();
-    let routes = api::routes().merge(demo).fallback(assets::serve);
+    let routes = api::routes(app).merge(demo).fallback(assets::serve);
     let guarded = routes.layer(middleware::from_fn_with_state(app.clone(), guard::guard));
     // Outside the guard, because probes address a pod by its IP. It does not depend on the ledger, whose outage the console must show.
     Ok(guarded.route("/healthz", get(async || "ok\n")).with_state(app.clone()))

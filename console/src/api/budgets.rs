@@ -3,22 +3,28 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use assent_bundles::history;
 use assent_kernel::bundle::{Budget, compile_named};
 use assent_kernel::charge::{Period, Scope};
-use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_sdk::{Client, ClientError, v1};
 use serde_json::{Value, json};
 
+use super::policy::history::Histories;
 use crate::app::deadline;
-use crate::limits::{BUNDLES_CACHED_MAX, LIST_PAGE};
+use crate::limits::{BUDGETS_WAIT, BUNDLES_CACHED_MAX, LEDGER_TIMEOUT, LIST_PAGE};
 use crate::session::{Person, Role};
 
 /// The budgets of each bundle. The Run page polls, and each read of a bundle is recorded and needs a compilation.
 static CACHE: Mutex<BTreeMap<Hash, Arc<[Budget]>>> = Mutex::new(BTreeMap::new());
 
 /// The budgets that span a whole run of this subject. A name with different limits in several environments is left out.
-pub async fn limits(person: &Person, tenant: &str, subject: &str) -> Result<Vec<Value>, ClientError> {
+pub async fn limits(
+    person: &Person,
+    histories: &Histories,
+    tenant: &str,
+    subject: &str,
+) -> Result<Vec<Value>, ClientError> {
     if !matches!(person.role, Role::TenantAdmin | Role::Auditor) {
         return Ok(Vec::new());
     }
@@ -29,7 +35,7 @@ pub async fn limits(person: &Person, tenant: &str, subject: &str) -> Result<Vec<
         let applies = |budget: &&Budget| {
             budget.scope == Scope::Run && matches!(budget.period, Period::Run | Period::Ever) && budget.charges(subject)
         };
-        for budget in budgets(&person.client, tenant, hash).await?.iter().filter(applies) {
+        for budget in budgets(&person.client, histories, tenant, hash).await?.iter().filter(applies) {
             let limit = limits.entry(budget.id.to_string()).or_insert(Some(budget.limit));
             *limit = limit.filter(|limit| *limit == budget.limit);
         }
@@ -37,12 +43,17 @@ pub async fn limits(person: &Person, tenant: &str, subject: &str) -> Result<Vec<
     Ok(limits.into_iter().filter_map(|(name, limit)| Some(json!({"name": name, "limit": limit?}))).collect())
 }
 
-async fn budgets(client: &Client, tenant: &str, hash: Hash) -> Result<Arc<[Budget]>, ClientError> {
+async fn budgets(
+    client: &Client,
+    histories: &Histories,
+    tenant: &str,
+    hash: Hash,
+) -> Result<Arc<[Budget]>, ClientError> {
     let cache = || CACHE.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(known) = cache().get(&hash) {
         return Ok(known.clone());
     }
-    let Some(source) = source(client, tenant, hash).await? else { return Ok(Arc::default()) };
+    let Some(source) = source(client, histories, tenant, hash).await? else { return Ok(Arc::default()) };
     let compile = move || Some(Arc::from(compile_named(&hash, &source).ok()?.budgets()));
     let budgets: Arc<[Budget]> = tokio::task::spawn_blocking(compile).await.ok().flatten().unwrap_or_default();
     let mut cache = cache();
@@ -53,24 +64,18 @@ async fn budgets(client: &Client, tenant: &str, hash: Hash) -> Result<Arc<[Budge
     Ok(budgets)
 }
 
-/// A bundle's source, unless it is erased.
-async fn source(client: &Client, tenant: &str, hash: Hash) -> Result<Option<Vec<u8>>, ClientError> {
-    let request = v1::NewestEntriesRequest {
-        tenant: tenant.to_owned(),
-        r#type: "assent.bundle.offered".to_owned(),
-        ..Default::default()
-    };
-    let (mut offers, name) = (client.newest_entries(request, deadline()).await?, hash.to_string());
-    while let Some(record) = offers.next().await? {
-        let is_wanted = |entry: &EntryView<'_>| {
-            entry.body_value().is_ok_and(|body| body.get("bundle").and_then(|value| value.as_str()) == Some(&name))
-        };
-        if let Some(payload) =
-            EntryView::parse(&record.leaf).ok().filter(is_wanted).and_then(|entry| entry.payloads().next())
-        {
-            let found = client.payloads(tenant, &[payload.commitment], false, deadline()).await?;
-            return Ok(found.into_iter().flatten().next().map(|payload| payload.content.to_vec()));
-        }
+/// A bundle's source, unless it is erased or its history is still being read. The page does not wait for that, and asks again.
+async fn source(
+    client: &Client,
+    histories: &Histories,
+    tenant: &str,
+    hash: Hash,
+) -> Result<Option<Vec<u8>>, ClientError> {
+    let Ok(changes) = tokio::time::timeout(BUDGETS_WAIT, histories.read(client, tenant)).await else { return Ok(None) };
+    let (changes, name) = (changes?, hash.to_string());
+    let own = changes.iter().filter(|change| change.tenant == tenant).filter_map(|change| change.after.as_ref());
+    match own.rev().find(|version| version.hash == name) {
+        Some(version) => history::source(client, tenant, version, LEDGER_TIMEOUT).await,
+        None => Ok(None),
     }
-    Ok(None)
 }

@@ -19,14 +19,18 @@ mod search;
 pub(crate) mod session;
 pub(crate) mod streams;
 
-use axum::Router;
-use axum::extract::DefaultBodyLimit;
+use std::sync::Arc;
 
+use axum::extract::DefaultBodyLimit;
+use axum::{Extension, Router};
+
+use self::policy::history::Histories;
 use crate::app::App;
 use crate::limits::BODY_BYTES_MAX;
 
 /// All routes under `/api/`, except those of the demo.
-pub fn routes() -> Router<App> {
+pub fn routes(app: &App) -> Router<App> {
+    let histories = Arc::new(Histories::new(app.clone()));
     Router::new()
         .merge(session::routes())
         .merge(approvals::routes())
@@ -34,10 +38,10 @@ pub fn routes() -> Router<App> {
         .merge(events::routes())
         .merge(notifications::routes())
         .merge(payloads::routes())
-        .merge(runs::routes())
+        .merge(runs::routes().layer(Extension(histories.clone())))
         .merge(kill_switches::routes())
         .merge(cluster::routes())
-        .merge(policy::routes())
+        .merge(policy::routes(histories))
         .merge(evidence::routes())
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
 }

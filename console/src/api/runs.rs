@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::sync::Arc;
 
 use assent_export::{EvidenceRequest, ExportError, Files, Selector, Source, Subject};
 use assent_ledger::keys::SecretKey;
 use assent_sdk::v1;
-use axum::Router;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
+use axum::{Extension, Router};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde::{Deserialize, Serialize};
@@ -19,6 +20,7 @@ use zeroize::Zeroizing;
 
 use super::error::ApiError;
 use super::extract::{ApiResult, Json, Path, Query, TenantQuery};
+use super::policy::history::Histories;
 use super::{budgets, kill_switches, lookup};
 use crate::app::{App, deadline};
 use crate::limits::{EXPORTS_MAX, LEDGER_TIMEOUT};
@@ -87,7 +89,12 @@ struct Release {
     reason: String,
 }
 
-async fn show(person: Person, Path(RunId(id)): Path<RunId>, Query(query): Query<TenantQuery>) -> ApiResult<RunDetail> {
+async fn show(
+    person: Person,
+    Extension(histories): Extension<Arc<Histories>>,
+    Path(RunId(id)): Path<RunId>,
+    Query(query): Query<TenantQuery>,
+) -> ApiResult<RunDetail> {
     let tenant = person.tenant_for(query.tenant.as_deref())?;
     let (run, switches) = tokio::try_join!(
         lookup::run(&person.client, &tenant, &id),
@@ -100,7 +107,7 @@ async fn show(person: Person, Path(RunId(id)): Path<RunId>, Query(query): Query<
         _ => true,
     };
     let kill_switches = switches.iter().filter(applies).map(kill_switches::describe).collect();
-    let budgets = budgets::limits(&person, &tenant, &run.subject).await?;
+    let budgets = budgets::limits(&person, &histories, &tenant, &run.subject).await?;
     Ok(Json(RunDetail { run: Run::new(tenant, run), budgets, kill_switches }))
 }
 

@@ -13,7 +13,7 @@ use super::shape::Catalog;
 use crate::feed::database::{self, DatabaseError, Result};
 
 /// Increase it with any change to the schema or to a stored JSON value. An index of another version is rebuilt.
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;
 const SCHEMA: &str = "
     CREATE TABLE tenants (name TEXT PRIMARY KEY) WITHOUT ROWID;
     CREATE TABLE shapes (id INTEGER PRIMARY KEY, tenant TEXT NOT NULL, data TEXT NOT NULL);
@@ -22,6 +22,8 @@ const SCHEMA: &str = "
     CREATE INDEX calls_by_run ON calls (run, seq, shape, time);
     -- The call of each later entry.
     CREATE TABLE parts (seq INTEGER PRIMARY KEY, time INTEGER NOT NULL, call INTEGER NOT NULL);
+    -- Only positions, which name nobody and are therefore never deleted.
+    CREATE TABLE policy_entries (tenant TEXT NOT NULL, seq INTEGER NOT NULL, PRIMARY KEY (tenant, seq)) WITHOUT ROWID;
     -- The tracker's state.
     CREATE TABLE open_calls (seq INTEGER PRIMARY KEY, time INTEGER NOT NULL, data TEXT NOT NULL);
     CREATE TABLE rollups (

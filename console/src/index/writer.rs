@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
+use assent_bundles::history;
 use assent_calls::{Call, Tracker};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
@@ -15,7 +16,7 @@ use super::body::Body;
 use super::call::CallRow;
 use super::changes::Changes;
 use super::items;
-use super::limits::{NOTICE_AGE_MICROS, PRUNE_ROWS};
+use super::limits::{DAY, NOTICE_AGE_MICROS, PRUNE_ROWS};
 use super::pending::{Pending, PendingCall};
 use super::run::RunRow;
 use super::shape::Outcome;
@@ -26,7 +27,9 @@ use crate::feed::{Mark, now};
 
 /// The name of the last indexed entry in `meta`.
 pub(super) const MARK: &str = "mark";
-const COVERAGE: &str = "coverage";
+/// The name of the position in `meta` from which no entry was skipped.
+pub(super) const GAPLESS_FROM: &str = "gapless_from";
+pub(super) const COVERAGE: &str = "coverage";
 const REQUEST: &str = "request";
 
 /// The part of the ledger that an index was built from.
@@ -45,6 +48,7 @@ pub(super) struct Writer {
     fold: Fold,
     /// Older rows have been deleted.
     pruned: Time,
+    days: u32,
 }
 
 /// The state that is carried from one entry to the next.
@@ -78,21 +82,27 @@ impl Writer {
             let _ = tracker.apply(&entry);
         }
         let fold = Fold { tracker, behaviour: None, notices: NoticeReader::default(), request };
-        Ok(Writer { store: Arc::new(store), mark, connection, fold, pruned: Time(0) })
+        Ok(Writer { store: Arc::new(store), mark, connection, fold, pruned: Time(0), days: coverage.days })
     }
 
     /// Indexes a batch in one transaction, and returns its changes by tenant.
     pub(super) fn apply(&mut self, records: &[EntryRecord]) -> Result<BTreeMap<String, Changes>> {
         let mut changes: BTreeMap<String, Changes> = BTreeMap::new();
-        if records.is_empty() {
-            return Ok(changes);
-        }
+        let Some(first) = records.first() else { return Ok(changes) };
         let transaction = self.connection.transaction()?;
+        // The feed skips entries from before the retained period.
+        if self.mark.as_ref().is_none_or(|mark| mark.time.0 + u64::from(self.days) * DAY < now().0) {
+            set_meta(&transaction, GAPLESS_FROM, &first.seq)?;
+        }
         let mut pending = Pending::new(&transaction)?;
         let mut last = None;
         for record in records {
             match EntryView::parse(&record.leaf) {
                 Ok(entry) => {
+                    if history::KINDS.contains(&entry.kind) {
+                        let row = (entry.tenant, signed(record.seq));
+                        transaction.execute("INSERT OR IGNORE INTO policy_entries VALUES (?, ?)", row)?;
+                    }
                     self.fold.apply(
                         record,
                         &entry,

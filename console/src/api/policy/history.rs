@@ -1,6 +1,7 @@
-//! Policy histories, cached per chain so that a request scans only the entries since the previous one.
+//! Policy histories, cached per chain so that a request scans only the entries that neither the cache nor the index covers.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use assent_bundles::history::{Change, ChangeKind, KINDS, PolicyHistory};
@@ -10,7 +11,8 @@ use assent_ledger::ids::TenantId;
 use assent_sdk::{Client, ClientError, v1};
 use futures::future::try_join_all;
 
-use crate::app::deadline;
+use crate::app::{App, deadline};
+use crate::index::query::{PolicyEntries, Scope};
 use crate::limits::HISTORIES_MAX;
 
 /// The history in one tenant's chain, or in the system's.
@@ -23,10 +25,16 @@ struct Chain {
 }
 
 /// The cache. It holds nothing from payloads.
-#[derive(Default)]
-pub struct Histories(Mutex<BTreeMap<String, Arc<tokio::sync::Mutex<Chain>>>>);
+pub struct Histories {
+    app: App,
+    chains: Mutex<BTreeMap<String, Arc<tokio::sync::Mutex<Chain>>>>,
+}
 
 impl Histories {
+    pub fn new(app: App) -> Histories {
+        Histories { app, chains: Mutex::default() }
+    }
+
     /// The changes of a tenant's policy and of the baseline, oldest first. The ledger checks the client's access every time.
     pub async fn read(&self, client: &Client, tenant: &str) -> Result<Vec<Change>, ClientError> {
         let system = TenantId::system();
@@ -40,17 +48,17 @@ impl Histories {
 
     async fn chain(&self, client: &Client, tenant: &str) -> Result<Vec<Change>, ClientError> {
         let chain = {
-            let mut chains = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut chains = self.chains.lock().unwrap_or_else(PoisonError::into_inner);
             if chains.len() >= HISTORIES_MAX && !chains.contains_key(tenant) {
                 chains.pop_last();
             }
             chains.entry(tenant.to_owned()).or_default().clone()
         };
         // A task, so that a long first scan completes even if the browser gives up and retries.
-        let (client, tenant) = (client.clone(), tenant.to_owned());
+        let (app, client, tenant) = (self.app.clone(), client.clone(), tenant.to_owned());
         let scan = tokio::spawn(async move {
             let mut chain = chain.lock().await;
-            chain.extend(&client, &tenant).await.map(|()| chain.changes.clone())
+            chain.extend(&app, &client, &tenant).await.map(|()| chain.changes.clone())
         });
         scan.await.map_err(|error| ClientError::Config(error.to_string()))?
     }
@@ -58,7 +66,7 @@ impl Histories {
 
 impl Chain {
     /// Adds the changes up to the chain's newest entry.
-    async fn extend(&mut self, client: &Client, tenant: &str) -> Result<(), ClientError> {
+    async fn extend(&mut self, app: &App, client: &Client, tenant: &str) -> Result<(), ClientError> {
         let request = v1::NewestEntriesRequest { tenant: tenant.to_owned(), limit: 1, ..Default::default() };
         let Some(newest) = client.newest_entries(request, deadline()).await?.next().await? else {
             *self = Chain::default();
@@ -74,17 +82,18 @@ impl Chain {
         if from_seq > newest.seq {
             return Ok(());
         }
-        let scans = KINDS.map(|kind| {
-            let request = v1::EntriesRequest {
-                from_seq,
-                tenant: tenant.to_owned(),
-                r#type: kind.to_owned(),
-                ..Default::default()
-            };
-            records(client, request)
-        });
-        let mut records: Vec<_> = try_join_all(scans).await?.into_iter().flatten().collect();
-        records.retain(|record| record.seq <= newest.seq);
+        let end = newest.seq + 1;
+        let mut records = match indexed(app, client, tenant, from_seq).await {
+            None => scan(client, tenant, from_seq..end).await?,
+            Some(PolicyEntries { first, last, positions }) => {
+                let mut records = scan(client, tenant, from_seq..first.min(end)).await?;
+                for seq in positions.into_iter().filter(|seq| *seq < end) {
+                    records.extend(list(client, tenant, seq..seq + 1, "").await?);
+                }
+                records.extend(scan(client, tenant, last.seq + 1..end).await?);
+                records
+            }
+        };
         records.sort_by_key(|record| record.seq);
         let entries: Result<Vec<_>, _> = records.iter().map(|record| EntryView::parse(&record.leaf)).collect();
         let entries = entries.map_err(|error| ClientError::Protocol(format!("an entry is malformed: {error}")))?;
@@ -94,8 +103,38 @@ impl Chain {
     }
 }
 
-async fn records(client: &Client, request: v1::EntriesRequest) -> Result<Vec<v1::EntryRecord>, ClientError> {
-    let (mut entries, mut records) = (client.entries(request, deadline()).await?, Vec::new());
+/// The positions that the index knows, unless it is absent or describes a history that the ledger no longer has.
+async fn indexed(app: &App, client: &Client, tenant: &str, from: u64) -> Option<PolicyEntries> {
+    let (index, scope) = (app.followers().index.as_ref()?, Scope::Tenant(tenant.to_owned()));
+    let entries = index.query(scope, move |index| index.policy_entries(from)).await.ok()??;
+    let hashes = client.leaf_hashes(entries.last.seq, 1, deadline()).await.ok()?;
+    (hashes.first()?.to_string() == entries.last.hash).then_some(entries)
+}
+
+/// The policy entries in a range. The node reads the range once for each type.
+async fn scan(client: &Client, tenant: &str, range: Range<u64>) -> Result<Vec<v1::EntryRecord>, ClientError> {
+    if range.is_empty() {
+        return Ok(Vec::new());
+    }
+    let lists = try_join_all(KINDS.map(|kind| list(client, tenant, range.clone(), kind))).await?;
+    Ok(lists.into_iter().flatten().collect())
+}
+
+/// The entries in a range that is not empty, of one type or of all.
+async fn list(
+    client: &Client,
+    tenant: &str,
+    range: Range<u64>,
+    kind: &str,
+) -> Result<Vec<v1::EntryRecord>, ClientError> {
+    let request = v1::NewestEntriesRequest {
+        from_seq: range.start,
+        before_seq: range.end,
+        tenant: tenant.to_owned(),
+        r#type: kind.to_owned(),
+        ..Default::default()
+    };
+    let (mut entries, mut records) = (client.newest_entries(request, deadline()).await?, Vec::new());
     while let Some(record) = entries.next().await? {
         records.push(record);
     }

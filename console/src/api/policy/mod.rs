@@ -3,7 +3,7 @@
 mod activate;
 mod active;
 mod draft;
-mod history;
+pub(super) mod history;
 mod state;
 
 use std::sync::Arc;
@@ -12,10 +12,11 @@ use axum::routing::{get, post};
 use axum::{Extension, Router};
 
 use crate::app::App;
+use history::Histories;
 use state::PolicyState;
 
 /// The routes under `/api/policy`. Those that take a draft are POST because of its size; only `activate` changes anything.
-pub fn routes() -> Router<App> {
+pub fn routes(histories: Arc<Histories>) -> Router<App> {
     Router::new()
         .route("/api/policy", get(active::overview))
         .route("/api/policy/changes/{change}", get(active::change))
@@ -24,5 +25,5 @@ pub fn routes() -> Router<App> {
         .route("/api/policy/preview", post(draft::preview))
         .route("/api/policy/suggest", post(draft::suggest))
         .route("/api/policy/activate", post(activate::activate))
-        .layer(Extension(Arc::new(PolicyState::new())))
+        .layer(Extension(Arc::new(PolicyState::new(histories))))
 }

@@ -17,7 +17,7 @@ pub type Shared = Extension<Arc<PolicyState>>;
 
 /// Caches and permits.
 pub struct PolicyState {
-    pub histories: Histories,
+    pub histories: Arc<Histories>,
     /// Held from the check of the active bundle until the activation, so that this console's activations cannot interleave.
     pub activating: Mutex<()>,
     compilations: Arc<Semaphore>,
@@ -25,9 +25,9 @@ pub struct PolicyState {
 }
 
 impl PolicyState {
-    pub fn new() -> PolicyState {
+    pub fn new(histories: Arc<Histories>) -> PolicyState {
         PolicyState {
-            histories: Histories::default(),
+            histories,
             activating: Mutex::new(()),
             compilations: Arc::new(Semaphore::new(COMPILATIONS_MAX)),
             analyses: Semaphore::new(ANALYSES_MAX),

@@ -5,6 +5,7 @@ mod counts;
 mod filter;
 #[cfg(test)]
 mod plans;
+mod policy;
 mod runs;
 mod selection;
 
@@ -12,6 +13,7 @@ use assent_ledger::ids::Time;
 use rusqlite::{Connection, OptionalExtension};
 
 pub(crate) use self::filter::Filter;
+pub(crate) use self::policy::PolicyEntries;
 pub(crate) use self::runs::{RunFilter, TimelinePage};
 
 use super::store::Store;
