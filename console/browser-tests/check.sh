@@ -26,4 +26,5 @@ rm -rf "$work/web"
 cp -r ../web "$work/web"
 "$work/node_modules/.bin/tsc" --project "$work/web"
 
-"$tools/venv/bin/python" -m pytest -p no:cacheprovider --quiet "$@"
+# Two workers, each with its own ledger and browser, because the tests spend much of their time waiting.
+"$tools/venv/bin/python" -m pytest -p no:cacheprovider --quiet --numprocesses 2 --dist loadfile "$@"
