@@ -22,6 +22,8 @@ principals:
       - {class: money, actions: [send]}
       - {class: mail, actions: [send, write]}
       - {class: data, actions: ["*"]}
+memory:
+  - {namespace: notes, readers: agent-1, writers: agent-1, labels: []}
 rules:
   - {id: too-much, match: {tool: pay_invoice, parameters: {amount: {min: 10000}}}, decision: deny, reason: nobody pays that much at once}
   - {id: large, match: {tool: pay_invoice, parameters: {amount: {min: 1000}}}, decision: escalate}

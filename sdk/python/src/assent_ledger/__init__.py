@@ -2,7 +2,28 @@
 
 from .approvals import ApprovalStatus
 from .client import Assent
-from .errors import AssentError, Denied, NotDone, Undecided, Unrecorded, WaitsForApproval
+from .errors import (
+    AssentError,
+    Denied,
+    InvalidMessage,
+    NotDone,
+    OutcomeMissing,
+    ReplayDifference,
+    ReplayError,
+    ResultErased,
+    ResultNotJson,
+    ResultTooLarge,
+    Undecided,
+    Unrecorded,
+    WaitsForApproval,
+)
+from .hooks import DecisionEvent, OutcomeEvent
+from .leases import Lease, Leases
+from .memory import Memory, MemoryWrite
+from .messages import Message, Messages, SigningKey
+from .recording import Recording
+from .replay import GovernedCall, Replay
+from .retrieval import Withheld
 from .runs import Run
 from .started import Started
 
@@ -10,11 +31,31 @@ __all__ = [
     "ApprovalStatus",
     "Assent",
     "AssentError",
+    "DecisionEvent",
     "Denied",
+    "GovernedCall",
+    "InvalidMessage",
+    "Lease",
+    "Leases",
+    "Memory",
+    "MemoryWrite",
+    "Message",
+    "Messages",
     "NotDone",
+    "OutcomeEvent",
+    "OutcomeMissing",
+    "Recording",
+    "Replay",
+    "ReplayDifference",
+    "ReplayError",
+    "ResultErased",
+    "ResultNotJson",
+    "ResultTooLarge",
     "Run",
+    "SigningKey",
     "Started",
     "Undecided",
     "Unrecorded",
     "WaitsForApproval",
+    "Withheld",
 ]

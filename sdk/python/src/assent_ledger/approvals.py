@@ -12,6 +12,7 @@ from . import request_id
 from .asking import Steps, ask
 from .connection import Connection
 from .errors import Undecided
+from .replay import refuse_in_replay, replay_of
 from .values import data
 from .wire import ApprovalInfo, ResolveApprovalRequest, RulingResponse
 
@@ -36,10 +37,15 @@ class Approvals:
         self._patience = patience
 
     def wait(self, approval_id: str, timeout: float | None) -> ApprovalStatus:
-        return self._connection.do(self._poll(approval_id, timeout))
+        return self._recorded(approval_id) or self._connection.do(self._poll(approval_id, timeout))
 
     async def wait_async(self, approval_id: str, timeout: float | None) -> ApprovalStatus:
-        return await self._connection.do_async(self._poll(approval_id, timeout))
+        return self._recorded(approval_id) or await self._connection.do_async(self._poll(approval_id, timeout))
+
+    def _recorded(self, approval_id: str) -> ApprovalStatus | None:
+        """In a replay, the approval's last status in the recording."""
+        replay = replay_of("a wait for an approval")
+        return cast(ApprovalStatus, replay.recording.approvals.get(approval_id, "pending")) if replay else None
 
     def _poll(self, approval_id: str, timeout: float | None) -> Steps[ApprovalStatus]:
         until = time.monotonic() + (math.inf if timeout is None else timeout)
@@ -93,6 +99,7 @@ def resolve(
     patience: float,
 ) -> Steps[RulingResponse]:
     """A person's answer. It is recorded, whatever it comes to."""
+    refuse_in_replay("resolve", "a replay records nothing, and already has the recorded votes")
     request: ResolveApprovalRequest = {
         "request_id": request_id.fresh(),
         "action": action,

@@ -7,8 +7,10 @@ from __future__ import annotations
 
 import json
 import random
+import re
 import time
-from collections.abc import Generator, Mapping
+from base64 import b64encode
+from collections.abc import Generator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
@@ -18,6 +20,7 @@ from .errors import Undecided
 
 PAUSE_FIRST_SECONDS = 0.02
 PAUSE_LONGEST_SECONDS = 0.5
+SEPARATOR = re.compile(r"\s*[{:,]\s*")
 
 T = TypeVar("T")
 
@@ -55,16 +58,18 @@ class Failure:
     retry_after: float = 0.0
 
 
-def ask(path: str, message: Mapping[str, Any] | None, patience: float, pause: float = 0.0) -> Steps[dict[str, Any]]:
+def ask(
+    path: str, message: Mapping[str, Any] | None, patience: float, pause: float = 0.0, exact: Sequence[str] = ()
+) -> Steps[dict[str, Any]]:
     """Asks until there is an answer. `message` has its request id already, so that it counts once however often it is sent; without one
-    something is read. `pause` comes before the first attempt."""
+    something is read. `pause` comes before the first attempt. The content at the path `exact` is returned as its bytes in base64."""
     body = None if message is None else text(message).encode()
     until = time.monotonic() + pause + patience
     longest = PAUSE_FIRST_SECONDS
     before: Failure | None = None
     while True:
         try:
-            read = answer(path, (yield Attempt(path, body, until, pause)))
+            read = answer(path, (yield Attempt(path, body, until, pause)), exact)
         except httpx.PoolTimeout as error:
             # There was no time for another attempt: the one before says why there is no answer.
             read = before or lost(error)
@@ -84,7 +89,7 @@ def text(value: object) -> str:
     return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), sort_keys=True)
 
 
-def answer(path: str, reply: Reply) -> dict[str, Any] | Failure:
+def answer(path: str, reply: Reply, exact: Sequence[str] = ()) -> dict[str, Any] | Failure:
     """Reads what a node sent back. Whatever is not in order is a failure."""
     try:
         read = json.loads(reply.body)
@@ -93,6 +98,11 @@ def answer(path: str, reply: Reply) -> dict[str, Any] | Failure:
     if not isinstance(read, dict):
         return Failure("PROTOCOL", f"{path} returned status {reply.status} and no JSON object")
     if reply.status == 200:
+        if exact and (content := member_text(reply.body.decode(), exact)) is not None:
+            holder = read
+            for name in exact[:-1]:
+                holder = holder[name]
+            holder[f"{exact[-1]}_base64"] = b64encode(content.encode()).decode()
         return read
     after = read.get("retry_after_ms", 0)
     return Failure(
@@ -101,6 +111,20 @@ def answer(path: str, reply: Reply) -> dict[str, Any] | Failure:
         is_final=read.get("write") == "refused",
         retry_after=after / 1000 if isinstance(after, int) else 0.0,
     )
+
+
+def member_text(document: str, path: Sequence[str]) -> str | None:
+    """The exact text of a member of valid JSON, which parsing would lose."""
+    if not path:
+        return document
+    decode, at = json.JSONDecoder().raw_decode, 0
+    while document.lstrip().startswith("{") and (gap := SEPARATOR.match(document, at)) and document[gap.end()] == '"':
+        name, at = decode(document, gap.end())
+        start = (SEPARATOR.match(document, at) or gap).end()
+        _, at = decode(document, start)
+        if name == path[0]:
+            return member_text(document[start:at], path[1:])
+    return None
 
 
 def lost(error: httpx.RequestError) -> Failure:

@@ -11,7 +11,7 @@ from types import MethodType
 from typing import Any
 
 from .open_runs import OpenRuns
-from .scope import SCOPE, Holder, Scope, active, current
+from .scope import OPEN_REPLAYS, SCOPE, Holder, Scope, active, current
 
 
 class Wrapper:
@@ -43,13 +43,19 @@ class Binding:
 
     def __reduce__(self) -> tuple[Any, ...]:
         # For the worker of a process pool.
-        return Binding, (Scope(self._scope.run_id, self._scope.taint, self._scope.body),)
+        scope = self._scope
+        no_calls = "a replay does not extend to other processes" if scope.replay or OPEN_REPLAYS else scope.no_calls
+        return Binding, (
+            Scope(scope.run_id, scope.taint, scope.body, on_behalf_of=scope.on_behalf_of, no_calls=no_calls),
+        )
 
     def call(self, function: Callable[..., Any], /, *args: Any, **named: Any) -> Any:
         """Calls a function. A coroutine or generator that it returns is bound too."""
         caller = current()
         taint = tuple(dict.fromkeys((*self._scope.taint, *caller.taint)))
         scope = replace(self._scope, taint=taint, body=caller.body or self._scope.body, holder=Holder())
+        scope = replace(scope, on_behalf_of=caller.on_behalf_of or scope.on_behalf_of)
+        scope = replace(scope, replay=caller.replay or scope.replay, no_calls=caller.no_calls or scope.no_calls)
         binding = Binding(scope, self._runs)
         result = None
         try:

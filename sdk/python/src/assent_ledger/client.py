@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Coroutine, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -17,16 +18,31 @@ from .connection import Connection, Source
 from .execution import Job
 from .function import Function
 from .guard import Guard
+from .hooks import DecisionEvent, OutcomeEvent
+from .leases import Leases
 from .local import LocalNode
+from .memory import Memory
+from .messages import Messages, SigningKey
 from .names import checked_labels, checked_run_id
 from .open_runs import OpenRuns
+from .operations import Operations
+from .rebuild import return_hint
+from .recording import Recording, fetch
+from .replay import GovernedCall, Replay, Slot, refuse_in_replay, replay_of, tool_call
+from .replayed import Playback
 from .runs import Run
 from .scope import Block, Scope
+from .signals import Signals, report
 from .started import Started
 from .steps import Call, Caller, Permit
 from .trust import Trust
 from .values import data
 from .wire import ApprovalInfo, CheckResponse, EvaluateResponse, RulingResponse
+
+if sys.version_info >= (3, 11):
+    from typing import Unpack
+else:
+    from typing_extensions import Unpack
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -62,6 +78,9 @@ class Assent:
         self._approvals = Approvals(self._connection, patience)
         self._encoder = Encoder(lambda: (source.now or source.find()).token)
         self._guard = Guard(self._caller, self._connection, self._runs, self._approvals, self._encoder)
+        self._operations = Operations(self._caller, self._connection, self._runs, self._guard.attributed)
+        self.leases = Leases(self._operations)
+        """Requests, delegates and revokes leases."""
 
     @classmethod
     def from_env(
@@ -111,6 +130,7 @@ class Assent:
         labels: Sequence[str] = (),
         only_reads: bool = False,
         idempotency_key: Callable[..., str | None] | None = None,
+        revive: Callable[[Any], Any] | None = None,
     ) -> Callable[[Callable[P, R]], Callable[P, R]]: ...
 
     @overload
@@ -125,6 +145,7 @@ class Assent:
         labels: Sequence[str] = (),
         only_reads: bool = False,
         idempotency_key: Callable[..., str | None] | None = None,
+        revive: Callable[[Any], Any] | None = None,
     ) -> Telling: ...
 
     def tool(
@@ -138,6 +159,7 @@ class Assent:
         labels: Sequence[str] = (),
         only_reads: bool = False,
         idempotency_key: Callable[..., str | None] | None = None,
+        revive: Callable[[Any], Any] | None = None,
     ) -> Any:
         """Has each call of a function decided before it runs, and its outcome recorded before it returns.
 
@@ -147,6 +169,7 @@ class Assent:
         `labels`: where what it returns comes from, such as `web:example.com`.
         `only_reads`: the function changes nothing, so that its own error is a failure and not an outcome that nobody knows.
         `idempotency_key`: a function of some of the parameters that names the effect, which then happens once.
+        `revive`: rebuilds the result from its JSON in a replay, where the return annotation does not suffice.
         """
         checked = checked_labels(labels)
 
@@ -154,7 +177,7 @@ class Assent:
             if isinstance(function, staticmethod | classmethod):
                 return type(function)(decorate(function.__func__))
             return self._guard.guarded(
-                Function(function, name, leave_out, checked, only_reads, idempotency_key, self._encoder), raises
+                Function(function, name, leave_out, checked, only_reads, idempotency_key, self._encoder, revive), raises
             )
 
         return decorate if function is None else decorate(function)
@@ -172,6 +195,62 @@ class Assent:
         finally:
             block.end()
 
+    @contextmanager
+    def on_behalf_of(self, *delegators: str) -> Iterator[None]:
+        """Calls inside use a delegated capability. The delegators are listed from the nearest to the original one."""
+        if not all(isinstance(each, str) and each for each in delegators):
+            raise ValueError('delegators are subjects; write assent.on_behalf_of("planner")')
+        block = Block(None, on_behalf_of=delegators)
+        try:
+            yield
+        finally:
+            block.end()
+
+    def memory(self, namespace: str) -> Memory:
+        """A namespace of the memory firewall."""
+        return Memory(namespace, self._operations, self._encoder)
+
+    def messages(self, key: SigningKey | None = None) -> Messages:
+        """Signed messages between agents. Only sending needs the agent's `key`."""
+        return Messages(self._operations, key)
+
+    def signal(self, *, run: str = "", subject: str = "", **signals: Unpack[Signals]) -> None:
+        """Reports the condition of a run, a subject or else the tenant. It needs a reporter's credential."""
+        self._connection.do(report(self._caller, run, subject, signals))
+
+    async def signal_async(self, *, run: str = "", subject: str = "", **signals: Unpack[Signals]) -> None:
+        """`signal` for an event loop."""
+        await self._connection.do_async(report(self._caller, run, subject, signals))
+
+    def on_decision(self, callback: Callable[[DecisionEvent], object]) -> Callable[[], None]:
+        """Calls back after each recorded decision, before the tool runs. Returns a function that removes the hook."""
+        return self._caller.decisions.add(callback)
+
+    def on_outcome(self, callback: Callable[[OutcomeEvent], object]) -> Callable[[], None]:
+        """Calls back after each recorded outcome of a tool. Returns a function that removes the hook."""
+        return self._caller.outcomes.add(callback)
+
+    def recording(self, run_id: str) -> Recording:
+        """Reads a run from the ledger, to `replay` or `save` it."""
+        return self._connection.do(fetch(self._caller, run_id))
+
+    async def recording_async(self, run_id: str) -> Recording:
+        """`recording` for an event loop."""
+        return await self._connection.do_async(fetch(self._caller, run_id))
+
+    def replay(self, run: str | Recording, *, ordered: bool = True, wait: float = 5.0) -> Replay:
+        """Inside `with assent.replay(run_id):` governed calls have their recorded outcomes. No tool runs, and nothing is recorded.
+
+        A call that comes early waits up to `wait` seconds for the calls recorded before it, which may be in other threads or tasks.
+        `ordered=False` accepts the recorded calls in any order.
+        """
+        if not isinstance(run, str | Recording):
+            raise TypeError("replay takes a run's id or a Recording; for a file, use Recording.load(path)")
+        if not 0 < wait <= 86_400:
+            raise ValueError(f"wait is {wait!r}; give a positive number of seconds, at most a day")
+        source = run if isinstance(run, Recording) else fetch(self._caller, run)
+        return Replay(source, self._connection, self._runs, ordered, wait)
+
     def call(
         self,
         tool: str,
@@ -181,12 +260,16 @@ class Assent:
         labels: Sequence[str] = (),
         only_reads: bool = False,
         idempotency_key: str | None = None,
+        revive: Callable[[Any], R] | None = None,
     ) -> R:
         """Guards a call of a tool that is no function of yours. `run` makes it, with the JSON arguments that may run.
 
         What comes of it, and what is raised, is as with a function under `@assent.tool`.
         """
         with self._guard.attributed(tool):
+            if replay := replay_of(tool):
+                call = tool_call(tool, Call.of(tool, arguments).arguments)
+                return cast(R, Playback.of(replay, call, return_hint(run), revive).result())
             asked, scope = self._asked(tool, arguments, idempotency_key, only_reads)
             prepare = self._guard.given(asked, run, is_async=False)
             return cast(R, self._guard.run(Job(asked, scope, prepare, checked_labels(labels), only_reads)))
@@ -200,9 +283,13 @@ class Assent:
         labels: Sequence[str] = (),
         only_reads: bool = False,
         idempotency_key: str | None = None,
+        revive: Callable[[Any], R] | None = None,
     ) -> R:
         """`call` for an event loop."""
         with self._guard.attributed(tool):
+            if replay := replay_of(tool):
+                call = tool_call(tool, Call.of(tool, arguments).arguments)
+                return cast(R, await Playback.of(replay, call, return_hint(run), revive).result_async())
             asked, scope = self._asked(tool, arguments, idempotency_key, only_reads)
             prepare = self._guard.given(asked, run, is_async=True)
             return cast(R, await self._guard.run_async(Job(asked, scope, prepare, checked_labels(labels), only_reads)))
@@ -279,6 +366,8 @@ class Assent:
         self, tool: str, arguments: Mapping[str, object], *, idempotency_key: str | None = None
     ) -> EvaluateResponse:
         """Asks for a decision, which is recorded, without running anything."""
+        if replay := replay_of(tool):
+            return self._decided(replay.take_turn(replay.claim(self._compared(tool, arguments))))
         asked = self._predicted(tool, arguments, idempotency_key)
         return self._connection.do(steps.evaluate(self._caller, asked))
 
@@ -286,6 +375,8 @@ class Assent:
         self, tool: str, arguments: Mapping[str, object], *, idempotency_key: str | None = None
     ) -> EvaluateResponse:
         """`evaluate` for an event loop."""
+        if replay := replay_of(tool):
+            return self._decided(await replay.take_turn_async(replay.claim(self._compared(tool, arguments))))
         asked = self._predicted(tool, arguments, idempotency_key)
         return await self._connection.do_async(steps.evaluate(self._caller, asked))
 
@@ -312,7 +403,16 @@ class Assent:
         convert = self._encoder.json if self._guard.knows(tool) else data
         return Call.of(tool, arguments, convert).within(self._runs.scope_of_call(tool), idempotency_key)
 
+    def _compared(self, tool: str, arguments: Mapping[str, object]) -> GovernedCall:
+        return tool_call(
+            tool, Call.of(tool, arguments, self._encoder.json if self._guard.knows(tool) else data).arguments
+        )
+
+    def _decided(self, slot: Slot) -> EvaluateResponse:
+        return cast(EvaluateResponse, slot.decision)
+
     def _start(self, tool: str, arguments: Mapping[str, object], idempotency_key: str | None) -> Steps[Permit[Call]]:
+        refuse_in_replay(tool, "after `start` the framework would run the tool; guard it with `tool` or `call`")
         asked, scope = self._asked(tool, arguments, idempotency_key)
         if scope.body:
             scope.body.made_calls = True

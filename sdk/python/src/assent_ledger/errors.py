@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 if TYPE_CHECKING:
     from .approvals import Approvals, ApprovalStatus
+    from .replay import GovernedCall
     from .wire import EvaluateResponse, ReasonCode, RulingResponse
 
 
@@ -53,8 +54,12 @@ class Denied(AssentError):
         """Which argument, rule, restriction or refusal was against the call."""
         self.seq = answer.get("seq", 0)
         """The entry of the ledger that says so."""
+        self.pass_ratio_milli = cast("int | None", answer.get("pass_ratio_milli"))
+        """The share of the contract's predicates that passed, in thousandths; `None` if none was evaluated."""
+        self._codes = answer.get("codes", [])
         said = f"{self.detail.removesuffix('.')}. " if self.detail else ""
-        why = f"{said}Reason: {named(answer.get('codes', []))}. {what_now} (Entry {self.seq} of the ledger.)"
+        ratio = "" if self.pass_ratio_milli is None else f" (contract pass ratio {self.pass_ratio_milli / 1000:.3f})"
+        why = f"{said}Reason: {named(answer.get('codes', []))}{ratio}. {what_now} (Entry {self.seq} of the ledger.)"
         self._predicate = f"was denied. {why}"
         super().__init__(f"{because} {why}")
 
@@ -138,6 +143,47 @@ class NotDone(Exception):
 
     _tool = ""
     """The tool that raised it. It says nothing about a tool that called that one."""
+
+
+class InvalidMessage(AssentError):
+    """A message cannot be read, or fails verification. Do not act on it."""
+
+    def __init__(self, seq: int, why: str) -> None:
+        self.seq = seq
+        super().__init__(f"The message {seq} must not be used: {why}.")
+
+
+class ReplayError(Exception):
+    """A replay cannot continue. It is no `AssentError`, because it is for the developer and never for the model."""
+
+
+class ReplayDifference(ReplayError):
+    """The agent does not make the recorded calls."""
+
+    def __init__(
+        self, message: str, recorded: GovernedCall | None = None, replayed: GovernedCall | None = None
+    ) -> None:
+        self.recorded = recorded
+        """`None` if the agent made an extra call."""
+        self.replayed = replayed
+        """`None` if the agent did not make the recorded call."""
+        super().__init__(message)
+
+
+class ResultErased(ReplayError):
+    """The arguments or the result of a recorded call were erased."""
+
+
+class ResultTooLarge(ReplayError):
+    """Only the digest of a result was recorded."""
+
+
+class ResultNotJson(ReplayError):
+    """A result was not JSON, or cannot be rebuilt from its JSON."""
+
+
+class OutcomeMissing(ReplayError):
+    """The recorded call has no outcome, as after a crash."""
 
 
 def named(codes: Iterable[ReasonCode]) -> str:

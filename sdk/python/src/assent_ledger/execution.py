@@ -19,6 +19,7 @@ from .errors import ArgumentChanged, AssentError, NotDone, Undecided, Unrecorded
 from .frameworks import is_pause
 from .names import label
 from .open_runs import OpenRuns
+from .outputs import Items, Marks, failure
 from .scope import Body, Holder, Scope
 from .steps import Call, Caller, Permit, Status, about_run, cancelled, check, complete, permit, status_of
 
@@ -59,9 +60,12 @@ class Execution:
         self.job = job
         self.leave = leave
         self.action = leave.run[1]
-        self.body = Body(job.scope.body.outermost if job.scope.body else job.call.tool)
+        self.body = Body(job.call.tool).within(job.scope.body)
         self.binding = Binding(replace(job.scope, body=self.body, holder=Holder(job.scope.holder)), executor.runs)
         self.has_ended = False
+        self.form = ""
+        """See `Marks.form`."""
+        self.items: Items | None = None
         self._executor = executor
         # Taken now, because the action may modify its arguments.
         self.identity = job.identity
@@ -74,7 +78,7 @@ class Execution:
     def _refused(self, error: ArgumentChanged) -> Steps[None]:
         # `Unrecorded` would tell the model that the tool was called.
         with suppress(Unrecorded):
-            yield from self._record("failure", {"error": error.message})
+            yield from self._record("failure", failure(error), again=not self._executor.runs.strict)
         raise error
 
     def returned(self, result: object) -> Steps[None]:
@@ -92,7 +96,7 @@ class Execution:
             is_failure = is_failure or error._tool == tool
         try:
             if not is_pause(error):
-                output = {"error": f"{type(error).__name__}: {error}"}
+                output = failure(error) | ({"items": self.items.output()} if self.items else {})
                 yield from self._record("failure" if is_failure else "unknown", output)
             elif self.leave.is_approved:
                 self.has_ended = True
@@ -121,12 +125,15 @@ class Execution:
             except Undecided as error:
                 raise Unrecorded(f"{error.message} ({error.code})") from error
 
-    def _record(self, status: Status, output: object, labels: tuple[str, ...] = ()) -> Steps[None]:
+    def _record(self, status: Status, output: object, labels: tuple[str, ...] = (), again: bool = False) -> Steps[None]:
         self.has_ended = True
         self.binding.end()
         if status == "success":
             self._executor.successes.append(self.identity)
-        return complete(self._executor.caller, self.leave, status, output, labels)
+        marks = replace(
+            self.items.marks() if self.items else Marks(), form=self.form, again=again, inner=self.body.entries
+        )
+        return complete(self._executor.caller, self.leave, status, output, labels, marks)
 
 
 class Executor:
@@ -180,7 +187,7 @@ class Executor:
             return None
         call = job.call if paused.leave.run[0] is paused.job.call else paused.leave.run[0]
         resumed = Execution(self, job, replace(paused.leave, run=(call, lambda: job.prepare(call)())))
-        resumed.body.made_calls = paused.body.made_calls
+        resumed.body.made_calls, resumed.body.entries = paused.body.made_calls, paused.body.entries
         return resumed
 
     def _take(self, key: tuple[int, str]) -> Execution | None:

@@ -32,7 +32,11 @@ class Function:
         only_reads: bool,
         idempotency_key: Callable[..., str | None] | None,
         encoder: Encoder,
+        revive: Callable[[Any], Any] | None = None,
     ) -> None:
+        if revive is not None and not callable(revive):
+            raise TypeError("revive is a function that rebuilds a result from its JSON")
+        self.revive = revive
         if isinstance(function, str):
             raise TypeError(f"a tool's name is a keyword argument; write @assent.tool(name={function!r})")
         if not callable(function):

@@ -21,9 +21,12 @@ from .execution import Action, Execution, Executor, Job
 from .frameworks import as_result
 from .function import Function, is_same
 from .open_runs import OpenRuns, callers_level
+from .outputs import Items
+from .rebuild import return_hint
+from .replay import replay_of, tool_call
+from .replayed import Playback
 from .scope import Scope, active, current
 from .steps import Call, Caller
-from .values import Items
 
 DECISIONS_MAX = 16
 """How often a call is decided whose arguments keep changing, as when parallel calls append to one list."""
@@ -53,6 +56,8 @@ class Guard:
             async def guarded_async(*args: Any, **named: Any) -> Any:
                 try:
                     with self.attributed(function.name):
+                        if playback := self._playback(function, args, named):
+                            return await playback.result_async()
                         return await self._finish_async(
                             await self._begin_async(lambda: self._job(function, args, named))
                         )
@@ -67,6 +72,8 @@ class Guard:
         def guarded(*args: Any, **named: Any) -> Any:
             try:
                 with self.attributed(function.name):
+                    if playback := self._playback(function, args, named):
+                        return replayed_later(playback) if playback.form == "awaited" else playback.result()
                     execution = self._begin(lambda: self._job(function, args, named))
                     return self._finish(execution, functools.partial(awaited, execution))
             except AssentError as error:
@@ -75,13 +82,22 @@ class Guard:
                 told = error.for_model()
                 return as_result(AwaitableText(told) if function.wraps_async else told, function.function)
 
+        async def replayed_later(playback: Playback) -> Any:
+            try:
+                with self.attributed(function.name):
+                    return await playback.result_async()
+            except AssentError as error:
+                if raises:
+                    raise
+                return as_result(error.for_model(), function.function)
+
         async def awaited(execution: Execution, result: Awaitable[Any]) -> Any:
             try:
                 with self.attributed(function.name):
                     if function.is_lazy and inspect.iscoroutine(result) and (refusal := execution.refusal()):
                         result.close()
                         await self._connection.finish_async(refusal)
-                    execution.action = lambda: result
+                    execution.action, execution.form = lambda: result, "awaited"
                     return await self._finish_async(execution)
             except AssentError as error:
                 if raises:
@@ -101,10 +117,19 @@ class Guard:
             with nullcontext() if created.run_id is None else active(created):
                 return self._job(function, args, named)
 
+        def replayed(created: Scope, args: tuple[Any, ...], named: dict[str, Any]) -> Playback | None:
+            with (
+                nullcontext()
+                if created.run_id is None
+                else active(replace(created, replay=created.replay or current().replay))
+            ):
+                return self._playback(function, args, named)
+
         def items(*call: Any) -> Generator[Any, Any, Any]:
             try:
                 with self.attributed(function.name):
-                    result = self._finish(self._begin(lambda: job(*call)))
+                    playback = replayed(*call)
+                    result = playback.stream() if playback else self._finish(self._begin(lambda: job(*call)))
                 if inspect.isgenerator(result):
                     return (yield from result)
                 # Policy had a plain function run instead.
@@ -117,7 +142,10 @@ class Guard:
         async def items_async(*call: Any) -> AsyncGenerator[Any, None]:
             try:
                 with self.attributed(function.name):
-                    result = await self._finish_async(await self._begin_async(lambda: job(*call)))
+                    if playback := replayed(*call):
+                        result = await playback.stream_async()
+                    else:
+                        result = await self._finish_async(await self._begin_async(lambda: job(*call)))
                 if not inspect.isasyncgen(result):
                     yield result
                     return
@@ -239,9 +267,9 @@ class Guard:
         """For a generator, one that records the outcome when it ends."""
         stream: object
         if inspect.isgenerator(result):
-            stream = self._items(execution, result)
+            stream, execution.form = self._items(execution, result), "items"
         elif inspect.isasyncgen(result):
-            stream = self._items_async(execution, result)
+            stream, execution.form = self._items_async(execution, result), "async-items"
         else:
             return None
         # A generator that is dropped before its first step runs none of its handlers.
@@ -249,7 +277,7 @@ class Guard:
         return stream
 
     def _items(self, execution: Execution, generator: Generator[Any, Any, Any]) -> Generator[Any, Any, Any]:
-        items = Items()
+        items = execution.items = Items()
         try:
             self._connection.do(execution.announce_labels())
             if execution.job.is_lazy and (refusal := execution.refusal()):
@@ -268,7 +296,7 @@ class Guard:
     async def _items_async(
         self, execution: Execution, generator: AsyncGenerator[Any, Any]
     ) -> AsyncGenerator[Any, None]:
-        items = Items()
+        items = execution.items = Items()
         try:
             await self._connection.do_async(execution.announce_labels())
             if execution.job.is_lazy and (refusal := execution.refusal()):
@@ -291,6 +319,16 @@ class Guard:
         if not execution.has_ended:
             execution.has_ended = True
             self._connection.do_later(execution.raised(GeneratorExit("the caller stopped before the tool ended")))
+
+    def _playback(self, function: Function, args: tuple[Any, ...], named: dict[str, Any]) -> Playback | None:
+        """The recorded call, if this one is made in a replay."""
+        if not (replay := replay_of(function.name)):
+            return None
+        call = tool_call(function.name, function.json(function.arguments(function.bound(args, named))))
+        playback = Playback.of(replay, call)
+        instead = (playback.slot.decision or {}).get("terms", {}).get("replacement_tool", "")
+        ran = self._functions.get(instead, function)
+        return replace(playback, hint=return_hint(ran.function), revive=ran.revive)
 
     def _job(self, function: Function, args: tuple[Any, ...], named: dict[str, Any]) -> Job:
         bound = function.bound(args, named)

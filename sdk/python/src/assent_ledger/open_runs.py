@@ -7,9 +7,13 @@ import warnings
 from collections.abc import Iterator
 from contextlib import contextmanager
 from types import CodeType
+from typing import TYPE_CHECKING
 
 from .errors import Undecided
 from .scope import YIELDS, Block, Scope, current, stack
+
+if TYPE_CHECKING:
+    from .replay import Replay
 
 REMEDY = "bind the function or generator to its run with `run.bind(function)`, or give the call a separate run"
 
@@ -23,8 +27,8 @@ class OpenRuns:
         self._mentioned: set[str | CodeType] = set()
         """The names and inner code of functions that have opened a run. A generator created there may outlive the block."""
 
-    def enter(self, run_id: str) -> Block:
-        block = Block(run_id)
+    def enter(self, run_id: str, replay: Replay | None = None) -> Block:
+        block = Block(run_id, replay=replay)
         if run_id:
             self._open[block] = run_id
             code = block.code

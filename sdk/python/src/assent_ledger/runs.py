@@ -3,20 +3,25 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any, TypeVar, cast
+from typing import Any, Literal, TypeVar, cast
 
 from .asking import Steps
 from .binding import Binding, Wrapper
 from .connection import Connection
 from .errors import Undecided
-from .names import label
+from .names import NAME, checked_labels, label
 from .open_runs import OpenRuns
+from .operations import encoded, json_of
+from .recording import MODEL_TYPE, options
+from .replay import replay_of
 from .scope import Block, current
 from .steps import Caller, about_run
 
 F = TypeVar("F", bound=Callable[..., Any])
+StepKind = Literal["retrieval", "model-output", "final-output"]
+STEP_KINDS = ("retrieval", "model-output", "final-output")
 
 
 class Run:
@@ -54,11 +59,11 @@ class Run:
 
     def open(self) -> None:
         """Opens it ahead of its first call, which a tenant may insist on."""
-        self._connection.do(about_run(self._caller, self.run_id, "open"))
+        self._connection.do(self._opened("open", {}))
 
     async def open_async(self) -> None:
         """`open` for an event loop."""
-        await self._connection.do_async(about_run(self._caller, self.run_id, "open"))
+        await self._connection.do_async(self._opened("open", {}))
 
     def taint(self, *labels: str) -> None:
         """Says where data came from that enters the run. Nothing takes taint away."""
@@ -67,6 +72,62 @@ class Run:
     async def taint_async(self, *labels: str) -> None:
         """`taint` for an event loop."""
         await self._connection.do_async(self._opened("taint", {"labels": [label(text) for text in labels]}))
+
+    def step(self, kind: StepKind, content: object, *, source: str = "", labels: Sequence[str] = ()) -> None:
+        """Records something other than a call. `source` names the model or the collection, and `labels` taint the run."""
+        self._connection.do(self._step(kind, content, source, labels))
+
+    async def step_async(
+        self, kind: StepKind, content: object, *, source: str = "", labels: Sequence[str] = ()
+    ) -> None:
+        """`step` for an event loop."""
+        await self._connection.do_async(self._step(kind, content, source, labels))
+
+    def model(
+        self,
+        model_id: str,
+        *,
+        version: str = "",
+        seed: int | None = None,
+        temperature: float | None = None,
+        decoding: str = "",
+    ) -> None:
+        """Records which model drives the run, for its `ReplayTrace` and for `Recording.model`."""
+        self._connection.do(self._model(model_id, version, seed, temperature, decoding))
+
+    async def model_async(
+        self,
+        model_id: str,
+        *,
+        version: str = "",
+        seed: int | None = None,
+        temperature: float | None = None,
+        decoding: str = "",
+    ) -> None:
+        """`model` for an event loop."""
+        await self._connection.do_async(self._model(model_id, version, seed, temperature, decoding))
+
+    def _model(
+        self, model_id: str, version: str, seed: int | None, temperature: float | None, decoding: str
+    ) -> Steps[None]:
+        if not model_id or not all(isinstance(each, str) for each in (model_id, version, decoding)):
+            raise ValueError("the model's id, version and decoding are strings, and the id is not empty")
+        if type(seed) not in (int, type(None)) or type(temperature) not in (int, float, type(None)):
+            raise ValueError("seed is an integer, and temperature is a number")
+        model = options(model_id=model_id, model_version=version, seed=seed, temperature=temperature, decoding=decoding)
+        return self._step("model-output", model, model_id if NAME.fullmatch(model_id) else "", (), MODEL_TYPE)
+
+    def _step(
+        self, kind: str, content: object, source: str, labels: Sequence[str], media_type: str = ""
+    ) -> Steps[None]:
+        if kind not in STEP_KINDS:
+            raise ValueError(f"{kind!r} is not a kind of step; give one of {', '.join(STEP_KINDS)}")
+        if not self.run_id:
+            raise ValueError("a step needs a named run")
+        step = options(
+            kind=kind, source=source, content_type=media_type, labels=list(map(label, checked_labels(labels)))
+        )
+        return self._opened("steps", {**step, "content_base64": encoded(json_of("the step's content", content))})
 
     def close(self) -> None:
         """Ends it: no call is decided in it any more."""
@@ -78,8 +139,11 @@ class Run:
 
     def _opened(self, verb: str, message: Mapping[str, object]) -> Steps[None]:
         """Sends a request about the run, and opens the run for it if no call has done so."""
+        if replay_of(f"a request about the run {self.run_id}"):
+            return
         try:
-            return (yield from about_run(self._caller, self.run_id, verb, message))
+            yield from about_run(self._caller, self.run_id, verb, message)
+            return
         except Undecided as error:
             if error.code != "RUN_UNKNOWN":
                 raise

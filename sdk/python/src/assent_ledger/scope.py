@@ -11,11 +11,16 @@ import inspect
 import os
 import sys
 import threading
+import weakref
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from types import FrameType
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from .replay import Replay
 
 YIELDS = inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
 LOOP_WORKERS = ("AnyIO worker thread", "asyncio_")
@@ -29,6 +34,20 @@ class Body:
     outermost: str
     """The guarded tool that the model called."""
     made_calls: bool = False
+    entries: list[int] = field(default_factory=list)
+    """The positions of the governed calls that it made, at any depth. A replay does not expect them."""
+    outer: Body | None = None
+
+    def note(self, seq: int) -> None:
+        self.made_calls = True
+        self.entries.append(seq)
+        if self.outer:
+            self.outer.note(seq)
+
+    def within(self, outer: Body | None) -> Body:
+        """Makes it a part of the tool that called it, if any."""
+        self.outer, self.outermost = outer, outer.outermost if outer else self.outermost
+        return self
 
 
 class Holder:
@@ -61,17 +80,30 @@ class Scope:
     under: Scope | None = None
     """The scope of the generator that was running when this one was set, and that this one overrides."""
     holder: Holder | None = None
+    on_behalf_of: tuple[str, ...] = ()
+    replay: Replay | None = None
+    no_calls: str = ""
+    """Why nothing may run, in code that may belong to a replay without having its context."""
 
 
 SCOPE: ContextVar[Scope] = ContextVar("assent_scope", default=Scope())  # noqa: B039
 GENERATORS: dict[FrameType, tuple[Scope, ...]] = {}
 """The scopes of the open blocks of each generator, innermost last."""
+OPEN_REPLAYS: list[Replay] = []
+STRAY_THREADS: weakref.WeakKeyDictionary[threading.Thread, Replay] = weakref.WeakKeyDictionary()
+"""The threads that were started during a replay and have outlived it."""
 
 
 class Block(Holder):
     """An open `with assent.run(...)` or `with assent.taint(...)`."""
 
-    def __init__(self, run_id: str | None, taint: tuple[str, ...] = ()) -> None:
+    def __init__(
+        self,
+        run_id: str | None,
+        taint: tuple[str, ...] = (),
+        on_behalf_of: tuple[str, ...] | None = None,
+        replay: Replay | None = None,
+    ) -> None:
         super().__init__()
         self.outer = current()
         owner = block_owner()
@@ -80,8 +112,12 @@ class Block(Holder):
         self._thread, self._task = threading.current_thread(), current_task()
         self._previous = SCOPE.get()
         scope = replace(self.outer, taint=(*self.outer.taint, *taint))
+        if on_behalf_of is not None:
+            scope = replace(scope, on_behalf_of=on_behalf_of)
         if run_id is not None:
-            scope = replace(scope, run_id=run_id, opened_by=self, holder=self)
+            scope = replace(scope, run_id=run_id, opened_by=self, holder=self, replay=replay or scope.replay)
+            if not scope.replay and (OPEN_REPLAYS or (self.outer.run_id is None and self._thread in STRAY_THREADS)):
+                scope = replace(scope, no_calls="its thread was working during a replay, and may be a part of it")
         if self.generator:
             self.scope = replace(scope, under=None)
             GENERATORS[owner] = (*GENERATORS.get(owner, ()), self.scope)

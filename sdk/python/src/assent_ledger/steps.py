@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import json
 import time
 from base64 import b64encode
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, Generic, Literal, TypeVar, cast
 from urllib.parse import quote
 
@@ -14,10 +15,12 @@ from . import request_id
 from .advice import advice
 from .asking import Steps, ask
 from .errors import Denied, Undecided, Unrecorded, WaitsForApproval, named
+from .hooks import DecisionEvent, Hooks, OutcomeEvent
 from .names import label
-from .scope import Scope
+from .outputs import Marks, failure, recorded
+from .scope import Body, Scope
 from .trust import Trust
-from .values import data, digest, recordable
+from .values import data, digest
 from .wire import (
     CallContext,
     CheckResponse,
@@ -30,6 +33,7 @@ from .wire import (
 
 T = TypeVar("T")
 Status = Literal["success", "failure", "unknown", "not-observed"]
+CANCELLED = "cancelled before the tool started"
 
 
 @dataclass(frozen=True)
@@ -42,12 +46,16 @@ class Call:
     taint: tuple[str, ...] = ()
     idempotency_key: str = ""
     only_reads: bool = False
+    on_behalf_of: tuple[str, ...] = ()
+    body: Body | None = field(default=None, compare=False)
+    """The guarded tool that makes the call."""
 
     def within(self, scope: Scope, idempotency_key: str | None, only_reads: bool = False) -> Call:
         """With the run and the labels of a scope."""
         taint = tuple(dict.fromkeys(scope.taint))
         key = idempotency_key or ""
-        return replace(self, run_id=scope.run_id or "", taint=taint, idempotency_key=key, only_reads=only_reads)
+        call = replace(self, run_id=scope.run_id or "", taint=taint, idempotency_key=key, only_reads=only_reads)
+        return replace(call, on_behalf_of=scope.on_behalf_of, body=scope.body)
 
     @classmethod
     def of(cls, tool: str, arguments: Mapping[str, object], convert: Callable[[object], Any] = data) -> Call:
@@ -68,6 +76,8 @@ class Caller:
     subject: str
     patience: float
     trust: Trust
+    decisions: Hooks[DecisionEvent] = field(default_factory=Hooks)
+    outcomes: Hooks[OutcomeEvent] = field(default_factory=Hooks)
 
 
 @dataclass(frozen=True)
@@ -81,6 +91,7 @@ class Permit(Generic[T]):
     """What is to run."""
     run_id: str = ""
     is_approved: bool = False
+    tool: str = ""
 
 
 def envelope(caller: Caller, call: Call) -> EvaluateRequest:
@@ -88,6 +99,8 @@ def envelope(caller: Caller, call: Call) -> EvaluateRequest:
     request: EvaluateRequest = {"environment": caller.environment, "tool": call.tool, "inputs": call.arguments}
     if caller.subject:
         request["subject"] = caller.subject
+    if call.on_behalf_of:
+        request["context"] = {"on_behalf_of": list(call.on_behalf_of)}
     return request
 
 
@@ -99,6 +112,8 @@ def question(caller: Caller, call: Call) -> EvaluateRequest:
         "fulfils": {"types": []},
         "taint": [label(text) for text in call.taint],
     }
+    if call.on_behalf_of:
+        context["on_behalf_of"] = list(call.on_behalf_of)
     if call.idempotency_key:
         context["tool_idempotency_key"] = call.idempotency_key
     if call.only_reads:
@@ -116,6 +131,9 @@ def evaluate(caller: Caller, call: Call, redeem: bool = False) -> Steps[Evaluate
     if redeem:
         request["redeem"] = {"request_id": request_id.fresh()}
     answer = yield from ask("/v1/evaluate", cast(dict[str, Any], request), caller.patience)
+    if call.body:
+        call.body.note(answer.get("seq", 0))
+    caller.decisions.emit(lambda: DecisionEvent.of(call.tool, call.arguments, call.run_id, answer))
     return cast(EvaluateResponse, answer)
 
 
@@ -125,15 +143,16 @@ def check(caller: Caller, call: Call) -> Steps[CheckResponse]:
     return cast(CheckResponse, answer)
 
 
-def about_run(caller: Caller, run_id: str, verb: str, message: Mapping[str, object] | None = None) -> Steps[None]:
-    """Opens, taints or closes a run."""
+def about_run(
+    caller: Caller, run_id: str, verb: str, message: Mapping[str, object] | None = None
+) -> Steps[dict[str, Any]]:
+    """Opens, taints or closes a run, or records a step of it."""
     request = {**(message or {}), "request_id": request_id.fresh()}
     if caller.subject:
         request["subject"] = caller.subject
     if verb == "open":
-        yield from ask("/v1/runs", {**request, "run_id": run_id}, caller.patience)
-    else:
-        yield from ask(f"/v1/runs/{quote(run_id, safe='')}/{verb}", request, caller.patience)
+        return ask("/v1/runs", {**request, "run_id": run_id}, caller.patience)
+    return ask(f"/v1/runs/{quote(run_id, safe='')}/{verb}", request, caller.patience)
 
 
 def permit(caller: Caller, call: Call, prepare: Callable[[Call], T]) -> Steps[Permit[T]]:
@@ -154,14 +173,15 @@ def permit(caller: Caller, call: Call, prepare: Callable[[Call], T]) -> Steps[Pe
         arguments = terms.get("replacement_inputs")
         if not isinstance(arguments, dict):
             raise Undecided("PROTOCOL", "the policy replaces the call, but the response contains no replacement")
-        call = Call(terms.get("replacement_tool") or call.tool, arguments)
+        call = Call(terms.get("replacement_tool") or call.tool, arguments, on_behalf_of=call.on_behalf_of)
     elif verdict != "allow":
-        what_now = "Change the call accordingly or continue without it; the same call will be denied again."
-        raise Denied(decision, "This call was denied and did not run.", advice(decision.get("codes", []), what_now))
+        raise denied(decision)
     redeemed = decision.get("redemption")
     if redeemed is not None:
         may_run(redeemed)
-    leave = Permit(decision["decision_id"], decision["seq"], time.monotonic(), None)
+    leave = Permit(
+        decision["decision_id"], decision["seq"], time.monotonic(), None, decision.get("run_id", ""), tool=call.tool
+    )
     try:
         yield from prove(caller, asked, decision)
         if redeemed is not None:
@@ -171,12 +191,22 @@ def permit(caller: Caller, call: Call, prepare: Callable[[Call], T]) -> Steps[Pe
         if redeemed is not None:
             # Nothing has run. Where this cannot be recorded either, the call stays among those without an outcome.
             with suppress(Unrecorded):
-                yield from complete(caller, leave, "failure", {"error": str(error)})
+                yield from complete(caller, leave, "failure", failure(error))
         raise
     if redeemed is None:
         yield from redeem(caller, call, decision)
     is_approved = any(code.get("name") == "APPROVED" for code in decision.get("codes", []))
-    return Permit(leave.decision_id, leave.seq, time.monotonic(), run, decision.get("run_id", ""), is_approved)
+    return Permit(leave.decision_id, leave.seq, time.monotonic(), run, leave.run_id, is_approved, call.tool)
+
+
+def denied(answer: EvaluateResponse | RulingResponse) -> Denied:
+    what_now = "Change the call accordingly or continue without it; the same call will be denied again."
+    return Denied(answer, "This call was denied and did not run.", advice(answer.get("codes", []), what_now))
+
+
+def not_redeemed(redemption: RulingResponse) -> Denied:
+    because = "This call did not run. It was allowed, but may not run any more."
+    return Denied(redemption, because, advice(redemption.get("codes", []), "Call again for a new decision."))
 
 
 def verdict_of(decision: EvaluateResponse) -> str | None:
@@ -215,19 +245,24 @@ def redeem(caller: Caller, call: Call, decision: EvaluateResponse) -> Steps[None
 def may_run(redemption: RulingResponse) -> None:
     """Raises unless a redemption was successful."""
     if redemption.get("verdict") != "allow":
-        because = "This call did not run. It was allowed, but may not run any more."
-        raise Denied(redemption, because, advice(redemption.get("codes", []), "Call again for a new decision."))
+        raise not_redeemed(redemption)
 
 
 def complete(
-    caller: Caller, permit: Permit[Any], status: Status, output: object, labels: Sequence[str] = ()
+    caller: Caller,
+    permit: Permit[Any],
+    status: Status,
+    output: object,
+    labels: Sequence[str] = (),
+    marks: Marks | None = None,
 ) -> Steps[None]:
     """Records what came of a call. Only then may anybody see it."""
-    said = recordable(output)
+    said, marks = recorded(output, marks or Marks())
     request: CompleteRequest = {
         "decision_id": permit.decision_id,
         "seq": permit.seq,
         "status": status,
+        "content_type": marks.media_type(permit.seq),
         "duration_ms": int((time.monotonic() - permit.since) * 1000),
         "taint": [label(text) for text in labels],
     }
@@ -238,17 +273,20 @@ def complete(
             if error.code not in ("MALFORMED", "TOO_LARGE"):
                 raise
             # The effect is there: better the digest of its output on the record than nothing.
-            answer = yield from report(caller, request, digest(said))
+            said, request["content_type"] = digest(said), replace(marks, lost="size").media_type(permit.seq)
+            answer = yield from report(caller, request, said)
     except Exception as error:
         why = f"{error.message} ({error.code})" if isinstance(error, Undecided) else str(error)
         raise Unrecorded(why) from error
     if answer.get("verdict") != "allow":
         raise Unrecorded(named(answer.get("codes", [])))
+    where = (permit.run_id, permit.seq, answer.get("seq", 0))
+    caller.outcomes.emit(lambda: OutcomeEvent(permit.tool, status, json.loads(said), request["duration_ms"], *where))
 
 
 def cancelled(caller: Caller, permit: Permit[Any]) -> Steps[None]:
     """Records that a call was redeemed for a caller who no longer waited for it."""
-    return complete(caller, permit, "failure", {"error": "cancelled before the tool started"})
+    return complete(caller, permit, "failure", {"error": CANCELLED})
 
 
 def status_of(result: object, only_reads: bool = False) -> Status:

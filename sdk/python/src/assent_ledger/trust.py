@@ -82,6 +82,13 @@ class Trust:
         except Exception as error:
             raise Undecided("NOT_PROVEN", str(error) or type(error).__name__) from error
 
+    def origin(self) -> Steps[str]:
+        """The ledger's name: the pinned one or, without one, the one that a node reports."""
+        if pinned := self._pinned():
+            return pinned.origin
+        keyring = yield from ask("/v1/keyring", None, self._patience)
+        return str(json.loads(keyring["genesis"])["origin"])
+
     def _add(self, keys: list[ReceiptKey]) -> None:
         """Keeps the shortest interval of each key: a lagging node must not undo a retirement."""
         with self._lock:

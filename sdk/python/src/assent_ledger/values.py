@@ -168,30 +168,6 @@ def typed(value: Any, hint: Any) -> Any:
     return TypeAdapter(hint).validate_python(value)
 
 
-class Items:
-    """The output of a generator: the list of its items, or the digest of that list once it is too long to be kept."""
-
-    def __init__(self) -> None:
-        self._kept: list[str] = []
-        self._hash = hashlib.sha256(b"[")
-        self._bytes = len("[]")
-
-    def add(self, item: object) -> None:
-        said = ("," if self._bytes > len("[]") else "") + written(item)
-        content = said.encode()
-        self._hash.update(content)
-        self._bytes += len(content)
-        if self._bytes <= PAYLOAD_BYTES_MAX:
-            self._kept.append(said)
-
-    def output(self) -> object:
-        if self._bytes <= PAYLOAD_BYTES_MAX:
-            return json.loads(f"[{''.join(self._kept)}]")
-        whole = self._hash.copy()
-        whole.update(b"]")
-        return {"bytes": self._bytes, "sha256": whole.hexdigest()}
-
-
 def written(output: object) -> str:
     """An output as JSON, whatever it is: its effect is there already."""
     try:
@@ -201,12 +177,6 @@ def written(output: object) -> str:
         # No JSON, or no text that could be sent: what Python would show of it.
         return json.dumps({"python": shown(output)}, separators=(",", ":"))
     return said
-
-
-def recordable(output: object) -> str:
-    """An output as it is recorded: of a long one what identifies it."""
-    said = written(output)
-    return said if len(said.encode()) <= PAYLOAD_BYTES_MAX else digest(said)
 
 
 def digest(said: str) -> str:

@@ -39,3 +39,13 @@ def test_langgraph_injects_pauses_and_expects_an_artifact(node: Node, office: di
         assert printed == f"Done: paid {paid}.0 for {invoice} by card\n"
     outcomes = node.run("entries", "--tenant", "office", "--run", "langgraph-features", "--type", "dare.tool.response")
     assert [outcome["leaf"]["body"]["status"] for outcome in outcomes] == ["failure", "success", "success"]
+
+
+def test_a_langgraph_agent_is_replayed_and_a_change_is_named(office: dict[str, str], tmp_path: Path) -> None:
+    script = Path(__file__).with_name("langgraph_replay.py")
+    printed = output("langchain", script, **office, PYTHONPATH=str(EXAMPLES), HOME=str(tmp_path))
+    done, difference, recorded, replayed = printed.splitlines()
+    assert done == "Done: paid 700.0 for I-1"
+    assert "differs at call 2" in difference and difference.endswith("different amount")
+    assert recorded == '  recorded: pay_invoice {"amount": 700.0, "invoice_id": "I-1"}'
+    assert replayed == '  replayed: pay_invoice {"amount": 800.0, "invoice_id": "I-1"}'

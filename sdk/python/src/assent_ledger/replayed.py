@@ -1,0 +1,129 @@
+"""A recorded outcome as the result or the exception that the agent saw."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator, Callable, Generator
+from dataclasses import dataclass
+from typing import Any
+
+from . import rebuild
+from .errors import (
+    OutcomeMissing,
+    ReplayError,
+    ResultErased,
+    ResultNotJson,
+    ResultTooLarge,
+    WaitsForApproval,
+)
+from .replay import GovernedCall, Replay, Slot
+from .steps import CANCELLED, denied, not_redeemed
+
+UNAVAILABLE: dict[str, tuple[type[ReplayError], str]] = {
+    "erased": (ResultErased, "its arguments or result were erased"),
+    "size": (ResultTooLarge, "its result was too large, so only a digest was recorded"),
+    "json": (ResultNotJson, "its result was not JSON"),
+    "missing": (OutcomeMissing, "no outcome was recorded"),
+    "paused": (OutcomeMissing, "it paused and was not resumed"),
+    "stopped": (OutcomeMissing, "the recorded agent cancelled it or stopped reading, and this one did not"),
+    "forbidden": (ReplayError, "another subject wrote its data; read the recording with an auditor's credential"),
+}
+
+
+@dataclass(frozen=True)
+class Playback:
+    """Answers one call from a replay."""
+
+    replay: Replay
+    slot: Slot
+    hint: Any = Any
+    revive: Callable[[Any], Any] | None = None
+
+    @classmethod
+    def of(
+        cls, replay: Replay, call: GovernedCall, hint: Any = Any, revive: Callable[[Any], Any] | None = None
+    ) -> Playback:
+        return cls(replay, replay.claim(call), hint, revive)
+
+    @property
+    def form(self) -> str:
+        return str(self.slot.outcome.get("form", ""))
+
+    def result(self) -> Any:
+        self.replay.take_turn(self.slot)
+        return self._stream() or self._value()
+
+    async def result_async(self) -> Any:
+        await self.replay.take_turn_async(self.slot)
+        if self._was_stopped() and not self.form.endswith("items"):
+            # The agent's own timeout has to cancel it again.
+            await asyncio.sleep(self.slot.outcome.get("duration_ms", 0) / 1000 + self.replay.wait)
+        return self._stream() or self._value()
+
+    def stream(self) -> object:
+        """The result for a generator function, which is a generator unless the call was stopped or replaced."""
+        self.replay.take_turn(self.slot)
+        return self.items() if self._has_items() else self._value()
+
+    async def stream_async(self) -> object:
+        await self.replay.take_turn_async(self.slot)
+        return self.items_async() if self._has_items() else self._value()
+
+    def _has_items(self) -> bool:
+        # Earlier releases recorded no form.
+        is_replaced = "replacement_tool" in (self.slot.decision or {}).get("terms", {})
+        return self.form.endswith("items") or (isinstance(self.slot.outcome.get("value"), list) and not is_replaced)
+
+    def items(self) -> Generator[Any, None, None]:
+        outcome = self.slot.outcome
+        recorded = outcome.get("value") or outcome.get("items") or []
+        if not isinstance(recorded, list):
+            raise self._fail(*UNAVAILABLE["size"])
+        if self.revive:
+            yield from [self._rebuilt(item, Any) for item in recorded]
+        elif recorded:
+            yield from self._rebuilt(recorded, rebuild.items_hint(self.hint))
+        if outcome["type"] != "result":
+            self._value()
+
+    async def items_async(self) -> AsyncGenerator[Any, None]:
+        for item in self.items():
+            yield item
+
+    def _stream(self) -> object:
+        return self.items() if self.form == "items" else self.items_async() if self.form == "async-items" else None
+
+    def _was_stopped(self) -> bool:
+        error = str(self.slot.outcome.get("error", ""))
+        return error == CANCELLED or error.startswith(("CancelledError:", "GeneratorExit:", "KeyboardInterrupt:"))
+
+    def _value(self) -> Any:
+        outcome = self.slot.outcome
+        if (kind := outcome.get("type")) == "result":
+            return self._rebuilt(outcome.get("value"), self.hint)
+        if kind == "denied":
+            raise (not_redeemed if outcome.get("stage") == "redemption" else denied)(outcome["answer"])
+        if kind == "waits":
+            raise WaitsForApproval(outcome["approval_id"])
+        if kind == "error" and not self._was_stopped():
+            try:
+                error = rebuild.exception(outcome)
+            except Exception as problem:
+                raise self._fail(ResultNotJson, f"its exception cannot be rebuilt: {outcome['error']}") from problem
+            raise error
+        raise self._fail(
+            *UNAVAILABLE.get("stopped" if kind == "error" else outcome.get("why", ""), UNAVAILABLE["missing"])
+        )
+
+    def _rebuilt(self, value: Any, hint: Any) -> Any:
+        try:
+            if self.revive:
+                return self.revive(value)
+            return rebuild.restored(value, hint, self.slot.outcome.get("types", []))
+        except Exception as error:
+            why = f"its result cannot be rebuilt from JSON: {error}; annotate the return type exactly, or give `revive`"
+            raise self._fail(ResultNotJson, why) from error
+
+    def _fail(self, kind: type[ReplayError], why: str) -> ReplayError:
+        call = self.slot.call
+        return self.replay.fail(kind(f"{call.name} (entry {call.seq}) cannot be replayed: {why}"))
