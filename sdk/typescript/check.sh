@@ -23,6 +23,7 @@ copy() {
 install() { npm "$@" --prefer-offline --no-audit --no-fund --loglevel=error; }
 
 copy sdk/typescript
+copy examples/agents/team
 copy examples/agents/typescript
 cd "$work/sdk/typescript"
 install ci

@@ -5,6 +5,8 @@ import datetime
 import enum
 import threading
 import uuid
+from collections.abc import AsyncIterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass
 
@@ -186,3 +188,48 @@ def test_a_delegated_capability_is_used_and_revoked(node, run_name, tmp_path):
     with planner.replay(run_name):
         assert planner.leases.delegate("helper", "data", ["read"], calls=5, seconds=60) == lease
         planner.leases.revoke(lease)
+
+
+def test_async_forms_bound_threads_and_erasure(node, run_name):
+    assent, ran = node.assent(), []
+
+    @assent.tool(name="look_up")
+    async def rows(count: int) -> AsyncIterator[Colour]:
+        ran.append(count)
+        yield Colour.RED
+        raise KeyError("end")
+
+    async def find(query: str) -> list[Owner]:
+        ran.append(query)
+        return [Owner(since=datetime.date(2026, 1, 2))]
+
+    search = assent.memory("notes").retriever(find, id=lambda owner: owner.since)
+    look_up = assent.tool(name="look_up")(lambda key: ran.append(key) or key)
+
+    async def agent():
+        seen = [await search("q"), (await assent.evaluate_async("look_up", {}))["verdict"]]
+        with pytest.raises(KeyError):
+            async for row in rows(1):
+                seen.append(row)
+        with ThreadPoolExecutor(4) as pool:
+            return [*seen, *pool.map(assent.run(run_name).bind(look_up), range(8))]
+
+    with assent.run(run_name):
+        seen = asyncio.run(agent())
+    ran.clear()
+    with assent.replay(run_name, wait=60):
+        assert asyncio.run(agent()) == seen
+    leaf = node.outcomes(run_name)[-1]["leaf"]
+    words = ["--tenant", "desk", "--seq", leaf["seq"], "--commitment", leaf["payloads"][0]["commitment"], "--yes"]
+    node.run("payload", "erase", *words, token="tenant-admin.token")
+    with pytest.raises(sdk.ResultErased), assent.replay(run_name, wait=60):
+        asyncio.run(agent())
+    assert not ran
+
+
+def test_a_reporter_signals(node, tmp_path):
+    words = ["--name", "monitor", "--role", "reporter", "--subject", "monitor", "--out", str(tmp_path / "token")]
+    node.run("credential", "issue", "--tenant", "desk", *words)
+    node.assent(token_file=tmp_path / "token").signal(subject="alice", risk=0.25, queue_depth=0)
+    [entry] = node.run("entries", "--tenant", "desk", "--type", "assent.signal.reported")
+    assert [entry["leaf"]["body"][name] for name in ("name", "risk_milli", "queue_depth")] == ["alice", 250, 0]

@@ -2,6 +2,8 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Ledger } from "./ledger.js";
+import { checkOptions } from "./options.js";
+import { replayOf } from "./replay.js";
 import type { ApprovalInfo } from "./wire.js";
 
 const POLL_FIRST_MS = 100;
@@ -32,8 +34,12 @@ function statusOf({ status = "", expires = "" }: ApprovalInfo): ApprovalStatus {
 export async function waitForApproval(
   ledger: Ledger,
   approvalId: string,
-  { timeoutMs = Infinity, signal }: WaitOptions = {},
+  options: WaitOptions = {},
 ): Promise<ApprovalStatus> {
+  checkOptions("wait", options, ["timeoutMs", "signal"], true);
+  const { timeoutMs = Infinity, signal } = options;
+  const replay = replayOf("a wait for an approval");
+  if (replay) return (replay.recording.approvals[approvalId] ?? "pending") as ApprovalStatus;
   const until = performance.now() + timeoutMs;
   for (let pause = POLL_FIRST_MS; ; pause = Math.min(2 * pause, POLL_LONGEST_MS)) {
     signal?.throwIfAborted();

@@ -1,11 +1,23 @@
 // The entry: where calls are decided, what belongs to a run, and functions that run only when they may.
 
+import { AsyncLocalStorage } from "node:async_hooks";
 import { type ApprovalStatus, waitForApproval, type WaitOptions } from "./approvals.js";
 import { configured, type PlaceOptions } from "./config.js";
 import { base64, type Call, Decision } from "./decision.js";
 import { attributed, Executor } from "./executor.js";
+import type { DecisionEvent, OutcomeEvent } from "./hooks.js";
+import { Leases } from "./leases.js";
 import { Ledger, type Place } from "./ledger.js";
 import { hasLocalNode, localPlace } from "./local.js";
+import { Memory } from "./memory.js";
+import { Messages, type SigningKey } from "./messages.js";
+import { Operations } from "./operations.js";
+import { checkOptions, whole } from "./options.js";
+import { given as onlySet, type Json } from "./outputs.js";
+import { observe } from "./permit.js";
+import { fetchRecording, Recording } from "./recording.js";
+import { type GovernedCall, refuseInReplay, Replay, replayOf, type ReplayOptions } from "./replay.js";
+import { played } from "./replayed.js";
 import { requestId } from "./request_id.js";
 import { Run, Runs, Scope } from "./runs.js";
 import { type Label, NAME, NAME_RULE, taintLabel } from "./taint.js";
@@ -19,7 +31,17 @@ import {
   type Yielding,
 } from "./tool.js";
 import { snapshot, type Snapshot } from "./values.js";
-import type { ApprovalInfo, CheckResponse, EvaluateRequest, ResolveApprovalRequest, RulingResponse } from "./wire.js";
+import type {
+  ApprovalInfo,
+  CheckResponse,
+  EvaluateRequest,
+  EvaluateResponse,
+  ResolveApprovalRequest,
+  RulingResponse,
+} from "./wire.js";
+
+const CALL_OPTIONS = ["taint", "idempotencyKey", "onlyReads", "signal", "revive"];
+const CLIENT_OPTIONS = ["environment", "subject", "deadlineMs", "program", "strict", "config", "httpApi", "tokenFile"];
 
 /** For every call. */
 export interface AssentOptions {
@@ -40,12 +62,19 @@ export class Assent {
   readonly #options: AssentOptions;
   readonly #runs: Runs;
   readonly #executor: Executor;
+  readonly #operations: Operations;
+  readonly #delegators = new AsyncLocalStorage<string[]>();
+  /** Requests, delegates and revokes leases. */
+  readonly leases: Leases;
 
   private constructor(options: AssentOptions, locate: () => Promise<Place>) {
+    checkOptions("Assent", options, CLIENT_OPTIONS, true);
     this.#ledger = new Ledger(locate, options.deadlineMs ?? 15_000);
     this.#options = options;
     this.#runs = new Runs(options.strict ?? false);
     this.#executor = new Executor(this.#ledger);
+    this.#operations = new Operations(this.#ledger, this.#runs, options.environment, options.subject ?? "");
+    this.leases = new Leases(this.#operations);
   }
 
   /** Asks the ledger that the environment names. Throws when nothing is configured, or not rightly. */
@@ -109,7 +138,10 @@ export class Assent {
     options: CallOptions & { instead?: readonly string[] } = {},
   ): Promise<R> {
     const { instead = [], onlyReads = false, signal } = options;
+    checkOptions(tool, options, [...CALL_OPTIONS, "instead"], true);
     try {
+      const replay = replayOf(tool, this.#runs.current?.id);
+      if (replay) return played(replay, await replay.answer(this.#compared(tool, inputs)), options.revive) as R;
       const asked = this.#request(tool, inputs, options);
       const confirmation = this.#runs.confirm(tool);
       if (confirmation) await confirmation;
@@ -133,7 +165,7 @@ export class Assent {
   run<R>(id: string, body?: () => R): R | Run {
     if (!id) throw new TypeError("a run needs a name");
     if (!NAME.test(id)) throw new TypeError(`${JSON.stringify(id)} cannot name a run; give ${NAME_RULE}`);
-    return body ? this.#runs.enter(new Scope(id), body) : new Run(id, this.#runs);
+    return body ? this.#runs.enter(new Scope(id), body) : new Run(id, this.#operations);
   }
 
   /** Says where data came from that has entered the present run: its calls carry the label from now on. */
@@ -145,14 +177,22 @@ export class Assent {
 
   /** Has a call decided and recorded. To act on the decision, redeem it. */
   async evaluate(tool: string, inputs: unknown, options: CallOptions = {}): Promise<Decision> {
+    checkOptions("evaluate", options, CALL_OPTIONS, true);
+    const replay = replayOf(tool, this.#runs.current?.id);
     const { call, request } = this.#request(tool, inputs, options);
+    if (replay) {
+      const answer = (await replay.answer(this.#compared(tool, inputs))).decision as EvaluateResponse;
+      return new Decision(this.#ledger, call, { answer, text: JSON.stringify(answer) });
+    }
     await this.#runs.confirm(tool);
     const answer = await this.#ledger.ask("/v1/evaluate", request);
+    observe(this.#ledger, call, answer.answer);
     return new Decision(this.#ledger, call, answer);
   }
 
   /** What a call would come to now. Nothing is recorded, and nothing may run for it. */
   async check(tool: string, inputs: unknown, options: CallOptions = {}): Promise<CheckResponse> {
+    checkOptions("check", options, CALL_OPTIONS, true);
     const { request } = this.#request(tool, inputs, options);
     await this.#runs.confirm(tool);
     return (await this.#ledger.ask("/v1/check", request)).answer;
@@ -180,8 +220,11 @@ export class Assent {
   async resolve(
     approvalId: string,
     action: NonNullable<ResolveApprovalRequest["action"]>,
-    { inputs, because = "", tellAgent }: { inputs?: unknown; because?: string; tellAgent?: string } = {},
+    options: { inputs?: unknown; because?: string; tellAgent?: string } = {},
   ): Promise<RulingResponse> {
+    checkOptions("resolve", options, ["inputs", "because", "tellAgent"], true);
+    const { inputs, because = "", tellAgent } = options;
+    refuseInReplay("resolve", "a replay records nothing, and already has the recorded votes");
     const given = inputs === undefined ? {} : { inputs_base64: base64(JSON.stringify(snapshot(inputs).json)) };
     const request = {
       request_id: requestId(),
@@ -194,6 +237,82 @@ export class Assent {
     return (await this.#ledger.ask("/v1/approvals/{approval_id}/resolve", request, 1, path)).answer;
   }
 
+  /** Calls in `body` use a delegated capability. The delegators are listed from the nearest to the original one. */
+  onBehalfOf<R>(delegators: string | readonly string[], body: () => R): R {
+    return this.#delegators.run([delegators].flat(), body);
+  }
+
+  /** A namespace of the memory firewall. */
+  memory(namespace: string): Memory {
+    return new Memory(namespace, this.#operations);
+  }
+
+  /** Signed messages between agents. Only sending needs the agent's `key`. */
+  messages(key?: SigningKey): Messages {
+    return new Messages(this.#operations, key);
+  }
+
+  /** Reports the condition of a run, a subject or else the tenant. It needs a reporter's credential. `risk` is from 0 to 1. */
+  async signal(signals: {
+    run?: string;
+    subject?: string;
+    risk?: number;
+    queueDepth?: number;
+    budgetUse?: number;
+    validSeconds?: number;
+  }): Promise<void> {
+    checkOptions("signal", signals, ["run", "subject", "risk", "queueDepth", "budgetUse", "validSeconds"]);
+    const { run, subject, risk, queueDepth, budgetUse, validSeconds = 300 } = signals;
+    if (run && subject) throw new TypeError("a signal is about a run or a subject, not both");
+    const milli = (name: string, value?: number) =>
+      value !== undefined && whole(`${name} in thousandths`, Math.round(value * 1000), 0);
+    const values = {
+      risk_milli: milli("risk", risk),
+      budget_use_milli: milli("budgetUse", budgetUse),
+      queue_depth: queueDepth,
+    };
+    const about = { scope: run ? "run" : subject ? "subject" : "tenant", name: run || subject };
+    const request = onlySet({ ...about, ...values, valid_seconds: validSeconds, request_id: requestId() });
+    if (!replayOf("a signal", this.#runs.current?.id)) await this.#ledger.post("/v1/signals", request);
+  }
+
+  /** Calls back after each recorded decision, before the tool runs. Returns a function that removes the hook. */
+  onDecision(callback: (event: DecisionEvent) => unknown): () => void {
+    return this.#ledger.decisions.add(callback);
+  }
+
+  /** Calls back after each recorded outcome of a tool. Returns a function that removes the hook. */
+  onOutcome(callback: (event: OutcomeEvent) => unknown): () => void {
+    return this.#ledger.outcomes.add(callback);
+  }
+
+  /** Reads a run from the ledger, to `replay` or `save` it. */
+  async recording(runId: string): Promise<Recording> {
+    return fetchRecording(this.#ledger, this.#options.subject ?? "", this.run(runId).id);
+  }
+
+  /** Runs `body` with the recorded outcomes of its governed calls. No tool runs, and nothing is recorded. Throws the first difference. */
+  async replay<R>(
+    run: string | Recording,
+    body: (recording: Recording) => R,
+    options: ReplayOptions = {},
+  ): Promise<Awaited<R>> {
+    checkOptions("replay", options, ["ordered", "waitMs", "errors"]);
+    if (typeof body !== "function") throw new TypeError("replay takes a run and a function that runs the agent");
+    const { ordered = true, waitMs = 5_000, errors = [] } = options;
+    const recording = run instanceof Recording ? run : await this.recording(run);
+    const replay = new Replay(recording, { ordered, waitMs: whole("waitMs", waitMs), errors });
+    return replay.run(() => this.run(recording.runId, () => body(recording)));
+  }
+
+  #compared(tool: string, inputs: unknown): GovernedCall {
+    return {
+      name: tool,
+      arguments: snapshot(inputs).json as Json,
+      options: onlySet({ on_behalf_of: this.#delegators.getStore() }),
+    };
+  }
+
   #request(
     tool: string,
     given: unknown,
@@ -201,8 +320,16 @@ export class Assent {
   ): { call: Call; request: EvaluateRequest; inputs: Snapshot } {
     const { environment, subject = "" } = this.#options;
     const [scope, inputs] = [this.#runs.scopeOf(tool), snapshot(given)];
-    const call = { environment, subject, tool, inputs_base64: base64(JSON.stringify(inputs.json)) };
+    const chain = onlySet({ on_behalf_of: this.#delegators.getStore() });
+    const call = {
+      environment,
+      subject,
+      tool,
+      inputs_base64: base64(JSON.stringify(inputs.json)),
+      ...(chain.on_behalf_of && { context: chain }),
+    };
     const context = {
+      ...chain,
       cooperative: true,
       // None: a call that must not run without one is denied.
       fulfils: { types: [] },

@@ -6,6 +6,8 @@ import { waitForApproval } from "./approvals.js";
 import { Denied, NotDecided, NotDone, NotRecorded, WaitsForApproval } from "./errors.js";
 import { isExact, memberText, outputText, shown } from "./json.js";
 import type { Answer, Ledger } from "./ledger.js";
+import { failure, type Json, type Marks, mediaType, standIn, typeNames } from "./outputs.js";
+import { refuseInReplay } from "./replay.js";
 import { requestId } from "./request_id.js";
 import type { CompleteRequest, EvaluateRequest, EvaluateResponse, ReasonCode } from "./wire.js";
 
@@ -15,7 +17,8 @@ const COMPLETE_PATIENCE = 4;
 export type Verdict = NonNullable<EvaluateResponse["verdict"]>;
 
 /** What identifies a call, in its evaluation and in its redemption. */
-export type Call = Required<Pick<EvaluateRequest, "environment" | "subject" | "tool" | "inputs_base64">>;
+export type Call = Required<Pick<EvaluateRequest, "environment" | "subject" | "tool" | "inputs_base64">> &
+  Pick<EvaluateRequest, "context">;
 
 /** A decision that is on the record. */
 export class Decision {
@@ -25,6 +28,8 @@ export class Decision {
   readonly tool: string;
   /** The arguments that may run: those that were asked for, or those that policy or people have put in their place. */
   readonly inputs: unknown;
+  /** The share of the contract's predicates that passed, in thousandths; absent if none was evaluated. */
+  readonly passRatioMilli: number | undefined;
   /** The whole answer. */
   readonly answer: EvaluateResponse;
   readonly #ledger: Ledger;
@@ -35,6 +40,7 @@ export class Decision {
     this.#ledger = ledger;
     this.#asked = call;
     this.answer = answer;
+    this.passRatioMilli = (answer as Json).pass_ratio_milli;
     // What is not known is not allowed.
     this.verdict = answer.terms?.effective ?? answer.verdict ?? "deny";
     this.#call = this.verdict === "compute" ? this.#replacement(call, text) : call;
@@ -58,27 +64,21 @@ export class Decision {
 
   /** Throws unless the call may run. */
   assertRuns(): void {
-    const { codes, detail, terms, seq } = this.answer;
+    const { terms } = this.answer;
     if (this.verdict === "allow" || this.verdict === "compute") return;
     if (this.verdict === "escalate") {
       const id = terms?.approval_id ?? "";
       throw new WaitsForApproval(id, options => waitForApproval(this.#ledger, id, options));
     }
-    const whatNow = advice(
-      codes,
-      "Change the call accordingly or continue without it; the same call will be denied again.",
-    );
-    const because = detail ? `${detail.replace(/\.$/, "")}. ` : "";
-    throw new Denied(
-      `This call was denied and did not run. ${because}Reason: ${named(codes)}. ${whatNow} (Entry ${seq} of the ledger.)`,
-      codes,
-      detail,
-    );
+    throw denied(this.answer);
   }
 
   /** Asks to run the call now, once. Throws unless it may; only then make it, and with exactly `tool` and `inputs`. */
   async redeem(): Promise<Execution> {
     this.assertRuns();
+    // A decision that is redeemed already belongs to a live call.
+    if (!this.answer.redemption)
+      refuseInReplay(this.tool, "after `redeem` the caller would run the tool; use `tool` or `call`");
     const { decision_id = "", seq, request_salt = "", request_id, run_id, receipt } = this.answer;
     const { environment, tool } = this.#asked;
     await this.#ledger.prove(receipt, {
@@ -90,13 +90,9 @@ export class Decision {
     if (redemption.verdict === "allow") {
       const entry = { type: "dare.tool.request", seq: String(redemption.seq) };
       await this.#ledger.prove(redemption.receipt, { entry, body: { verdict: "allow", decision_id } });
-      return new Execution(this.#ledger, { decision_id, seq });
+      return new Execution(this.#ledger, { decision_id, seq }, { name: this.tool, runId: run_id ?? "" });
     }
-    const whatNow = advice(redemption.codes, "Call again for a new decision.");
-    throw new Denied(
-      `This call did not run. It was allowed, but may not run any more: ${named(redemption.codes)}. ${whatNow}`,
-      redemption.codes,
-    );
+    throw notRedeemed(redemption);
   }
 }
 
@@ -104,9 +100,15 @@ export class Decision {
 export class Execution {
   readonly #ledger: Ledger;
   readonly #decision: Pick<CompleteRequest, "decision_id" | "seq">;
+  readonly #about: { name: string; runId: string };
   readonly #since = performance.now();
 
-  constructor(ledger: Ledger, decision: Pick<CompleteRequest, "decision_id" | "seq">) {
+  constructor(
+    ledger: Ledger,
+    decision: Pick<CompleteRequest, "decision_id" | "seq">,
+    about: { name: string; runId: string },
+  ) {
+    this.#about = about;
     this.#ledger = ledger;
     this.#decision = decision;
   }
@@ -123,7 +125,7 @@ export class Execution {
       }
       status = saysFailed(result) ? failed : "success";
     } catch (error) {
-      await this.complete(error instanceof NotDone ? "failure" : failed, { error: shown(error) }, error);
+      await this.complete(error instanceof NotDone ? "failure" : failed, failure(error), error);
       throw error;
     }
     await this.complete(status, result);
@@ -131,20 +133,52 @@ export class Execution {
   }
 
   /** Records the outcome. `failure` means that surely nothing has happened; when nobody can know, it is `unknown`. */
-  async complete(status: NonNullable<CompleteRequest["status"]>, output?: unknown, cause?: unknown): Promise<void> {
-    const text = outputText(output);
+  async complete(
+    status: NonNullable<CompleteRequest["status"]>,
+    output?: unknown,
+    cause?: unknown,
+    known: Marks = {},
+  ): Promise<void> {
+    const marks: Marks = { types: typeNames(output), lost: standIn(output) && "no", ...known };
+    // Without a payload there would be no media type for the inner calls.
+    const recorded = output === undefined && known.inner?.length ? null : output;
+    const [text, decisionSeq] = [outputText(recorded, marks), this.#decision.seq ?? 0];
     const request: CompleteRequest = {
       request_id: requestId(),
       ...this.#decision,
       status,
       duration_ms: Math.round(performance.now() - this.#since),
-      ...(text === undefined ? {} : { output_base64: base64(text) }),
+      ...(text === undefined ? {} : { output_base64: base64(text), content_type: mediaType(marks, decisionSeq) }),
     };
     const { answer } = await this.#ledger.ask("/v1/complete", request, COMPLETE_PATIENCE).catch((error: unknown) => {
       throw new NotRecorded(error instanceof NotDecided ? error.code : shown(error), { cause: cause ?? error });
     });
     if (answer.verdict !== "allow") throw new NotRecorded(named(answer.codes), { cause });
+    const event = { ...this.#about, status, durationMs: request.duration_ms ?? 0, decisionSeq, seq: answer.seq };
+    this.#ledger.outcomes.emit(() => ({ ...event, output: text && JSON.parse(text) }));
   }
+}
+
+export function denied({ codes, detail, seq, pass_ratio_milli: milli }: Json): Denied {
+  const whatNow = advice(
+    codes,
+    "Change the call accordingly or continue without it; the same call will be denied again.",
+  );
+  const because = detail ? `${detail.replace(/\.$/, "")}. ` : "";
+  const ratio = milli === undefined ? "" : ` (contract pass ratio ${(milli / 1000).toFixed(3)})`;
+  const why = `${because}Reason: ${named(codes)}${ratio}. ${whatNow} (Entry ${seq} of the ledger.)`;
+  return new Denied(`This call was denied and did not run. ${why}`, codes, detail, milli, seq);
+}
+
+export function notRedeemed({ codes, seq }: Json): Denied {
+  const why = `${named(codes)}. ${advice(codes, "Call again for a new decision.")}`;
+  return new Denied(
+    `This call did not run. It was allowed, but may not run any more: ${why}`,
+    codes,
+    "",
+    undefined,
+    seq,
+  );
 }
 
 /** Whether a result says itself that the tool has failed, as those of MCP servers can, and LangChain's messages. */

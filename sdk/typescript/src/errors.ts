@@ -1,6 +1,7 @@
 // What the caller of a guarded tool can hear. Each message is written for the model: it says whether the tool ran, why not, and what to do.
 
 import type { ApprovalStatus, WaitOptions } from "./approvals.js";
+import type { GovernedCall } from "./replay.js";
 import type { Problem, ReasonCode } from "./wire.js";
 
 /** What happened, as the rest of a sentence about an inner call. */
@@ -42,6 +43,10 @@ export class Denied extends AssentError {
     readonly codes: readonly ReasonCode[],
     /** Which argument or rule was against the call, in few words; empty where the ledger does not say. */
     readonly detail = "",
+    /** The share of the contract's predicates that passed, in thousandths; absent if none was evaluated. */
+    readonly passRatioMilli?: number,
+    /** The entry of the ledger that denies it. */
+    readonly seq = 0,
   ) {
     super(message);
     predicates.set(this, `was denied. ${message.replace(/^This call (was denied and )?did not run[.:] /, "")}`);
@@ -90,7 +95,7 @@ export class NotDecided extends AssentError {
     readonly code: string,
     /** What became of the request: whether it may be on the record. */
     readonly write: Problem["write"],
-    why: string,
+    readonly why: string,
     options?: ErrorOptions,
   ) {
     super(`This call did not run, because the ledger did not decide it: ${why} (${code}). Tell the user.`, options);
@@ -113,3 +118,40 @@ export class NotRecorded extends AssentError {
 export class NotDone extends Error {
   override readonly name = "NotDone";
 }
+
+/** A message cannot be read, or fails verification. Do not act on it. */
+export class InvalidMessage extends AssentError {
+  constructor(
+    readonly seq: number,
+    why: string,
+  ) {
+    super(`The message ${seq} must not be used: ${why}.`);
+  }
+}
+
+/** A replay cannot continue. It is no `AssentError`, because it is for the developer and never for the model. */
+export class ReplayError extends Error {
+  override get name(): string {
+    return this.constructor.name;
+  }
+}
+
+/** The agent does not make the recorded calls. `recorded` is absent for an extra call, and `replayed` for a missing one. */
+export class ReplayDifference extends ReplayError {
+  constructor(
+    message: string,
+    readonly recorded: GovernedCall | undefined,
+    readonly replayed: GovernedCall | undefined,
+  ) {
+    super(message);
+  }
+}
+
+/** The arguments or the result of a recorded call were erased. */
+export class ResultErased extends ReplayError {}
+/** Only the digest of a result was recorded. */
+export class ResultTooLarge extends ReplayError {}
+/** A result or an error was not JSON, or cannot be rebuilt from its JSON. */
+export class ResultNotJson extends ReplayError {}
+/** The recorded call has no outcome, as after a crash. */
+export class OutcomeMissing extends ReplayError {}

@@ -7,8 +7,9 @@ import { bindStreams } from "./binding.js";
 import { type Call, saysFailed } from "./decision.js";
 import { AssentError, nest, NotDone, WaitsForApproval } from "./errors.js";
 import { isPause } from "./frameworks.js";
-import { canonical, Items, shown } from "./json.js";
+import { canonical, Items } from "./json.js";
 import type { Ledger } from "./ledger.js";
+import { collecting, failure, type Marks, standIn, typeNames } from "./outputs.js";
 import { type Permit, permit } from "./permit.js";
 import { InvalidArgument, type Snapshot } from "./values.js";
 import type { EvaluateRequest } from "./wire.js";
@@ -36,6 +37,8 @@ interface Body {
   outermost: string;
   madeCalls: boolean;
   hasEnded?: boolean;
+  marks: Marks & { inner: number[] };
+  items?: Items;
 }
 
 /** A call that was redeemed. */
@@ -79,7 +82,11 @@ export class Executor {
     job.signal?.throwIfAborted();
     const resumed = this.#held.size > 0 ? await this.#resume(job) : undefined;
     const leave = resumed ?? (await this.#permit(job));
-    const body = { outermost: outer?.outermost ?? job.call.tool, madeCalls: resumed?.body.madeCalls ?? false };
+    const body = {
+      outermost: outer?.outermost ?? job.call.tool,
+      madeCalls: resumed?.body.madeCalls ?? false,
+      marks: resumed?.body.marks ?? { inner: [] },
+    };
     const running = { ...leave, job, body };
     let inputs: unknown;
     try {
@@ -87,13 +94,15 @@ export class Executor {
       job.signal?.throwIfAborted();
       inputs = job.inputs.restore(leave.decision.inputs);
     } catch (error) {
-      await leave.execution.complete("failure", { error: shown(error) }).catch(() => undefined);
+      await leave.execution.complete("failure", failure(error)).catch(() => undefined);
       throw error;
     }
     let result: unknown;
     let hasFailed: boolean;
     try {
-      result = await bodies.run(body, async () => job.run(inputs, leave.decision.tool));
+      result = await bodies.run(body, async () =>
+        collecting(body.marks.inner, () => job.run(inputs, leave.decision.tool)),
+      );
       if (types.isGeneratorObject(result)) return await this.#stream(running, result);
       hasFailed = saysFailed(result);
     } catch (error) {
@@ -116,9 +125,9 @@ export class Executor {
 
   #returned({ job, execution, body }: Running, result: unknown, hasFailed: boolean): Promise<void> {
     body.hasEnded = true;
-    if (hasFailed) return execution.complete(job.onlyReads ? "failure" : "unknown", result);
+    if (hasFailed) return execution.complete(job.onlyReads ? "failure" : "unknown", result, undefined, body.marks);
     if (this.#successes.push(identity(job)) > SUCCESSES_MAX) this.#successes.shift();
-    return execution.complete("success", result);
+    return execution.complete("success", result, undefined, body.marks);
   }
 
   /** A generator that records the outcome when the tool's own ends. */
@@ -133,14 +142,16 @@ export class Executor {
   }
 
   async *#items(running: Running, generator: AsyncGenerator): AsyncGenerator {
-    const items = new Items();
+    const [items, types, { marks }] = [(running.body.items = new Items()), new Set<string>(), running.body];
     const observed = (step: Promise<IteratorResult<unknown>>) =>
       step.then(item => {
-        if (!item.done) items.add(item.value);
+        if (item.done) return item;
+        items.add(item.value);
+        typeNames(item.value).forEach(name => types.add(name));
         return item;
       });
     // Its steps run in the context in which the tool was started.
-    const enter = bodies.run(running.body, () => AsyncLocalStorage.snapshot());
+    const enter = bodies.run(running.body, () => collecting(marks.inner, () => AsyncLocalStorage.snapshot()));
     const source: AsyncIterableIterator<unknown> = {
       next: value => observed(generator.next(value)),
       throw: error => observed(generator.throw(error)),
@@ -159,6 +170,7 @@ export class Executor {
       end = { error };
       throw error;
     } finally {
+      Object.assign(marks, { form: "async-items", types: [...types], lost: standIn(items.output()) });
       if ("error" in end) await this.#threw(running, end.error);
       else await this.#returned(running, items.output(), false);
     }
@@ -173,7 +185,8 @@ export class Executor {
     if (error instanceof NotDone && !origins.has(error)) origins.set(error, job.call.tool);
     if (!isPause(error)) {
       const isFailure = job.onlyReads || (error instanceof NotDone && origins.get(error) === job.call.tool);
-      return execution.complete(isFailure ? "failure" : "unknown", { error: shown(error) }, error);
+      const output = { ...failure(error), ...(body.items && { items: body.items.output() }) };
+      return execution.complete(isFailure ? "failure" : "unknown", output, error, body.marks);
     }
     const key = identity(job);
     if (this.#held.has(key) || !decision.answer.codes.some(({ name }) => name === "APPROVED")) return paused(running);
@@ -212,7 +225,7 @@ export class Executor {
 /** Frameworks forbid effects before a pause, since they run that code again. Guarded calls in it show that there may be some. */
 function paused({ execution, body }: Running): Promise<void> {
   const output = { paused: "the framework runs the tool again when it resumes" };
-  return execution.complete(body.madeCalls ? "not-observed" : "failure", output);
+  return execution.complete(body.madeCalls ? "not-observed" : "failure", output, undefined, body.marks);
 }
 
 /** The same for a paused call and its resumption. */

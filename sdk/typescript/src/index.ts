@@ -9,3 +9,18 @@ export type { Run } from "./runs.js";
 export type { Label } from "./taint.js";
 export type { CallOptions, GeneratorTool, Tool, ToolOptions } from "./tool.js";
 export type { ApprovalInfo, CheckResponse, EvaluateResponse, ReasonCode } from "./wire.js";
+export {
+  InvalidMessage,
+  OutcomeMissing,
+  ReplayDifference,
+  ReplayError,
+  ResultErased,
+  ResultNotJson,
+  ResultTooLarge,
+} from "./errors.js";
+export type { DecisionEvent, OutcomeEvent } from "./hooks.js";
+export type { Lease, Leases, LeaseTerms } from "./leases.js";
+export type { Classification, Memory, MemoryWrite, RetrieverOptions, Withheld, WriteOptions } from "./memory.js";
+export { type Message, type Messages, type ReadOptions, type SendOptions, SigningKey } from "./messages.js";
+export { Recording } from "./recording.js";
+export type { GovernedCall, ReplayOptions } from "./replay.js";

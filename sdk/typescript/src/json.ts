@@ -31,11 +31,14 @@ export function isExact(text: string): boolean {
 }
 
 /** What a tool returned, as it can be recorded: itself, or what identifies it when it is too long. Takes anything and never throws. */
-export function outputText(value: unknown): string | undefined {
+export function outputText(value: unknown, marks: { lost?: string } = {}): string | undefined {
   if (value === undefined) return undefined;
-  const text = written(value) ?? JSON.stringify(shown(value));
+  const json = written(value);
+  const text = json ?? JSON.stringify(shown(value));
+  if (json === undefined) marks.lost = "json";
   const bytes = Buffer.from(text);
   if (bytes.length <= PAYLOAD_BYTES_MAX) return text;
+  marks.lost = "size";
   return JSON.stringify({ sha256: createHash("sha256").update(bytes).digest("hex"), bytes: bytes.length });
 }
 

@@ -3,6 +3,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Agent, fetch } from "undici";
 import { NotDecided } from "./errors.js";
+import { type DecisionEvent, Hooks, type OutcomeEvent } from "./hooks.js";
+import { given, type Json } from "./outputs.js";
 import { trace } from "./trace.js";
 import { Turns } from "./turns.js";
 import { exact, type Fields, type KeyChanges, type Pinned, type Stated, Trust } from "./trust.js";
@@ -57,6 +59,8 @@ const PAUSE_LONGEST_MS = 500;
 const CONNECTIONS_MAX = 32;
 
 export class Ledger {
+  readonly decisions = new Hooks<DecisionEvent>();
+  readonly outcomes = new Hooks<OutcomeEvent>();
   readonly #locate: () => Promise<Place>;
   readonly #deadlineMs: number;
   #connection: Promise<Connection> | undefined;
@@ -84,6 +88,21 @@ export class Ledger {
     at: string = path,
   ): Promise<Answer<Calls[P]["answer"]>> {
     return this.#repeat(at, { method: "POST", body: JSON.stringify(request) }, patience);
+  }
+
+  get(path: string, query: Json = {}): Promise<Answer<Json>> {
+    return this.#repeat(`${path}?${new URLSearchParams(given(query))}`, { method: "GET" });
+  }
+
+  /** Sends a request that has its id already. */
+  async post(path: string, request: Json): Promise<Json> {
+    return (await this.#repeat<Json>(path, { method: "POST", body: JSON.stringify(request) })).answer;
+  }
+
+  /** The ledger's name: the pinned one or, without one, the one that a node reports. */
+  async origin(): Promise<string> {
+    const { pinned } = (await this.#connected()).place;
+    return pinned?.origin ?? JSON.parse((await this.get("/v1/keyring")).answer.genesis).origin;
   }
 
   /** Every approval that is pending, page by page. */

@@ -1,10 +1,11 @@
 // Leave to make a call at once: decided and redeemed in one step.
 
 import { type Call, Decision, Execution } from "./decision.js";
-import { shown } from "./json.js";
+import { decisionEvent } from "./hooks.js";
 import type { Ledger } from "./ledger.js";
+import { failure, noteEntry } from "./outputs.js";
 import { requestId } from "./request_id.js";
-import type { EvaluateRequest } from "./wire.js";
+import type { EvaluateRequest, EvaluateResponse } from "./wire.js";
 
 export interface Permit {
   /** What may run. */
@@ -21,6 +22,7 @@ export async function permit(
 ): Promise<Permit> {
   // Whoever knows this id is told again that the call may run: it must not outlive the process.
   const answer = await ledger.decide(request, { request_id: requestId() });
+  observe(ledger, call, answer.answer);
   try {
     const decision = new Decision(ledger, call, answer);
     decision.assertRuns();
@@ -31,10 +33,22 @@ export async function permit(
   } catch (error) {
     const { redemption, decision_id, seq } = answer.answer;
     if (redemption?.verdict === "allow") {
-      const nothingRan = new Execution(ledger, { decision_id, seq }).complete("failure", { error: shown(error) });
+      const nothingRan = new Execution(
+        ledger,
+        { decision_id, seq },
+        { name: call.tool, runId: request.run_id ?? "" },
+      ).complete("failure", failure(error));
       // Without this record the ledger lists the call as one that was started.
       await nothingRan.catch(() => undefined);
     }
     throw error;
   }
+}
+
+/** Tells the enclosing tool and the hooks of a decision. */
+export function observe(ledger: Ledger, { tool, inputs_base64 }: Call, answer: EvaluateResponse): void {
+  noteEntry(answer.seq);
+  ledger.decisions.emit(() =>
+    decisionEvent(tool, JSON.parse(Buffer.from(inputs_base64, "base64").toString()), "", answer),
+  );
 }

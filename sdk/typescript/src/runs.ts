@@ -6,7 +6,12 @@ import { types } from "node:util";
 import { bindStreams, type Enter } from "./binding.js";
 import { NotDecided } from "./errors.js";
 import { isInsideTool } from "./executor.js";
-import type { Label } from "./taint.js";
+import { jsonOf, type Operations } from "./operations.js";
+import { checkOptions } from "./options.js";
+import { given, type Json } from "./outputs.js";
+import { MODEL_TYPE } from "./recording.js";
+import { keepReplay, replayOf } from "./replay.js";
+import { type Label, NAME, taintLabel } from "./taint.js";
 
 const REMEDY = "bind the function to its run with `assent.run(id).bind(function)`, or give the call a separate run";
 
@@ -40,9 +45,14 @@ export class Runs {
     return this.#storage.getStore();
   }
 
+  get currentLabels(): Label[] {
+    return this.labels(this.current ?? this.#implicit);
+  }
+
   /** Runs `body` in a scope, which is open until its promise settles. A generator or stream that it returns keeps the scope. */
   enter<R>(scope: Scope, body: () => R): R {
-    const step = <T>(code: () => T) => this.#step(scope, code, () => undefined);
+    const inReplay = keepReplay();
+    const step = <T>(code: () => T) => inReplay(() => this.#step(scope, code, () => undefined));
     return this.#step(scope, body, result => {
       if (bindStreams(result, step)) scope.streams = true;
     });
@@ -148,22 +158,50 @@ export class Runs {
 export class Run {
   readonly #runs: Runs;
   readonly #scope: Scope;
+  readonly #operations: Operations;
 
   constructor(
     readonly id: string,
-    runs: Runs,
+    operations: Operations,
   ) {
-    this.#runs = runs;
+    this.#operations = operations;
+    this.#runs = operations.runs;
     this.#scope = new Scope(id);
+  }
+
+  /** Records something other than a call. `source` names the model or the collection, and `labels` taint the run. */
+  async step(
+    kind: "retrieval" | "model-output" | "final-output",
+    content: unknown,
+    options: { source?: string; labels?: readonly Label[] } = {},
+  ): Promise<void> {
+    checkOptions("step", options, ["source", "labels"]);
+    await this.#step({ kind, source: options.source, labels: options.labels?.map(taintLabel) }, content);
+  }
+
+  /** Records which model drives the run, for its `ReplayTrace` and for `Recording.model`. */
+  async model(
+    modelId: string,
+    options: { version?: string; seed?: number; temperature?: number; decoding?: string } = {},
+  ): Promise<void> {
+    checkOptions("model", options, ["version", "seed", "temperature", "decoding"]);
+    if (typeof modelId !== "string" || !modelId) throw new TypeError("the first argument is the model's id");
+    const { version, ...rest } = options;
+    const step = { kind: "model-output", source: NAME.test(modelId) && modelId, content_type: MODEL_TYPE };
+    await this.#step(step, given({ model_id: modelId, model_version: version, ...rest }));
+  }
+
+  async #step(step: Json, content: unknown): Promise<void> {
+    if (!replayOf("a step", this.id)) await this.#operations.step(this.id, step, jsonOf(content));
   }
 
   /** The function with its calls in this run, for any caller: an event emitter, a queue or a stream. */
   bind<A extends unknown[], R>(body: (...args: A) => R): (...args: A) => R {
     if (typeof body !== "function") throw new TypeError("bind takes a function; write run.bind(function)(...)");
-    const runs = this.#runs;
+    const [runs, inReplay] = [this.#runs, keepReplay()];
     const scope = runs.current?.id === this.id ? runs.current : this.#scope;
     const bound = function (this: unknown, ...args: A) {
-      return runs.enter(scope, () => body.apply(this, args));
+      return inReplay(() => runs.enter(scope, () => body.apply(this, args)));
     };
     // A generator function stays recognizable.
     return Object.setPrototypeOf(bound, Object.getPrototypeOf(body) as object) as typeof bound;

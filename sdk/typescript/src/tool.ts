@@ -5,6 +5,7 @@ import { types } from "node:util";
 import { type Enter, yields } from "./binding.js";
 import { AssentError } from "./errors.js";
 import { signalAmong } from "./frameworks.js";
+import { checkOptions } from "./options.js";
 import { type Label, NAME, NAME_RULE, taintLabel } from "./taint.js";
 import { InvalidArgument } from "./values.js";
 
@@ -18,9 +19,11 @@ export interface CallOptions {
   onlyReads?: boolean;
   /** Once it is aborted, the tool is not started. By default the one that a framework passes to a guarded function. */
   signal?: AbortSignal | undefined;
+  /** Rebuilds the result, or each item of a generator, from its JSON in a replay. Needed for dates, maps and class instances. */
+  revive?: ((json: any) => unknown) | undefined;
 }
 
-export interface ToolOptions<A extends unknown[], R> extends Pick<CallOptions, "taint" | "onlyReads"> {
+export interface ToolOptions<A extends unknown[], R> extends Pick<CallOptions, "taint" | "onlyReads" | "revive"> {
   /** What else each call says. Its labels are added to `taint`. */
   call?: (...args: A) => CallOptions;
   /** Other tools that policy may have run in this one's place, by their names. */
@@ -63,6 +66,7 @@ export function guarded(
   const others = Object.entries(options.instead ?? {}).filter(([, other]) => other);
   const bodies = new Map<string, unknown>(others).set(name, body);
   checkDefinition(bodies, options);
+  checkOptions(name, options, ["taint", "onlyReads", "call", "instead", "revive", "idempotencyKey"], true);
   const constant = constantOptions(name, options);
   const call = async (receiver: unknown, args: unknown[]) => {
     const rest = args.slice(1);
@@ -71,7 +75,12 @@ export function guarded(
       const start = () => chosen.call(receiver, inputs, ...rest);
       return yields(chosen) ? delegating(start) : start();
     };
-    const said = { signal: signalAmong(rest), onlyReads: constant.onlyReads, ...options.call?.(...args) };
+    const said = {
+      signal: signalAmong(rest),
+      onlyReads: constant.onlyReads,
+      revive: options.revive,
+      ...options.call?.(...args),
+    };
     const taint = [...constant.taint, ...(said.taint ?? [])];
     return makeCall(args[0] ?? {}, run, { ...said, taint, instead: [...bodies.keys()] });
   };

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import warnings
 from collections.abc import AsyncGenerator, Callable, Generator
 from dataclasses import dataclass
 from typing import Any
@@ -16,6 +17,7 @@ from .errors import (
     ResultTooLarge,
     WaitsForApproval,
 )
+from .open_runs import callers_level
 from .replay import GovernedCall, Replay, Slot
 from .steps import CANCELLED, denied, not_redeemed
 
@@ -102,6 +104,9 @@ class Playback:
         if (kind := outcome.get("type")) == "result":
             return self._rebuilt(outcome.get("value"), self.hint)
         if kind == "denied":
+            if "decision_id" in outcome["answer"] and not outcome["answer"].get("detail"):
+                lacks = f"the recording lacks the explanation of the denial of {self.slot.call.name}"
+                warnings.warn(f"{lacks}, so the agent sees only its codes", RuntimeWarning, stacklevel=callers_level())
             raise (not_redeemed if outcome.get("stage") == "redemption" else denied)(outcome["answer"])
         if kind == "waits":
             raise WaitsForApproval(outcome["approval_id"])

@@ -39,6 +39,8 @@ principals:
       - {class: mail, actions: [send]}
       - {class: file, actions: [write]}
       - {class: notes, actions: [read]}
+memory:
+  - {namespace: notes, readers: agent, writers: agent, labels: []}
 rules:
   - id: too-much
     match: {tool: pay_invoice, parameters: {amount: {min: 10000}}}
