@@ -233,3 +233,28 @@ def test_a_reporter_signals(node, tmp_path):
     node.assent(token_file=tmp_path / "token").signal(subject="alice", risk=0.25, queue_depth=0)
     [entry] = node.run("entries", "--tenant", "desk", "--type", "assent.signal.reported")
     assert [entry["leaf"]["body"][name] for name in ("name", "risk_milli", "queue_depth")] == ["alice", 250, 0]
+
+
+def test_a_call_parallel_to_a_tool_with_many_inner_calls(node, run_name):
+    assent, started, done = node.assent(), asyncio.Event(), asyncio.Event()
+
+    @assent.tool(name="look_up")
+    async def many() -> None:
+        started.set()
+        for key in range(20):
+            await assent.memory("notes").write_async(f"many-{key}", key)
+        await done.wait()
+
+    async def other():
+        await started.wait()
+        result = await assent.call_async("look_up", {"other": 1}, lambda _: asyncio.sleep(0, 7))
+        done.set()
+        return result
+
+    async def agent():
+        return await asyncio.gather(many(), other())
+
+    with assent.run(run_name):
+        assert asyncio.run(agent()) == [None, 7]
+    with assent.replay(run_name):
+        assert asyncio.run(agent()) == [None, 7]

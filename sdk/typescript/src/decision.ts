@@ -142,6 +142,7 @@ export class Execution {
     const marks: Marks = { types: typeNames(output), lost: standIn(output) && "no", ...known };
     // Without a payload there would be no media type for the inner calls.
     const recorded = output === undefined && known.inner?.length ? null : output;
+    if (recorded === null && output === undefined) marks.form = "void";
     const [text, decisionSeq] = [outputText(recorded, marks), this.#decision.seq ?? 0];
     const request: CompleteRequest = {
       request_id: requestId(),

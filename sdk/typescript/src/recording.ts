@@ -75,6 +75,8 @@ export async function fetchRecording(ledger: Ledger, subject: string, runId: str
 /** Assembles a recording from a run's entries and their payloads. */
 class Reader {
   readonly #inner = new Set<number>();
+  /** The entries during a tool with too many inner calls to list: each is an inner or a parallel call. */
+  readonly #optional = new Set<number>();
   readonly #responses = new Map<number, Json>();
   readonly #refused = new Map<number, Json>();
   /** The operations that steps describe, by the position of the step or of its query. */
@@ -96,7 +98,13 @@ class Reader {
       const isRepeated = isDecision && requests.has(body.request_id);
       if (isDecision) requests.add(body.request_id);
       if (isRepeated || this.#inner.has(seq)) continue;
-      const call: Json = { seq, end: seq, arguments: null, options: {} };
+      const call: Json = {
+        seq,
+        end: seq,
+        arguments: null,
+        options: {},
+        ...given({ optional: this.#optional.has(seq) }),
+      };
       try {
         if (isDecision) await this.#toolCall(leaf, call);
         else if (type === "dare.agent.message") await this.#message(leaf, call);
@@ -121,7 +129,7 @@ class Reader {
       const { inner = "" } = parameters(reference(leaf, "output")?.content_type);
       for (const offset of inner.match(/\d+/g) ?? []) this.#inner.add(decision + Number(offset));
       for (let i = at; inner === "all" && Number(leaves[i]?.seq) > decision; i--)
-        this.#inner.add(Number(leaves[i]?.seq));
+        this.#optional.add(Number(leaves[i]?.seq));
     } else if (type === "dare.tool.request" && body.verdict !== "allow") this.#refused.set(decision, leaf);
     else if (type === "dare.hitl.decision" && APPROVAL_STATUSES[body.status])
       approvals[body.approval] ??= APPROVAL_STATUSES[body.status];
@@ -184,7 +192,9 @@ class Reader {
     if (again || why === "paused") call.again = true;
     if (why && why !== "no") throw new Unavailable(why);
     const isError = members.includes("error") && members.every(name => ["error", "exception", "items"].includes(name));
-    const outcome = isError ? { type: "error", ...value } : { type: "result", value };
+    const outcome = isError
+      ? { type: "error", ...value }
+      : { type: "result", value: form === "void" ? undefined : value };
     call.outcome = { ...outcome, ...given({ form, types: types?.split(".") }) };
   }
 

@@ -33,6 +33,7 @@ export interface Slot extends GovernedCall {
   end: number;
   outcome: Json;
   decision?: Json;
+  optional?: boolean;
   isClaimed?: boolean;
   /** Whether later calls no longer wait for it. */
   isPassed?: boolean;
@@ -49,7 +50,7 @@ export class Replay {
   /** The calls in the order in which they ended. Later ones wait for the one at `#next`. */
   readonly #queue: Slot[];
   #next = 0;
-  /** By signature, the earliest last. */
+  /** By signature, the next one last. */
   readonly #unclaimed = new Map<string, Slot[]>();
   #failure: ReplayError | undefined;
   #hasEnded = false;
@@ -60,11 +61,14 @@ export class Replay {
   ) {
     this.#slots = structuredClone(recording.calls) as Slot[];
     this.#queue = this.#slots.toSorted((a, b) => a.end - b.end);
-    for (const slot of this.#slots.toReversed()) {
+    for (const slot of this.#slots.toSorted(
+      (a, b) => Number(b.optional ?? 0) - Number(a.optional ?? 0) || b.seq - a.seq,
+    )) {
       const same = this.#unclaimed.get(signature(slot)) ?? [];
       this.#unclaimed.set(signature(slot), same);
       same.push(slot);
-      slot.hasTurn = !options.ordered;
+      slot.isPassed = slot.optional;
+      slot.hasTurn = slot.optional || !options.ordered;
     }
     this.#advance();
   }
@@ -73,7 +77,7 @@ export class Replay {
   async run<R>(body: () => R): Promise<Awaited<R>> {
     open.add(this);
     const [end] = await Promise.allSettled([storage.run(this, async () => body())]);
-    const missing = this.#slots.find(slot => !slot.isClaimed);
+    const missing = this.#slots.find(slot => !slot.isClaimed && !slot.optional);
     if (missing) this.fail(this.#difference(missing, undefined));
     this.#hasEnded = true;
     this.#slots.forEach(release);
@@ -147,7 +151,7 @@ export class Replay {
 
   /** The next recorded call or, of several that ran in parallel, the most similar one. */
   #expected(call: GovernedCall): Slot | undefined {
-    const left = this.#slots.filter(slot => !slot.isClaimed);
+    const left = this.#slots.filter(slot => !slot.isClaimed && !slot.optional);
     const distance = (slot: Slot) =>
       slot.name === call.name ? differences(slot, call).length : Number.MAX_SAFE_INTEGER;
     return left.filter(slot => slot.seq <= (left[0]?.end ?? 0)).sort((a, b) => distance(a) - distance(b))[0];

@@ -213,3 +213,23 @@ test("a delegated capability is used and revoked, and a reporter signals", async
   const [{ leaf }] = await node.assent("entries", "--tenant", "acme", "--type", "assent.signal.reported");
   assert.deepEqual([leaf.body.name, leaf.body.risk_milli], ["helper", 250]);
 });
+
+test("a call parallel to a tool with many inner calls is replayed", async () => {
+  const many = assent.tool("read_notes", async (_, other) => {
+    for (let key = 0; key < 20; key++) await assent.memory("notes").write(`many-${key}`, key);
+    await other;
+  });
+  const agent = () => {
+    let finish;
+    const first = many({}, new Promise(resolve => (finish = resolve)));
+    return Promise.all([first, assent.call("read_notes", { other: 1 }, () => 7).finally(finish)]);
+  };
+  assert.deepEqual(await assent.run("many", agent), [undefined, 7]);
+  assert.deepEqual(await assent.replay("many", agent), [undefined, 7]);
+});
+
+test("an unknown option of an older method gives a warning", async () => {
+  const warned = new Promise(resolve => process.once("warning", resolve));
+  assent.tool("read_notes", () => 1, { only_reads: true });
+  assert.match((await warned).message, /has no option only_reads/);
+});

@@ -98,6 +98,8 @@ class Reader:
         self._leaves = leaves
         self._recording = Recording(run_id)
         self._inner: set[int] = set()
+        self._optional: set[int] = set()
+        """The entries during a tool with too many inner calls to list: each is an inner or a parallel call."""
         self._responses: dict[int, Json] = {}
         self._refused: dict[int, Json] = {}
         self._searches: dict[int, Json] = {}
@@ -122,7 +124,7 @@ class Reader:
             else:
                 call = notes.get(seq)
             if call:
-                calls.append({"seq": seq, "end": seq, "options": {}, **call})
+                calls.append({"seq": seq, "end": seq, "options": {}, **call, **options(optional=seq in self._optional)})
         last = {call["name"]: call["seq"] for call in calls}
         self._recording.calls = [
             call for call in calls if not (call.pop("again", 0) and last[call["name"]] > call["seq"])
@@ -141,7 +143,7 @@ class Reader:
                 self._responses.setdefault(decision, leaf)
                 inner = parameters((reference(leaf, "output") or {}).get("content_type", "")).get("inner", "")
                 if inner == "all":
-                    self._inner.update(positions[bisect_right(positions, decision) : bisect_left(positions, seq)])
+                    self._optional.update(positions[bisect_right(positions, decision) : bisect_left(positions, seq)])
                 else:
                     self._inner.update(decision + int(each) for each in inner.split(".") if each.isdigit())
             elif kind == "dare.tool.request" and body["verdict"] != "allow":

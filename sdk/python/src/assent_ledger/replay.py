@@ -78,8 +78,9 @@ class Slot:
         self.end: int = recorded["end"]
         self.outcome: Json = copy.deepcopy(recorded["outcome"])
         self.decision: Json | None = copy.deepcopy(recorded.get("decision"))
+        self.is_optional = bool(recorded.get("optional"))
         self.is_claimed = False
-        self.is_passed = False
+        self.is_passed = self.is_optional
         """Whether later calls no longer wait for it."""
         self.turn = threading.Event()
         self.wake: Callable[[], object] = lambda: None
@@ -128,9 +129,9 @@ class Replay:
     def _open(self, recording: Recording) -> Replay:
         self.recording = recording
         self._slots = [Slot(call) for call in recording.calls]
-        for slot in self._slots:
+        for slot in sorted(self._slots, key=lambda slot: slot.is_optional):
             self._unclaimed[slot.call.signature].append(slot)
-            if not self._ordered:
+            if slot.is_optional or not self._ordered:
                 slot.release()
         self._queue = deque(sorted(self._slots, key=lambda slot: slot.end))
         self._advance()
@@ -142,7 +143,7 @@ class Replay:
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         with self._lock:
-            if missing := next((slot for slot in self._slots if not slot.is_claimed), None):
+            if missing := next((slot for slot in self._slots if not (slot.is_claimed or slot.is_optional)), None):
                 self.fail(self._difference(missing.call, None))
             self._has_ended = True
             for slot in self._slots:
@@ -240,7 +241,7 @@ class Replay:
 
     def _expected(self, call: GovernedCall) -> GovernedCall | None:
         """The next recorded call or, of several that ran in parallel, the most similar one."""
-        left = [slot for slot in self._slots if not slot.is_claimed]
+        left = [slot for slot in self._slots if not (slot.is_claimed or slot.is_optional)]
         due = [slot.call for slot in left if slot.call.seq <= left[0].end]
         return min(due, key=lambda each: (each.name != call.name, len(each.differences(call))), default=None)
 
