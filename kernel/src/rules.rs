@@ -75,6 +75,8 @@ pub struct Rules {
     pub conditions_are_payloads: bool,
     /// A memory key is a payload unless its namespace is declared without `salted_keys`. Before version 12 every key was in the leaf.
     pub memory_keys_can_be_salted: bool,
+    /// A Rego policy can declare its result, map its input and call `glob.match`.
+    pub rego_is_extended: bool,
 }
 
 impl Rules {
@@ -111,6 +113,7 @@ impl Rules {
             disjoint_fields_lock: version >= 12,
             conditions_are_payloads: version >= 12,
             memory_keys_can_be_salted: version >= 12,
+            rego_is_extended: version >= 12,
         }
     }
 }

@@ -114,7 +114,6 @@ fn read_bundle(root: &Node, source: &[u8], files: &Files, d: &mut Diagnostics) -
         contract_items.iter().filter_map(|item| Contract::read(item, &mut patterns, d)).collect();
     let rule_items = fields.items("rules", RULES_MAX, d);
     let mut rules: Vec<Rule> = rule_items.iter().filter_map(|item| Rule::read(item, &mut patterns, d)).collect();
-    let rego = section::read(fields.get("rego"), files, d);
     let behaviour = behaviour::read(fields.items("behaviour", RULES_MAX, d), d);
     let limits = fields.get("limits").map(|node| behaviour::read_limits(node, d)).unwrap_or_default();
     let orchestration = orchestration::read(&fields, limits, d);
@@ -123,6 +122,7 @@ fn read_bundle(root: &Node, source: &[u8], files: &Files, d: &mut Diagnostics) -
     approvals.complete(rule_items, &mut rules);
     let mut tools = by_name(tools, d);
     tools.values_mut().for_each(|tool| tool.sensitivity_defaults = sensitivity_defaults);
+    let rego = section::read(fields.get("rego"), files, &tools, d);
     check_ids(&contracts, &rules, d);
     check_tool_names(&tools, &contracts, &rules, d);
     orchestration::check_tool_names(&orchestration, &tools, d);

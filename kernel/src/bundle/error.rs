@@ -94,6 +94,10 @@ pub enum LintKind {
     RedactsEverything = 10,
     /// A deny or escalate rule whose pattern another spelling of the same path escapes.
     EscapablePath = 11,
+    /// A reference in Rego to a member of `input` or `data` that never exists.
+    UnknownReference = 12,
+    /// Rego or data that is always undefined, or that OPA reads differently.
+    RegoDifference = 13,
 }
 
 /// Something in a bundle that loads but probably does not mean what it says.

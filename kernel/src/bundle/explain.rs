@@ -1,4 +1,4 @@
-//! Why a call got its verdict, in lines a person can read. Shows names and ids only, never argument values.
+//! Why a call got its verdict, in lines a person can read. Shows names and ids, and Rego's result, which may quote arguments.
 
 use super::call::{Call, at};
 use super::compiled::CompiledBundle;
@@ -41,6 +41,7 @@ impl CompiledBundle {
                 lines.push(explain_contract(contract, call, facts));
             }
             self.explain_rules(call, facts, runtime, &mut lines);
+            lines.extend(self.explain_rego(call, facts));
         }
         if let Some(need) = &outcome.approval {
             let roles = if need.roles.is_empty() { "any approver".to_owned() } else { need.roles.join(", ") };

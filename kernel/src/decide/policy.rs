@@ -32,6 +32,7 @@ pub(super) fn offer<S: StateRead>(ctx: &Context<'_, S>, offer: &OfferedSource) -
         // Older programs do not know these keys, and refuse the bundle as invalid.
         if (compiled.limits().strike_burst.is_some() && !rules.strikes_are_tallied)
             || (compiled.specifies_salted_keys() && !rules.memory_keys_can_be_salted)
+            || (compiled.has_extended_rego() && !rules.rego_is_extended)
         {
             return Err(Refusal::NeedsKernel { version: 12 });
         }

@@ -59,7 +59,7 @@ fn what_reaches_outside_is_refused_with_file_and_line() {
         ("opa.runtime().env.HOME == \"\"", "machine"),
         ("uuid.rfc4122(\"x\") == \"\"", "randomness"),
         ("net.cidr_contains(\"10.0.0.0/8\", \"10.0.0.1\")", "network"),
-        ("glob.match(\"*\", [], \"x\")", "docs/policy/rego.md"),
+        ("glob.quote_meta(\"*\") == \"x\"", "docs/policy/rego.md"),
     ] {
         let errors = refused(&format!("package assent\n\ndecision if {{\n\t{call}\n}}\n"));
         let error = &errors[0];

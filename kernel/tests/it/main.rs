@@ -88,6 +88,7 @@ mod reading_on;
 mod reasons_page;
 mod recovery;
 mod refusals;
+mod rego_compatibility;
 mod rego_costs;
 mod rego_detail;
 mod rego_rate;

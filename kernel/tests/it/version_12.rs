@@ -4,7 +4,7 @@
 use assent_kernel::bundle::{Sensitivity, compile, detail_in_context};
 use assent_kernel::command::{
     CallContext, CommandBody, ControlCommand, Evaluate, MemoryCommand, MemoryRead, MemoryRelease, MemoryTarget,
-    MemoryWrite, RetrievedItem, RunCommand, RunRequest,
+    MemoryWrite, OfferedSource, RetrievedItem, RunCommand, RunRequest,
 };
 use assent_kernel::event::{DETAIL_ROLE, PolicyDetail};
 use assent_kernel::reason::ReasonCode::{self, *};
@@ -240,4 +240,18 @@ fn a_step_opens_its_run_from_version_12_on() {
     assert_eq!(world.must(me(), step("", None)).1, 3);
     assert_ne!(implicit_run(&world), run_id);
     replays(&world);
+}
+
+#[test]
+fn extended_rego_needs_version_12() {
+    for (keys, rules) in [
+        ("result: {allow: data.assent.allow}", "allow := true"),
+        ("input: input.args", "decision := true"),
+        ("", "decision := true\nunused if glob.match(\"*\", [], \"a\")"),
+    ] {
+        let source = crate::rego_compatibility::source(keys, rules).into_bytes();
+        let offer = || CommandBody::OfferBundle(OfferedSource { tenant: tenant("acme"), source: source.clone() });
+        assert_eq!(world_at(11).refused(admin("acme"), offer()), Refusal::NeedsKernel { version: 12 });
+        world_at(12).must(admin("acme"), offer());
+    }
 }

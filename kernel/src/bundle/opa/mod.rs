@@ -2,6 +2,7 @@
 //!
 //! Unpacked in memory, member by member, with caps on everything; nothing is written anywhere.
 
+mod booleans;
 mod read;
 mod signatures;
 mod tar;
@@ -57,21 +58,26 @@ pub(super) fn open(source: &[u8], meaning: Meaning) -> Result<Opened<'_>, Vec<Bu
     if !source.starts_with(&[0x1f, 0x8b]) {
         return Ok(Opened { yaml: Cow::Borrowed(source), files: Files::default() });
     }
-    let unpacked = unpack_as(source, None, meaning)?;
-    let files = Files { modules: unpacked.modules, data: unpacked.data };
+    let (unpacked, warnings) = unpack_as(source, None, meaning)?;
+    let files = Files { modules: unpacked.modules, data: unpacked.data, warnings };
     Ok(Opened { yaml: Cow::Owned(unpacked.yaml), files })
 }
 
 /// Unpacks an archive. `key` is an Ed25519 public key: with one, the archive must be signed by it as OPA defines; without
 /// one, a signed archive is refused, since nobody could say what its signature is worth.
 pub fn unpack(archive: &[u8], key: Option<&[u8; 32]>) -> Result<Unpacked, Vec<BundleError>> {
-    unpack_as(archive, key, Meaning::default())
+    unpack_as(archive, key, Meaning::default()).map(|(unpacked, _)| unpacked)
 }
 
-fn unpack_as(archive: &[u8], key: Option<&[u8; 32]>, meaning: Meaning) -> Result<Unpacked, Vec<BundleError>> {
+fn unpack_as(
+    archive: &[u8],
+    key: Option<&[u8; 32]>,
+    meaning: Meaning,
+) -> Result<(Unpacked, Vec<String>), Vec<BundleError>> {
     let members = tar::members(archive, meaning).map_err(|error| vec![error])?;
     let verified = signatures::check(&members, key).map_err(|error| vec![error])?;
-    read::read(members, verified, meaning)
+    let warnings = booleans::warnings(&members, meaning);
+    Ok((read::read(members, verified, meaning)?, warnings))
 }
 
 fn refuse(kind: BundleErrorKind, message: impl Into<String>, hint: Option<&str>) -> BundleError {

@@ -83,7 +83,7 @@ fn manifest(content: &[u8]) -> Result<Option<String>, BundleError> {
         other => other.is_some(),
     };
     if object.get("rego_version").is_some_and(zero) || per_file {
-        let hint = Some("write and build the modules as Rego v1");
+        let hint = Some("convert Rego v0 modules with `opa fmt --v0-v1 --write .` and build them as Rego v1");
         return Err(refuse(BundleErrorKind::Unavailable, ".manifest requires a Rego version other than 1", hint));
     }
     if object.get("wasm").is_some_and(|wasm| *wasm != Value::Array(Vec::new())) {

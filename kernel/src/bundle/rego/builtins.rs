@@ -15,7 +15,7 @@ use crate::value;
 const ALLOWED: &[&str] = &[
     "__builtin_sets.intersection", "__builtin_sets.union", "abs", "array.concat", "array.reverse", "array.slice",
     "base64.decode", "base64.encode", "base64.is_valid", "bits.and", "bits.negate", "bits.or", "bits.xor", "ceil",
-    "concat", "contains", "count", "endswith", "floor", "hex.decode", "hex.encode", "indexof", "intersection",
+    "concat", "contains", "count", "endswith", "floor", "glob.match", "hex.decode", "hex.encode", "indexof", "intersection",
     "is_array", "is_boolean", "is_null", "is_number", "is_object", "is_set", "is_string", "json.marshal",
     "json.unmarshal", "lower", "max", "min", "numbers.range", "object.filter", "object.get", "object.keys",
     "object.remove", "object.union", "regex.match", "replace", "round", "semver.compare",
@@ -88,11 +88,12 @@ pub(super) fn standing(path: &str) -> Standing {
 }
 
 /// Puts the bounded versions in place of regorus' own; the names of what is not allowed come back.
-pub(super) fn bind(program: &mut Program, meaning: Meaning) -> BTreeSet<String> {
+pub(super) fn bind(program: &mut Program, meaning: Meaning, is_declared: bool) -> BTreeSet<String> {
     let mut refused = BTreeSet::new();
     for (info, slot) in program.builtin_info_table.iter().zip(program.resolved_builtins.iter_mut()) {
         match info.name.as_str() {
             "concat" => slot.0 = |_, _, args, _| concat(args).map_err(Into::into),
+            "sprintf" if is_declared => slot.0 = |_, _, args, _| sprintf_defined(args).map_err(Into::into),
             "sprintf" => slot.0 = |_, _, args, _| sprintf(args).map_err(Into::into),
             "replace" => slot.0 = |_, _, args, _| replace(args).map_err(Into::into),
             "trim" => slot.0 = |_, _, args, _| trim(args, true, true).map_err(Into::into),
@@ -196,6 +197,16 @@ fn sprintf(args: &[Rego]) -> BuiltinResult {
     }
     out.push(rest)?;
     Ok(Rego::from(out.0))
+}
+
+/// OPA's `sprintf` returns a string for every format. An undefined message would drop its denial, so the values are appended instead.
+fn sprintf_defined(args: &[Rego]) -> BuiltinResult {
+    match (sprintf(args)?, args) {
+        (Rego::Undefined, [format @ Rego::String(_), values @ Rego::Array(_)]) => {
+            sprintf(&[Rego::from("%s %v"), Rego::from(vec![format.clone(), values.clone()])])
+        }
+        (text, _) => Ok(text),
+    }
 }
 
 fn formatted(verb: char, value: &Rego) -> Option<String> {

@@ -37,6 +37,11 @@ impl RegoError {
             Some((file, line.parse().ok()?, column.trim().parse().ok()?))
         });
         let (file, line, column) = place.unwrap_or((fallback_file, 1, 1));
+        if message.starts_with("`if` keyword is required") || message.starts_with("`contains` keyword is required") {
+            let hint = Some(format!("convert it with `opa fmt --v0-v1 --write {file}`"));
+            let message = format!("this is Rego v0 syntax, and only v1 is supported: {message}");
+            return RegoError { hint, ..RegoError::new(file, line, column, message) };
+        }
         RegoError::new(file, line, column, message.to_owned())
     }
 }

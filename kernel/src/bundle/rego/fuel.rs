@@ -97,7 +97,8 @@ impl Fuel {
         self.spend(nodes / NODES_PER_UNIT)
     }
 
-    fn build(&mut self, value: &Rego) -> Result<(), Exhausted> {
+    /// Pays for a value that is built.
+    pub(super) fn build(&mut self, value: &Rego) -> Result<(), Exhausted> {
         let nodes = size(value, self.nodes_left()).ok_or(Exhausted)?;
         self.held = self.held.saturating_add(nodes);
         self.spend(nodes / NODES_PER_UNIT)

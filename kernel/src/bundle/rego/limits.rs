@@ -42,6 +42,10 @@ pub const TEXT_BYTES_MAX: usize = 64 << 10;
 pub const RANGE_MAX: u64 = 1_000;
 /// Largest magnitude of an integer that arithmetic gives, as a power of two.
 pub const INTEGER_BITS_MAX: u32 = 4_096;
+/// Most rules under one key of `rego.result`.
+pub const RESULT_RULES_MAX: usize = 8;
+/// Most values of `rego.input`.
+pub const MAPPING_VALUES_MAX: usize = 256;
 /// Most reasons of a result.
 pub const REASONS_MAX: usize = 16;
 /// Most bytes of one reason.

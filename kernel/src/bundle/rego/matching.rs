@@ -1,10 +1,13 @@
 //! `regex.match`: patterns that the policy writes out are compiled with it, others when they are met, which costs more.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use regorus::Value as Rego;
 
 use super::fuel::{Exhausted, Fuel};
+use super::re2;
+use super::survey::Survey;
 use crate::bundle::limits::PATTERN_BYTES_MAX;
 use crate::bundle::meaning::Meaning;
 use crate::bundle::pattern::{Pattern, PatternError, PatternSize, Patterns};
@@ -14,15 +17,19 @@ use crate::bundle::pattern::{Pattern, PatternError, PatternSize, Patterns};
 pub(super) struct Written {
     patterns: BTreeMap<String, Pattern>,
     bytes: usize,
+    /// Whether patterns are read as OPA reads them.
+    is_re2: bool,
 }
 
 impl Written {
     /// Compiles all that compile; what does not is met again when it is looked for.
-    pub(super) fn compile(sources: BTreeSet<String>, meaning: Meaning) -> Written {
+    pub(super) fn compile(sources: Vec<String>, meaning: Meaning, is_re2: bool) -> Written {
         let mut patterns = Patterns::of(meaning);
-        let compiled = sources.into_iter().filter_map(|source| Some((patterns.compile_text(&source).ok()?, source)));
+        let compiled = sources
+            .into_iter()
+            .filter_map(|source| Some((patterns.compile_text(&dialect(&source, is_re2)).ok()?, source)));
         let compiled = compiled.map(|(pattern, source)| (source, pattern)).collect();
-        Written { patterns: compiled, bytes: patterns.bytes() }
+        Written { patterns: compiled, bytes: patterns.bytes(), is_re2 }
     }
 
     /// How many bytes they take.
@@ -43,7 +50,7 @@ impl Written {
             return Err(Exhausted);
         }
         fuel.compile_pattern(source)?;
-        match Pattern::compile(source, PatternSize::ONCE, 0) {
+        match Pattern::compile(&dialect(source, self.is_re2), PatternSize::ONCE, 0) {
             Ok(pattern) => find(&pattern, text, fuel),
             Err(PatternError::Syntax(_)) => Ok(Rego::Undefined),
             Err(PatternError::TooLarge(_) | PatternError::TooWide) => Err(Exhausted),
@@ -54,4 +61,17 @@ impl Written {
 fn find(pattern: &Pattern, text: &str, fuel: &mut Fuel) -> Result<Rego, Exhausted> {
     let found = pattern.finds_paying(text, |units| fuel.match_pattern(units).is_ok());
     found.map(Rego::Bool).ok_or(Exhausted)
+}
+
+fn dialect(source: &str, is_re2: bool) -> Cow<'_, str> {
+    if is_re2 && source.len() <= PATTERN_BYTES_MAX { Cow::Owned(re2::translate(source)) } else { Cow::Borrowed(source) }
+}
+
+/// The constants that may reach `regex.match`. Policies for OPA usually name their patterns, and compiling those per call would exhaust the budget.
+pub(super) fn constant_patterns(survey: &Survey) -> Vec<String> {
+    let calls = || survey.calls.iter().filter(|call| call.name == "regex.match");
+    let is_computed = calls().any(|call| call.first.is_none());
+    let likely =
+        survey.constants.iter().filter(|text| is_computed && text.contains(['\\', '[', '(', '^', '$', '*', '+', '|']));
+    calls().filter_map(|call| call.first.clone()).chain(likely.cloned()).collect()
 }

@@ -22,12 +22,19 @@ pub(super) struct Stops {
     rounds: Vec<u64>,
     /// Addresses of stops that are calls of `regex.match`.
     matches: BTreeSet<usize>,
+    /// Addresses of stops that are calls of `glob.match`.
+    globs: BTreeSet<usize>,
 }
 
 impl Stops {
     /// Whether the stop at this address is a call of `regex.match`: its argument is the text, its identifier the pattern.
     pub(super) fn is_match(&self, pc: usize) -> bool {
         self.matches.contains(&pc)
+    }
+
+    /// Whether the stop at this address is a call of `glob.match`: its argument is the array of the call's arguments.
+    pub(super) fn is_glob(&self, pc: usize) -> bool {
+        self.globs.contains(&pc)
     }
 
     /// How many instructions follow a stop before the next one.
@@ -111,6 +118,14 @@ fn match_stop(program: &Program, instruction: &Instruction) -> Option<Instructio
     })
 }
 
+/// Whether the `HostAwait` at `pc` is a call of `glob.match`. regorus guards a registered function with a branch that no Rego source can produce.
+pub(super) fn is_glob_call(program: &Program, pc: usize) -> bool {
+    matches!(
+        program.instructions.get(pc.saturating_sub(2)..=pc),
+        Some([Instruction::AnyOfNext { .. }, Instruction::Load { .. }, Instruction::HostAwait { .. }])
+    )
+}
+
 /// The texts that a call of `regex.match` may get as its pattern because the policy writes them out.
 pub(super) fn written_patterns(program: &Program) -> BTreeSet<String> {
     let calls = program.instructions.iter().filter_map(|instruction| match match_stop(program, instruction)? {
@@ -130,7 +145,7 @@ pub(super) fn written_patterns(program: &Program) -> BTreeSet<String> {
 
 /// The program with its stops; `None` when it is too long with them.
 pub(super) fn instrument(mut program: Program) -> Option<(Program, Stops)> {
-    let mut matches = BTreeSet::new();
+    let (mut matches, mut globs) = (BTreeSet::new(), BTreeSet::new());
     let mut moved = Vec::with_capacity(program.instructions.len().saturating_add(1));
     let mut instructions = Vec::new();
     let mut spans = Vec::new();
@@ -142,6 +157,9 @@ pub(super) fn instrument(mut program: Program) -> Option<(Program, Stops)> {
             instructions.push(stop);
             spans.push(span);
             continue;
+        }
+        if is_glob_call(&program, pc) {
+            globs.insert(instructions.len());
         }
         if is_metered(instruction) {
             instructions.push(STOP);
@@ -187,7 +205,7 @@ pub(super) fn instrument(mut program: Program) -> Option<(Program, Stops)> {
     program.instructions = instructions;
     program.instruction_spans = spans;
     program.has_host_await = true;
-    let stops = Stops::of(&program, matches);
+    let stops = Stops { globs, ..Stops::of(&program, matches) };
     Some((program, stops))
 }
 

@@ -8,13 +8,20 @@ mod casing;
 mod convert;
 mod error;
 mod fuel;
+mod glob;
 mod input;
 pub mod limits;
+mod lint;
+mod mapping;
 mod matching;
+mod members;
 mod meter;
+mod re2;
 mod run;
 mod scan;
 pub(super) mod section;
+mod shape;
+mod survey;
 mod vote;
 
 use core::fmt;
@@ -30,6 +37,9 @@ use crate::value::Object;
 
 use error::Collected;
 use limits::{BUDGET_MAX, ENTRYPOINT_BYTES_MAX, MODULES_MAX, SOURCES_BYTES_MAX};
+use mapping::InputMapping;
+use shape::ResultShape;
+use survey::Survey;
 
 pub use error::RegoError;
 pub use input::{RegoInput, RegoRun, RegoTool};
@@ -49,6 +59,9 @@ pub struct RegoPolicy {
     data_nodes: u64,
     /// The own kinds of obligations that the policy may make; other own kinds could carry arguments into a leaf.
     kinds: Arc<[Arc<str>]>,
+    shape: Option<Arc<ResultShape>>,
+    mapping: Option<Arc<InputMapping>>,
+    calls_glob: bool,
 }
 
 impl fmt::Debug for RegoPolicy {
@@ -71,19 +84,24 @@ impl RegoPolicy {
         modules: &[(&str, &str)],
         data: Option<&Object>,
     ) -> Result<RegoPolicy, Vec<RegoError>> {
-        RegoPolicy::compile_as(entry, modules, data, Meaning::default())
+        RegoPolicy::compile_as(entry, None, modules, data, Meaning::default()).map(|(policy, _)| policy)
     }
 
-    /// The same with a certain meaning.
-    pub(super) fn compile_as(
+    /// The same with a certain meaning. A declared result replaces the entry point.
+    fn compile_as(
         entry: &str,
+        shape: Option<ResultShape>,
         modules: &[(&str, &str)],
         data: Option<&Object>,
         meaning: Meaning,
-    ) -> Result<RegoPolicy, Vec<RegoError>> {
+    ) -> Result<(RegoPolicy, Survey), Vec<RegoError>> {
+        let entry = if shape.is_some() { shape::ENTRY } else { entry };
         let mut errors = Collected::default();
         check_shape(entry, modules, &mut errors);
-        modules.iter().for_each(|(file, source)| scan::scan(file, source, &mut errors));
+        let mut calls_glob = false;
+        for (file, source) in modules {
+            calls_glob |= scan::scan(file, source, &mut errors);
+        }
         let data = match data.map(convert::object_to_rego) {
             None => Rego::new_object(),
             Some(Some(data)) => data,
@@ -96,10 +114,10 @@ impl RegoPolicy {
         if !errors.is_empty() {
             return Err(errors.into_sorted());
         }
-        match program(entry, modules, &data, meaning) {
-            Ok((program, stops, patterns)) => {
+        match program((entry, shape.as_ref()), modules, &data, meaning, calls_glob) {
+            Ok((program, stops, patterns, survey)) => {
                 let data_nodes = fuel::size(&data, u64::MAX).unwrap_or(u64::MAX);
-                Ok(RegoPolicy {
+                let policy = RegoPolicy {
                     program: Arc::new(program),
                     stops: Arc::new(stops),
                     patterns: Arc::new(patterns),
@@ -107,10 +125,19 @@ impl RegoPolicy {
                     data,
                     data_nodes,
                     kinds: Arc::new([]),
-                })
+                    shape: shape.map(Arc::new),
+                    mapping: None,
+                    calls_glob,
+                };
+                Ok((policy, survey))
             }
             Err(error) => Err(vec![error]),
         }
+    }
+
+    /// Whether the policy uses a declared result, an input mapping or `glob.match`.
+    pub(super) const fn is_extended(&self) -> bool {
+        self.shape.is_some() || self.mapping.is_some() || self.calls_glob
     }
 
     /// How many bytes the patterns take that the policy writes out.
@@ -126,31 +153,71 @@ impl RegoPolicy {
 
     /// [`RegoPolicy::eval`], and how many units it took. These may be somewhat more than the budget: a loop counts with all of its rounds.
     pub fn eval_counted(&self, input: &RegoInput<'_>, budget: u64) -> (RegoVote, u64) {
+        let (end, spent) = self.evaluate(input, budget);
+        (self.vote(&end), spent)
+    }
+
+    fn vote(&self, end: &run::End) -> RegoVote {
+        match (end, &self.shape) {
+            (run::End::Value(value), Some(shape)) => shape.vote(value),
+            (run::End::Value(value), None) => vote::read(value),
+            (run::End::Failed(_), _) => RegoVote::Error,
+            (run::End::Exhausted, _) => RegoVote::BudgetExhausted,
+        }
+    }
+
+    /// What the policy returns for a call and, if that is not a decision, why not.
+    fn explain(&self, input: &RegoInput<'_>, budget: u64) -> Vec<String> {
+        let (end, entry) = (self.evaluate(input, budget).0, &self.entry);
+        let line = match (&end, &self.shape) {
+            (run::End::Value(value), Some(shape)) => return shape.explain(value),
+            (run::End::Value(Rego::Undefined), None) => {
+                format!("{entry} is undefined, which denies; give the rule a `default`")
+            }
+            (run::End::Value(value), None) if self.vote(&end) == RegoVote::Error => {
+                format!("{entry} returned {}, which is not a decision: {}", vote::shown(value), vote::fault(value))
+            }
+            (run::End::Value(value), None) => format!("{entry} returned {}", vote::shown(value)),
+            (run::End::Failed(cause), _) => format!("evaluation failed: {cause}"),
+            (run::End::Exhausted, _) => format!("evaluation exceeded its budget of {budget} units or a size limit"),
+        };
+        vec![format!("rego: {line}")]
+    }
+
+    fn evaluate(&self, input: &RegoInput<'_>, budget: u64) -> (run::End, u64) {
         let told = input::nodes(input);
         let mut fuel = fuel::Fuel::new(budget.min(BUDGET_MAX), told.saturating_add(self.data_nodes));
         if fuel.told(told).is_err() {
-            return (RegoVote::BudgetExhausted, 0);
+            return (run::End::Exhausted, 0);
         }
-        let Some(document) = input::document(input) else { return (RegoVote::Error, fuel.spent()) };
-        let vote = match run::run(self, document, &mut fuel) {
-            run::End::Value(value) => vote::read(&value),
-            run::End::Failed => RegoVote::Error,
-            run::End::Exhausted => RegoVote::BudgetExhausted,
+        let Some(mut document) = input::document(input) else {
+            let cause = "a number in the arguments cannot be represented exactly".to_owned();
+            return (run::End::Failed(cause), fuel.spent());
         };
-        (vote, fuel.spent())
+        if let Some(mapping) = &self.mapping {
+            document = mapping.apply(&document);
+            if fuel.build(&document).is_err() {
+                return (run::End::Exhausted, fuel.spent());
+            }
+        }
+        (run::run(self, document, &mut fuel), fuel.spent())
     }
 }
 
 /// How regorus says that the entry point names no rule.
 const NO_RULE: &str = "not a valid rule path";
 
-fn check_shape(entry: &str, modules: &[(&str, &str)], errors: &mut Collected) {
+fn is_rule_path(entry: &str) -> bool {
     let plain = |step: &str| {
         step.chars().next().is_some_and(|c| c.is_ascii_alphabetic() || c == '_')
             && step.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
     };
     let path = entry.strip_prefix("data.").unwrap_or_default();
-    if entry.len() > ENTRYPOINT_BYTES_MAX || !path.split('.').all(plain) {
+    entry.len() <= ENTRYPOINT_BYTES_MAX && path.split('.').all(plain)
+}
+
+fn check_shape(entry: &str, modules: &[(&str, &str)], errors: &mut Collected) {
+    if !is_rule_path(entry) {
         let message = format!("the entry point `{entry}` is not a rule path; write it as {ENTRYPOINT}");
         errors.push(RegoError::new("rego", 1, 1, message));
     }
@@ -169,12 +236,31 @@ fn check_shape(entry: &str, modules: &[(&str, &str)], errors: &mut Collected) {
     }
 }
 
+/// Adds the module that collects a declared result. Each path must lead to a rule or into a rule's value.
+fn add_result(engine: &mut Engine, shape: &ResultShape, survey: &Survey) -> Result<(), RegoError> {
+    let rules: Vec<String> = survey.rules.iter().map(|rule| rule.path.join(".")).collect();
+    for path in shape.paths() {
+        let leads_to =
+            |rule: &String| path.strip_prefix(rule).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
+        if !rules.iter().any(leads_to) {
+            let hint = super::error::nearest_hint(path, rules.iter().map(String::as_str));
+            return Err(RegoError {
+                hint,
+                ..RegoError::new(shape::FILE, 1, 1, format!("no module has a rule at `{path}`"))
+            });
+        }
+    }
+    let added = engine.add_policy(shape::FILE.to_owned(), shape.module());
+    added.map(drop).map_err(|error| RegoError::from_text(&format!("{error:#}"), shape::FILE))
+}
+
 fn program(
-    entry: &str,
+    (entry, shape): (&str, Option<&ResultShape>),
     modules: &[(&str, &str)],
     data: &Rego,
     meaning: Meaning,
-) -> Result<(Program, meter::Stops, matching::Written), RegoError> {
+    calls_glob: bool,
+) -> Result<(Program, meter::Stops, matching::Written, Survey), RegoError> {
     let place = |text: String| RegoError::from_text(&text, modules.first().map_or("rego", |(file, _)| file));
     let mut engine = Engine::new();
     engine.add_data(data.clone()).map_err(|error| place(format!("{error:#}")))?;
@@ -183,13 +269,18 @@ fn program(
             .add_policy((*file).to_owned(), (*source).to_owned())
             .map_err(|error| RegoError::from_text(&format!("{error:#}"), file))?;
     }
+    let mut survey = Survey::default();
+    engine.get_modules().iter().for_each(|module| survey.add(module));
+    shape.map_or(Ok(()), |shape| add_result(&mut engine, shape, &survey))?;
     let policy = engine.compile_with_entrypoint(&Rc::from(entry)).map_err(|error| {
         let text = format!("{error:#}");
         if text.contains(NO_RULE) { error::no_rule(entry, modules) } else { place(text) }
     })?;
-    let program = Compiler::compile_from_policy(&policy, &[entry]).map_err(|error| place(error.to_string()))?;
+    let hosted: &[(&str, usize)] = if calls_glob { &[(glob::NAME, 3)] } else { &[] };
+    let program = Compiler::compile_from_policy_with_host_await(&policy, &[entry], hosted)
+        .map_err(|error| place(error.to_string()))?;
     let mut program = Arc::unwrap_or_clone(program);
-    let refused = builtins::bind(&mut program, meaning);
+    let refused = builtins::bind(&mut program, meaning, shape.is_some());
     if let Some((name, at)) = refused.first().map(|name| (name, place_of_builtin(&program, name))) {
         let (file, line, column) = at.unwrap_or_else(|| ("rego".to_owned(), 1, 1));
         return Err(RegoError::new(&file, line, column, format!("the built-in `{name}` is not available to policies")));
@@ -199,10 +290,15 @@ fn program(
         return Err(place(format!("the rule `{rule}` calls itself, directly or indirectly")));
     }
     program.check_rule_data_conflicts(data).map_err(|error| place(error.to_string()))?;
-    let patterns = matching::Written::compile(meter::written_patterns(&program), meaning);
+    survey.reached = program.rule_infos.iter().map(|rule| rule.name.clone()).collect();
+    let mut sources: Vec<String> = meter::written_patterns(&program).into_iter().collect();
+    if shape.is_some() {
+        sources.extend(matching::constant_patterns(&survey));
+    }
+    let patterns = matching::Written::compile(sources, meaning, shape.is_some());
     let (program, stops) =
         meter::instrument(program).ok_or_else(|| place("the policy is too long; split or shorten it".to_owned()))?;
-    Ok((program, stops, patterns))
+    Ok((program, stops, patterns, survey))
 }
 
 /// A reference whose rule is known only when it is evaluated would leave the counted loop of the machine.
@@ -210,7 +306,7 @@ fn refuse_dynamic_lookups(program: &Program) -> Result<(), RegoError> {
     for (pc, instruction) in program.instructions.iter().enumerate() {
         let what = match instruction {
             Instruction::VirtualDataDocumentLookup { .. } => "a dynamic reference to rules",
-            Instruction::HostAwait { .. } => "a call to the host",
+            Instruction::HostAwait { .. } if !meter::is_glob_call(program, pc) => "a call to the host",
             _ => continue,
         };
         let (file, line, column) = place_of(program, pc).unwrap_or_else(|| ("rego".to_owned(), 1, 1));

@@ -13,8 +13,8 @@ use super::limits::CALL_DEPTH_MAX;
 pub(super) enum End {
     /// With the entry point's value.
     Value(Rego),
-    /// Without one.
-    Failed,
+    /// With an error.
+    Failed(String),
     /// The meter ran out.
     Exhausted,
 }
@@ -26,8 +26,8 @@ pub(super) enum End {
 pub(super) fn run(policy: &RegoPolicy, input: Rego, fuel: &mut Fuel) -> End {
     let mut vm = RegoVM::new();
     vm.load_program(policy.program.clone());
-    if vm.set_data(policy.data.clone()).is_err() {
-        return End::Failed;
+    if let Err(error) = vm.set_data(policy.data.clone()) {
+        return End::Failed(error.to_string());
     }
     vm.set_input(input);
     vm.set_execution_mode(ExecutionMode::Suspendable);
@@ -37,7 +37,7 @@ pub(super) fn run(policy: &RegoPolicy, input: Rego, fuel: &mut Fuel) -> End {
         let value = match result {
             Ok(value) => value,
             Err(error) if is_limit(&error) => return End::Exhausted,
-            Err(_) => return End::Failed,
+            Err(error) => return End::Failed(error.to_string()),
         };
         match vm.execution_state() {
             ExecutionState::Suspended { reason: SuspendReason::HostAwait { argument, identifier, .. }, pc, .. } => {
@@ -47,6 +47,8 @@ pub(super) fn run(policy: &RegoPolicy, input: Rego, fuel: &mut Fuel) -> End {
                 fuel.stopped(&policy.stops, *pc);
                 let answer = if policy.stops.is_match(*pc) {
                     policy.patterns.matches(identifier, argument, fuel)
+                } else if policy.stops.is_glob(*pc) {
+                    super::glob::matches(argument, fuel)
                 } else {
                     pay(&vm, policy, *pc, fuel).map(|()| argument.clone())
                 };
@@ -57,7 +59,7 @@ pub(super) fn run(policy: &RegoPolicy, input: Rego, fuel: &mut Fuel) -> End {
             ExecutionState::Completed { .. } => {
                 return if fuel.finish(&value).is_ok() { End::Value(value) } else { End::Exhausted };
             }
-            _ => return End::Failed,
+            _ => return End::Failed("the evaluation stopped without a result".to_owned()),
         }
     }
 }

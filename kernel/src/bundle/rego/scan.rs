@@ -7,8 +7,8 @@ use super::convert;
 use super::limits::{COLUMNS_MAX, FILE_BYTES_MAX, MODULE_BYTES_MAX, NESTING_MAX, WEIGHT_MAX};
 use super::{Collected, RegoError};
 
-/// Reports what is wrong with one module's text.
-pub(super) fn scan(file: &str, source: &str, errors: &mut Collected) {
+/// Reports what is wrong with one module's text, and returns whether it calls `glob.match`.
+pub(super) fn scan(file: &str, source: &str, errors: &mut Collected) -> bool {
     if file.is_empty() || file.len() > FILE_BYTES_MAX || file.chars().any(char::is_control) {
         errors.push(RegoError::new(
             "rego",
@@ -20,14 +20,18 @@ pub(super) fn scan(file: &str, source: &str, errors: &mut Collected) {
     if source.len() > MODULE_BYTES_MAX {
         let message = format!("the module has {} bytes; the limit is {MODULE_BYTES_MAX}", source.len());
         errors.push(RegoError::new(file, 1, 1, message));
-        return;
+        return false;
     }
     let long = source.lines().zip(1u32..).find(|(line, _)| line.chars().count() > COLUMNS_MAX);
     if let Some((_, line)) = long {
         errors.push(RegoError::new(file, line, 1, format!("a line may have at most {COLUMNS_MAX} characters")));
-        return;
+        return false;
     }
-    Scanner { chars: source.chars().collect(), at: 0, line: 1, column: 1, file, errors, depth: 0, weight: 0 }.run();
+    let chars = source.chars().collect();
+    let mut scanner =
+        Scanner { chars, at: 0, line: 1, column: 1, file, errors, depth: 0, weight: 0, calls_glob: false };
+    scanner.run();
+    scanner.calls_glob
 }
 
 struct Scanner<'a> {
@@ -41,6 +45,7 @@ struct Scanner<'a> {
     depth: u32,
     /// Tokens so far, each doubled for every bracket or brace around it.
     weight: u64,
+    calls_glob: bool,
 }
 
 impl Scanner<'_> {
@@ -138,6 +143,7 @@ impl Scanner<'_> {
         if self.peek() != Some('(') {
             return;
         }
+        self.calls_glob |= path == super::glob::NAME;
         if let Standing::Refused(hint) = standing(&path) {
             let message = format!("the built-in `{path}` is not available to policies");
             self.errors.push(RegoError { hint: Some(hint), ..RegoError::new(self.file, line, column, message) });

@@ -1,17 +1,20 @@
 //! The `rego` section of a bundle, and the policy's vote among the others.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::mapping::InputMapping;
+use super::shape::ResultShape;
 use super::{ENTRYPOINT, RegoDecision, RegoInput, RegoPolicy, RegoRun, RegoTool, RegoVote, limits};
 use crate::bundle::call::{Call, Seen};
 use crate::bundle::combine::Votes;
 use crate::bundle::compiled::CompiledBundle;
-use crate::bundle::error::{BundleErrorKind, Diagnostics, Position};
+use crate::bundle::error::{BundleErrorKind, Diagnostics, LintKind, Position};
 use crate::bundle::fields::{Fields, list, literal, text, wrong_type};
 use crate::bundle::limits::{OBLIGATION_BYTES_MAX, OBLIGATION_PARAMS_MAX, OBLIGATIONS_MAX};
 use crate::bundle::obligation::{params_bytes, read_kind};
 use crate::bundle::source::{Node, NodeKind};
-use crate::bundle::{Facts, Obligation, Replacement, Work};
+use crate::bundle::{Facts, Obligation, Replacement, Tool, Work};
 use crate::reason::ReasonCode;
 use crate::value::{Object, Value};
 use crate::verdict::Verdict;
@@ -23,20 +26,39 @@ pub(in crate::bundle) struct Files {
     pub(in crate::bundle) modules: Vec<(String, String)>,
     /// The data document.
     pub(in crate::bundle) data: Option<Object>,
+    /// Warnings about the data files.
+    pub(in crate::bundle) warnings: Vec<String>,
 }
 
 /// Reads the section and compiles it together with the files; `None` when there is no policy, or an error was reported.
-pub(in crate::bundle) fn read(node: Option<&Node>, files: &Files, d: &mut Diagnostics) -> Option<RegoPolicy> {
+pub(in crate::bundle) fn read(
+    node: Option<&Node>,
+    files: &Files,
+    tools: &BTreeMap<Arc<str>, Tool>,
+    d: &mut Diagnostics,
+) -> Option<RegoPolicy> {
     let mut at = Position { line: 1, column: 1 };
     let mut entry = ENTRYPOINT;
     let mut modules: Vec<(&str, &str)> = files.modules.iter().map(|(file, text)| (&**file, &**text)).collect();
     let mut data = files.data.clone();
     let mut kinds: Vec<Arc<str>> = Vec::new();
+    let (mut shape, mut mapping) = (None, None);
     if let Some(node) = node {
         at = node.at;
-        let fields = Fields::open(node, "rego", &["entrypoint", "modules", "data", "obligations"], &[], d)?;
+        let fields =
+            Fields::open(node, "rego", &["entrypoint", "modules", "data", "obligations", "result", "input"], &[], d)?;
         if let Some(node) = fields.get("entrypoint") {
             entry = text(node, "entrypoint", d)?;
+        }
+        if let Some(node) = fields.get("result") {
+            if fields.get("entrypoint").is_some() {
+                let message = "`result` and `entrypoint` both name the rules to evaluate";
+                d.error_hint(node.at, BundleErrorKind::Duplicate, message, "keep one of them");
+            }
+            shape = Some(ResultShape::read(node, d)?);
+        }
+        if let Some(node) = fields.get("input") {
+            mapping = Some(Arc::new(InputMapping::read(node, d)?));
         }
         if let Some(node) = fields.get("data") {
             data = read_data(node, data, d);
@@ -48,8 +70,13 @@ pub(in crate::bundle) fn read(node: Option<&Node>, files: &Files, d: &mut Diagno
     } else if modules.is_empty() {
         return None;
     }
-    match RegoPolicy::compile_as(entry, &modules, data.as_ref(), d.meaning) {
-        Ok(policy) => Some(RegoPolicy { kinds: kinds.into(), ..policy }),
+    match RegoPolicy::compile_as(entry, shape, &modules, data.as_ref(), d.meaning) {
+        Ok((policy, survey)) => {
+            let policy = RegoPolicy { kinds: kinds.into(), mapping, ..policy };
+            super::lint::lint(&policy, &survey, tools, at, d);
+            files.warnings.iter().for_each(|warning| d.lint(at, LintKind::RegoDifference, warning.clone()));
+            Some(policy)
+        }
         Err(errors) => {
             for error in errors {
                 let place = format!("{}:{}:{}: {}", error.file, error.line, error.column, error.message);
@@ -97,38 +124,33 @@ impl CompiledBundle {
         if work.rego() == 0 {
             return RegoVote::BudgetExhausted;
         }
-        let situation = facts.situation();
-        let actions: Vec<&str> = call.tool.actions().collect();
-        let taint: Vec<&str> = situation.call_taint.union(situation.run_taint).iter().map(|s| s.name()).collect();
-        let chain: Vec<&str> = situation.chain.iter().map(String::as_str).collect();
-        let labels: Vec<&str> = situation.labels.iter().map(String::as_str).collect();
-        let input = RegoInput {
-            tool: RegoTool {
-                name: call.tool.name(),
-                class: call.tool.class(),
-                actions: &actions,
-                category: call.tool.category(),
-                risk_tier: call.tool.risk_tier(),
-            },
-            subject: call.subject,
-            chain: &chain,
-            environment: situation.environment,
-            args: call.args,
-            run: RegoRun {
-                calls: situation.run.calls,
-                denied: situation.run.denied,
-                egress: situation.run.egress,
-                sensitive_reads: situation.run.sensitive_reads,
-                mode: situation.mode,
-            },
-            taint: &taint,
-            risk_milli: situation.risk_milli,
-            labels: &labels,
-            time_ns: situation.now.0.saturating_mul(1_000),
-        };
-        let (vote, spent) = policy.eval_counted(&input, work.rego());
+        let (vote, spent) = with_input(call, facts, |input| policy.eval_counted(input, work.rego()));
         work.spend_rego(spent);
         vote
+    }
+
+    /// Whether its Rego needs kernel version 12: it declares a result, maps the input or calls `glob.match`.
+    pub fn has_extended_rego(&self) -> bool {
+        self.rego.as_ref().is_some_and(RegoPolicy::is_extended)
+    }
+
+    /// What the policy returns for a call, in lines for `explain`.
+    pub(in crate::bundle) fn explain_rego(&self, call: &Call<'_>, facts: &impl Facts) -> Vec<String> {
+        let Some(policy) = &self.rego else { return Vec::new() };
+        let mut lines = with_input(call, facts, |input| policy.explain(input, limits::BUDGET_DEFAULT));
+        if let RegoVote::Vote(decision) = self.rego_vote(call, facts, &Work::default()) {
+            for obligation in &decision.obligations {
+                let fault = match params(&obligation.params) {
+                    _ if !is_known(&obligation.kind, &policy.kinds) => {
+                        "is neither built in nor listed in `rego.obligations`"
+                    }
+                    None => "has parameters that are too large, or are not scalars or lists of scalars",
+                    Some(_) => continue,
+                };
+                lines.push(format!("rego: the obligation `{}` {fault}", obligation.kind.escape_debug()));
+            }
+        }
+        lines
     }
 
     /// Adds the policy's vote to the others; a bundle without a policy abstains.
@@ -152,13 +174,15 @@ impl CompiledBundle {
     }
 }
 
+/// A kind gets into the leaf: one that was not written in the bundle could be made of arguments.
+fn is_known(kind: &str, kinds: &[Arc<str>]) -> bool {
+    Obligation::is_kind(kind) && (!Obligation::is_own(kind) || kinds.iter().any(|own| **own == *kind))
+}
+
 fn vote(decision: RegoDecision, kinds: &[Arc<str>], call: &Call<'_>, votes: &mut Votes<'_>) {
-    // A kind gets into the leaf: one that was not written in the bundle could be made of arguments.
-    let known =
-        |kind: &str| Obligation::is_kind(kind) && (!Obligation::is_own(kind) || kinds.iter().any(|own| **own == *kind));
     votes.explain(decision.reasons);
     for obligation in &decision.obligations {
-        match params(&obligation.params).filter(|_| known(&obligation.kind)) {
+        match params(&obligation.params).filter(|_| is_known(&obligation.kind, kinds)) {
             Some(params) => votes.oblige(Obligation {
                 kind: obligation.kind.as_str().into(),
                 required: obligation.required,
@@ -210,4 +234,38 @@ fn params(object: &Object) -> Option<Vec<(Arc<str>, Arc<str>)>> {
         }
     }
     (out.len() <= OBLIGATION_PARAMS_MAX && params_bytes(&out) <= OBLIGATION_BYTES_MAX).then_some(out)
+}
+
+/// Calls `then` with the input document of a call.
+fn with_input<T>(call: &Call<'_>, facts: &impl Facts, then: impl FnOnce(&RegoInput<'_>) -> T) -> T {
+    let situation = facts.situation();
+    let actions: Vec<&str> = call.tool.actions().collect();
+    let taint: Vec<&str> = situation.call_taint.union(situation.run_taint).iter().map(|s| s.name()).collect();
+    let chain: Vec<&str> = situation.chain.iter().map(String::as_str).collect();
+    let labels: Vec<&str> = situation.labels.iter().map(String::as_str).collect();
+    let input = RegoInput {
+        tool: RegoTool {
+            name: call.tool.name(),
+            class: call.tool.class(),
+            actions: &actions,
+            category: call.tool.category(),
+            risk_tier: call.tool.risk_tier(),
+        },
+        subject: call.subject,
+        chain: &chain,
+        environment: situation.environment,
+        args: call.args,
+        run: RegoRun {
+            calls: situation.run.calls,
+            denied: situation.run.denied,
+            egress: situation.run.egress,
+            sensitive_reads: situation.run.sensitive_reads,
+            mode: situation.mode,
+        },
+        taint: &taint,
+        risk_milli: situation.risk_milli,
+        labels: &labels,
+        time_ns: situation.now.0.saturating_mul(1_000),
+    };
+    then(&input)
 }

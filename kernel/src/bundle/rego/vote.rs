@@ -4,6 +4,7 @@ use regorus::Value as Rego;
 
 use super::convert;
 use super::limits::{OBLIGATIONS_MAX, REASON_BYTES_MAX, REASONS_MAX, REMOVALS_MAX};
+use crate::bundle::error::nearest_hint;
 use crate::value::{Object, Value};
 use crate::verdict::Verdict;
 
@@ -72,13 +73,55 @@ pub(super) fn read(value: &Rego) -> RegoVote {
     }
 }
 
+const MEMBERS: [&str; 4] = ["decision", "reasons", "obligations", "compute"];
+
+/// A value as one line of JSON, cut to a readable length.
+pub(super) fn shown(value: &Rego) -> String {
+    let text = serde_json::to_string(value).unwrap_or_default();
+    match text.char_indices().nth(REASON_BYTES_MAX) {
+        Some((end, _)) => format!("{}…", text.get(..end).unwrap_or_default()),
+        None => text,
+    }
+}
+
+/// Why a value that [`read`] rejects is not a decision.
+pub(super) fn fault(value: &Rego) -> String {
+    const DECLARE: &str = "declare other shapes in `rego.result`";
+    let object = match convert::from_rego(value) {
+        Some(Value::Object(object)) => object,
+        Some(other) => {
+            let kind = if matches!(value, Rego::Set(_)) { "set" } else { other.type_name() };
+            return format!(
+                "its type is {kind}; return true, false or an object such as {{\"decision\": \"allow\"}}, or {DECLARE}"
+            );
+        }
+        None => return "it is not JSON".to_owned(),
+    };
+    if let Some((name, _)) = object.iter().find(|(name, _)| !MEMBERS.contains(name)) {
+        let hint = nearest_hint(name, MEMBERS).unwrap_or_else(|| DECLARE.to_owned());
+        return format!("the member `{}` is unknown ({hint})", name.escape_debug());
+    }
+    let are_obligations = |value: &Value| matches!(value, Value::Array(items) if items.len() <= OBLIGATIONS_MAX && items.iter().all(|item| obligation(item).is_some()));
+    if object.get("decision").and_then(Value::as_str).and_then(Verdict::from_name).is_none() {
+        "`decision` must be allow, deny, escalate or compute".to_owned()
+    } else if texts(object.get("reasons"), REASONS_MAX).is_none() {
+        format!("`reasons` must be at most {REASONS_MAX} strings of at most {REASON_BYTES_MAX} bytes")
+    } else if !object.get("obligations").is_none_or(are_obligations) {
+        format!(
+            "`obligations` must be at most {OBLIGATIONS_MAX} objects with `type`, and optionally `required` and `params`"
+        )
+    } else {
+        "`compute` must have `tool`, `set` or `remove`, and be present exactly if the decision is compute".to_owned()
+    }
+}
+
 fn known(object: &Object, keys: &[&str]) -> Option<()> {
     object.iter().all(|(name, _)| keys.contains(&name)).then_some(())
 }
 
 fn decision(value: &Value) -> Option<RegoDecision> {
     let Value::Object(object) = value else { return None };
-    known(object, &["decision", "reasons", "obligations", "compute"])?;
+    known(object, &MEMBERS)?;
     let verdict = Verdict::from_name(object.get("decision")?.as_str()?)?;
     let reasons = texts(object.get("reasons"), REASONS_MAX)?;
     let obligations = match object.get("obligations") {

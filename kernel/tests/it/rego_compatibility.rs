@@ -1,0 +1,121 @@
+//! Rego written for OPA: declared results, input mappings, `glob.match`, warnings and explanations.
+
+use assent_kernel::bundle::{Call, NoFacts, check, compile};
+use assent_kernel::value::parse_object;
+use serde_json::json;
+
+use crate::bundle_opa::{gzip, tar};
+
+const ALLOW: &str = "result: {allow: data.assent.allow}";
+const DENY: &str = "result: {deny: data.assent.deny}";
+
+/// A bundle with these keys under `rego` and one module.
+pub fn source(keys: &str, rules: &str) -> String {
+    let module = json!({"file": "p.rego", "source": format!("package assent\n{rules}\n")});
+    format!(
+        "name: b\nversion: '1'\ntools: [{{name: t, class: c, action: a, inputs: {{s: {{type: string}}}}}}]\n\
+         principals: [{{subject: a, capabilities: [{{class: c, actions: [a]}}]}}]\nrego: {{modules: [{module}], {keys}}}"
+    )
+}
+
+fn explain(keys: &str, rules: &str, text: &str) -> String {
+    let bundle = compile(source(keys, rules).as_bytes()).unwrap();
+    let args = parse_object(json!({"s": text}).to_string().as_bytes()).unwrap();
+    bundle
+        .explain(&Call { subject: "a", tool: bundle.tool("t").unwrap(), args: &args }, &NoFacts, None, None)
+        .join("\n")
+}
+
+#[test]
+fn results_are_read_as_declared_and_explained() {
+    let both = "result: {allow: data.assent.r.ok, deny: [data.assent.deny], reason: data.assent.r.why}";
+    for (keys, rules, code, line) in [
+        (ALLOW, "allow := true", "REGO_ALLOWED", "returned true"),
+        (ALLOW, "allow := false", "REGO_DENIED", "returned false"),
+        (ALLOW, "allow if input.args.s == \"y\"", "REGO_UNDEFINED", "is undefined"),
+        (ALLOW, "allow := \"yes\"", "POLICY_ERROR", "must be a boolean"),
+        (DENY, "deny contains 1 if input.args.s == \"y\"", "REGO_ALLOWED", "returned []"),
+        (DENY, "deny contains {\"msg\": \"no\"} if input.args.s", "REGO_DENIED", "\"no\""),
+        (DENY, "deny[m] if m := input.args.s", "REGO_DENIED", "{\"x\":true}"),
+        (DENY, "deny if input.args.s == \"y\"", "REGO_UNDEFINED", "`default`"),
+        (DENY, "deny := \"no\"", "POLICY_ERROR", "must be a boolean, set"),
+        (DENY, "deny contains sprintf(\"%.2f\", [1.5]) if input.args.s", "REGO_DENIED", "%.2f"),
+        (both, "r := {\"ok\": true}\ndefault deny := false", "REGO_ALLOWED", "r.why is undefined"),
+        (both, "r := {\"ok\": true}\ndeny := [1]", "REGO_DENIED", "[1]"),
+        ("", "decision := \"allow\"", "POLICY_ERROR", "its type is string"),
+        ("", "decision := {\"decision\": \"allow\", \"reason\": \"\"}", "POLICY_ERROR", "did you mean `reasons`?"),
+        ("", "decision := {\"allow\": true}", "POLICY_ERROR", "`rego.result`"),
+        (
+            "input: {n: input.tool.name, l: [input.args.s, 1], k: {const: v}, gone: input.args.z}",
+            "decision if input == {\"n\": \"t\", \"l\": [\"x\", 1], \"k\": \"v\"}",
+            "REGO_ALLOWED",
+            "returned true",
+        ),
+    ] {
+        let lines = explain(keys, rules, "x");
+        assert!(lines.contains(code) && lines.contains(line), "{rules}\n{lines}");
+    }
+}
+
+/// The expected values are those of OPA 1.17.
+#[test]
+fn patterns_match_as_in_opa() {
+    let glob = |pattern: &str, delimiters: &str| format!("glob.match(`{pattern}`, {delimiters}, input.args.s)");
+    let regex = |pattern: &str| format!("regex.match(`{pattern}`, input.args.s)");
+    for (call, text, expected) in [
+        (glob("*", "[]"), "a.b", "returned false"),
+        (glob("*", "null"), "a.b", "returned true"),
+        (glob("/a/*", "[\"/\"]"), "/a/b/c", "returned false"),
+        (glob("/a/**", "[\"/\"]"), "/a/b/c", "returned true"),
+        (glob("a/**/b", "[\"/\"]"), "a/b", "returned true"),
+        (glob("{a,b{c,d}}?[!x-z]", "[]"), "bd1w", "returned true"),
+        (glob("a*a", "[]"), "a", "returned false"),
+        (glob("[a-c0-9]", "[]"), "a", "is undefined"),
+        (glob("*", "[\"ab\"]"), "a", "is undefined"),
+        (glob("*", "input.args.z"), "a", "is undefined"),
+        (glob(&"*a".repeat(200), "[]"), &"a".repeat(1_000), "POLICY_BUDGET"),
+        (regex(r"^\w+$"), "é", "returned false"),
+        (regex(r"[^\d]"), "٣", "returned true"),
+        (regex(r"\S"), "\u{a0}", "returned true"),
+        (regex(r"a\b"), "aé", "returned true"),
+        (regex(r"[\w-.][a&&b][[]a{\Q.\E\101\<"), "-&[a{.A<", "returned true"),
+    ] {
+        let lines = explain(ALLOW, &format!("allow := {call}"), text);
+        assert!(lines.contains(expected), "{call}\n{lines}");
+    }
+    assert!(
+        explain("", &format!("decision := {}", regex(r"^\w+$")), "é").contains("REGO_ALLOWED"),
+        "undeclared: as before"
+    );
+}
+
+#[test]
+fn obstacles_and_dead_rules_are_named() {
+    for (keys, rules, expected) in [
+        ("", "decision { true }", "opa fmt --v0-v1 --write p.rego"),
+        (ALLOW, "allow if true with input as {}", "`with`"),
+        (ALLOW, "alow := true", "did you mean `data.assent.alow`?"),
+        ("result: {reason: data.assent.r}", "r := 1", "needs the key `allow` or `deny`"),
+        ("input: {a: input.tool.nam}", "decision := true", "did you mean `input.tool.name`?"),
+        ("input: {a: tool.name}", "decision := true", "not a reference"),
+        ("", "decision if not input.tool_name", "did you mean `input.tool.name`?"),
+        ("", "import input.run as r\ndecision if r.call", "did you mean `input.run.calls`?"),
+        ("", "decision if input.args.z", "no tool declares the argument `z`"),
+        ("input: {a: input.args}", "decision if input.subject", "does not define `subject`"),
+        ("data: {blocked: []}", "decision if not 1 in data.blockd", "did you mean `blocked`?"),
+        (ALLOW, "allow := true\ndeny contains 1 if input.args.s", "never evaluated"),
+        (DENY, "deny[m] if m := input.args.s", "builds an object"),
+        (DENY, "deny contains sprintf(\"%s\", input.subject) if true", "needs an array"),
+        (DENY, "deny contains sprintf(\"%q\", [1]) if true", "supports only"),
+        ("", "decision if regex.match(`\\d`, input.args.s)", "Unicode"),
+    ] {
+        let found = format!("{:?}", check(source(keys, rules).as_bytes()));
+        assert!(found.contains(expected), "{rules}\n{found}");
+    }
+    let sound =
+        "allow if count(deny) == data.n\ndeny contains x if { some x in input.taint; input.chain[0] == input.args.s }";
+    assert_eq!(check(source(&format!("{ALLOW}, data: {{n: 0}}"), sound).as_bytes()), (vec![], vec![]));
+    let yaml = source("", "decision if data.open");
+    let archive = gzip(&tar(&[("bundle.yaml", b'0', yaml.as_bytes()), ("data.yaml", b'0', b"a: 'no'\nopen: no")]));
+    assert!(check(&archive).1[0].message.starts_with("data.yaml:2:7: `no` is a string here"));
+}
