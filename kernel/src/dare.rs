@@ -5,6 +5,7 @@
 //! A view is never stored and nothing is decided on one. Plain hashes in it are computed while the payload exists; when it was erased
 //! they are `null`, and `assent.erased` names them.
 
+mod context_step;
 mod decision;
 mod evidence;
 mod hitl;
@@ -16,6 +17,7 @@ mod replay_trace;
 mod request;
 mod response;
 
+pub use context_step::MODEL_TYPE;
 pub use decision::{policy_decision_record, request_hash_of};
 pub use evidence::Evidence;
 pub use hitl::hitl_decision_record;

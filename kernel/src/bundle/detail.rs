@@ -114,6 +114,24 @@ impl DeniedCall<'_> {
         let (name, subject) = (tool.name(), self.subject.unwrap_or_default());
         match code {
             ReasonCode::NoMatchingRule => Some(self.unmatched(bundle, tool, args, memo)),
+            ReasonCode::RequestMismatch => {
+                let id = self.context.approval_id.as_ref()?;
+                Some(format!("approval {id} is for another call: its tool, arguments or environment differ"))
+            }
+            ReasonCode::EnvelopeMismatch => {
+                let claimed = &self.context.claimed;
+                let claims = [
+                    ("category", &claimed.category, tool.category()),
+                    ("risk_tier", &claimed.risk_tier, tool.risk_tier()),
+                ];
+                let wrong = claims.into_iter().find_map(|(field, claim, known)| {
+                    let claim = claim.as_deref().filter(|claim| known != Some(*claim))?;
+                    Some(format!("the claimed {field} is {claim}, but the policy declares {}", known.unwrap_or("none")))
+                });
+                wrong.or_else(|| {
+                    Some(format!("the claimed policy_bundle_hash is not the active one, {}", bundle.hash()))
+                })
+            }
             ReasonCode::CapabilityMissing => {
                 let actions = words::list(tool.actions().map(str::to_owned));
                 Some(format!("`{name}` needs a capability for class {} with the actions {actions}", tool.class()))

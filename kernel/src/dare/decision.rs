@@ -108,6 +108,9 @@ pub(super) fn call(
     evidence: &impl Evidence,
 ) -> Option<Evaluate> {
     gone.bytes(recorded, INPUT_ROLE, field, evidence)?;
+    if recorded.commitment(CONTEXT_ROLE).is_some() {
+        gone.bytes(recorded, CONTEXT_ROLE, field, evidence)?;
+    }
     call_of(recorded, decision, evidence).ok()
 }
 
@@ -127,6 +130,7 @@ pub(super) fn request_digest(
 ) -> Option<Hash> {
     let call = call(recorded, decision, field, gone, evidence)?;
     let schema = match decision.bundle {
+        _ if decision.tool_schema.is_some() => decision.tool_schema,
         Some(hash) => evidence.bundle(&hash)?.tool(&decision.tool).map(crate::bundle::Tool::schema_hash),
         None => None,
     };

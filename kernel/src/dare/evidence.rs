@@ -53,11 +53,15 @@ impl Gone {
         field: &'static str,
         evidence: &impl Evidence,
     ) -> Option<Vec<u8>> {
-        match recorded.payload(role, evidence) {
-            Some(Held::Bytes(bytes)) => return Some(bytes),
-            Some(Held::Erased) => self.erased.push(field),
-            Some(Held::Missing) => self.missing.push(field),
-            None => {}
+        self.take(recorded.payload(role, evidence)?, field)
+    }
+
+    /// The bytes of any payload; when there are none, `field` is noted.
+    pub(super) fn take(&mut self, held: Held, field: &'static str) -> Option<Vec<u8>> {
+        match held {
+            Held::Bytes(bytes) => return Some(bytes),
+            Held::Erased => self.erased.push(field),
+            Held::Missing => self.missing.push(field),
         }
         None
     }
@@ -97,6 +101,7 @@ impl Gone {
 
 /// A payload's content and how it is written: JSON verbatim, anything else in base64.
 pub(super) fn content(content_type: &str, bytes: &[u8]) -> (Json, Json) {
+    let content_type = content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
     let is_json = content_type == "application/json" || content_type.ends_with("+json");
     match core::str::from_utf8(bytes) {
         Ok(text) if is_json && value::parse(bytes).is_ok() => {

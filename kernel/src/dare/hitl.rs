@@ -50,7 +50,7 @@ pub fn hitl_decision_record(recorded: &Recorded, evidence: &impl Evidence) -> Op
             Json::object([
                 ("approver_id", Json::text(Some(&answer.approver))),
                 ("action", Json::text(Some(answer.action))),
-                ("justification", Json::text(justification.as_deref())),
+                ("justification", Json::text(justification.as_deref().filter(|text| !text.is_empty()))),
             ]),
         ),
         ("conditions", Json::texts(conditions.iter().map(String::as_str))),

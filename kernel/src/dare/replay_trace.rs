@@ -1,15 +1,20 @@
 //! `ReplayTrace`: one run at its governed boundary, step by step. Built while entries go by, so that a run of any length is read once.
 
+use std::collections::BTreeMap;
+
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Origin, Seq, TenantId};
 
+use super::context_step::{self, MODEL_TYPE, Members};
 use super::decision::{ToolFacts, request_digest};
 use super::evidence::{Evidence, Gone};
 use super::response::snapshot_uri;
 use super::{Json, SCHEMA_VERSION};
 use crate::command::{Agent, CallContext};
-use crate::event::{CONTEXT_ROLE, EventBody, OUTPUT_ROLE, PolicyDecision, ToolResponse};
+use crate::event::{CONTEXT_ROLE, EventBody, OUTPUT_ROLE, PolicyDecision, RunStep, STEP_ROLE, ToolResponse};
 use crate::replay::{Held, Recorded};
+use crate::terms::run::StepKind;
+use crate::verdict::Verdict;
 
 /// A run's trace under construction.
 pub struct ReplayTrace {
@@ -23,12 +28,25 @@ pub struct ReplayTrace {
     prompt: Option<Hash>,
     schema: Option<Hash>,
     steps: Vec<Step>,
+    /// Positions in `steps` by decision id.
+    calls: BTreeMap<String, usize>,
+    /// The models that the run declared, in order.
+    models: Vec<Json>,
+    /// The source of the last model output.
+    model_source: Option<String>,
+    is_partial: bool,
     erased: Vec<String>,
     missing: Vec<String>,
 }
 
+/// One step of a run.
+enum Step {
+    Call(Call),
+    Other(Members),
+}
+
 /// One governed call.
-struct Step {
+struct Call {
     tool: String,
     decision_id: String,
     request: Option<Hash>,
@@ -50,6 +68,10 @@ impl ReplayTrace {
             prompt: None,
             schema: None,
             steps: Vec::new(),
+            calls: BTreeMap::new(),
+            models: Vec::new(),
+            model_source: None,
+            is_partial: false,
             erased: Vec::new(),
             missing: Vec::new(),
         }
@@ -68,9 +90,46 @@ impl ReplayTrace {
         }
         match &recorded.body {
             Some(EventBody::Decision(decision)) => self.decided(recorded, decision, evidence),
-            Some(EventBody::ToolResponse(response)) => self.responded(recorded, response, evidence),
+            Some(EventBody::ToolResponse(response)) if response.verdict == Verdict::Allow => {
+                self.responded(recorded, response, evidence)
+            }
+            Some(EventBody::RunStep(step)) => self.stepped(recorded, step, evidence),
+            Some(EventBody::MemoryAccess(access)) => {
+                let mut gone = Gone::default();
+                if let Some(members) = context_step::of_memory(recorded, access, &mut gone, evidence) {
+                    self.push(recorded, members, gone);
+                }
+            }
             _ => {}
         }
+    }
+
+    /// Notes that the run has entries that were not added.
+    pub const fn mark_partial(&mut self) {
+        self.is_partial = true;
+    }
+
+    fn stepped(&mut self, recorded: &Recorded, step: &RunStep, evidence: &impl Evidence) {
+        let mut gone = Gone::default();
+        if recorded.entry.payloads.iter().any(|payload| payload.content_type == MODEL_TYPE) {
+            let declared = gone.bytes(recorded, STEP_ROLE, "model", evidence);
+            let model = context_step::model(declared.as_deref(), step.source.as_deref());
+            if self.models.last() != Some(&model) {
+                self.models.push(model);
+            }
+            return self.note("", gone);
+        }
+        if step.kind == StepKind::ModelOutput && step.source.is_some() {
+            self.model_source.clone_from(&step.source);
+        }
+        let members = context_step::of_step(recorded, step, &mut gone, evidence);
+        self.push(recorded, members, gone);
+    }
+
+    fn push(&mut self, recorded: &Recorded, mut members: Members, gone: Gone) {
+        members.push(("ledger_event_id", Json::text(Some(&recorded.entry.event_id))));
+        self.steps.push(Step::Other(members));
+        self.note(&format!("steps[{}].", self.steps.len()), gone);
     }
 
     fn decided(&mut self, recorded: &Recorded, decision: &PolicyDecision, evidence: &impl Evidence) {
@@ -79,7 +138,7 @@ impl ReplayTrace {
         }
         let mut gone = Gone::default();
         let request = request_digest(recorded, decision, "request_hash", &mut gone, evidence);
-        self.note(gone);
+        self.note(&format!("steps[{}].", self.steps.len() + 1), gone);
         // The bundles of the last call: a run outlives an activation.
         self.policy = decision.bundle.or(self.policy);
         self.schema = ToolFacts::of(decision, evidence).schema.or(self.schema);
@@ -88,37 +147,39 @@ impl ReplayTrace {
         {
             self.prompt = context.claimed.prompt_bundle.or(self.prompt);
         }
-        self.steps.push(Step {
+        self.calls.insert(recorded.entry.event_id.clone(), self.steps.len());
+        self.steps.push(Step::Call(Call {
             tool: decision.tool.clone(),
             decision_id: recorded.entry.event_id.clone(),
             request,
             response: None,
             snapshot: None,
-        });
+        }));
     }
 
     fn responded(&mut self, recorded: &Recorded, response: &ToolResponse, evidence: &impl Evidence) {
-        let at = self.steps.iter().rposition(|step| step.decision_id == response.decision_id);
+        let Some(&at) = self.calls.get(&response.decision_id) else { return };
         let mut gone = Gone::default();
         let hash = gone.digest(recorded, OUTPUT_ROLE, "response_hash", evidence);
-        if let Some(step) = at.and_then(|at| self.steps.get_mut(at)) {
+        if let Some(Step::Call(step)) = self.steps.get_mut(at) {
             step.response = hash;
             step.snapshot = snapshot_uri(recorded, evidence);
         }
-        self.note(gone);
+        self.note(&format!("steps[{}].", at + 1), gone);
     }
 
-    fn note(&mut self, gone: Gone) {
-        let number = self.steps.len() + 1;
+    fn note(&mut self, prefix: &str, gone: Gone) {
         let (erased, missing) = gone.into_parts();
-        self.erased.extend(erased.into_iter().map(|field| format!("steps[{number}].{field}")));
-        self.missing.extend(missing.into_iter().map(|field| format!("steps[{number}].{field}")));
+        self.erased.extend(erased.into_iter().map(|field| format!("{prefix}{field}")));
+        self.missing.extend(missing.into_iter().map(|field| format!("{prefix}{field}")));
     }
 
     /// The trace; `None` when no entry of the run was seen. What a model was asked and said is only known where a run recorded it.
     pub fn finish(self) -> Option<Json> {
         let ((first, last), origin) = (self.seqs?, self.origin?);
         let steps = self.steps.iter().zip(1u64..).map(|(step, number)| step.to_json(number)).collect();
+        let model =
+            self.models.last().cloned().unwrap_or_else(|| context_step::model(None, self.model_source.as_deref()));
         Some(Json::object([
             ("schema_version", Json::text(Some(SCHEMA_VERSION))),
             ("trace_id", Json::text(self.trace_id.as_deref())),
@@ -132,16 +193,7 @@ impl ReplayTrace {
                     ("agent_version", Json::text(self.agent.version.as_deref())),
                 ]),
             ),
-            (
-                "model",
-                Json::object([
-                    ("model_id", Json::Null),
-                    ("model_version", Json::Null),
-                    ("temperature", Json::Null),
-                    ("seed", Json::Null),
-                    ("decoding", Json::Null),
-                ]),
-            ),
+            ("model", model),
             (
                 "bundles",
                 Json::object([
@@ -157,6 +209,8 @@ impl ReplayTrace {
                     ("origin", Json::text(Some(origin.as_str()))),
                     ("first_seq", Json::Text(first.to_string())),
                     ("last_seq", Json::Text(last.to_string())),
+                    ("partial", Json::Bool(self.is_partial)),
+                    ("models", Json::List(self.models)),
                     ("erased", Json::texts(self.erased.iter().map(String::as_str))),
                     ("missing", Json::texts(self.missing.iter().map(String::as_str))),
                 ]),
@@ -166,6 +220,18 @@ impl ReplayTrace {
 }
 
 impl Step {
+    fn to_json(&self, number: u64) -> Json {
+        match self {
+            Step::Call(call) => call.to_json(number),
+            Step::Other(members) => {
+                let members = [("step_index", Json::int(Some(number)))].into_iter().chain(members.iter().cloned());
+                Json::Object(members.map(|(name, value)| (name.to_owned(), value)).collect())
+            }
+        }
+    }
+}
+
+impl Call {
     fn to_json(&self, number: u64) -> Json {
         Json::object([
             ("step_index", Json::int(Some(number))),

@@ -6,16 +6,23 @@ use super::evidence::{Evidence, Gone, content};
 use super::{Json, SCHEMA_VERSION};
 use crate::event::{EventBody, OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, PolicyDecision, ToolResponse};
 use crate::replay::{Held, Recorded};
+use crate::terms::execution::Completion;
+use crate::verdict::Verdict;
 
 /// The envelope of a reported outcome; `None` for any other entry, and for a report that was not taken in.
 pub fn tool_response_envelope(recorded: &Recorded, evidence: &impl Evidence) -> Option<Json> {
     let Some(EventBody::ToolResponse(response)) = &recorded.body else { return None };
+    if response.verdict != Verdict::Allow {
+        return None;
+    }
     let mut gone = Gone::default();
     let entry = &recorded.entry;
     let decided = evidence.entry(&entry.tenant, &response.decision_id);
     let decision = decided.as_ref().and_then(decision_of);
     let hash = gone.digest(recorded, OUTPUT_ROLE, "hashes.response_hash", evidence);
     let outputs = outputs(recorded, &mut gone, evidence);
+    // DARE has no status for an outcome that the enforcement point does not see.
+    let status = if response.status == Completion::NotObserved { Completion::Unknown } else { response.status }.name();
     let obligations = response.fulfilled.iter().map(|item| item.kind.as_str());
     Some(Json::object([
         ("schema_version", Json::text(Some(SCHEMA_VERSION))),
@@ -30,7 +37,7 @@ pub fn tool_response_envelope(recorded: &Recorded, evidence: &impl Evidence) -> 
             "tool",
             Json::object([
                 ("name", Json::text(response.tool.as_deref())),
-                ("status", Json::text(Some(response.status.name()))),
+                ("status", Json::text(Some(status))),
                 ("duration_ms", Json::int(Some(response.duration_ms))),
             ]),
         ),

@@ -8,6 +8,8 @@
 //! a payload may have been erased.
 
 mod copy;
+#[cfg(feature = "policy")]
+pub mod dare;
 mod hashes;
 mod payloads;
 
@@ -15,8 +17,9 @@ use std::path::{Path, PathBuf};
 
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::hash::leaf_hash;
+use assent_ledger::ids::Time;
 use assent_sdk::{Client, v1};
-use clap::{ArgGroup, Args};
+use clap::{Args, ValueEnum};
 use serde_json::json;
 
 use self::copy::{LedgerCopy, Tally};
@@ -26,23 +29,61 @@ use crate::output::{CliError, warn};
 
 /// Arguments of `assent export`.
 #[derive(Debug, Args)]
-#[command(group(ArgGroup::new("opened").args(["payloads", "payload_keys"]).multiple(true)))]
 pub struct ExportArgs {
-    /// The directory to create or resume
-    #[arg(value_name = "DIR")]
+    /// The directory to create or resume; with `--format dare`, the file to create, or - for standard output
+    #[arg(value_name = "PATH")]
     out: PathBuf,
+    /// What to write
+    #[arg(long, value_enum, default_value_t = Format::Ledger)]
+    format: Format,
     /// Also export the decrypted payloads that the credential can read
     #[arg(long)]
     payloads: bool,
     /// Also export the keys of those payloads, for `assent-verify --payload-keys`
     #[arg(long)]
     payload_keys: bool,
-    /// Export payloads and keys only for this tenant and the system
-    #[arg(long, value_name = "TENANT", requires = "opened")]
+    /// Export payloads and keys only for this tenant and the system; with `--format dare`, the tenant to export
+    #[arg(long, value_name = "TENANT")]
     tenant: Option<String>,
+    /// DARE records of this run only
+    #[arg(long, value_name = "ID")]
+    run: Option<String>,
+    /// DARE records from this time on
+    #[arg(long, value_name = "TIME", value_parser = crate::clock::time)]
+    since: Option<Time>,
+    /// DARE records before this time
+    #[arg(long, value_name = "TIME", value_parser = crate::clock::time)]
+    until: Option<Time>,
+    /// Write DARE records as YAML instead of JSON lines; implied by a .yaml or .yml file name
+    #[arg(long)]
+    yaml: bool,
+}
+
+/// The formats of an export.
+#[derive(Debug, Clone, Copy, ValueEnum)]
+enum Format {
+    /// A verified copy of the ledger
+    Ledger,
+    /// One tenant's DARE records
+    #[cfg(feature = "policy")]
+    Dare,
 }
 
 pub async fn run(context: &Context, args: ExportArgs) -> Result<(), CliError> {
+    match args.format {
+        Format::Ledger => copy_ledger(context, args).await,
+        #[cfg(feature = "policy")]
+        Format::Dare => dare::run(context, &args).await,
+    }
+}
+
+async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError> {
+    if args.run.is_some() || args.since.is_some() || args.until.is_some() || args.yaml {
+        return Err(CliError::Usage("--run, --since, --until and --yaml require --format dare".to_owned()));
+    }
+    if args.tenant.is_some() && !args.payloads && !args.payload_keys {
+        return Err(CliError::Usage("--tenant requires --payloads, --payload-keys or --format dare".to_owned()));
+    }
     let (client, trust) = context.verifying_client()?;
     let note = client.checkpoint(context.deadline()).await?.note;
     let checked = trust.checkpoint(&client, &note).await?;

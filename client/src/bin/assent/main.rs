@@ -185,7 +185,7 @@ enum Command {
     /// Run a witness that cosigns other ledgers' checkpoints
     #[command(subcommand)]
     Witness(witness::Witness),
-    /// Export entries, hashes and a checkpoint to a directory; resumable
+    /// Export entries, hashes and a checkpoint to a directory, or DARE records to a file
     Export(export::ExportArgs),
     /// Deliver entries to a SIEM as OCSF events: standard output, a file, OTLP logs or Splunk HEC
     Feed(feed::FeedArgs),
