@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use assent_sdk::guard::{CallRequest, Rejection};
+use assent_sdk::guard::{CallRequest, Rejection, Scope};
 use assent_telemetry::call;
 use axum::body::Body;
 use axum::extract::State;
@@ -12,6 +12,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use crate::answer::CallResult;
+use crate::enforce::{Basis, Trail};
 use crate::error::Failure;
 use crate::gateway::Gateway;
 use crate::request::{self, BadRequest};
@@ -45,23 +46,37 @@ pub async fn handle(
         idempotency_key: body.idempotency_key.unwrap_or_default(),
         ..CallRequest::default()
     };
+    let basis = token.map_or_else(|| Basis::Claims(Box::default()), Basis::Token);
+    Ok(detached(gateway, scope, request, basis)
+        .await
+        .map_or_else(|overloaded| *overloaded, |(result, _)| result.into_response()))
+}
+
+/// Runs a call to its end. The error is the response of an overloaded gateway.
+pub async fn detached(
+    gateway: Arc<Gateway>,
+    scope: Scope,
+    request: CallRequest,
+    basis: Basis,
+) -> Result<(CallResult, Trail), Box<Response>> {
     let slot = match gateway.capacity.call().await {
         Ok(slot) => slot,
-        Err(overloaded) => return Ok(overloaded.response()),
+        Err(overloaded) => return Err(Box::new(overloaded.response())),
     };
     // A separate task, so that an agent that leaves does not leave its call half done.
     let running = tokio::spawn(traced::carried(async move {
         let _slot = slot;
-        gateway.enforcer.call(&scope, request, token.as_deref(), &gateway.capacity.aborted).await
+        let mut trail = Trail::default();
+        (gateway.enforcer.call(&scope, request, (&basis, &mut trail), &gateway.capacity.aborted).await, trail)
     }));
     let crashed = || {
         CallResult::Failed(Failure::unknown(
             "The gateway had an internal error; the ledger lists the open intents. Tell the user.",
         ))
     };
-    let answer = running.await.unwrap_or_else(|_| crashed());
+    let (answer, trail) = running.await.unwrap_or_else(|_| (crashed(), Trail::default()));
     if !matches!(answer, CallResult::Done(_) | CallResult::Rejected(Rejection::Denied(_) | Rejection::Waits { .. })) {
         call::describe(|span| span.fail(answer.status().1));
     }
-    Ok(answer.into_response())
+    Ok((answer, trail))
 }

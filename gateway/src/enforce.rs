@@ -49,6 +49,23 @@ pub struct Enforcer {
     secrets: Secrets,
 }
 
+/// What a caller sends in addition to its call.
+pub enum Basis {
+    /// The token of an earlier decision.
+    Token(String),
+    /// Claims for a new decision, which may be empty.
+    Claims(Box<v1::EvaluateRequest>),
+}
+
+/// The ledger's responses about one call.
+#[derive(Default)]
+pub struct Trail {
+    /// The decision, unless a token replaced it.
+    pub decision: Option<v1::EvaluateResponse>,
+    /// The recorded outcome.
+    pub outcome: Option<v1::RulingResponse>,
+}
+
 /// The record of a failure that has output.
 #[derive(Serialize, Deserialize)]
 struct FailureRecord {
@@ -117,10 +134,10 @@ impl Enforcer {
         &self,
         scope: &Scope,
         request: CallRequest,
-        token: Option<&str>,
+        (basis, trail): (&Basis, &mut Trail),
         aborted: &CancellationToken,
     ) -> CallResult {
-        let permit = match self.permit(scope, request, token).await {
+        let permit = match self.permit(scope, request, basis, trail).await {
             Ok(permit) => permit,
             Err(rejection) => return CallResult::Rejected(rejection),
         };
@@ -133,7 +150,7 @@ impl Enforcer {
             Err(error) => (Err(Failure::not_done(error.to_string())), Vec::new()),
         };
         call::stage("record");
-        self.complete(&permit, result, labels).await
+        self.complete(&permit, result, labels, trail).await
     }
 
     /// The tool and arguments of a permit, which differ from the request's if the policy replaced the call.
@@ -142,7 +159,13 @@ impl Enforcer {
         Ok((tool, Arguments::parse(&permit.arguments)?))
     }
 
-    async fn permit(&self, scope: &Scope, mut request: CallRequest, token: Option<&str>) -> Result<Permit, Rejection> {
+    async fn permit(
+        &self,
+        scope: &Scope,
+        mut request: CallRequest,
+        basis: &Basis,
+        trail: &mut Trail,
+    ) -> Result<Permit, Rejection> {
         let Some(tool) = self.tools.get(&request.tool) else {
             let name: String = request.tool.chars().take(200).collect();
             return Err(Rejection::Refused(format!(
@@ -155,16 +178,18 @@ impl Enforcer {
             Err(_) => None,
         };
         call::stage("decide");
-        match (token, normalized) {
-            (Some(_), Some((name, normal))) => Err(TokenCallError::NotNormalized { name, normal }.into()),
-            (Some(token), None) => self.permit_by_token(scope, &request, token).await,
-            (None, normalized) => {
+        match (basis, normalized) {
+            (Basis::Token(_), Some((name, normal))) => Err(TokenCallError::NotNormalized { name, normal }.into()),
+            (Basis::Token(token), None) => self.permit_by_token(scope, &request, token).await,
+            (Basis::Claims(claims), normalized) => {
                 if let Some((name, normal)) = normalized {
                     request.arguments = with_argument(&request.arguments, &name, &normal);
                 }
                 let request =
                     CallRequest { reader: Reader::Exact, can_redact: true, path_roots: tool.path_roots(), ..request };
-                self.guard.permit(scope, &request).await
+                let decision = self.guard.decide(scope, &request, claims).await?;
+                trail.decision = Some(decision.response.clone());
+                self.guard.permit_decided(scope, &request, decision).await
             }
         }
     }
@@ -204,7 +229,13 @@ impl Enforcer {
     }
 
     /// Removes secrets from a result and records it. The agent gets only what comes back from the guard.
-    async fn complete(&self, permit: &Permit, result: RunResult, labels: Vec<v1::TaintLabel>) -> CallResult {
+    async fn complete(
+        &self,
+        permit: &Permit,
+        result: RunResult,
+        labels: Vec<v1::TaintLabel>,
+        trail: &mut Trail,
+    ) -> CallResult {
         let (status, has_output, text) = match result {
             Ok(output) => (v1::Completion::Success, true, output.get().to_owned()),
             Err(Failure { may_have_run, message, output }) => {
@@ -215,14 +246,20 @@ impl Enforcer {
                 }
             }
         };
-        let shown =
-            match self.guard.complete(permit, Outcome { status, output: self.secrets.scrub(&text), labels }).await {
-                Ok(shown) => shown,
-                Err(error) => {
-                    tracing::warn!(tool = permit.tool, cause = error.0, "could not record an outcome");
-                    return CallResult::Unrecorded(error.to_string());
-                }
-            };
+        let shown = match self
+            .guard
+            .complete_with_ruling(permit, Outcome { status, output: self.secrets.scrub(&text), labels })
+            .await
+        {
+            Ok((shown, ruling)) => {
+                trail.outcome = Some(ruling);
+                shown
+            }
+            Err(error) => {
+                tracing::warn!(tool = permit.tool, cause = error.0, "could not record an outcome");
+                return CallResult::Unrecorded(error.to_string());
+            }
+        };
         if status == v1::Completion::Success {
             return CallResult::Done(RawValue::from_string(shown).unwrap_or_default());
         }

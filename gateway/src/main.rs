@@ -9,6 +9,7 @@ mod capacity;
 mod certificate;
 mod check;
 mod config;
+mod dare;
 mod enforce;
 mod envoy;
 mod error;

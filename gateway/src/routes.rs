@@ -14,7 +14,7 @@ use axum::routing::{any, get, post};
 use crate::address::{is_loopback, split_port};
 use crate::answer::refused;
 use crate::gateway::Gateway;
-use crate::{call, mcp, opa, traced};
+use crate::{call, dare, mcp, opa, traced};
 
 /// How long the ledger may take to answer a readiness probe.
 const READY_TIMEOUT: Duration = Duration::from_secs(2);
@@ -23,6 +23,7 @@ const READY_TIMEOUT: Duration = Duration::from_secs(2);
 pub fn router(gateway: Arc<Gateway>) -> Router {
     Router::new()
         .route("/v1/call", post(call::handle))
+        .route("/v1/dare/tool-request", post(dare::handle))
         .route("/v1/data/{*path}", post(opa::handle))
         .layer(from_fn_with_state(gateway.tracer.clone(), traced::door))
         .route("/mcp/{server}", any(mcp::route::handle))
@@ -30,7 +31,10 @@ pub fn router(gateway: Arc<Gateway>) -> Router {
         .route("/health/live", get(|| async { StatusCode::OK }))
         .route("/health/ready", get(ready))
         .fallback(|| async {
-            refused(StatusCode::NOT_FOUND, "no such route; the routes are /v1/call, /v1/data/PATH and /mcp/SERVER")
+            refused(
+                StatusCode::NOT_FOUND,
+                "no such route; the routes are /v1/call, /v1/dare/tool-request, /v1/data/PATH and /mcp/SERVER",
+            )
         })
         .method_not_allowed_fallback(|| async {
             refused(StatusCode::METHOD_NOT_ALLOWED, "this route does not support this method")

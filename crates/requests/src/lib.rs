@@ -5,6 +5,7 @@
 
 mod call;
 mod control;
+mod envelope;
 mod execution;
 pub mod field;
 mod grants;
@@ -15,6 +16,7 @@ mod runs;
 mod signals;
 mod token;
 
+pub use envelope::{ToolRequestEnvelope, differing_claim};
 pub use execution::{RedeemEvaluated, decisions_seq};
 pub use registry::{created, endorsement};
 pub use token::{NamedCall, arguments, call_hash};

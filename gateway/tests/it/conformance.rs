@@ -69,7 +69,7 @@ async fn a_deployment_is_said_to_hold_what_it_holds() {
     let check = |changes: Value, more: &[&str]| run(&cluster, dir, gateway.port, &changes, more);
     let closed = format!("{}", TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap());
     let output = check(json!({"unreachable": [closed]}), &[]);
-    assert_eq!(found(&output, "held"), (0, "1.1 1.3 2.1 2.2 2.3 4.1".to_owned()));
+    assert_eq!(found(&output, "held"), (0, "1.1 1.3 2.1 2.2 2.3 4.1 6.1 7.1".to_owned()));
     // A tool that agents can reach without the gateway.
     let output = check(json!({"unreachable": [format!("127.0.0.1:{}", service.port)]}), &[]);
     assert_eq!(found(&output, "broken"), (3, "2.3".to_owned()));
@@ -80,8 +80,8 @@ async fn a_deployment_is_said_to_hold_what_it_holds() {
     // A record in which nothing is visible proves nothing, and neither does an export that this ledger has not signed.
     std::fs::write(dir.join("checkpoint"), "another ledger").unwrap();
     let output = check(json!({"tenant": "other"}), &["--export", "."]);
-    assert_eq!(found(&output, "not run"), (3, "1.2 1.3 2.1 3.1 4.1".to_owned()));
+    assert_eq!(found(&output, "not run"), (3, "1.2 1.3 2.1 3.1 3.2 4.1 6.1 6.2 7.1".to_owned()));
     // Probes that never arrive.
     let output = run(&cluster, dir, failing_proxy(gateway.port), &json!({}), &[]);
-    assert_eq!(found(&output, "not run"), (3, "1.3 2.1 2.2".to_owned()));
+    assert_eq!(found(&output, "not run"), (3, "1.3 2.1 2.2 3.2 6.1 6.2".to_owned()));
 }

@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::Json;
 use super::evidence::{Evidence, Gone};
 use crate::codec::{Form, Reader};
-use crate::command::Items;
+use crate::command::{Items, RetrievedItem};
 use crate::event::{ITEMS_ROLE, MemoryAccess, MemoryOp, RunStep, STEP_ROLE};
 use crate::replay::{Held, Recorded};
 use crate::terms::run::StepKind;
@@ -65,7 +65,7 @@ pub(super) fn of_memory(
             let items = gone
                 .take(held, "provenance_refs")
                 .and_then(|bytes| Items::read(&mut Reader::versioned(&bytes, "the items", 1).ok()?, "the items").ok());
-            let items = items.unwrap_or_default();
+            let items: Vec<RetrievedItem> = items.unwrap_or_default();
             let released = access.released.iter().filter_map(|place| items.get(usize::try_from(*place).ok()?));
             // The ledger sees the ids of external documents, never their content.
             Some(retrieval(vec![Json::Null; access.released.len()], released.map(|item| reference(&item.id)).collect()))

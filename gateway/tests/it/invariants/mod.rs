@@ -8,6 +8,6 @@ mod intact;
 mod mcp_http;
 mod one_reading;
 mod results;
-mod rig;
+pub mod rig;
 mod routes;
 mod secrets;

@@ -18,7 +18,7 @@ async fn ambiguous_arguments_run_on_no_route() {
     let mut relay = rig.relay();
     for route in Route::all() {
         // The gateway's own executors keep every digit.
-        let keeps_digits = matches!(route, Route::Call(_));
+        let keeps_digits = matches!(route, Route::Call(_) | Route::Envelope(_));
         for (more, may_run) in [
             (r#""amount":1000"#, false),
             (r#""amount":9999,"amount":1"#, false),

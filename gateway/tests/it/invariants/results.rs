@@ -13,7 +13,7 @@ const REDACT: &str = r#"
 /// The label that the outcomes of a route carry.
 fn label_of(route: Route) -> (&'static str, &'static str) {
     match route {
-        Route::Call("http") => ("web", "127.0.0.1"),
+        Route::Call("http") | Route::Envelope("http") => ("web", "127.0.0.1"),
         Route::Call("file" | "sqlite") => ("tool-output", "data"),
         Route::Call("shell") => ("tool-output", "sh"),
         Route::Call("postgres") => ("tool-output", "postgres"),

@@ -21,6 +21,7 @@ pub const EXECUTORS: [(&str, &str); 6] = [
 pub enum Route {
     Call(&'static str),
     Token(&'static str),
+    Envelope(&'static str),
     McpHttp,
     McpStdio,
     Opa,
@@ -30,7 +31,11 @@ pub enum Route {
 impl Route {
     /// The routes on which a result passes through the guard.
     pub fn with_results() -> Vec<Route> {
-        EXECUTORS.iter().map(|(tool, _)| Route::Call(tool)).chain([Route::McpHttp, Route::McpStdio]).collect()
+        EXECUTORS
+            .iter()
+            .map(|(tool, _)| Route::Call(tool))
+            .chain([Route::Envelope("http"), Route::McpHttp, Route::McpStdio])
+            .collect()
     }
 
     pub fn all() -> Vec<Route> {
@@ -66,6 +71,12 @@ impl Rig {
         match route {
             Route::Call(tool) => call(tool, String::new()).await,
             Route::Token(tool) => call(tool, format!(r#","token":"{}""#, self.token(tool, arguments, "").await)).await,
+            Route::Envelope(tool) => {
+                let head = r#""schema_version":"v1","event_type":"dare.tool.request""#;
+                let envelope = format!(r#"{{{head},"tool":{{"name":"{tool}"}},"inputs":{{"payload":{arguments}}}}}"#);
+                let (_, text) = self.post("/v1/dare/tool-request", envelope).await;
+                Reply { is_done: text.contains(r#""status":"success""#), text }
+            }
             Route::McpHttp => mcp(self.post("/mcp/t", say(1, arguments)).await.1),
             Route::McpStdio => mcp(relay.ask(&say(1, arguments))),
             Route::Opa => {

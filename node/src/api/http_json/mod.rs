@@ -6,6 +6,7 @@
 
 mod call;
 mod codes;
+mod dare;
 mod openapi;
 mod parse;
 mod problem;
@@ -78,6 +79,7 @@ pub fn router(api: Arc<Api>, services: Services) -> Router {
 async fn answer(State(gateway): State<Arc<Gateway>>, request: Request) -> Response {
     let answered = match found(request.method(), request.uri().path()) {
         Ok(MatchedPath::Description) => Ok(json(StatusCode::OK, gateway.description.clone())),
+        Ok(MatchedPath::Envelope) => dare::decide(&gateway, request).await,
         Ok(MatchedPath::Route(route)) => gateway.call(route, request).await,
         Err(response) => Err(response),
     };
@@ -92,6 +94,7 @@ async fn answer(State(gateway): State<Arc<Gateway>>, request: Request) -> Respon
 /// What a path stands for.
 enum MatchedPath {
     Description,
+    Envelope,
     Route(&'static Route),
 }
 
@@ -138,6 +141,9 @@ fn found(method: &Method, path: &str) -> Result<MatchedPath, Refused> {
     };
     if path == OPENAPI_PATH {
         return if verb == Some(Verb::Get) { Ok(MatchedPath::Description) } else { Err(other_method("GET")) };
+    }
+    if path == dare::PATH {
+        return if verb == Some(Verb::Post) { Ok(MatchedPath::Envelope) } else { Err(other_method("POST")) };
     }
     let mut here: Vec<&'static Route> = ROUTES.iter().filter(|route| route.matches(path).is_some()).collect();
     if let Some(route) = here.iter().find(|route| Some(route.verb) == verb) {

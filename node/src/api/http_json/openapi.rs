@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::routes::{AnswerShape, ROUTES, Route, Verb};
 use super::shape::{self, BASE64_SUFFIX, Shape};
 use super::streams::PAGE_MAX;
-use super::{OPENAPI_PATH, codes};
+use super::{OPENAPI_PATH, codes, dare};
 
 const ABOUT: &str = "Authorization decisions for AI agents, recorded on a replicated, tamper-evident ledger. Every gRPC method has an equivalent path \
      here, with the same credentials, checks, errors and receipts. Any node accepts requests; followers forward commands to the \
@@ -37,6 +37,8 @@ pub fn document() -> String {
     let own = json!({"operationId": "openapi", "summary": "This document.", "tags": ["Description"],
         "responses": {"200": {"description": "An OpenAPI 3.1 document.", "content": {"application/json": {"schema": {"type": "object"}}}}}});
     paths.entry(OPENAPI_PATH).or_default().insert("get".to_owned(), own);
+    let envelope = paths.get("/v1/evaluate").and_then(|verbs| verbs.get("post")).map(dare::operation);
+    paths.entry(dare::PATH).or_default().extend(envelope.map(|operation| ("post".to_owned(), operation)));
     let mut components = schemas.written();
     components.insert("Problem".to_owned(), problem());
     components.insert("EntriesPage".to_owned(), entries_page());
@@ -297,9 +299,9 @@ mod tests {
             }
         }
         walk(&document, &document, &mut ids);
-        assert_eq!(ids.len(), ROUTES.len() + 1);
+        assert_eq!(ids.len(), ROUTES.len() + 2);
         ids.sort();
         ids.dedup();
-        assert_eq!(ids.len(), ROUTES.len() + 1);
+        assert_eq!(ids.len(), ROUTES.len() + 2);
     }
 }

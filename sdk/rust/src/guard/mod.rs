@@ -97,8 +97,29 @@ impl Guard {
 
     /// Decides a call and redeems the decision.
     pub async fn permit(&self, scope: &Scope, call: &CallRequest) -> Result<Permit, Rejection> {
+        let decision = self.decide(scope, call, &v1::EvaluateRequest::default()).await?;
+        self.permit_decided(scope, call, decision).await
+    }
+
+    /// The first half of [`Guard::permit`], with the trace id and context that an agent claims. The decision may already be redeemed, so pass it
+    /// to [`Guard::permit_decided`]. The claims cannot set a tool's pin, path roots or obligations.
+    pub async fn decide(
+        &self,
+        scope: &Scope,
+        call: &CallRequest,
+        claims: &v1::EvaluateRequest,
+    ) -> Result<Decision, Rejection> {
         call.check()?;
-        let decision = self.evaluate(scope, call).await?;
+        Ok(self.evaluate(scope, call, claims).await?)
+    }
+
+    /// The second half of [`Guard::permit`].
+    pub async fn permit_decided(
+        &self,
+        scope: &Scope,
+        call: &CallRequest,
+        decision: Decision,
+    ) -> Result<Permit, Rejection> {
         self.ledger.decided(&policy_name(&call.tool), &decision.response);
         let terms = decision.response.terms.clone().unwrap_or_default();
         let is_replaced = decision.enforced() == v1::Verdict::Compute;
@@ -128,19 +149,32 @@ impl Guard {
         Ok(permit)
     }
 
-    async fn evaluate(&self, scope: &Scope, call: &CallRequest) -> Result<Decision, ClientError> {
+    async fn evaluate(
+        &self,
+        scope: &Scope,
+        call: &CallRequest,
+        claims: &v1::EvaluateRequest,
+    ) -> Result<Decision, ClientError> {
+        let stated = claims.context.clone().unwrap_or_default();
         let digest = call.declaration_digest.clone().into();
         let context = v1::CallContext {
             tool_idempotency_key: call.idempotency_key.clone(),
-            claimed: Some(v1::ClaimedTool { tool_schema_hash: digest, ..v1::ClaimedTool::default() }),
+            claimed: Some(v1::ClaimedTool { tool_schema_hash: digest, ..stated.claimed.unwrap_or_default() }),
             // The policy denies a call that requires any other obligation.
             fulfils: Some(v1::Obligations { types: call.can_redact.then(|| REDACT.to_owned()).into_iter().collect() }),
             path_roots: call.path_roots.clone(),
+            span_id: stated.span_id,
+            source_labels: stated.source_labels,
+            orm_risk_score_milli: stated.orm_risk_score_milli,
+            budgets: stated.budgets,
+            approval_id: stated.approval_id,
+            claims: stated.claims,
             ..v1::CallContext::default()
         };
         let mut request = v1::EvaluateRequest {
             request_id: Client::request_id()?,
             run_id: scope.run.clone(),
+            trace_id: claims.trace_id.clone(),
             agent: scope.agent.clone(),
             context: Some(context),
             redeem: Some(v1::Redemption { request_id: Client::request_id()?, audience: self.executor.clone() }),
@@ -243,6 +277,15 @@ impl Guard {
 
     /// Records an outcome, and returns the output as the agent may read it.
     pub async fn complete(&self, permit: &Permit, outcome: Outcome) -> Result<String, RecordError> {
+        self.complete_with_ruling(permit, outcome).await.map(|(shown, _)| shown)
+    }
+
+    /// [`Guard::complete`] that also returns the ledger's response, with the receipt of the outcome's entry.
+    pub async fn complete_with_ruling(
+        &self,
+        permit: &Permit,
+        outcome: Outcome,
+    ) -> Result<(String, v1::RulingResponse), RecordError> {
         let Outcome { status, output, labels } = outcome;
         let (shown, fulfilled) = permit.redaction.shown(&output).map(|shown| (shown.text, shown.fulfilled)).unzip();
         let (content_type, recorded) = payload(&output);
@@ -265,7 +308,7 @@ impl Guard {
         if ruling.verdict() != v1::Verdict::Allow {
             return Err(RecordError(told::codes(&ruling.codes)));
         }
-        Ok(shown.unwrap_or(output))
+        Ok((shown.unwrap_or(output), ruling))
     }
 
     /// Records content that reaches the agent outside of a call, and labels the run with its source.

@@ -78,6 +78,11 @@ impl Gateway {
 
     /// The same with other headers; an empty one is left out.
     pub async fn call_with(&self, body: &str, others: &[(&str, &str)]) -> Result<(String, Value), String> {
+        self.post("/v1/call", body, others).await
+    }
+
+    /// The same on any route.
+    pub async fn post(&self, path: &str, body: &str, others: &[(&str, &str)]) -> Result<(String, Value), String> {
         let authorization = self.token.as_ref().map(|token| format!("Bearer {token}")).unwrap_or_default();
         let usual = [
             ("host", self.authority.as_str()),
@@ -85,7 +90,7 @@ impl Gateway {
             ("authorization", &authorization),
         ];
         let usual = usual.iter().filter(|(name, _)| !others.iter().any(|(other, _)| other == name));
-        let mut request = Request::post("/v1/call");
+        let mut request = Request::post(path);
         for (name, value) in usual.chain(others).filter(|(_, value)| !value.is_empty()) {
             request = request.header(*name, *value);
         }

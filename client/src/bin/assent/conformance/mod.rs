@@ -1,8 +1,10 @@
 //! `assent conformance`: whether a live deployment keeps its promises. It calls tools as an agent does, looks for ways around the ledger, holds the record
 //! against what has happened, and writes a signed report.
 
+mod dare;
 mod direct;
 mod gateway;
+mod memory;
 mod probes;
 mod record;
 mod report;
@@ -86,6 +88,9 @@ struct Plan {
     /// A person has to approve it.
     #[serde(default)]
     waits: Option<PlannedCall>,
+    /// A namespace that the agent may write and read.
+    #[serde(default)]
+    memory: Option<String>,
     /// What only the gateway may reach, `host:port`.
     #[serde(default)]
     unreachable: Vec<Endpoint>,
@@ -157,6 +162,9 @@ pub async fn run(context: &Context, args: ConformanceArgs) -> Result<ExitCode, C
     deployment.decided_again(&mut report, &trust, args.export.as_deref()).await;
     deployment.proven(&mut report).await;
     deployment.approved(&mut report).await;
+    deployment.dare(&mut report).await;
+    deployment.memory(&mut report).await;
+    report.checks.sort_by_key(|(number, ..)| *number);
     files::write_public(&args.out, &report.signed(&key)?)?;
     context.out().emit(&report.json(), || format!("{}signed report in {}", report.text(), args.out.display()))?;
     Ok(if report.conforms() { ExitCode::SUCCESS } else { ExitCode::from(EXIT_BROKEN) })

@@ -13,7 +13,7 @@ use super::Deployment;
 use super::report::{Found, Report};
 use crate::files;
 
-const DECISION: &str = "dare.policy.decision";
+pub(super) const DECISION: &str = "dare.policy.decision";
 const BEGUN: &str = "dare.tool.request";
 const ENDED: &str = "dare.tool.response";
 const APPROVED: &str = "dare.hitl.decision";
@@ -28,7 +28,7 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 impl Deployment<'_> {
     /// A run's entries of a type.
-    async fn leaves(&self, part: &str, kind: &str) -> Result<Vec<(u64, Vec<u8>)>, Found> {
+    pub(super) async fn leaves(&self, part: &str, kind: &str) -> Result<Vec<(u64, Vec<u8>)>, Found> {
         let (tenant, run_id) = (self.plan.tenant.clone(), self.run_of(part));
         let request = v1::EntriesRequest { tenant, run_id, r#type: kind.to_owned(), ..Default::default() };
         let wrap = |e: ClientError| Found::NotRun(format!("the record cannot be read: {e}"));
@@ -61,7 +61,7 @@ impl Deployment<'_> {
     }
 
     /// The entries of a type that the allowed call has left. If none is visible, the absence of other entries proves nothing.
-    async fn of_allowed_call(&self, kind: &str) -> Result<Vec<(u64, Vec<u8>)>, Found> {
+    pub(super) async fn of_allowed_call(&self, kind: &str) -> Result<Vec<(u64, Vec<u8>)>, Found> {
         let leaves = self.leaves("allowed", kind).await?;
         if leaves.is_empty() {
             return Err(Found::NotRun(format!("the record of this tenant shows no {kind} for the allowed call")));
