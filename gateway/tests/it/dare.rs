@@ -106,6 +106,8 @@ fn envelope(changes: &[(&str, Value)]) -> Value {
     let text = EXAMPLE.replace("tenant-123", TENANT).replace("spiffe://org/agent/planner\"", &format!("{SUBJECT}\""));
     let mut envelope: Value = serde_json::from_str(&text).unwrap();
     envelope["tool"]["idempotency_key"] = Value::Null;
+    // The test policy denies a call without this argument.
+    envelope["inputs"]["payload"]["mode"] = json!("yes");
     changes.iter().for_each(|(pointer, value)| *envelope.pointer_mut(pointer).unwrap() = value.clone());
     envelope
 }
