@@ -97,8 +97,12 @@ impl Guard {
 
     /// Decides a call and redeems the decision.
     pub async fn permit(&self, scope: &Scope, call: &CallRequest) -> Result<Permit, Rejection> {
-        let decision = self.decide(scope, call, &v1::EvaluateRequest::default()).await?;
-        self.permit_decided(scope, call, decision).await
+        // Boxed, because callers nest this future deeply, and a debug build has a copy on the stack at each level.
+        Box::pin(async {
+            let decision = self.decide(scope, call, &v1::EvaluateRequest::default()).await?;
+            self.permit_decided(scope, call, decision).await
+        })
+        .await
     }
 
     /// The first half of [`Guard::permit`], with the trace id and context that an agent claims. The decision may already be redeemed, so pass it
