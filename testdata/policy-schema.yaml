@@ -41,4 +41,5 @@ orchestration: [{id: busy, when: {risk: 0.5}, adjust: {strikes: 2}, approval: {r
 leases: {delegation_depth: 1}
 approvals: {conditions: [max]}
 rego:
+  result: {allow: data.assent.decision.verdict}
   modules: [{file: a.rego, source: "package assent\ndecision := {\"verdict\": \"allow\"}\n"}]

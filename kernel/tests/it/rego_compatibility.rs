@@ -89,6 +89,33 @@ fn patterns_match_as_in_opa() {
     );
 }
 
+/// The expected verdicts are those of OPA 1.17. The argument `z` is absent.
+#[test]
+fn undefined_values_stop_a_body_as_in_opa() {
+    for (rules, allowed) in [
+        ("allow if { g := input.args.z }", false),
+        ("allow if g := input.args.s == \"y\"", true),
+        ("allow if not startswith(input.args.z, \"/etc\")", false),
+        ("allow if not startswith(input.args[\"s\"], `/etc`)", true),
+        ("allow if not input.args.z in {\"a\"}", false),
+        ("allow if not \"a\" in split(input.args.s, \"/\")", true),
+        ("allow if not count(input.args.z) == 1", false),
+        ("allow if not (input.args.z > 1)", false),
+        ("allow if not {\"a\"}[input.args.z]", false),
+        ("allow if not input.args.z == 1", true),
+        ("allow if not input.args.z", true),
+        ("f(_) if true\nallow if f(input.args.z)", false),
+        ("p := s if {\n s := input.args.z # é\n} else := 1\nallow if p == 1", true),
+        ("p := input.args.z if \"a\" == \"a\" else := 1\nallow if p == 1", true),
+        ("allow if count([x | x := input.args.z]) == 0", true),
+        ("allow if count({k: input.args.z | some k in [1]}) == 0", true),
+        ("allow if every x in [1] { not input.args.z > x }", false),
+    ] {
+        let lines = explain(ALLOW, &format!("default allow := false\n{rules}"), "x");
+        assert!(lines.contains(if allowed { "REGO_ALLOWED" } else { "REGO_DENIED" }), "{rules}\n{lines}");
+    }
+}
+
 #[test]
 fn obstacles_and_dead_rules_are_named() {
     for (keys, rules, expected) in [

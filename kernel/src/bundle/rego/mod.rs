@@ -9,6 +9,7 @@ mod convert;
 mod error;
 mod fuel;
 mod glob;
+mod guards;
 mod input;
 pub mod limits;
 mod lint;
@@ -172,7 +173,7 @@ impl RegoPolicy {
         let line = match (&end, &self.shape) {
             (run::End::Value(value), Some(shape)) => return shape.explain(value),
             (run::End::Value(Rego::Undefined), None) => {
-                format!("{entry} is undefined, which denies; give the rule a `default`")
+                format!("{entry} is undefined, which denies; no definition applies (add a `default`), or two conflict")
             }
             (run::End::Value(value), None) if self.vote(&end) == RegoVote::Error => {
                 format!("{entry} returned {}, which is not a decision: {}", vote::shown(value), vote::fault(value))
@@ -254,6 +255,21 @@ fn add_result(engine: &mut Engine, shape: &ResultShape, survey: &Survey) -> Resu
     added.map(drop).map_err(|error| RegoError::from_text(&format!("{error:#}"), shape::FILE))
 }
 
+fn parse<'a>(
+    modules: impl Iterator<Item = (&'a str, String)>,
+    data: &Rego,
+    place: &dyn Fn(String) -> RegoError,
+) -> Result<Engine, RegoError> {
+    let mut engine = Engine::new();
+    engine.add_data(data.clone()).map_err(|error| place(format!("{error:#}")))?;
+    for (file, source) in modules {
+        engine
+            .add_policy(file.to_owned(), source)
+            .map_err(|error| RegoError::from_text(&format!("{error:#}"), file))?;
+    }
+    Ok(engine)
+}
+
 fn program(
     (entry, shape): (&str, Option<&ResultShape>),
     modules: &[(&str, &str)],
@@ -262,16 +278,14 @@ fn program(
     calls_glob: bool,
 ) -> Result<(Program, meter::Stops, matching::Written, Survey), RegoError> {
     let place = |text: String| RegoError::from_text(&text, modules.first().map_or("rego", |(file, _)| file));
-    let mut engine = Engine::new();
-    engine.add_data(data.clone()).map_err(|error| place(format!("{error:#}")))?;
-    for (file, source) in modules {
-        engine
-            .add_policy((*file).to_owned(), (*source).to_owned())
-            .map_err(|error| RegoError::from_text(&format!("{error:#}"), file))?;
-    }
+    let mut engine = parse(modules.iter().map(|(file, source)| (*file, (*source).to_owned())), data, &place)?;
     let mut survey = Survey::default();
-    engine.get_modules().iter().for_each(|module| survey.add(module));
-    shape.map_or(Ok(()), |shape| add_result(&mut engine, shape, &survey))?;
+    let guards: Vec<guards::Guards> = engine.get_modules().iter().map(|module| survey.add(module)).collect();
+    if let Some(shape) = shape {
+        let guarded = modules.iter().zip(guards).map(|((file, source), guards)| (*file, guards.apply(source)));
+        engine = parse(guarded, data, &place)?;
+        add_result(&mut engine, shape, &survey)?;
+    }
     let policy = engine.compile_with_entrypoint(&Rc::from(entry)).map_err(|error| {
         let text = format!("{error:#}");
         if text.contains(NO_RULE) { error::no_rule(entry, modules) } else { place(text) }

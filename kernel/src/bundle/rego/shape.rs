@@ -106,7 +106,9 @@ impl ResultShape {
     /// One line for each declared rule.
     pub(super) fn explain(&self, collected: &Rego) -> Vec<String> {
         let line = |(role, path, value): (Role, &str, &Rego)| match (value, fault(role, value)) {
-            (Rego::Undefined, Some(_)) => format!("rego: {path} is undefined, which denies; give the rule a `default`"),
+            (Rego::Undefined, Some(_)) => format!(
+                "rego: {path} is undefined, which denies; no definition applies (add a `default`), or two conflict"
+            ),
             (Rego::Undefined, None) => format!("rego: {path} is undefined"),
             (_, Some(fault)) => format!("rego: {path} returned {}, which is not a decision: {fault}", shown(value)),
             (_, None) => format!("rego: {path} returned {}", shown(value)),

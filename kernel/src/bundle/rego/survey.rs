@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use regorus::Value as Rego;
 use regorus::unstable::{Expr, Literal, Module, Query, Rule, RuleHead, Span};
 
+use super::guards::Guards;
+
 /// A rule's definition.
 pub(super) struct Definition {
     pub(super) at: String,
@@ -35,6 +37,8 @@ pub(super) struct Survey {
     pub(super) constants: BTreeSet<String>,
     /// The rules that the entry point reaches.
     pub(super) reached: BTreeSet<String>,
+    /// The guards of the module that is being added.
+    guards: Guards,
 }
 
 /// A module's imports and string constants, by name.
@@ -45,7 +49,8 @@ struct Names {
 }
 
 impl Survey {
-    pub(super) fn add(&mut self, module: &Module) {
+    /// Adds a module, and returns the guards that it needs to treat undefined values as OPA does.
+    pub(super) fn add(&mut self, module: &Module) -> Guards {
         let mut names = Names::default();
         for import in &module.imports {
             let path = static_path(&import.refr, &mut Vec::new());
@@ -76,7 +81,10 @@ impl Survey {
             } else {
                 code.extend(value);
             }
-            for body in bodies {
+            for (position, body) in bodies.iter().enumerate() {
+                // An undefined value must fall through to the next `else`.
+                let result = body.assign.as_ref().map(|assign| &*assign.value).or(value.filter(|_| position == 0));
+                self.guards.add(&body.query, result.filter(|_| bodies.len() > 1).as_slice(), true);
                 code.extend(body.assign.as_ref().map(|assign| &*assign.value));
                 push_query(&body.query, &mut code);
             }
@@ -90,6 +98,7 @@ impl Survey {
         while let Some(expr) = code.pop() {
             self.visit(expr, &names, &mut code);
         }
+        core::mem::take(&mut self.guards)
     }
 
     fn refer(&mut self, mut path: Vec<String>, span: &Span, names: &Names) {
@@ -113,10 +122,12 @@ impl Survey {
             Expr::Array { items, .. } | Expr::Set { items, .. } => open.extend(items.iter().map(|item| &**item)),
             Expr::Object { fields, .. } => open.extend(fields.iter().flat_map(|(_, key, value)| [&**key, &**value])),
             Expr::ArrayCompr { term, query, .. } | Expr::SetCompr { term, query, .. } => {
+                self.guards.add(query, &[&**term], false);
                 open.push(term);
                 push_query(query, open);
             }
             Expr::ObjectCompr { key, value, query, .. } => {
+                self.guards.add(query, &[&**key, &**value], false);
                 open.extend([&**key, &**value]);
                 push_query(query, open);
             }

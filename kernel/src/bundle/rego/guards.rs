@@ -1,0 +1,128 @@
+//! Makes undefined values stop a rule body where they do in OPA, for policies with a declared result.
+//!
+//! regorus continues after `x := <undefined>`, and `not f(<undefined>)` succeeds; in OPA both fail. Either difference can turn a deny into an
+//! allow. The unification `_ = value` fails exactly if the value is undefined, so it is inserted into the source at those places.
+
+use regorus::unstable::{AssignOp, BoolOp, Expr, Literal, Query};
+
+use super::builtins::{Standing, standing};
+
+/// The insertions into one module, by byte offset.
+#[derive(Default)]
+pub(super) struct Guards(Vec<(usize, String)>);
+
+impl Guards {
+    /// Guards a query's statements, and `results`, the values that it yields. A rule's body may lack braces.
+    pub(super) fn add(&mut self, query: &Query, results: &[&Expr], is_body: bool) {
+        let (Some(first), Some(last)) = (query.stmts.first(), query.stmts.last()) else { return };
+        let source = first.span.source.contents().as_bytes();
+        // The span of a string excludes its quotes.
+        let is_quote = |at: usize| usize::from(matches!(source.get(at), Some(b'"' | b'`')));
+        let offset = |at: u32| usize::try_from(at).unwrap_or(usize::MAX);
+        let start = |at: u32| offset(at).saturating_sub(is_quote(offset(at).wrapping_sub(1)));
+        let end = |at: u32| offset(at).saturating_add(is_quote(offset(at)));
+        let mut edits: Vec<(usize, String)> = Vec::new();
+        for statement in &query.stmts {
+            let mut before = Vec::new();
+            match &statement.literal {
+                Literal::NotExpr { expr, .. } => before = operands(expr, true),
+                Literal::Every { query, .. } => self.add(query, &[], false),
+                Literal::Expr { expr, .. } => match &**expr {
+                    Expr::AssignExpr { op: AssignOp::ColEq, lhs, .. } => {
+                        if let Expr::Var { span, .. } = &**lhs
+                            && span.text() != "_"
+                        {
+                            edits.push((end(statement.span.end), format!("; _ = {}", span.text())));
+                        }
+                    }
+                    Expr::Call { fcn, .. } if matches!(standing(fcn.span().text()), Standing::Other) => {
+                        before = operands(expr, false);
+                    }
+                    _ => {}
+                },
+                Literal::SomeVars { .. } | Literal::SomeIn { .. } => {}
+            }
+            edits.extend(before.into_iter().map(|text| (start(statement.span.start), format!("_ = {text}; "))));
+        }
+        let yielded = references(results.to_vec(), false);
+        edits.extend(yielded.into_iter().map(|text| (end(last.span.end), format!("; _ = {text}"))));
+        if is_body && !edits.is_empty() && query.span.start == first.span.start {
+            edits.insert(0, (start(first.span.start), "{ ".to_owned()));
+            edits.push((end(last.span.end), " }".to_owned()));
+        }
+        self.0.append(&mut edits);
+    }
+
+    /// The module's source with the guards.
+    pub(super) fn apply(mut self, source: &str) -> String {
+        self.0.sort_by_key(|(at, _)| *at);
+        let (mut out, mut copied) = (String::new(), 0);
+        for (at, text) in &self.0 {
+            out.extend([source.get(copied..*at).unwrap_or_default(), text.as_str()]);
+            copied = *at;
+        }
+        out.push_str(source.get(copied..).unwrap_or_default());
+        out
+    }
+}
+
+/// The parts of an expression that OPA evaluates first, outside any `not`. A reference that is tested or compared for equality stays inside.
+fn operands(expr: &Expr, with_variables: bool) -> Vec<&str> {
+    let mut open: Vec<&Expr> = Vec::new();
+    let sides: Vec<&Expr> = match expr {
+        Expr::BoolExpr { op: BoolOp::Eq, lhs, rhs, .. } | Expr::AssignExpr { lhs, rhs, .. } => vec![&**lhs, &**rhs],
+        Expr::Call { params, .. } => {
+            open.extend(params.iter().map(|param| &**param));
+            Vec::new()
+        }
+        other => vec![other],
+    };
+    for side in sides {
+        let root = descend(side, &mut open);
+        if !matches!(root, Expr::Var { .. }) {
+            open.push(root);
+        }
+    }
+    references(open, with_variables)
+}
+
+/// The root of a reference. Its indexes are added to `indexes`.
+fn descend<'a>(mut expr: &'a Expr, indexes: &mut Vec<&'a Expr>) -> &'a Expr {
+    loop {
+        match expr {
+            Expr::RefDot { refr, .. } => expr = refr,
+            Expr::RefBrack { refr, index, .. } => {
+                indexes.push(index);
+                expr = refr;
+            }
+            root => return root,
+        }
+    }
+}
+
+/// The source text of the outermost references and calls in the expressions. Those that iterate with `_` are left out.
+fn references(mut open: Vec<&Expr>, with_variables: bool) -> Vec<&str> {
+    let mut found = Vec::new();
+    while let Some(expr) = open.pop() {
+        match expr {
+            Expr::Var { span, .. } if with_variables => found.push(span.text()),
+            Expr::Call { span, .. } => found.push(span.text()),
+            Expr::RefDot { span, .. } | Expr::RefBrack { span, .. } => {
+                if !matches!(descend(expr, &mut Vec::new()), Expr::String { .. } | Expr::RawString { .. }) {
+                    found.push(span.text());
+                }
+            }
+            Expr::Array { items, .. } | Expr::Set { items, .. } => open.extend(items.iter().map(|item| &**item)),
+            Expr::Object { fields, .. } => open.extend(fields.iter().flat_map(|(_, key, value)| [&**key, &**value])),
+            Expr::BinExpr { lhs, rhs, .. } | Expr::BoolExpr { lhs, rhs, .. } | Expr::ArithExpr { lhs, rhs, .. } => {
+                open.extend([&**lhs, &**rhs]);
+            }
+            Expr::Membership { key, value, collection, .. } => {
+                open.extend(key.as_deref().into_iter().chain([&**value, &**collection]));
+            }
+            _ => {}
+        }
+    }
+    found.retain(|text| *text != "_" && !text.contains("[_]"));
+    found
+}
