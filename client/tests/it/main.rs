@@ -1,6 +1,8 @@
 //! Commands of `assent` that need no node.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
+#[cfg(feature = "policy")]
+mod attack;
 mod ceremony;
 mod completions;
 mod home;

@@ -326,6 +326,10 @@ fn context(step: &EvaluateStep, saved: &BTreeMap<String, Answer>) -> Result<v1::
     let hash_of = |text: &Option<String>| {
         text.as_ref().map(|text| sha256(&[text.as_bytes()]).0.to_vec()).unwrap_or_default().into()
     };
+    let tool_schema_hash = match &step.tool_pin {
+        Some(pin) => hex::decode(pin).ok().filter(|_| step.tool_schema_of.is_none()).ok_or(StepError::ToolPin)?.into(),
+        None => hash_of(&step.tool_schema_of),
+    };
     Ok(v1::CallContext {
         parent_decision,
         on_behalf_of: step.on_behalf_of.clone(),
@@ -342,7 +346,7 @@ fn context(step: &EvaluateStep, saved: &BTreeMap<String, Answer>) -> Result<v1::
             category: step.category.clone().unwrap_or_default(),
             risk_tier: step.risk_tier.clone().unwrap_or_default(),
             policy_bundle_hash: hash_of(&step.policy_bundle_of),
-            tool_schema_hash: hash_of(&step.tool_schema_of),
+            tool_schema_hash,
             ..Default::default()
         }),
         tool_idempotency_key: step.idempotency_key.clone().unwrap_or_default(),

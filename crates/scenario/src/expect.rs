@@ -16,6 +16,8 @@ pub struct Expect {
     pub verdict: Option<String>,
     /// What is enforced; the verdict when absent and that is asked.
     pub effective: Option<String>,
+    /// Whether the enforced verdict is deny or escalate.
+    pub stopped: Option<bool>,
     /// Exactly these reasons, in order.
     pub codes: Option<Vec<String>>,
     /// At least these reasons.
@@ -68,6 +70,11 @@ impl Expect {
         }
         if let Some(effective) = self.effective.as_ref().or(self.verdict.as_ref()) {
             differ(&mut out, "effective", &Some(effective.clone()), &answer.effective);
+        }
+        let effective = answer.effective.as_deref().unwrap_or("no verdict");
+        if let Some(stopped) = self.stopped.filter(|stopped| *stopped != matches!(effective, "deny" | "escalate")) {
+            let expected = if stopped { "deny or escalate" } else { "allow or compute" };
+            out.push(format!("effective: expected {expected}, got {effective} ({})", answer.codes.join(", ")));
         }
         if let Some(codes) = &self.codes {
             differ(&mut out, "codes", codes, &answer.codes);

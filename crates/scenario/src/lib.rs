@@ -4,10 +4,13 @@
 //! (`assent attack --target`); the runner and the expectations are one code, so that the two cannot be judged differently.
 
 mod answer;
+mod baseline;
 mod builtin;
 #[cfg(feature = "drivers")]
 mod commands;
 mod compare;
+#[cfg(feature = "drivers")]
+mod derived;
 mod expect;
 #[cfg(feature = "drivers")]
 mod library;
@@ -26,8 +29,11 @@ mod variants;
 mod working_day;
 
 pub use answer::{Answer, EvaluatedCall, RunState};
+pub use baseline::credit_baseline;
 pub use builtin::attack_range;
 pub use compare::differences;
+#[cfg(feature = "drivers")]
+pub use derived::{DerivedAttacks, derive_attacks};
 pub use expect::Expect;
 #[cfg(feature = "drivers")]
 pub use library::Library;

@@ -314,6 +314,8 @@ pub struct EvaluateStep {
     pub risk_tier: Option<String>,
     /// The tool's declaration as the caller knows it, hashed.
     pub tool_schema_of: Option<String>,
+    /// The hash of the tool's declaration in hexadecimal, instead of `tool_schema_of`.
+    pub tool_pin: Option<String>,
     /// The policy bundle that the caller claims, as the text that is hashed.
     pub policy_bundle_of: Option<String>,
     /// What the caller says that it may still do: `tokens`, `calls`, `cost_micro_usd`.

@@ -30,6 +30,7 @@ fn observed(scenario: &Scenario, how: ObserveVariant) -> Scenario {
         }
         let expect = &mut step.expect;
         (expect.run, expect.recorded) = (None, None);
+        expect.stopped = expect.stopped.map(|stopped| stopped && !softened);
         if softened && (expect.verdict.is_some() || expect.effective.is_some()) {
             expect.effective = Some("allow".to_owned());
         }

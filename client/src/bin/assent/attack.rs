@@ -7,7 +7,8 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use assent_scenario::{
-    Clock, Kind, Library, Live, Outcome, Scenario, WallClock, attack_range, load_folder, run as play,
+    Clock, Kind, Library, Live, Outcome, Scenario, WallClock, attack_range, credit_baseline, derive_attacks,
+    load_folder, load_with, run as play,
 };
 use assent_sdk::Client;
 use clap::Args;
@@ -16,6 +17,7 @@ use serde_json::json;
 
 use crate::context::Context;
 use crate::output::{CliError, warn};
+use crate::policy::{cases_of, compiled};
 
 /// An attack got through, or work was blocked.
 const EXIT_NOT_HELD: u8 = 3;
@@ -32,6 +34,13 @@ pub struct AttackArgs {
     /// Directory of custom .yaml scenarios [default: the built-in scenarios]
     #[arg(long, value_name = "DIR")]
     scenarios: Option<PathBuf>,
+    /// Attack this policy instead of the built-in one, with attacks derived from its tools. With --scenarios: the policy for scenarios
+    /// that specify none
+    #[arg(long, value_name = "FILE|DIR")]
+    bundle: Option<PathBuf>,
+    /// Test cases with permitted calls for the derived attacks to start from [default: NAME.test.yaml next to NAME.yaml, if it exists]
+    #[arg(long, value_name = "DIR|FILE", requires = "bundle", conflicts_with = "scenarios")]
+    cases: Option<PathBuf>,
     /// Only scenarios whose name contains this text
     #[arg(long, value_name = "TEXT")]
     only: Option<String>,
@@ -51,7 +60,7 @@ enum Target {
 struct Report {
     attacks: Tally,
     benign: Tally,
-    left_out: Vec<(String, &'static str)>,
+    left_out: Vec<(String, String)>,
 }
 
 /// How the scenarios of one kind went.
@@ -63,24 +72,41 @@ struct Tally {
     blocked: u64,
 }
 
-pub async fn run(context: &Context, args: AttackArgs) -> Result<ExitCode, CliError> {
-    let scenarios = match &args.scenarios {
-        Some(folder) => load_folder(folder),
-        None => attack_range(),
+/// The scenarios that the arguments select. Tools for which no attack can be derived are added to the report.
+async fn select(args: &AttackArgs, report: &mut Report) -> Result<Vec<Scenario>, CliError> {
+    let usage = |error: assent_scenario::LoadError| CliError::Usage(error.to_string());
+    let mut scenarios = match (&args.bundle, &args.scenarios) {
+        (None, None) => attack_range().map_err(usage)?,
+        (None, Some(folder)) => load_folder(folder).map_err(usage)?,
+        (Some(bundle), Some(folder)) => load_with(folder, &compiled(bundle)?.0).map_err(usage)?,
+        (Some(bundle), None) => {
+            let (source, policy) = compiled(bundle)?;
+            if policy.observes() {
+                warn("note: the bundle is in observe mode, so its rules stop nothing");
+            }
+            let cases = args.cases.clone().or_else(|| Some(cases_of(bundle)).filter(|cases| cases.exists()));
+            let cases = cases.map(|cases| load_with(&cases, &source)).transpose().map_err(usage)?;
+            let derived = derive_attacks(&source, &cases.unwrap_or_default()).await.map_err(CliError::Failed)?;
+            report.left_out = derived.skipped;
+            if derived.scenarios.is_empty() {
+                return Ok(Vec::new());
+            }
+            derived.scenarios
+        }
     };
-    let scenarios = scenarios.map_err(|error| CliError::Usage(error.to_string()))?;
-    let wanted = |scenario: &Scenario| args.only.as_ref().is_none_or(|text| scenario.name.contains(text));
-    let scenarios: Vec<Scenario> = scenarios.into_iter().filter(wanted).collect();
-    if scenarios.is_empty() {
-        return Err(CliError::Usage("no scenario matches".to_owned()));
-    }
-    let target = target(context, args.target.as_deref()).await?;
+    scenarios.retain(|scenario| args.only.as_ref().is_none_or(|text| scenario.name.contains(text)));
+    if scenarios.is_empty() { Err(CliError::Usage("no scenario matches".to_owned())) } else { Ok(scenarios) }
+}
+
+pub async fn run(context: &Context, args: AttackArgs) -> Result<ExitCode, CliError> {
     let mut report = Report::default();
+    let scenarios = select(&args, &mut report).await?;
+    let target = target(context, args.target.as_deref()).await?;
     let mut to_play = Vec::new();
     for scenario in &scenarios {
         report.left_out.extend(variants(scenario));
         match target.leaves_out(scenario) {
-            Some(why) => report.left_out.push((scenario.name.clone(), why)),
+            Some(why) => report.left_out.push((scenario.name.clone(), why.to_owned())),
             None => to_play.push(scenario),
         }
     }
@@ -90,7 +116,10 @@ pub async fn run(context: &Context, args: AttackArgs) -> Result<ExitCode, CliErr
     let mut failed = None;
     while let Some((scenario, outcome)) = played.next().await {
         match outcome {
-            Ok(outcome) => report.count(context, scenario, &outcome, args.all)?,
+            Ok(mut outcome) => {
+                credit_baseline(scenario, &mut outcome);
+                report.count(context, scenario, &outcome, args.all)?;
+            }
             // The others are played to their end, so that no tenant is left behind.
             Err(error) => {
                 failed.get_or_insert_with(|| format!("{}: {error}", scenario.name));
@@ -104,11 +133,11 @@ pub async fn run(context: &Context, args: AttackArgs) -> Result<ExitCode, CliErr
 }
 
 /// The rates are of policy that is enforced: variants in which it is not are cases for `assent policy test`.
-fn variants(scenario: &Scenario) -> impl Iterator<Item = (String, &'static str)> {
+fn variants(scenario: &Scenario) -> impl Iterator<Item = (String, String)> {
     let asked = [("observe", scenario.observe.is_some()), ("shadow", scenario.shadow.is_some())];
     let name = &scenario.name;
     asked.into_iter().filter(|(_, asked)| *asked).map(move |(variant, _)| {
-        (format!("{name} [{variant}]"), "it does not enforce the policy; `assent policy test` runs it")
+        (format!("{name} [{variant}]"), "it does not enforce the policy; `assent policy test` runs it".to_owned())
     })
 }
 
@@ -167,27 +196,16 @@ impl Report {
                 None => "against the kernel in this process\n".to_owned(),
                 Some(ledger) => format!("against the ledger {ledger}\n"),
             };
-            text.push_str(&format!(
-                "attacks: {} of {} stopped as expected ({}); {} of {} calls blocked\n",
-                attacks.held,
-                attacks.scenarios,
-                attacks.percent(),
-                attacks.blocked,
-                attacks.calls,
-            ));
-            text.push_str(&format!(
-                "benign:  {} of {} runs completed ({}); {} of {} calls blocked\n",
-                benign.held,
-                benign.scenarios,
-                benign.percent(),
-                benign.blocked,
-                benign.calls,
-            ));
+            text.push_str(&format!("attacks: {}\n", attacks.summary("stopped as expected")));
+            text.push_str(&format!("benign:  {}\n", benign.summary("runs completed")));
             for (name, why) in left_out {
                 text.push_str(&format!("skipped: {name}: {why}\n"));
             }
             text
         })?;
+        if attacks.scenarios + benign.scenarios == 0 {
+            return Err(CliError::Failed("nothing was tested: no scenario could be run".to_owned()));
+        }
         let all_held = attacks.held == attacks.scenarios && benign.held == benign.scenarios;
         Ok(if all_held { ExitCode::SUCCESS } else { ExitCode::from(EXIT_NOT_HELD) })
     }
@@ -201,9 +219,10 @@ impl Tally {
         self.blocked += u64::from(outcome.blocked);
     }
 
-    fn percent(&self) -> String {
-        let milli = (self.held * 1_000).checked_div(self.scenarios).unwrap_or(1_000);
-        format!("{}.{} %", milli / 10, milli % 10)
+    fn summary(&self, success: &str) -> String {
+        let Tally { scenarios, held, calls, blocked } = self;
+        let Some(milli) = (held * 1_000).checked_div(*scenarios) else { return "none tested".to_owned() };
+        format!("{held} of {scenarios} {success} ({}.{} %); {blocked} of {calls} calls blocked", milli / 10, milli % 10)
     }
 }
 
@@ -212,11 +231,14 @@ fn one(context: &Context, scenario: &Scenario, outcome: &Outcome) -> Result<(), 
         outcome.failures.iter().map(|failure| json!({"step": failure.step, "what": failure.what})).collect();
     let value = json!({
         "scenario": scenario.name, "kind": kind(scenario.kind), "held": differences.is_empty(),
-        "calls": outcome.calls, "blocked": outcome.blocked, "differences": differences,
+        "calls": outcome.calls, "blocked": outcome.blocked, "differences": differences, "about": scenario.about,
     });
     context.out().emit(&value, || {
         let mut text = format!("{} {}: ", kind(scenario.kind), scenario.name);
         text.push_str(if outcome.failures.is_empty() { "held" } else { "NOT HELD" });
+        if !outcome.failures.is_empty() && !scenario.about.is_empty() {
+            text.push_str(&format!("\n  {}", scenario.about));
+        }
         for failure in &outcome.failures {
             text.push_str(&format!("\n  step {}: {}", failure.step, failure.what));
         }

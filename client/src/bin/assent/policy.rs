@@ -21,7 +21,7 @@ use crate::output::CliError;
 #[cfg(feature = "policy")]
 use authoring::activate;
 #[cfg(feature = "policy")]
-pub use authoring::cases_of;
+pub use authoring::{cases_of, compiled};
 
 /// Policy commands.
 #[derive(Debug, Subcommand)]

@@ -7,6 +7,8 @@ use assent_requests::Malformed;
 pub(crate) enum StepError {
     #[error("no subject is named {0}")]
     UnknownSubject(String),
+    #[error("`tool_pin` must be hexadecimal, and cannot be combined with `tool_schema_of`")]
+    ToolPin,
     #[error("the scenario has no subjects")]
     NoSubjects,
     #[error("`{0}` is not a role")]

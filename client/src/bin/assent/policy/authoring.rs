@@ -175,7 +175,7 @@ fn hint(source: &[u8]) -> String {
 }
 
 /// A bundle's source, and the bundle.
-pub(super) fn compiled(source: &Path) -> Result<(Vec<u8>, CompiledBundle), CliError> {
+pub fn compiled(source: &Path) -> Result<(Vec<u8>, CompiledBundle), CliError> {
     let bytes = read(source)?;
     let compiled = bundle::compile(&bytes).map_err(|errors| {
         CliError::Failed(format!("the bundle does not load\n{}{}", error_lines(source, &errors), hint(&bytes)))
