@@ -39,12 +39,12 @@ pub(super) async fn wrote(scan: &Scan, asserted: Option<&str>, leaf: &[u8]) -> R
     }
 }
 
-fn may_assert(state: &impl StateRead, caller: &Caller) -> bool {
+pub(super) fn may_assert(state: &impl StateRead, caller: &Caller) -> bool {
     caller.role == Role::Agent && !settings(state, &caller.tenant).require_attested
 }
 
 /// Whether a credential, valid or revoked, was ever issued for a subject.
-async fn has_credential(scan: &Scan, tenant: &TenantId, subject: &str) -> Result<bool, ApiError> {
+pub(super) async fn has_credential(scan: &Scan, tenant: &TenantId, subject: &str) -> Result<bool, ApiError> {
     let mut after = String::new();
     loop {
         let (tenant, subject) = (tenant.clone(), subject.to_owned());

@@ -66,5 +66,6 @@ fn response(decision: &PolicyDecision, size: u64) -> CheckResponse {
         size,
         detail: String::new(),
         closed: false,
+        pass_ratio_milli: decision.pass_ratio_milli,
     }
 }

@@ -39,6 +39,7 @@ mod payloads;
 mod process;
 pub mod proofs;
 mod query;
+mod recipients;
 mod recovery;
 pub mod resume;
 pub mod route;

@@ -12,7 +12,7 @@ use super::commands::ServiceResult;
 use super::entries::newest;
 use super::limits::LEAF_HASHES_MAX;
 use super::scans::{SLICE_ROWS, Scan};
-use super::{Api, approval_policy, convert, errors, payloads, state};
+use super::{Api, approval_policy, convert, errors, payloads, recipients, state};
 use crate::outcome::ApiError;
 
 /// Serves `Query`.
@@ -82,6 +82,11 @@ impl Query for QueryService {
             approval_policy::read(api.node.store().view().as_ref(), &caller, &tenant, &request.approval_id)
         };
         self.respond(scan.slice(read).await)
+    }
+
+    async fn read_message(&self, request: Request<v1::ReadMessageRequest>) -> ServiceResult<v1::ReadMessageResponse> {
+        let (scan, request) = self.scan(request).await?;
+        self.respond(recipients::read(&scan, request).await)
     }
 }
 

@@ -97,7 +97,11 @@ impl Api {
                     (Verdict::Deny, _) => self.detail_of_stored(*seq),
                     _ => None,
                 };
-                Ok(EvaluateResponse { detail: detail.unwrap_or_default(), ..response })
+                let pass_ratio_milli = match made_now(settled, *seq, *replayed) {
+                    Some((_, EventBody::Decision(decision))) => decision.pass_ratio_milli,
+                    _ => self.pass_ratio_of_stored(*seq).map_err(errors::after_commit)?,
+                };
+                Ok(EvaluateResponse { detail: detail.unwrap_or_default(), pass_ratio_milli, ..response })
             }
             CommandAnswer::Refused(refusal) => Err(errors::refused(refusal)),
             CommandAnswer::Recorded { .. } | CommandAnswer::Ruled { .. } => {
@@ -190,6 +194,14 @@ impl Api {
         };
         let opened = self.node.store().payload(&tenant, &payload.commitment).map_err(errors::storage)?;
         Ok(opened.map(|opened| opened.bytes.to_vec()).unwrap_or_default())
+    }
+
+    /// The contract's pass ratio in an entry that was committed earlier.
+    pub(super) fn pass_ratio_of_stored(&self, seq: Seq) -> Result<Option<u32>, ApiError> {
+        let leaf = self.node.store().entry(seq).map_err(errors::storage)?.ok_or(ResponseError::MissingEntry(seq))?;
+        let entry = EntryView::parse(&leaf).map_err(|error| ResponseError::MalformedEntry(seq, error))?;
+        let ratio = entry.body_value().ok().and_then(|body| body.get("pass_ratio_milli")?.as_int());
+        Ok(ratio.and_then(|milli| u32::try_from(milli).ok()))
     }
 
     /// The receipt of an entry that was committed earlier.

@@ -128,7 +128,8 @@ impl Api {
                 let denied = decided.verdict == Verdict::Deny;
                 let detail = denied.then(|| self.detail_of_stored(row.last_seq())).flatten().unwrap_or_default();
                 let response = convert::answers::remembered(id, row, decided, receipt, replacement);
-                Some(EvaluateResponse { detail, ..response })
+                let pass_ratio_milli = self.pass_ratio_of_stored(row.last_seq())?;
+                Some(EvaluateResponse { detail, pass_ratio_milli, ..response })
             }
         };
         Ok(StatusResponse { state: State::Committed.into(), decision, seq: row.last_seq().0 })

@@ -5099,6 +5099,9 @@ pub struct EvaluateResponse {
     /// The requested token (docs/formats/tokens.md); empty if no call may run or the decision is already redeemed.
     #[prost(string, tag = "13")]
     pub token: ::prost::alloc::string::String,
+    /// Thousandths of the evaluated contract predicates that passed, as in the entry; absent if none was evaluated.
+    #[prost(uint32, optional, tag = "14")]
+    pub pass_ratio_milli: ::core::option::Option<u32>,
 }
 /// The terms under which a decided call may run.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -5172,6 +5175,9 @@ pub struct CheckResponse {
     /// True if this subject would currently be denied every call of this tool, regardless of the arguments.
     #[prost(bool, tag = "9")]
     pub closed: bool,
+    /// Thousandths of the evaluated contract predicates that passed; absent if none was evaluated.
+    #[prost(uint32, optional, tag = "10")]
+    pub pass_ratio_milli: ::core::option::Option<u32>,
 }
 /// The reason why a request was not decided, and whether anything was recorded.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -9622,6 +9628,40 @@ pub struct ApprovalPolicyResponse {
     #[prost(string, repeated, tag = "4")]
     pub owners: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReadMessageRequest {
+    /// The message's entry: the seq of the response to the sender. A node that has not applied it fails the call with BEHIND.
+    #[prost(uint64, tag = "1")]
+    pub seq: u64,
+    /// The recipient; only with tenant-wide agent credentials.
+    #[prost(string, tag = "2")]
+    pub subject: ::prost::alloc::string::String,
+}
+/// A message with everything that verifying its signature needs (docs/formats/agent-messages.md).
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReadMessageResponse {
+    #[prost(uint64, tag = "1")]
+    pub seq: u64,
+    #[prost(string, tag = "2")]
+    pub event_id: ::prost::alloc::string::String,
+    /// The ledger's origin.
+    #[prost(string, tag = "3")]
+    pub origin: ::prost::alloc::string::String,
+    #[prost(string, tag = "4")]
+    pub tenant: ::prost::alloc::string::String,
+    /// The message as its sender submitted it, without the request id.
+    #[prost(message, optional, tag = "5")]
+    pub message: ::core::option::Option<RecordMessageRequest>,
+    /// The sender's registered Ed25519 key that signed; 32 bytes.
+    #[prost(bytes = "bytes", tag = "6")]
+    pub public_key: ::prost::bytes::Bytes,
+    /// When the key was replaced, which was after the message was accepted; empty if the key is current.
+    #[prost(string, tag = "7")]
+    pub key_retired: ::prost::alloc::string::String,
+    /// The taint labels that the recipient inherits.
+    #[prost(message, repeated, tag = "8")]
+    pub taint: ::prost::alloc::vec::Vec<TaintLabel>,
+}
 /// Generated client implementations.
 pub mod query_client {
     #![allow(
@@ -9830,6 +9870,31 @@ pub mod query_client {
                 .insert(GrpcMethod::new("assent.v1.Query", "ApprovalPolicy"));
             self.inner.unary(req, path, codec).await
         }
+        /// Returns an accepted message and its sender's key until the message expires. Role: the agent that is its recipient.
+        pub async fn read_message(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ReadMessageRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReadMessageResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Query/ReadMessage",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Query", "ReadMessage"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -9880,6 +9945,14 @@ pub mod query_server {
             request: tonic::Request<super::ApprovalPolicyRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ApprovalPolicyResponse>,
+            tonic::Status,
+        >;
+        /// Returns an accepted message and its sender's key until the message expires. Role: the agent that is its recipient.
+        async fn read_message(
+            &self,
+            request: tonic::Request<super::ReadMessageRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReadMessageResponse>,
             tonic::Status,
         >;
     }
@@ -10164,6 +10237,49 @@ pub mod query_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ApprovalPolicySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Query/ReadMessage" => {
+                    #[allow(non_camel_case_types)]
+                    struct ReadMessageSvc<T: Query>(pub Arc<T>);
+                    impl<T: Query> tonic::server::UnaryService<super::ReadMessageRequest>
+                    for ReadMessageSvc<T> {
+                        type Response = super::ReadMessageResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ReadMessageRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Query>::read_message(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ReadMessageSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -717,6 +717,7 @@ Field { name: "terms", number: 10, kind: Kind::Message(&DECISION_TERMS), label: 
 Field { name: "detail", number: 11, kind: Kind::String, label: Label::Single, choice: None, doc: "For a denied call, a short explanation for the model that names the argument or rule. It is not recorded." },
 Field { name: "redemption", number: 12, kind: Kind::Message(&RULING_RESPONSE), label: Label::Single, choice: None, doc: "The result of the requested redemption; absent if no call may run." },
 Field { name: "token", number: 13, kind: Kind::String, label: Label::Single, choice: None, doc: "The requested token (docs/formats/tokens.md); empty if no call may run or the decision is already redeemed." },
+Field { name: "pass_ratio_milli", number: 14, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "Thousandths of the evaluated contract predicates that passed, as in the entry; absent if none was evaluated." },
 ] };
 /// `DecisionTerms`.
 pub static DECISION_TERMS: Message = Message {
@@ -751,6 +752,7 @@ Field { name: "rules_total", number: 6, kind: Kind::Uint32, label: Label::Single
 Field { name: "size", number: 7, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The ledger size at which the call was evaluated." },
 Field { name: "detail", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "For a denied call, a short explanation that names the argument or rule." },
 Field { name: "closed", number: 9, kind: Kind::Bool, label: Label::Single, choice: None, doc: "True if this subject would currently be denied every call of this tool, regardless of the arguments." },
+Field { name: "pass_ratio_milli", number: 10, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "Thousandths of the evaluated contract predicates that passed; absent if none was evaluated." },
 ] };
 /// `Failure`.
 pub static FAILURE: Message = Message {
@@ -1438,6 +1440,24 @@ Field { name: "reasons", number: 2, kind: Kind::Message(&DETAIL), label: Label::
 Field { name: "caller_roles", number: 3, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The roles that the bundle gives to the caller's subject." },
 Field { name: "owners", number: 4, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The owners of the requesting subjects, who cannot approve." },
 ] };
+/// `ReadMessageRequest`.
+pub static READ_MESSAGE_REQUEST: Message = Message {
+name: "ReadMessageRequest", doc: "", fields: &[
+Field { name: "seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The message's entry: the seq of the response to the sender. A node that has not applied it fails the call with BEHIND." },
+Field { name: "subject", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The recipient; only with tenant-wide agent credentials." },
+] };
+/// `ReadMessageResponse`.
+pub static READ_MESSAGE_RESPONSE: Message = Message {
+name: "ReadMessageResponse", doc: "A message with everything that verifying its signature needs (docs/formats/agent-messages.md).", fields: &[
+Field { name: "seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "event_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "origin", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The ledger's origin." },
+Field { name: "tenant", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "message", number: 5, kind: Kind::Message(&RECORD_MESSAGE_REQUEST), label: Label::Single, choice: None, doc: "The message as its sender submitted it, without the request id." },
+Field { name: "public_key", number: 6, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The sender's registered Ed25519 key that signed; 32 bytes." },
+Field { name: "key_retired", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "When the key was replaced, which was after the message was accepted; empty if the key is current." },
+Field { name: "taint", number: 8, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "The taint labels that the recipient inherits." },
+] };
 /// `Query.NewestEntries`.
 pub static QUERY_NEWEST_ENTRIES: Method = Method {
 service: "Query", name: "NewestEntries", path: "/assent.v1.Query/NewestEntries", doc: "Returns one page of entries, newest first. Callers see the same entries as with `Ledger.Entries`.",
@@ -1458,9 +1478,13 @@ input: &WHOAMI_REQUEST, output: &WHOAMI_RESPONSE, streams_in: false, streams_out
 pub static QUERY_APPROVAL_POLICY: Method = Method {
 service: "Query", name: "ApprovalPolicy", path: "/assent.v1.Query/ApprovalPolicy", doc: "Returns the part of the active policy that concerns one approval. Role: approver, tenant admin or auditor.",
 input: &APPROVAL_POLICY_REQUEST, output: &APPROVAL_POLICY_RESPONSE, streams_in: false, streams_out: false };
+/// `Query.ReadMessage`.
+pub static QUERY_READ_MESSAGE: Method = Method {
+service: "Query", name: "ReadMessage", path: "/assent.v1.Query/ReadMessage", doc: "Returns an accepted message and its sender's key until the message expires. Role: the agent that is its recipient.",
+input: &READ_MESSAGE_REQUEST, output: &READ_MESSAGE_RESPONSE, streams_in: false, streams_out: false };
 /// `Query`.
 pub static QUERY: Service = Service {
-name: "Query", doc: "Paginated and batched reads. Served by any node; a node of an earlier release fails them as unimplemented.", methods: &[&QUERY_NEWEST_ENTRIES, &QUERY_LEAF_HASHES, &QUERY_PAYLOADS, &QUERY_WHOAMI, &QUERY_APPROVAL_POLICY] };
+name: "Query", doc: "Paginated and batched reads. Served by any node; a node of an earlier release fails them as unimplemented.", methods: &[&QUERY_NEWEST_ENTRIES, &QUERY_LEAF_HASHES, &QUERY_PAYLOADS, &QUERY_WHOAMI, &QUERY_APPROVAL_POLICY, &QUERY_READ_MESSAGE] };
 /// `SetRunModeRequest`.
 pub static SET_RUN_MODE_REQUEST: Message = Message {
 name: "SetRunModeRequest", doc: "", fields: &[

@@ -21,6 +21,7 @@ pub mod escapes;
 pub mod guard;
 pub mod json;
 mod many;
+mod message;
 mod prove;
 mod query;
 mod read;

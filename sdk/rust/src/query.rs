@@ -9,6 +9,7 @@ use crate::call::{ANSWER_BYTES_MAX, call};
 use crate::client::Client;
 use crate::deadline::Deadline;
 use crate::error::{ClientError, Kind};
+use crate::message;
 
 /// The node's limit of entries per page.
 const PAGE_ENTRIES_MAX: u64 = 1000;
@@ -81,6 +82,21 @@ impl Client {
         deadline: Deadline,
     ) -> Result<v1::ApprovalPolicyResponse, ClientError> {
         query!(self, approval_policy, request, deadline)
+    }
+
+    /// A message for this client's subject. Unlike the other reads here it is verified: the payload must match its hash, the signature must
+    /// match `public_key`, and the ledger and tenant must be the client's. The node reports which key is the sender's; to rely on the sender
+    /// alone, compare `public_key` with a key that you already know. A message can be read repeatedly until it expires.
+    pub async fn read_message(
+        &self,
+        request: v1::ReadMessageRequest,
+        deadline: Deadline,
+    ) -> Result<v1::ReadMessageResponse, ClientError> {
+        let response = query!(self, read_message, request.clone(), deadline)?;
+        let origin = self.trust.as_ref().map(|trust| trust.origin().as_str());
+        let verified = message::verify(&request, &response, origin, self.tenant.as_deref());
+        verified.map_err(|why| ClientError::Protocol(format!("message {} does not verify: {why}", request.seq)))?;
+        Ok(response)
     }
 
     /// The leaf hashes of `count` entries of any tenant. Each request may take as long as the deadline allows the first.

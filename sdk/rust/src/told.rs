@@ -10,12 +10,23 @@ pub fn codes(codes: &[v1::ReasonCode]) -> String {
     codes.join(", ")
 }
 
+/// A pass ratio in thousandths as a decimal fraction, such as `0.500`.
+pub fn pass_ratio(milli: u32) -> String {
+    format!("{}.{:03}", milli / 1_000, milli % 1_000)
+}
+
+/// A decision's reasons, followed by the contract's pass ratio if it has one.
+pub fn reasons(response: &v1::EvaluateResponse) -> String {
+    let ratio = response.pass_ratio_milli.map(|milli| format!(" (contract pass ratio {})", pass_ratio(milli)));
+    codes(&response.codes) + &ratio.unwrap_or_default()
+}
+
 /// The call was denied.
 pub fn denied(decision: &Decision) -> String {
     let response = &decision.response;
     let detail = response.detail.trim_end_matches('.');
     let detail = if detail.is_empty() { String::new() } else { format!("{detail}. ") };
-    let (reasons, seq) = (codes(&response.codes), response.seq);
+    let (reasons, seq) = (reasons(response), response.seq);
     let advice = response.codes.iter().find_map(|code| advice(&code.name));
     let advice =
         advice.unwrap_or("Change the call accordingly or continue without it; the same call will be denied again.");

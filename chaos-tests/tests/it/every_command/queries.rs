@@ -1,6 +1,7 @@
 //! The part of the play for the service `Query` and the role `monitor`.
 
 use assent_ledger::hash::sha256;
+use assent_ledger::keys::SecretKey;
 use serde_json::{Value, json};
 
 use super::play::{Play, token};
@@ -32,10 +33,28 @@ pub async fn queries(play: &mut Play<'_>) {
         json!({"approval_id": play.ok("State.Approvals", "monitor", json!({})).await["approvals"][0]["approval_id"]});
     assert!(play.ok("Query.ApprovalPolicy", "approver", approval.clone()).await["tool"].is_string());
     play.refused("Query.ApprovalPolicy", "monitor", approval, "FORBIDDEN").await;
+    messages(play).await;
     for list in ["Runs", "ActiveBundles", "Leases", "Intents", "Principals", "KillSwitches", "Signals", "Tenants"] {
         play.ok(&format!("State.{list}"), "monitor", json!({})).await;
     }
     play.refused("State.Credentials", "monitor", json!({}), "FORBIDDEN").await;
     let principal = json!({"tenant": tenant, "subject": "agent-3"});
     play.refused("Admin.RegisterPrincipal", "monitor", principal, "ROLE_NOT_PERMITTED").await;
+}
+
+/// Only its recipient reads a message, and only an accepted one.
+async fn messages(play: &mut Play<'_>) {
+    let mut message = play.message(&SecretKey::from_seed(&[8; 32]), json!({"task": 7}));
+    message["key_id"] = json!("k2");
+    let seq = play.ruled("Messages.Record", "agents", message.clone(), "allow").await["seq"].take();
+    let by = |subject: &str| json!({"seq": seq, "subject": subject});
+    let read = play.ok("Query.ReadMessage", "agents", by("agent-2")).await;
+    for field in ["payload", "signature", "sender", "nonce"] {
+        assert_eq!(read["message"][field], message[field], "{field}");
+    }
+    play.refused("Query.ReadMessage", "agents", by("agent-1"), "FORBIDDEN").await;
+    play.refused("Query.ReadMessage", "monitor", by("agent-2"), "FORBIDDEN").await;
+    play.refused("Query.ReadMessage", "agents", json!({"seq": 1, "subject": "agent-2"}), "NOT_FOUND").await;
+    let replayed = play.ruled("Messages.Record", "agents", message, "deny").await["seq"].take();
+    play.refused("Query.ReadMessage", "agents", json!({"seq": replayed, "subject": "agent-2"}), "CONFLICT").await;
 }

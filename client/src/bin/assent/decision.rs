@@ -1,6 +1,6 @@
 //! How decisions are shown: everything that the next step needs, be it redeeming, asking a person, or running something else.
 
-use assent_sdk::{Decision, v1};
+use assent_sdk::{Decision, told, v1};
 use serde_json::{Map, Value, json};
 
 use crate::output::fields;
@@ -8,11 +8,6 @@ use crate::output::fields;
 /// A verdict as it is written everywhere.
 pub fn verdict_name(verdict: v1::Verdict) -> String {
     verdict.as_str_name().trim_start_matches("VERDICT_").to_ascii_lowercase()
-}
-
-fn codes(decision: &Decision) -> String {
-    let codes: Vec<String> = decision.response.codes.iter().map(|c| format!("{} {}", c.number, c.name)).collect();
-    codes.join(", ")
 }
 
 fn receipt_text(decision: &Decision) -> String {
@@ -36,7 +31,8 @@ pub fn human(decision: &Decision) -> String {
 pub fn pairs(decision: &Decision, when: &str) -> Vec<(&'static str, String)> {
     let response = &decision.response;
     let verdict = format!("{}{when}", verdict_name(response.verdict()).to_ascii_uppercase());
-    let mut pairs = vec![("verdict", verdict), ("codes", codes(decision))];
+    let mut pairs = vec![("verdict", verdict), ("codes", told::codes(&response.codes))];
+    pairs.extend(response.pass_ratio_milli.map(|milli| ("pass ratio", told::pass_ratio(milli))));
     pairs.extend((!response.detail.is_empty()).then(|| ("detail", response.detail.clone())));
     pairs.extend([
         ("entry", response.seq.to_string()),
@@ -93,7 +89,7 @@ fn human_terms(terms: &v1::DecisionTerms) -> Vec<(&'static str, String)> {
 pub fn one_line(request: &v1::EvaluateRequest, decision: &Decision) -> String {
     let checked = if decision.receipt.is_some() { "receipt ok" } else { "receipt not checked" };
     let (verdict, seq) = (verdict_name(decision.response.verdict()), decision.response.seq);
-    format!("{verdict:<8}  {seq:>8}  {:<28}  {}  {checked}", request.tool, codes(decision))
+    format!("{verdict:<8}  {seq:>8}  {:<28}  {}  {checked}", request.tool, told::reasons(&decision.response))
 }
 
 /// A decision for machines.
@@ -103,6 +99,7 @@ pub fn to_json(decision: &Decision) -> Value {
     json!({
         "verdict": verdict_name(response.verdict()),
         "codes": codes,
+        "pass_ratio_milli": response.pass_ratio_milli,
         "detail": response.detail,
         "seq": response.seq.to_string(),
         "decision_id": response.decision_id,

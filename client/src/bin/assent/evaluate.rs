@@ -154,7 +154,7 @@ pub async fn check(context: &Context, args: Evaluate) -> Result<ExitCode, CliErr
     let value = json!({
         "verdict": verdict, "effective": effective, "codes": codes, "bundle": hex::encode(&answer.bundle_hash),
         "rules": answer.rules, "rules_total": answer.rules_total, "size": answer.size.to_string(),
-        "detail": answer.detail, "closed": answer.closed,
+        "detail": answer.detail, "closed": answer.closed, "pass_ratio_milli": answer.pass_ratio_milli,
     });
     let codes: Vec<String> = answer.codes.iter().map(|c| format!("{} {}", c.number, c.name)).collect();
     context.out().emit(&value, || {
@@ -163,6 +163,7 @@ pub async fn check(context: &Context, args: Evaluate) -> Result<ExitCode, CliErr
             ("verdict", format!("{} (not recorded{observed})", verdict.to_ascii_uppercase())),
             ("codes", codes.join(", ")),
         ];
+        pairs.extend(answer.pass_ratio_milli.map(|milli| ("pass ratio", assent_sdk::told::pass_ratio(milli))));
         pairs.extend((!answer.detail.is_empty()).then(|| ("detail", answer.detail.clone())));
         pairs.extend(answer.closed.then(|| ("closed", "no call of this tool would be allowed".to_owned())));
         pairs.extend([

@@ -152,7 +152,7 @@ enum Command {
     Local(local::LocalArgs),
     /// Open the web console in the browser
     Console(console::ConsoleArgs),
-    /// Sign and record messages between agents
+    /// Send, read and verify signed messages between agents
     #[command(subcommand)]
     Message(message::Message),
     /// List unredeemed decisions and settle calls without an outcome

@@ -1,5 +1,7 @@
 //! `assent message`: signed messages between agents, and the keys that sign them.
 
+mod inbox;
+
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -25,6 +27,10 @@ const CONTENT_TYPE: &str = "application/json";
 pub enum Message {
     /// Sign a message and record it before delivery
     Send(SendArgs),
+    /// Verify and print a message as its recipient
+    Read(inbox::ReadArgs),
+    /// List the accepted, unexpired messages for a recipient
+    List(inbox::RecipientArgs),
     /// Register an agent's public signing key
     RegisterKey(KeyArgs),
     /// Replace an agent's key; the old key signs the new one
@@ -97,11 +103,12 @@ pub struct RotateArgs {
 }
 
 pub async fn run(context: &Context, command: Message) -> Result<ExitCode, CliError> {
-    let client = context.client()?;
     match command {
+        Message::Read(args) => inbox::read(context, args).await.map(|()| ExitCode::SUCCESS),
+        Message::List(args) => inbox::list(context, args).await.map(|()| ExitCode::SUCCESS),
         Message::Send(args) => {
             let request = signed(context, args)?;
-            ruling(context, &client.record_message(request, context.deadline()).await?)
+            ruling(context, &context.client()?.record_message(request, context.deadline()).await?)
         }
         Message::RegisterKey(args) => {
             let public_key = public_key("--public-key", &args.public_key)?;
@@ -112,11 +119,11 @@ pub async fn run(context: &Context, command: Message) -> Result<ExitCode, CliErr
                 key_id: args.key_id,
                 public_key: public_key.as_bytes().to_vec().into(),
             };
-            ruling(context, &client.register_agent_key(request, context.deadline()).await?)
+            ruling(context, &context.client()?.register_agent_key(request, context.deadline()).await?)
         }
         Message::RotateKey(args) => {
             let request = rotation(context, args)?;
-            ruling(context, &client.rotate_agent_key(request, context.deadline()).await?)
+            ruling(context, &context.client()?.rotate_agent_key(request, context.deadline()).await?)
         }
     }
 }

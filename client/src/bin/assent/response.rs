@@ -101,6 +101,15 @@ mod tests {
     }
 
     #[test]
+    fn an_expiry_is_printed_as_a_time_in_either_wire_format() {
+        for value in ["1800000000000000", "2027-01-15T08:00:00.000000Z"] {
+            let details = vec![v1::Detail { name: "expires".to_owned(), value: value.to_owned() }];
+            let text = fields(&ruling_fields(&v1::RulingResponse { details, ..Default::default() }));
+            assert!(text.ends_with("expires  2027-01-15T08:00:00.000000Z\n"), "{text}");
+        }
+    }
+
+    #[test]
     fn an_accepted_outcome_is_printed_as_recorded() {
         let redeemed = (907, "REDEEMED");
         assert_eq!(answered(v1::Verdict::Allow, &[redeemed]), "outcome  recorded\nentry    7\n");

@@ -113,6 +113,7 @@ pub static ROUTES: &[Route] = &[
     post("/v1/memory/release", &describe::MEMORY_RELEASE),
     post("/v1/memory/quarantine", &describe::MEMORY_QUARANTINE),
     post("/v1/messages", &describe::MESSAGES_RECORD),
+    get("/v1/messages/{seq}", &describe::QUERY_READ_MESSAGE),
     post("/v1/tenants/{tenant}/agent-keys", &describe::MESSAGES_REGISTER_KEY),
     post("/v1/tenants/{tenant}/agent-keys/rotate", &describe::MESSAGES_ROTATE_KEY),
     get("/v1/runs", &describe::STATE_RUNS),

@@ -25,6 +25,11 @@ pub(crate) fn check_response(
     let view = EntryView::parse(receipt.leaf())?;
     let body = view.body_value()?;
     same("seq", &view.seq.to_string(), &response.seq.to_string())?;
+    // A node of an earlier release omits the ratio.
+    if let Some(stated) = response.pass_ratio_milli {
+        let recorded = body.get("pass_ratio_milli").and_then(Value::as_int).map(|milli| milli.to_string());
+        same("pass ratio", &recorded.unwrap_or_default(), &stated.to_string())?;
+    }
     if ENDED_KINDS.contains(&view.kind) {
         return check_ended(&view, &body, response, tenant);
     }
