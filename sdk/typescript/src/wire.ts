@@ -104,6 +104,8 @@ export interface CheckResponse {
   detail?: string;
   /** The verdict that would be enforced; differs from the policy's verdict only in observe mode. */
   effective?: "deny" | "escalate" | "compute" | "allow";
+  /** Thousandths of the evaluated contract predicates that passed; absent if none was evaluated. */
+  pass_ratio_milli?: number;
   /** The first rules that determined the verdict, and their total number. */
   rules: Array<string>;
   rules_total: number;
@@ -174,6 +176,8 @@ export interface EvaluateResponse {
   decision_id?: string;
   /** For a denied call, a short explanation for the model that names the argument or rule. It is not recorded. */
   detail?: string;
+  /** Thousandths of the evaluated contract predicates that passed, as in the entry; absent if none was evaluated. */
+  pass_ratio_milli?: number;
   /** Canonical JSON (docs/formats/receipts.md). */
   receipt?: string;
   /** Alternative to `receipt`: its bytes in base64. */

@@ -197,6 +197,7 @@ class EvaluateResponse(TypedDict, total=False):
     codes: Required[list[ReasonCode]]
     decision_id: str
     detail: str
+    pass_ratio_milli: int
     receipt: str
     receipt_base64: str
     redemption: RulingResponse
@@ -218,6 +219,7 @@ class CheckResponse(TypedDict, total=False):
     codes: Required[list[ReasonCode]]
     detail: str
     effective: Literal["deny", "escalate", "compute", "allow"]
+    pass_ratio_milli: int
     rules: Required[list[str]]
     rules_total: Required[int]
     size: Required[int]
