@@ -29,8 +29,8 @@ async fn first_and_repeated_responses_carry_the_pass_ratio() {
             assert_eq!((decision.response.pass_ratio_milli, decision.response.replayed), (ratio, replayed));
             assert_eq!(told::denied(&decision).contains("(contract pass ratio 0.500)"), ratio == Some(500));
         }
-        let (status, _) = agent.status(&call.request_id, SUBJECT, deadline()).await.unwrap();
-        assert_eq!(status.decision.unwrap().pass_ratio_milli, ratio);
+        let (_, decision) = agent.status(&call.request_id, SUBJECT, deadline()).await.unwrap();
+        assert_eq!(decision.unwrap().response.pass_ratio_milli, ratio);
     }
 }
 

@@ -99,16 +99,16 @@ impl Door {
     async fn over_http(&self, node: usize, name: &str, token: &str, fields: &Value) -> Result<Value, Failed> {
         let operation = &self.document.operations[name];
         let mut rest = fields.as_object().unwrap().clone();
+        let plain = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         let mut path = Vec::new();
         for part in operation.path.split('/') {
             path.push(match part.strip_prefix('{').and_then(|part| part.strip_suffix('}')) {
-                Some(field) => escaped(rest.remove(field).unwrap().as_str().unwrap()),
+                Some(field) => escaped(&plain(&rest.remove(field).unwrap())),
                 None => part.to_owned(),
             });
         }
         let mut path = path.join("/");
         let body = if operation.verb == "get" {
-            let plain = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
             let pairs: Vec<String> = rest.iter().map(|(name, v)| format!("{name}={}", escaped(&plain(v)))).collect();
             path = format!("{path}?{}", pairs.join("&"));
             None
