@@ -77,7 +77,10 @@ pub fn keep_to_oneself(folder: &Path) -> io::Result<File> {
     let file = OpenOptions::new().write(true).create(true).truncate(false).mode(0o600).open(folder.join("lock"))?;
     match file.try_lock() {
         Err(TryLockError::WouldBlock) => {
-            let message = format!("another assentd is using the directory {}; stop it first", folder.display());
+            let message = format!(
+                "another assentd is using the directory {}, or a program with an embedded ledger; stop it first",
+                folder.display()
+            );
             Err(io::Error::new(io::ErrorKind::ResourceBusy, message))
         }
         // Some network file systems have no locks; RocksDB's own stays.

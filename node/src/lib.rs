@@ -11,6 +11,7 @@ pub mod clock;
 pub mod cluster;
 pub mod config;
 pub mod dev;
+pub mod embedded;
 pub mod erasure;
 pub mod fence;
 pub mod files;

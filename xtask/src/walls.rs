@@ -36,6 +36,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
         &[],
     ),
     ("assent-sdk", &["assent-ledger", "assent-proto"], &["assent-kernel"]),
+    ("assent-embedded", &["assent-kernel", "assent-ledger", "assent-node", "assent-sdk"], &["assent-testkit"]),
     ("assent-mcp", &["assent-ledger", "assent-sdk"], &["assent-kernel"]),
     ("assent-bundles", &["assent-ledger", "assent-mcp", "assent-sdk"], &["assent-kernel"]),
     (

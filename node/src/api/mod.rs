@@ -26,6 +26,7 @@ pub mod forward;
 pub mod grants;
 pub mod http;
 pub mod http_json;
+pub(crate) mod in_process;
 mod keyring;
 pub mod ledger;
 mod limits;

@@ -192,7 +192,7 @@ macro_rules! served {
 }
 
 /// The services for clients, as both protocols serve them.
-fn client_routes(api: &Arc<Api>) -> Router {
+pub(super) fn client_routes(api: &Arc<Api>) -> Router {
     let routes = Routes::new(served!(LedgerServer, LedgerService, api, LEDGER_MESSAGE_BYTES_MAX))
         .add_service(served!(QueryServer, QueryService, api, LEDGER_MESSAGE_BYTES_MAX))
         .add_service(served!(AdminServer, AdminService, api, MESSAGE_BYTES_MAX))
@@ -213,7 +213,7 @@ fn client_routes(api: &Arc<Api>) -> Router {
 }
 
 /// gRPC for clients.
-fn client_protocol() -> Builder<TokioExecutor> {
+pub(super) fn client_protocol() -> Builder<TokioExecutor> {
     let mut builder = listen::http().http2_only();
     builder.http2().max_concurrent_streams(CLIENT_STREAMS_MAX).max_header_list_size(METADATA_BYTES_MAX);
     builder

@@ -42,6 +42,19 @@ impl DevFiles {
         Ok(files)
     }
 
+    /// Refuses to create a second ledger under the keys of one whose data is lost: its archive would contradict the new one.
+    pub fn require_data(&self) -> io::Result<()> {
+        let has_archive = self.anchors().read_dir().is_ok_and(|mut entries| entries.next().is_some());
+        if has_archive && !self.path("data").join("raft").exists() {
+            return Err(io::Error::other(format!(
+                "{} is missing or empty, but {} contains the archive of a ledger; restore the data, or use a new directory",
+                self.path("data").display(),
+                self.anchors().display()
+            )));
+        }
+        Ok(())
+    }
+
     /// The certificates can only be issued together, because the key of their authority is not kept.
     fn ensure_certificates(&self) -> io::Result<()> {
         let exists = |name: &str| self.path(name).exists();

@@ -28,6 +28,8 @@ use crate::{random, serve, store};
 use files::{DevFiles, Ports};
 
 const ORIGIN: &str = "assent.local/dev";
+/// How often a starting node is checked for a hold or a fence.
+const GATE_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Four in a row: for clients, the other nodes, health and HTTP/JSON.
 fn ports_from(first: u16) -> Ports {
@@ -50,6 +52,7 @@ pub async fn run(data: PathBuf, port: u16, idle_max: Option<Duration>) -> Result
 /// serves nothing yet. Port 0 stands for free ones.
 pub async fn start(data: &Path, port: u16, clock: Arc<dyn Clock>) -> Result<Arc<Node>, StartError> {
     let files = DevFiles::prepare(data).map_err(failed)?;
+    files.require_data().map_err(failed)?;
     let ports = if port == 0 { files.free_ports().map_err(failed)? } else { ports_from(port) };
     let config = files.config(ORIGIN, ports).map_err(failed)?;
     match NodeIdentity::create(&config.data_dir) {
@@ -75,7 +78,7 @@ async fn bootstrap(node: &Arc<Node>, files: &DevFiles) -> Result<(), StartError>
     }
     let wait = node.raft().wait(Some(Duration::from_secs(10)));
     wait.current_leader(node.id().0, "the only voter is the leader").await.map_err(failed)?;
-    node.gate().opened().await;
+    writable(node).await?;
     let stamp = node.stamp();
     let command = Command {
         request_id: RequestId::new(stamp.time.0 / 1000, random::bytes()),
@@ -92,6 +95,21 @@ async fn bootstrap(node: &Arc<Node>, files: &DevFiles) -> Result<(), StartError>
     match node.batcher().submit(command).await.map_err(failed)?.answer {
         CommandAnswer::Refused(refusal) => Err(failed(refusal)),
         _ => Ok(()),
+    }
+}
+
+/// Waits until the node has compared its ledger with the archive. A ledger that is held or fenced needs an operator, so that is an error.
+pub(crate) async fn writable(node: &Node) -> Result<(), StartError> {
+    loop {
+        if node.fence().is_up() {
+            return Err(failed("the node is fenced; serve the directory with `assentd --dev` and run `assent doctor`"));
+        }
+        if let Some(reason) = node.gate().held() {
+            return Err(failed(format!("the ledger is held: {reason}")));
+        }
+        if tokio::time::timeout(GATE_POLL_INTERVAL, node.gate().opened()).await.is_ok() {
+            return Ok(());
+        }
     }
 }
 

@@ -71,6 +71,12 @@ impl Client {
         Ok(Client { endpoints, trust: None, tenant: config.tenant })
     }
 
+    /// A client without a credential for a ledger in this process, as `assent-embedded` opens it. `connector` gives the channel to the
+    /// ledger, or `None` once it is closed.
+    pub fn in_process(connector: impl Fn() -> Option<tonic::transport::Channel> + Send + Sync + 'static) -> Self {
+        Client { endpoints: Arc::new(Endpoints::embedded(Box::new(connector))), trust: None, tenant: None }
+    }
+
     /// The same client with another credential, over the same connections. `tenant` is whose decisions it asks for.
     pub fn with_token(&self, token: &str, tenant: Option<String>) -> Result<Self, ClientError> {
         let endpoints = Arc::new(self.endpoints.with_token(token)?);

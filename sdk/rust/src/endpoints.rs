@@ -24,6 +24,9 @@ const INFO_MAX: Duration = Duration::from_secs(1);
 /// While on a node that does not lead, or after a failure: how long until the leader is looked up again.
 const RECHECK_AFTER: Duration = Duration::from_secs(2);
 
+/// Gives the channel to a ledger in this process, or `None` once that ledger is closed.
+pub(crate) type Connector = Box<dyn Fn() -> Option<Channel> + Send + Sync>;
+
 /// The endpoints with their connections, and the credential with which they are used.
 pub(crate) struct Endpoints {
     nodes: Arc<Nodes>,
@@ -33,6 +36,8 @@ pub(crate) struct Endpoints {
 
 /// What clients with different credentials can share.
 struct Nodes {
+    /// A ledger in this process, which replaces all addresses.
+    embedded: Option<Connector>,
     tls: ClientTlsConfig,
     certificate: OwnCertificate,
     state: Mutex<State>,
@@ -79,9 +84,22 @@ impl Endpoints {
             }
         }
         let state = State { targets, current: 0, find_leader_at: Some(Instant::now()), avoid: None };
-        let nodes =
-            Arc::new(Nodes { tls, certificate: OwnCertificate::of(&config.cert_pem), state: Mutex::new(state) });
+        let certificate = OwnCertificate::of(&config.cert_pem);
+        let nodes = Arc::new(Nodes { embedded: None, tls, certificate, state: Mutex::new(state) });
         Ok(Endpoints { nodes, policy: config.retry, token })
+    }
+
+    /// A ledger in this process, without a credential.
+    pub(crate) fn embedded(connector: Connector) -> Self {
+        let state = Mutex::new(State { targets: Vec::new(), current: 0, find_leader_at: None, avoid: None });
+        let (tls, certificate) = (ClientTlsConfig::new(), OwnCertificate::of(&[]));
+        let nodes = Arc::new(Nodes { embedded: Some(connector), tls, certificate, state });
+        Endpoints { nodes, policy: RetryPolicy::default(), token: None }
+    }
+
+    fn embedded_connection(&self) -> Option<Result<Connection, Failure>> {
+        let channel = self.nodes.embedded.as_ref()?();
+        Some(channel.map(|channel| Connection { address: String::new(), channel }).ok_or_else(Failure::closed))
     }
 
     /// The same nodes over the same connections with another credential.
@@ -99,6 +117,9 @@ impl Endpoints {
 
     /// A connection to the node to ask now: the leader if it is known, else any node that can be reached.
     pub(crate) async fn connection(&self, deadline: Deadline) -> Result<Connection, Failure> {
+        if let Some(connection) = self.embedded_connection() {
+            return connection;
+        }
         let mut state = self.nodes.state.lock().await;
         let mut found = self.any(&mut state, deadline).await?;
         if state.find_leader_at.is_some_and(|at| at <= Instant::now()) {
@@ -117,6 +138,9 @@ impl Endpoints {
 
     /// Connections to every node that the client knows, by address; unreachable ones are left out.
     pub(crate) async fn connect_to(&self, endpoint: &str, deadline: Deadline) -> Result<Connection, Failure> {
+        if let Some(connection) = self.embedded_connection() {
+            return connection;
+        }
         let address = address_of(endpoint).map_err(|e| Failure::unreachable(e.to_string()))?;
         let channel = self.connect(&address, deadline).await?;
         Ok(Connection { address, channel })

@@ -129,6 +129,12 @@ impl Failure {
         Failure { effect: Effect::Refused, code, message, retry_after: Duration::ZERO, answered: false }
     }
 
+    /// An embedded ledger was closed, so nothing was sent, and a retry cannot succeed.
+    pub(crate) fn closed() -> Self {
+        let (code, message) = ("CLOSED".to_owned(), "the embedded ledger was closed or dropped".to_owned());
+        Failure { effect: Effect::Refused, code, message, retry_after: Duration::ZERO, answered: false }
+    }
+
     /// No answer came in time.
     pub(crate) fn timeout() -> Self {
         let message = "no response in time".to_owned();
