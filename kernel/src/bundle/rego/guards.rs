@@ -107,10 +107,10 @@ fn references(mut open: Vec<&Expr>, with_variables: bool) -> Vec<&str> {
         match expr {
             Expr::Var { span, .. } if with_variables => found.push(span.text()),
             Expr::Call { span, .. } => found.push(span.text()),
-            Expr::RefDot { span, .. } | Expr::RefBrack { span, .. } => {
-                if !matches!(descend(expr, &mut Vec::new()), Expr::String { .. } | Expr::RawString { .. }) {
-                    found.push(span.text());
-                }
+            Expr::RefDot { span, .. } | Expr::RefBrack { span, .. }
+                if !matches!(descend(expr, &mut Vec::new()), Expr::String { .. } | Expr::RawString { .. }) =>
+            {
+                found.push(span.text());
             }
             Expr::Array { items, .. } | Expr::Set { items, .. } => open.extend(items.iter().map(|item| &**item)),
             Expr::Object { fields, .. } => open.extend(fields.iter().flat_map(|(_, key, value)| [&**key, &**value])),
