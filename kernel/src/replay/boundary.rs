@@ -131,6 +131,11 @@ impl Boundary {
         }
     }
 
+    /// The position, tool and recorded answer of each call, in order.
+    pub fn calls(&self) -> impl Iterator<Item = (Seq, &str, &Served)> {
+        self.calls.iter().map(|call| (call.seq, call.tool.as_str(), &call.served))
+    }
+
     /// Answers a call of the agent that runs again, and says what is otherwise than recorded.
     pub fn serve(&mut self, request: &Hash) -> (Option<Served>, Option<BoundaryFinding>) {
         let Some(at) = self.waiting.get_mut(request).and_then(VecDeque::pop_front) else {

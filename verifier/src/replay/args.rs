@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use assent_kernel::bundle::{Preset, presets};
 use assent_kernel::replay::Selection;
 use assent_ledger::ids::TenantId;
 
@@ -13,7 +14,7 @@ use crate::{Options, PayloadKeys};
 /// Shown by `replay --help` and `what-if --help`.
 pub const HELP: &str = "\
 assent-verify replay DIR [options]
-assent-verify what-if DIR --bundle FILE [options]
+assent-verify what-if DIR --bundle FILE|--preset NAME [options]
 
 Re-evaluates the recorded commands offline with this binary's kernel. No tool is executed.
 DIR is an archive, which is verified first (--root-key), or a directory written by `assent export --payloads`.
@@ -25,13 +26,14 @@ DIR is an archive, which is verified first (--root-key), or a directory written 
   --payload-keys FILE       keys for the archive's payloads, from `assent export --payload-keys`:
                             lines of <commitment> <data key>, in hex
   --tenant NAME             only this tenant's entries and the system's
+  --run ID                  only this run; replay also lists its calls with their recorded results
   --json                    print one JSON object per line
   --help                    print this help
 
 what-if only:
   --bundle FILE             the policy bundle to evaluate the recorded calls under
+  --preset NAME             a built-in bundle instead; `assent policy presets` lists them
   --environment NAME        only calls in this environment
-  --run ID                  only calls of this run
   --since TIME, --until TIME
                             only calls in this period, end excluded: RFC 3339, a date, or an age such as 7d
 
@@ -50,6 +52,7 @@ const KNOWN: Known = Known {
         "--payload-keys",
         "--tenant",
         "--bundle",
+        "--preset",
         "--environment",
         "--run",
         "--since",
@@ -58,7 +61,7 @@ const KNOWN: Known = Known {
     repeated: &["--payloads"],
     flags: &["--json"],
 };
-const WHAT_IF: [&str; 5] = ["--bundle", "--environment", "--run", "--since", "--until"];
+const WHAT_IF: [&str; 5] = ["--bundle", "--preset", "--environment", "--since", "--until"];
 
 /// Parses what follows `replay` or `what-if`; `None` when help was asked for.
 pub fn parse(what_if: bool, arguments: impl IntoIterator<Item = String>) -> Result<Option<Task>, UsageError> {
@@ -94,6 +97,7 @@ fn build(what_if: bool, words: &Words) -> Result<Task, UsageError> {
         keys: common::payload_keys(words)?,
         tenant: tenant.as_ref().map(ToString::to_string),
         bundle: words.get("--bundle").map(PathBuf::from),
+        preset: words.get("--preset").map(preset).transpose()?,
         selection: Selection {
             tenant,
             environment: words.get("--environment").map(str::to_owned),
@@ -104,12 +108,21 @@ fn build(what_if: bool, words: &Words) -> Result<Task, UsageError> {
         json: words.has("--json"),
         dir,
     };
-    if what_if && task.bundle.is_none() {
-        return Err(UsageError::Value("--bundle".to_owned()));
+    match (&task.bundle, task.preset) {
+        (None, None) if what_if => return Err(UsageError::Value("--bundle or --preset".to_owned())),
+        (Some(_), Some(_)) => return Err(invalid("--preset", "it cannot be combined with --bundle".to_owned())),
+        _ => {}
     }
     let own = task.dir.join("payloads");
     if is_export && own.is_file() {
         task.payloads.push(own);
     }
     Ok(task)
+}
+
+fn preset(name: &str) -> Result<Preset, UsageError> {
+    presets().iter().copied().find(|preset| preset.name == name).ok_or_else(|| {
+        let names: Vec<&str> = presets().iter().map(|preset| preset.name).collect();
+        UsageError::Invalid { option: "--preset", reason: format!("{name:?} is not one of {}", names.join(", ")) }
+    })
 }

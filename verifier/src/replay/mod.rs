@@ -4,16 +4,17 @@
 mod args;
 mod entries;
 mod export;
+mod one_run;
 mod payloads;
 mod table;
 
 pub use args::{HELP, parse};
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use assent_kernel::bundle::compile;
+use assent_kernel::bundle::{Preset, compile};
 use assent_kernel::dare::Json;
 use assent_kernel::replay::{Finding, FindingKind, Flip, Selection, WhatIf, replay};
 
@@ -43,7 +44,9 @@ pub struct Task {
     pub tenant: Option<String>,
     /// The other bundle, when it is what-if.
     pub bundle: Option<PathBuf>,
-    /// Which calls what-if asks again.
+    /// A built-in bundle instead of `bundle`.
+    pub preset: Option<Preset>,
+    /// Which calls what-if evaluates. A replay uses only its run.
     pub selection: Selection,
     /// One JSON object a line.
     pub json: bool,
@@ -100,24 +103,35 @@ pub fn run(task: &Task) -> Result<ReplayOutput, ReplayError> {
     };
     let payloads = Payloads::load(task)?;
     let entries = Entries::open(task, &payloads)?;
-    match &task.bundle {
-        Some(path) => ask(task, path, &verified, entries, &payloads),
-        None => again(task, &verified, entries, &payloads),
+    match (&task.bundle, task.preset, &task.selection.run) {
+        (Some(path), ..) => {
+            let source = std::fs::read(path).map_err(|source| ReplayError::Io { path: path.clone(), source })?;
+            ask(task, path, &source, &verified, entries, &payloads)
+        }
+        (_, Some(preset), _) => {
+            ask(task, Path::new(preset.name), preset.source.as_bytes(), &verified, entries, &payloads)
+        }
+        (.., Some(run)) => one_run::replay_run(task, run, &verified, entries, &payloads),
+        _ => again(task, &verified, entries, &payloads),
     }
+}
+
+const fn exit_code(contradictions: u64, not_replayable: u64) -> u8 {
+    match (contradictions, not_replayable) {
+        (0, 0) => 0,
+        (0, _) => EXIT_PARTLY,
+        _ => EXIT_CONTRADICTED,
+    }
+}
+
+fn finding_line(task: &Task, finding: &Finding) -> String {
+    (if task.json { finding_json(finding).to_text() } else { finding.to_string() }) + "\n"
 }
 
 fn again(task: &Task, verified: &str, entries: Entries<'_>, payloads: &Payloads) -> Result<ReplayOutput, ReplayError> {
     let mut lines = String::new();
-    let summary = replay(entries, payloads, |finding| {
-        let line = if task.json { finding_json(&finding).to_text() } else { finding.to_string() };
-        lines.push_str(&line);
-        lines.push('\n');
-    })?;
-    let code = match (summary.contradictions, summary.not_replayable) {
-        (0, 0) => 0,
-        (0, _) => EXIT_PARTLY,
-        _ => EXIT_CONTRADICTED,
-    };
+    let summary = replay(entries, payloads, |finding| lines.push_str(&finding_line(task, &finding)))?;
+    let code = exit_code(summary.contradictions, summary.not_replayable);
     let number = |n: u64| Json::int(Some(n));
     let end = if task.json {
         Json::object([
@@ -160,16 +174,16 @@ fn finding_json(finding: &Finding) -> Json {
 
 fn ask(
     task: &Task,
-    path: &PathBuf,
+    path: &Path,
+    source: &[u8],
     verified: &str,
     entries: Entries<'_>,
     payloads: &Payloads,
 ) -> Result<ReplayOutput, ReplayError> {
-    let source = std::fs::read(path).map_err(|source| ReplayError::Io { path: path.clone(), source })?;
-    let bundle = compile(&source).map_err(|errors| {
+    let bundle = compile(source).map_err(|errors| {
         let texts: Vec<String> = errors.iter().map(|error| error.in_file(&path.display().to_string())).collect();
         ReplayError::Malformed {
-            path: path.clone(),
+            path: path.to_owned(),
             reason: format!("the bundle does not compile:\n{}", texts.join("\n")),
         }
     })?;
@@ -177,6 +191,9 @@ fn ask(
     let what_if = WhatIf { hash: bundle.hash(), bundle: Arc::new(bundle), selection };
     let mut flips: Vec<Flip> = Vec::new();
     let summary = what_if.run(entries, payloads, |flip| flips.push(flip))?;
+    if let (Some(run), 0, 0) = (&task.selection.run, summary.asked, summary.not_replayable) {
+        return Err(one_run::not_found(task, &format!("no selected call belongs to the run {run:?}")));
+    }
     let mut text = if task.json { table::json(&flips) } else { table::text(&flips) };
     let number = |n: u64| Json::int(Some(n));
     if task.json {
@@ -194,5 +211,6 @@ fn ask(
             summary.asked, what_if.hash, summary.flipped, summary.not_replayable
         ));
     }
-    Ok(ReplayOutput { text, code: if summary.flipped > 0 { EXIT_FLIPPED } else { 0 } })
+    let code = if summary.flipped > 0 { EXIT_FLIPPED } else { exit_code(0, summary.not_replayable) };
+    Ok(ReplayOutput { text, code })
 }

@@ -74,7 +74,7 @@ fn rests_on(judgement: &Judgement) -> Vec<&str> {
 }
 
 /// Rows in columns that are as wide as their longest cell.
-fn lines<const N: usize>(rows: &[[String; N]]) -> String {
+pub fn lines<const N: usize>(rows: &[[String; N]]) -> String {
     let mut widths = [0usize; N];
     for row in rows {
         for (width, cell) in widths.iter_mut().zip(row) {

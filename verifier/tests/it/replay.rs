@@ -146,9 +146,13 @@ impl Recorder {
     }
 
     fn mail(&mut self, to: &str) -> CommandAnswer {
+        self.mail_in(None, to)
+    }
+
+    fn mail_in(&mut self, run: Option<&str>, to: &str) -> CommandAnswer {
         let evaluate = Evaluate {
             environment: "prod".into(),
-            run_id: None,
+            run_id: run.map(str::to_owned),
             trace_id: None,
             agent: Agent::default(),
             subject: None,
@@ -240,7 +244,8 @@ fn without_payloads_nothing_contradicts_and_the_code_says_so() {
 fn a_validly_signed_archive_with_a_decision_that_nobody_made_is_contradicted() {
     // A quorum that lies: the leaf says allow where the bundle denies, and everything is signed.
     let mut recorder = Recorder::new();
-    recorder.mail("evil@example.com");
+    recorder.mail_in(Some("honest"), "a@example.com");
+    recorder.mail_in(Some("forged"), "evil@example.com");
     let last = recorder.ledger.leaves.pop().unwrap();
     let mut entry = assent_ledger::entry::Entry::parse(&last.bytes).unwrap();
     let body = entry.body.as_map().unwrap().clone();
@@ -262,6 +267,11 @@ fn a_validly_signed_archive_with_a_decision_that_nobody_made_is_contradicted() {
     let (code, text) = run("replay", recorder.dir.path(), &["--root-key", &key, "--payloads", &opened]);
     assert_eq!(code, 20);
     assert!(text.contains(&format!("DIFFERS at entry {seq} of tenant acme: body.")), "{text}");
+    let one = |id| run("replay", recorder.dir.path(), &["--root-key", &key, "--payloads", &opened, "--run", id]);
+    let (code, text) = one("forged");
+    assert!(code == 20 && text.contains("CONTRADICTED: run forged") && text.contains("DIFFERS"), "{text}");
+    let (code, text) = one("honest");
+    assert!(code == 0 && text.contains("1 contradictions are outside this run"), "{text}");
 }
 
 #[test]
@@ -305,6 +315,39 @@ fn what_if_shows_the_calls_that_another_bundle_decides_otherwise() {
 }
 
 #[test]
+fn one_run_is_replayed_and_its_calls_are_listed() {
+    let mut recorder = Recorder::new();
+    for (run, to) in [("r1", "a@example.com"), ("r2", "b@example.com"), ("r1", "evil@example.com")] {
+        recorder.mail_in(Some(run), to);
+    }
+    recorder.seal();
+    let (key, opened) = (root_key().public().to_string(), recorder.file("opened", &recorder.opened));
+    let replay = |more: &[&str]| run("replay", recorder.dir.path(), &[&["--root-key", &key], more].concat());
+    let (code, text) = replay(&["--payloads", &opened, "--run", "r1"]);
+    let rows: Vec<&str> = text.lines().filter(|line| line.contains("mail.send")).collect();
+    assert_eq!((code, rows.len()), (0, 2));
+    assert!(rows[0].contains("allowed, no outcome") && rows[1].contains("deny") && rows[1].ends_with("SAME"), "{text}");
+    let (code, text) = replay(&["--run", "r2", "--json"]);
+    assert!(code == 21 && text.contains("\"replay\":\"NOT_REPLAYABLE\"") && text.contains("\"decisions\":1"), "{text}");
+    let (code, text) = replay(&["--run", "r3"]);
+    assert!(code == 2 && text.contains("no entry belongs to the run \"r3\""), "{text}");
+}
+
+#[test]
+fn what_if_takes_a_preset_and_never_reports_success_for_calls_that_it_skipped() {
+    let recorder = recorded();
+    let (key, opened) = (root_key().public().to_string(), recorder.file("opened", &recorder.opened));
+    let what_if = |more: &[&str]| run("what-if", recorder.dir.path(), &[&["--root-key", &key], more].concat());
+    let (code, text) = what_if(&["--payloads", &opened, "--preset", "deny-all"]);
+    assert!(code == 22 && text.contains("3 have a different result"), "{text}");
+    assert_eq!(what_if(&["--preset", "deny-all"]).0, 21);
+    assert_eq!(what_if(&["--payloads", &opened, "--preset", "deny-all", "--run", "none"]).0, 2);
+    assert_eq!(what_if(&["--preset", "deny-all", "--bundle", &opened]).0, 2);
+    let (code, text) = what_if(&["--preset", "strict"]);
+    assert!(code == 2 && text.contains("safe-research"), "{text}");
+}
+
+#[test]
 fn an_export_replays_too_and_must_agree_with_its_checkpoint() {
     let recorder = recorded();
     let export = TempDir::new().unwrap();
@@ -329,7 +372,7 @@ fn mistakes_on_the_command_line_are_refused() {
     let dir = TempDir::new().unwrap();
     let key = root_key().public().to_string();
     assert_eq!(run("replay", dir.path(), &[]).0, 2);
-    assert_eq!(run("replay", dir.path(), &["--root-key", &key, "--run", "r"]).0, 2);
+    assert_eq!(run("replay", dir.path(), &["--root-key", &key, "--preset", "deny-all"]).0, 2);
     assert_eq!(run("what-if", dir.path(), &["--root-key", &key]).0, 2);
     assert_eq!(run("replay", dir.path(), &["--help"]).0, 0);
     let wrong = dir.path().join("wrong");

@@ -1,0 +1,123 @@
+//! `replay --run`: the calls of one run at the governed boundary, each with its recorded result and the result of deciding it again.
+//!
+//! The whole record is replayed, because a run's decisions depend on state that other runs changed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use assent_kernel::dare::Json;
+use assent_kernel::replay::{Boundary, Finding, Recorded, Served, replay};
+use assent_ledger::ids::{Seq, TenantId};
+
+use super::entries::Entries;
+use super::payloads::Payloads;
+use super::{ReplayError, ReplayOutput, Task, exit_code, finding_line, table};
+use crate::terminal::printable;
+
+/// What the record has of a run in one tenant.
+struct Run {
+    boundary: Boundary,
+    entries: BTreeSet<Seq>,
+}
+
+/// Replays the record and reports on the run `id`.
+pub fn replay_run(
+    task: &Task,
+    id: &str,
+    verified: &str,
+    entries: Entries<'_>,
+    payloads: &Payloads,
+) -> Result<ReplayOutput, ReplayError> {
+    let (mut runs, mut findings) = (BTreeMap::<TenantId, Run>::new(), Vec::new());
+    let mut collect = |recorded: &Recorded| {
+        let entry = &recorded.entry;
+        if entry.run_id.as_deref() == Some(id) {
+            let new = || Run { boundary: Boundary::new(entry.tenant.clone(), id.to_owned()), entries: BTreeSet::new() };
+            let run = runs.entry(entry.tenant.clone()).or_insert_with(new);
+            run.entries.insert(entry.seq);
+            run.boundary.add(recorded, None, payloads);
+        }
+    };
+    let entries = entries.inspect(|read| read.iter().for_each(&mut collect));
+    let summary = replay(entries, payloads, |finding| findings.push(finding))?;
+    let (tenant, run) = only(task, id, runs)?;
+    findings.retain(|finding| run.entries.contains(&finding.seq));
+
+    let count = |n: usize| u64::try_from(n).unwrap_or(u64::MAX);
+    let contradictions = count(findings.iter().filter(|finding| finding.what.contradicts()).count());
+    let not_replayable = count(findings.len()) - contradictions;
+    let (entries, calls) = (count(run.entries.len()), count(run.boundary.calls().count()));
+    let outside = summary.contradictions.saturating_sub(contradictions);
+    let mut text = calls_of(&run, &findings, task.json);
+    text.extend(findings.iter().map(|finding| finding_line(task, finding)));
+    if task.json {
+        let number = |n: u64| Json::int(Some(n));
+        let end = Json::object([
+            ("verified", Json::text(Some(verified))),
+            ("tenant", Json::text(Some(tenant.as_str()))),
+            ("run_id", Json::text(Some(id))),
+            ("entries", number(entries)),
+            ("decisions", number(calls)),
+            ("contradictions", number(contradictions)),
+            ("not_replayable", number(not_replayable)),
+            ("contradictions_outside", number(outside)),
+        ]);
+        text += &(end.to_text() + "\n");
+    } else {
+        let word = if contradictions == 0 { "REPLAYED" } else { "CONTRADICTED" };
+        text += &format!(
+            "{word}: run {} of tenant {tenant}, {entries} entries, including {calls} decisions; {contradictions} contradictions, \
+             {not_replayable} not replayable\n",
+            printable(id)
+        );
+        if outside > 0 {
+            text += &format!("{outside} contradictions are outside this run; replay without --run to see them\n");
+        }
+        text += &format!("{verified}\n");
+    }
+    Ok(ReplayOutput { text, code: exit_code(contradictions, not_replayable) })
+}
+
+/// The error for a selection that matches nothing.
+pub fn not_found(task: &Task, what: &str) -> ReplayError {
+    let reason =
+        format!("{what}; check --run and --tenant, and that the run's entries were sealed before this copy was made");
+    ReplayError::Malformed { path: task.dir.clone(), reason }
+}
+
+fn only(task: &Task, id: &str, mut runs: BTreeMap<TenantId, Run>) -> Result<(TenantId, Run), ReplayError> {
+    if runs.len() > 1 {
+        let tenants: Vec<&str> = runs.keys().map(TenantId::as_str).collect();
+        let reason = format!("the tenants {} each have a run {id:?}; select one with --tenant", tenants.join(", "));
+        return Err(ReplayError::Malformed { path: task.dir.clone(), reason });
+    }
+    runs.pop_first().ok_or_else(|| not_found(task, &format!("no entry belongs to the run {id:?}")))
+}
+
+/// One row or JSON line per decision.
+fn calls_of(run: &Run, findings: &[Finding], json: bool) -> String {
+    let found: BTreeMap<Seq, &str> = findings.iter().map(|finding| (finding.seq, finding.what.name())).collect();
+    let rows = run.boundary.calls().map(|(seq, tool, served)| {
+        let replayed = found.get(&seq).copied().unwrap_or("SAME");
+        [seq.to_string(), printable(tool), result(served), replayed.to_owned()]
+    });
+    if json {
+        let line = |[seq, tool, result, replayed]: [String; 4]| {
+            let members = [("seq", seq), ("tool", tool), ("result", result), ("replay", replayed)];
+            Json::object(members.map(|(name, text)| (name, Json::Text(text)))).to_text() + "\n"
+        };
+        return rows.map(line).collect();
+    }
+    let header = ["SEQ", "TOOL", "RECORDED", "REPLAY"].map(str::to_owned);
+    table::lines(&std::iter::once(header).chain(rows).collect::<Vec<_>>()) + "\n"
+}
+
+fn result(served: &Served) -> String {
+    match served {
+        Served::Response(response) => format!("ran: {}, {} bytes", response.status.name(), response.output.len()),
+        Served::NotAllowed { verdict, codes } => {
+            format!("{verdict}: {}", codes.iter().map(|code| code.name()).collect::<Vec<_>>().join(","))
+        }
+        Served::NoOutcome => "allowed, no outcome".to_owned(),
+        Served::NotReplayable => "ran: result erased or not provided".to_owned(),
+    }
+}
