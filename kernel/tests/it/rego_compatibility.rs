@@ -57,6 +57,32 @@ fn results_are_read_as_declared_and_explained() {
     }
 }
 
+#[test]
+fn conflicting_values_are_an_error_as_in_opa() {
+    let denies_above = |limit: &str| format!("deny contains \"too much\" if 500 > {limit}");
+    for (rules, limit) in [
+        ("limit := 100 if input.args.s\nlimit := 50 if input.args.s == \"x\"", "limit"),
+        ("default limit := 900\nlimit := 100\nlimit := 50", "limit"),
+        ("limit := n if { some n in [100, 900] }", "limit"),
+        ("limit(_) := 100\nlimit(s) := 50 if s == \"x\"", "limit(input.args.s)"),
+        ("limit[k] := 100 if k := input.args.s\nlimit[k] := 900 if k := \"x\"", "limit[input.args.s]"),
+    ] {
+        let lines = explain(DENY, &format!("{rules}\n{}", denies_above(limit)), "x");
+        assert!(lines.contains("POLICY_ERROR") && lines.contains("limit has two conflicting"), "{rules}\n{lines}");
+    }
+    for (rules, limit) in [
+        ("limit := 900 if input.args.s\nlimit := 50 if input.args.s == \"y\"", "limit"),
+        ("limit := 900 if input.args.s\nlimit := 899 + count(input.args.s)\nlimit := input.args.z", "limit"),
+        ("limit := 900 if { input.args.s } else := 50", "limit"),
+        ("limit := n if { some n in [900, 900] }", "limit"),
+        ("limit(n) := n * 2", "limit(limit(200)) + limit(1)"),
+        ("limit[k] := v if { some k, v in {\"x\": 900, \"y\": 1} }", "limit[input.args.s]"),
+    ] {
+        let lines = explain(DENY, &format!("{rules}\n{}", denies_above(limit)), "x");
+        assert!(lines.contains("REGO_ALLOWED"), "{rules}\n{lines}");
+    }
+}
+
 /// The expected values are those of OPA 1.17.
 #[test]
 fn patterns_match_as_in_opa() {

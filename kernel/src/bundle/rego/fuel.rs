@@ -112,7 +112,7 @@ impl Fuel {
     }
 
     /// Two values are compared no further than the smaller one reaches.
-    fn compare(&mut self, left: &Rego, right: &Rego) -> Result<(), Exhausted> {
+    pub(super) fn compare(&mut self, left: &Rego, right: &Rego) -> Result<(), Exhausted> {
         let mut bound = NODES_PER_UNIT;
         loop {
             let smaller = [size(left, bound), size(right, bound)].into_iter().flatten().min();

@@ -24,6 +24,8 @@ pub(super) struct Stops {
     matches: BTreeSet<usize>,
     /// Addresses of stops that are calls of `glob.match`.
     globs: BTreeSet<usize>,
+    /// By address of a stop: the rule whose value the next instruction produces, if it is checked for conflicts.
+    producers: BTreeMap<usize, u16>,
 }
 
 impl Stops {
@@ -35,6 +37,11 @@ impl Stops {
     /// Whether the stop at this address is a call of `glob.match`: its argument is the array of the call's arguments.
     pub(super) fn is_glob(&self, pc: usize) -> bool {
         self.globs.contains(&pc)
+    }
+
+    /// The rule whose value the instruction after this stop produces, if it is checked for conflicts.
+    pub(super) fn producer(&self, pc: usize) -> Option<u16> {
+        self.producers.get(&pc).copied()
     }
 
     /// How many instructions follow a stop before the next one.
@@ -144,7 +151,7 @@ pub(super) fn written_patterns(program: &Program) -> BTreeSet<String> {
 }
 
 /// The program with its stops; `None` when it is too long with them.
-pub(super) fn instrument(mut program: Program) -> Option<(Program, Stops)> {
+pub(super) fn instrument(mut program: Program, producers: &BTreeMap<usize, u16>) -> Option<(Program, Stops)> {
     let (mut matches, mut globs) = (BTreeSet::new(), BTreeSet::new());
     let mut moved = Vec::with_capacity(program.instructions.len().saturating_add(1));
     let mut instructions = Vec::new();
@@ -161,7 +168,7 @@ pub(super) fn instrument(mut program: Program) -> Option<(Program, Stops)> {
         if is_glob_call(&program, pc) {
             globs.insert(instructions.len());
         }
-        if is_metered(instruction) {
+        if is_metered(instruction) || producers.contains_key(&pc) {
             instructions.push(STOP);
             spans.push(span.clone());
         }
@@ -205,7 +212,8 @@ pub(super) fn instrument(mut program: Program) -> Option<(Program, Stops)> {
     program.instructions = instructions;
     program.instruction_spans = spans;
     program.has_host_await = true;
-    let stops = Stops { globs, ..Stops::of(&program, matches) };
+    let producers = producers.iter().map(|(pc, rule)| Some((usize::from(*moved.get(*pc)?), *rule)));
+    let stops = Stops { globs, producers: producers.collect::<Option<_>>()?, ..Stops::of(&program, matches) };
     Some((program, stops))
 }
 

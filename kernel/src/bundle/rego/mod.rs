@@ -5,6 +5,7 @@
 
 mod builtins;
 mod casing;
+mod conflicts;
 mod convert;
 mod error;
 mod fuel;
@@ -310,8 +311,9 @@ fn program(
         sources.extend(matching::constant_patterns(&survey));
     }
     let patterns = matching::Written::compile(sources, meaning, shape.is_some());
-    let (program, stops) =
-        meter::instrument(program).ok_or_else(|| place("the policy is too long; split or shorten it".to_owned()))?;
+    let producers = if shape.is_some() { conflicts::producers(&program) } else { std::collections::BTreeMap::new() };
+    let (program, stops) = meter::instrument(program, &producers)
+        .ok_or_else(|| place("the policy is too long; split or shorten it".to_owned()))?;
     Ok((program, stops, patterns, survey))
 }
 

@@ -5,6 +5,7 @@ use regorus::rvm::RegoVM;
 use regorus::rvm::vm::{ExecutionMode, ExecutionState, SuspendReason, VmError};
 
 use super::RegoPolicy;
+use super::conflicts::Produced;
 use super::fuel::{Exhausted, Fuel};
 use super::limits::CALL_DEPTH_MAX;
 
@@ -32,6 +33,7 @@ pub(super) fn run(policy: &RegoPolicy, input: Rego, fuel: &mut Fuel) -> End {
     vm.set_input(input);
     vm.set_execution_mode(ExecutionMode::Suspendable);
     vm.set_max_instructions(fuel.instructions());
+    let mut produced = Produced::default();
     let mut result = vm.execute_entry_point_by_name(&policy.entry);
     loop {
         let value = match result {
@@ -50,7 +52,10 @@ pub(super) fn run(policy: &RegoPolicy, input: Rego, fuel: &mut Fuel) -> End {
                 } else if policy.stops.is_glob(*pc) {
                     super::glob::matches(argument, fuel)
                 } else {
-                    pay(&vm, policy, *pc, fuel).map(|()| argument.clone())
+                    match prepare(&vm, policy, *pc, fuel, &mut produced) {
+                        Ok(()) => Ok(argument.clone()),
+                        Err(end) => return end,
+                    }
                 };
                 let Ok(answer) = answer else { return End::Exhausted };
                 vm.set_max_instructions(fuel.instructions());
@@ -68,8 +73,16 @@ const fn is_limit(error: &VmError) -> bool {
     matches!(error, VmError::InstructionLimitExceeded { .. } | VmError::MemoryLimitExceeded { .. })
 }
 
-/// Pays for the instruction after the stop at `pc`.
-fn pay(vm: &RegoVM, policy: &RegoPolicy, pc: usize, fuel: &mut Fuel) -> Result<(), Exhausted> {
-    let next = pc.checked_add(1).and_then(|next| policy.program.instructions.get(next)).ok_or(Exhausted)?;
-    fuel.pay(&policy.program, &policy.stops, next, vm.get_registers())
+/// Pays for the instruction after the stop at `pc`, and checks the value that it produces for a conflict.
+fn prepare(vm: &RegoVM, policy: &RegoPolicy, pc: usize, fuel: &mut Fuel, produced: &mut Produced) -> Result<(), End> {
+    let (program, rule) = (&*policy.program, policy.stops.producer(pc));
+    let next = pc.checked_add(1).and_then(|next| program.instructions.get(next)).ok_or(End::Exhausted)?;
+    fuel.pay(program, &policy.stops, next, vm.get_registers()).map_err(|Exhausted| End::Exhausted)?;
+    if produced.conflicts(program, (next, rule), vm.get_registers(), fuel).map_err(|Exhausted| End::Exhausted)? {
+        let name = rule.and_then(|rule| program.rule_infos.get(usize::from(rule))).map_or("", |rule| &rule.name);
+        return Err(End::Failed(format!(
+            "{name} has two conflicting values; make its conditions exclusive, or use `else`"
+        )));
+    }
+    Ok(())
 }
