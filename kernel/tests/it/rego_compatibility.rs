@@ -136,10 +136,54 @@ fn undefined_values_stop_a_body_as_in_opa() {
         ("allow if count([x | x := input.args.z]) == 0", true),
         ("allow if count({k: input.args.z | some k in [1]}) == 0", true),
         ("allow if every x in [1] { not input.args.z > x }", false),
+        ("team := {\"a\": 1}\nallow if every r in [\"z\"] { team[r] == 1 }", false),
+        ("team := {\"a\": 1, \"b\": 2}\nallow if every r in [\"b\"] { t := team[r]; t == 1 }", false),
+        ("team := {\"a\"}\nallow if every r in [\"a\"] {\n # why\n team[r]\n}", true),
+        ("l := [3, 9]\nallow if every i, r in [9] { l[i] == r }", false),
+        ("allow if every r in [[\"a\"]] { every r in r { \"a\" == r } }", true),
     ] {
         let lines = explain(ALLOW, &format!("default allow := false\n{rules}"), "x");
         assert!(lines.contains(if allowed { "REGO_ALLOWED" } else { "REGO_DENIED" }), "{rules}\n{lines}");
     }
+}
+
+#[test]
+fn built_ins_convert_as_in_opa_or_fail() {
+    for (call, text, expected) in [
+        ("to_number(s) == 50", "050", "REGO_DENIED"),
+        ("to_number(s) == 50", "+50.", "REGO_DENIED"),
+        ("to_number(s) == -0.5", "-.05E+1", "REGO_DENIED"),
+        ("to_number(s) == 9007199254740993", "9007199254740993", "REGO_DENIED"),
+        ("to_number(s)", "2026-01-02", "REGO_ALLOWED"),
+        ("to_number(s)", ".", "REGO_ALLOWED"),
+        ("to_number(s) > 1", "50000.0000000000000000001", "cannot be represented"),
+        ("to_number(s) > 1", "0x1p9", "POLICY_ERROR"),
+        ("base64.decode(s)", "YQ==\n", "a line break"),
+        ("semver.compare(\"1.0.0\", s) < 0", "v2.0.0", "starts with `v`"),
+        ("json.unmarshal(s).a", "{\"a\": 1, \"a\": 2}", "duplicate key"),
+        ("json.unmarshal(s).a", "{\"a\"", "REGO_ALLOWED"),
+    ] {
+        let lines = explain(DENY, &format!("deny contains 1 if {{ s := input.args.s; {call} }}"), text);
+        assert!(lines.contains(expected), "{call} of {text}\n{lines}");
+    }
+}
+
+#[test]
+fn unsupported_heads_are_errors_with_a_declared_result_and_warnings_without() {
+    for (rules, used, expected) in [
+        ("default f(_) := 1\nf(2) := 3", "f(1) == 1", "default value of a function"),
+        ("default r := [x | some x in [1]]\nr := 1 if input.args.s", "r", "comprehension in a default"),
+        ("m[k] contains 1 if some k in [\"a\"]", "m.a[1]", "only as the key"),
+        ("m[k].r := 1 if some k in [\"a\"]", "m.a.r", "only as the key"),
+        ("m.a := 1\nm.b := 2", "count(m) == 2", "`data.assent.m` is defined in parts"),
+    ] {
+        let rules = format!("{rules}\nallow if {used}\ndecision := allow");
+        let (errors, warnings) = (check(source(ALLOW, &rules).as_bytes()).0, check(source("", &rules).as_bytes()).1);
+        assert!(format!("{errors:?}").contains(expected), "{rules}\n{errors:?}");
+        assert!(format!("{warnings:?}").contains(expected), "{rules}\n{warnings:?}");
+    }
+    let supported = "m.a := 1\nm.b[k] := 2 if some k in [\"c\"]\nallow if m.a + m.b.c == 3";
+    assert!(explain(ALLOW, supported, "x").contains("REGO_ALLOWED"));
 }
 
 #[test]
@@ -160,6 +204,7 @@ fn obstacles_and_dead_rules_are_named() {
         (DENY, "deny[m] if m := input.args.s", "builds an object"),
         (DENY, "deny contains sprintf(\"%s\", input.subject) if true", "needs an array"),
         (DENY, "deny contains sprintf(\"%q\", [1]) if true", "supports only"),
+        ("", "decision if every r in [1] { input.taint[r] }", "`every` can hold wrongly"),
         ("", "decision if regex.match(`\\d`, input.args.s)", "Unicode"),
     ] {
         let found = format!("{:?}", check(source(keys, rules).as_bytes()));

@@ -6,7 +6,7 @@ use regorus::rvm::Program;
 use regorus::{LimitError, Value as Rego};
 
 use super::limits::{RANGE_MAX, TEXT_BYTES_MAX};
-use super::{casing, convert};
+use super::{casing, convert, lenient};
 use crate::bundle::meaning::Meaning;
 use crate::value;
 
@@ -103,6 +103,7 @@ pub(super) fn bind(program: &mut Program, meaning: Meaning, is_declared: bool) -
             "split" => slot.0 = |_, _, args, _| Ok(split(args)),
             "indexof" => slot.0 = |_, _, args, _| Ok(indexof(args)),
             "strings.count" => slot.0 = |_, _, args, _| Ok(count(args)),
+            "to_number" if is_declared => slot.0 = |_, _, args, _| Ok(to_number_as_opa(args)),
             "to_number" => slot.0 = |_, _, args, _| Ok(to_number(args)),
             "json.unmarshal" => slot.0 = |_, _, args, _| Ok(unmarshal(args)),
             "lower" if meaning > Meaning::First => slot.0 = |_, _, args, _| Ok(casing::lower(args)),
@@ -294,6 +295,13 @@ fn to_number(args: &[Rego]) -> Rego {
         [Rego::Number(number)] => Rego::Number(number.clone()),
         [Rego::String(text)] => convert::number_text(text).unwrap_or(Rego::Undefined),
         _ => Rego::Undefined,
+    }
+}
+
+fn to_number_as_opa(args: &[Rego]) -> Rego {
+    match args {
+        [Rego::String(text)] => lenient::number(text).unwrap_or(Rego::Undefined),
+        _ => to_number(args),
     }
 }
 

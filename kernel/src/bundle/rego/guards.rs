@@ -2,14 +2,21 @@
 //!
 //! regorus continues after `x := <undefined>`, and `not f(<undefined>)` succeeds; in OPA both fail. Either difference can turn a deny into an
 //! allow. The unification `_ = value` fails exactly if the value is undefined, so it is inserted into the source at those places.
+//!
+//! regorus also takes the variables of `every` for unbound, so that `team[r]` in its body iterates over `team`. They are renamed, and assigned
+//! to their old names at the start of the body.
 
-use regorus::unstable::{AssignOp, BoolOp, Expr, Literal, Query};
+use regorus::unstable::{AssignOp, BoolOp, Expr, Literal, Query, Span};
 
 use super::builtins::{Standing, standing};
 
 /// The insertions into one module, by byte offset.
 #[derive(Default)]
-pub(super) struct Guards(Vec<(usize, String)>);
+pub(super) struct Guards {
+    edits: Vec<(usize, String)>,
+    /// The variables of `every` that are used as an index.
+    pub(super) indexing_loops: Vec<Span>,
+}
 
 impl Guards {
     /// Guards a query's statements, and `results`, the values that it yields. A rule's body may lack braces.
@@ -26,7 +33,18 @@ impl Guards {
             let mut before = Vec::new();
             match &statement.literal {
                 Literal::NotExpr { expr, .. } => before = operands(expr, true),
-                Literal::Every { query, .. } => self.add(query, &[], false),
+                Literal::Every { key, value, query, .. } => {
+                    let body = query.stmts.first().map_or(0, |first| start(first.span.start));
+                    for variable in key.iter().chain([value]).filter(|variable| variable.text() != "_") {
+                        let name = variable.text();
+                        self.edits.push((offset(variable.start), "__every_".to_owned()));
+                        self.edits.push((body, format!("{name} := __every_{name}; ")));
+                        if query.span.text().contains(&format!("[{name}]")) {
+                            self.indexing_loops.push(variable.clone());
+                        }
+                    }
+                    self.add(query, &[], false);
+                }
                 Literal::Expr { expr, .. } => match &**expr {
                     Expr::AssignExpr { op: AssignOp::ColEq, lhs, .. } => {
                         if let Expr::Var { span, .. } = &**lhs
@@ -50,14 +68,14 @@ impl Guards {
             edits.insert(0, (start(first.span.start), "{ ".to_owned()));
             edits.push((end(last.span.end), " }".to_owned()));
         }
-        self.0.append(&mut edits);
+        self.edits.append(&mut edits);
     }
 
     /// The module's source with the guards.
     pub(super) fn apply(mut self, source: &str) -> String {
-        self.0.sort_by_key(|(at, _)| *at);
+        self.edits.sort_by_key(|(at, _)| *at);
         let (mut out, mut copied) = (String::new(), 0);
-        for (at, text) in &self.0 {
+        for (at, text) in &self.edits {
             out.extend([source.get(copied..*at).unwrap_or_default(), text.as_str()]);
             copied = *at;
         }

@@ -7,7 +7,7 @@ use regorus::Value as Rego;
 
 use super::mapping::{InputMapping, member};
 use super::survey::{BuiltinUse, Survey};
-use super::{RegoPolicy, glob, members, re2};
+use super::{RegoPolicy, glob, heads, members, re2};
 use crate::bundle::error::{Diagnostics, LintKind, Position, nearest_hint};
 use crate::bundle::limits::ERRORS_MAX;
 use crate::bundle::tool::Tool;
@@ -51,6 +51,15 @@ pub(super) fn lint(policy: &RegoPolicy, survey: &Survey, tools: &Tools, at: Posi
                 format!("{place}: `{path}[…] if` builds an object in Rego v1, not a set (write `contains … if`)");
             d.lint(at, LintKind::RegoDifference, message);
         }
+    }
+    if policy.shape.is_none() {
+        let heads = heads::faults(survey).map(|at| format!("{}:{}:{}: {}", at.file, at.line, at.column, at.message));
+        let loops = survey.indexing_loops.iter().map(|place| {
+            format!(
+                "{place}: `every` can hold wrongly when its variable is an index (declare `rego.result`, or use `in`)"
+            )
+        });
+        heads.chain(loops).take(ERRORS_MAX).for_each(|message| d.lint(at, LintKind::RegoDifference, message));
     }
     for call in &survey.calls {
         if let Some(fault) = call_fault(call, policy.shape.is_some()) {

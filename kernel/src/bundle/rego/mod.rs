@@ -11,7 +11,9 @@ mod error;
 mod fuel;
 mod glob;
 mod guards;
+mod heads;
 mod input;
+mod lenient;
 pub mod limits;
 mod lint;
 mod mapping;
@@ -308,6 +310,7 @@ fn program(
     survey.reached = program.rule_infos.iter().map(|rule| rule.name.clone()).collect();
     let mut sources: Vec<String> = meter::written_patterns(&program).into_iter().collect();
     if shape.is_some() {
+        heads::faults(&survey).next().map_or(Ok(()), Err)?;
         sources.extend(matching::constant_patterns(&survey));
     }
     let patterns = matching::Written::compile(sources, meaning, shape.is_some());

@@ -73,7 +73,7 @@ const fn is_limit(error: &VmError) -> bool {
     matches!(error, VmError::InstructionLimitExceeded { .. } | VmError::MemoryLimitExceeded { .. })
 }
 
-/// Pays for the instruction after the stop at `pc`, and checks the value that it produces for a conflict.
+/// Pays for the instruction after the stop at `pc`, and fails where regorus would silently differ from OPA.
 fn prepare(vm: &RegoVM, policy: &RegoPolicy, pc: usize, fuel: &mut Fuel, produced: &mut Produced) -> Result<(), End> {
     let (program, rule) = (&*policy.program, policy.stops.producer(pc));
     let next = pc.checked_add(1).and_then(|next| program.instructions.get(next)).ok_or(End::Exhausted)?;
@@ -84,5 +84,6 @@ fn prepare(vm: &RegoVM, policy: &RegoPolicy, pc: usize, fuel: &mut Fuel, produce
             "{name} has two conflicting values; make its conditions exclusive, or use `else`"
         )));
     }
-    Ok(())
+    let fault = policy.shape.as_ref().and_then(|_| super::lenient::fault(program, next, vm.get_registers()));
+    fault.map_or(Ok(()), |cause| Err(End::Failed(cause)))
 }

@@ -6,6 +6,7 @@ use regorus::Value as Rego;
 use regorus::unstable::{Expr, Literal, Module, Query, Rule, RuleHead, Span};
 
 use super::guards::Guards;
+use super::heads::Head;
 
 /// A rule's definition.
 pub(super) struct Definition {
@@ -30,6 +31,9 @@ pub(super) struct BuiltinUse {
 #[derive(Default)]
 pub(super) struct Survey {
     pub(super) rules: Vec<Definition>,
+    pub(super) heads: Vec<Head>,
+    /// The `every` statements whose body indexes by the loop variable.
+    pub(super) indexing_loops: Vec<String>,
     /// The static prefix of each reference to `input` or `data`, with its first location.
     pub(super) references: BTreeMap<Vec<String>, String>,
     pub(super) calls: Vec<BuiltinUse>,
@@ -88,6 +92,7 @@ impl Survey {
                 code.extend(body.assign.as_ref().map(|assign| &*assign.value));
                 push_query(&body.query, &mut code);
             }
+            self.heads.push(Head::of(rule, &package));
             self.rules.push(Definition { at: place(rule.span()), path: [package.clone(), own].concat(), is_keyed });
         }
         // A work list, because operators can be chained deeper than the stack allows.
@@ -98,6 +103,7 @@ impl Survey {
         while let Some(expr) = code.pop() {
             self.visit(expr, &names, &mut code);
         }
+        self.indexing_loops.extend(self.guards.indexing_loops.iter().map(place));
         core::mem::take(&mut self.guards)
     }
 

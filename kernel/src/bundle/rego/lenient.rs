@@ -1,0 +1,61 @@
+//! Arguments that OPA's built-ins accept and the ones here do not, for policies with a declared result.
+//!
+//! A built-in that rejects its argument is undefined, so a deny rule that fires in OPA would not fire.
+
+use regorus::Value as Rego;
+use regorus::rvm::Program;
+use regorus::rvm::instructions::Instruction;
+
+use super::convert;
+use crate::value::{self, ValueError};
+
+/// Converts text as OPA's `to_number` does, which also accepts `+5`, `05`, `5.` and `.5`.
+pub(super) fn number(text: &str) -> Option<Rego> {
+    let sign = if text.starts_with('-') { "-" } else { "" };
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let (digits, exponent) = unsigned.split_once(['e', 'E']).unwrap_or((unsigned, "0"));
+    let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
+    let is_digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
+    if !is_digits(whole) || !is_digits(fraction) || (whole.is_empty() && fraction.is_empty()) {
+        return None;
+    }
+    let whole = Some(whole.trim_start_matches('0')).filter(|whole| !whole.is_empty()).unwrap_or("0");
+    convert::number_text(&format!("{sign}{whole}.{fraction}0e{exponent}"))
+}
+
+/// Why the evaluation must fail, if `instruction` calls a built-in with such an argument.
+pub(super) fn fault(program: &Program, instruction: &Instruction, registers: &[Rego]) -> Option<String> {
+    let Instruction::BuiltinCall { params_index } = instruction else { return None };
+    let params = program.instruction_data.builtin_call_params.get(usize::from(*params_index))?;
+    let name = program.builtin_info_table.get(usize::from(params.builtin_index))?.name.as_str();
+    let arguments = params.args.iter().take(usize::from(params.num_args));
+    let mut texts = arguments.filter_map(|register| registers.get(usize::from(*register))?.as_string().ok());
+    let cause = texts.find_map(|text| match name {
+        "to_number" if number(text).is_none() && is_float(text) => Some("a number that cannot be represented exactly"),
+        "base64.decode" | "base64.is_valid" if text.contains(['\r', '\n']) => Some("a line break"),
+        "semver.compare" | "semver.is_valid" if is_prefixed_version(text) => Some("a version that starts with `v`"),
+        "json.unmarshal" => match value::parse(text.as_bytes()) {
+            Err(ValueError::Syntax { .. }) => None,
+            Ok(value) if convert::to_rego(&value).is_some() => None,
+            _ => Some("JSON with a duplicate key, an inexact number, an invalid escape or too many values"),
+        },
+        _ => None,
+    })?;
+    Some(format!("{name} was given {cause}, which only OPA accepts"))
+}
+
+/// Whether Go reads the text as a finite number, in decimal or hexadecimal notation.
+fn is_float(text: &str) -> bool {
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let is_hexadecimal = unsigned.strip_prefix('0').is_some_and(|rest| rest.starts_with(['x', 'X']));
+    let is_decimal = unsigned.starts_with(|c: char| c.is_ascii_digit() || c == '.')
+        && unsigned.contains(|c: char| c.is_ascii_digit())
+        && unsigned.bytes().all(|byte| byte.is_ascii_digit() || b".eE+-_".contains(&byte))
+        && unsigned.split(['e', 'E']).next().is_some_and(|digits| !digits.contains(['+', '-']))
+        && unsigned.matches('.').count() <= 1;
+    is_decimal || (is_hexadecimal && unsigned.contains(['p', 'P']))
+}
+
+fn is_prefixed_version(text: &str) -> bool {
+    text.strip_prefix('v').is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()))
+}
