@@ -1,6 +1,7 @@
 //! Decides two refunds in an embedded ledger: `cargo run -p assent-embedded --example refunds -- DIRECTORY`
 
 use std::error::Error;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use assent_embedded::EmbeddedLedger;
 use assent_embedded::sdk::guard::{CallRequest, Outcome, Scope};
@@ -22,7 +23,8 @@ async fn refunds(directory: &str) -> Result<Vec<String>, Box<dyn Error>> {
     let ledger = EmbeddedLedger::open(directory).await?;
     ledger.activate("prod", POLICY).await?;
     let guard = ledger.guard("support-bot").await?;
-    let scope = Scope { environment: "prod".into(), ..Scope::default() };
+    let run = format!("ticket-{}", SystemTime::now().duration_since(UNIX_EPOCH)?.as_micros());
+    let scope = Scope { environment: "prod".into(), run, ..Scope::default() };
 
     let mut results = Vec::new();
     for arguments in [r#"{"cents": 2500}"#, r#"{"cents": 990000}"#] {

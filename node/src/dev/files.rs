@@ -60,6 +60,10 @@ impl DevFiles {
         let exists = |name: &str| self.path(name).exists();
         let names = ["ca.pem", "node.pem", "client.pem", "node.key", "client.key"];
         let Some(missing) = names.into_iter().find(|name| !exists(name)) else { return Ok(()) };
+        // The first start was interrupted between the two keys, so nothing has used these certificates.
+        if missing == "client.key" && !self.path("data").join("raft").exists() {
+            std::fs::remove_file(self.path("node.key"))?;
+        }
         if exists("node.key") || exists("client.key") {
             return Err(io::Error::other(format!(
                 "{} is missing; restore it, or remove node.key and client.key to get new certificates",

@@ -57,6 +57,20 @@ async fn a_directory_is_open_once_and_free_after_a_drop_or_a_cancelled_open() {
 }
 
 #[tokio::test]
+async fn a_first_open_that_was_killed_between_two_files_is_completed() {
+    let complete = tempfile::tempdir().unwrap();
+    closed_ledger(complete.path()).await;
+    let written = "root.key log.key storage.key operator.token root.pub ca.pem node.pem client.pem node.key client.key";
+    for count in 1..=written.split(' ').count() {
+        let directory = tempfile::tempdir().unwrap();
+        for name in written.split(' ').take(count) {
+            fs::copy(complete.path().join(name), directory.path().join(name)).unwrap();
+        }
+        assert!(closed_ledger(directory.path()).await < verified_size(directory.path()));
+    }
+}
+
+#[tokio::test]
 async fn a_directory_with_other_files_is_left_alone() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("notes.txt");
