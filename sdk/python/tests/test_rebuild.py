@@ -16,8 +16,9 @@ import pytest
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 from assent_ledger import NotDone
+from assent_ledger.exceptions import exception
 from assent_ledger.outputs import failure, type_names
-from assent_ledger.rebuild import exception, restored
+from assent_ledger.rebuild import restored
 from assent_ledger.values import data
 
 T = TypeVar("T")

@@ -178,6 +178,7 @@ def test_a_delegated_capability_is_used_and_revoked(node, run_name, tmp_path):
     helper.on_outcome(lambda event: outcomes.append((event.name, event.status, event.output)))
     with planner.run(run_name):
         lease = planner.leases.delegate("helper", "data", ["read"], calls=5, seconds=60)
+    assert datetime.datetime.strptime(lease.expires, "%Y-%m-%dT%H:%M:%S.%f%z").year >= 2026
     with helper.run(f"{run_name}-helper"), helper.on_behalf_of("agent-1"):
         assert helper.call("look_up", {}, lambda _: 7) == 7
         with planner.run(run_name):
@@ -203,7 +204,7 @@ def test_async_forms_bound_threads_and_erasure(node, run_name):
         ran.append(query)
         return [Owner(since=datetime.date(2026, 1, 2))]
 
-    search = assent.memory("notes").retriever(find, id=lambda owner: owner.since)
+    search = assent.memory("notes").retriever(find, id=lambda owner: owner.since, unrecorded="release")
     look_up = assent.tool(name="look_up")(lambda key: ran.append(key) or key)
 
     async def agent():

@@ -57,6 +57,7 @@ def test_a_message_is_verified(run, node, home):
         lambda: inbox.read(seq, sender="executor"),
         lambda: inbox.read(seq, public_key="0" * 64),
         lambda: inbox.read(1),
+        lambda: inbox.read(999_999),
         lambda: planner.messages().read(seq),
     ):
         with pytest.raises(InvalidMessage):

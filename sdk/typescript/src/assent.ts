@@ -95,6 +95,13 @@ export class Assent {
     return Assent.#ofUser(own);
   }
 
+  /** A client without a ledger, for replaying saved recordings. Outside a replay, every call throws `NotDecided`. */
+  static offline(): Assent {
+    return new Assent({ environment: "offline" }, async () => {
+      throw new Error("Assent.offline() has no ledger, and can only replay a saved recording");
+    });
+  }
+
   static #ofUser(options: AssentOptions): Assent {
     return new Assent(options, () => localPlace(options.program ?? "assent", options.environment));
   }
@@ -141,7 +148,11 @@ export class Assent {
     checkOptions(tool, options, [...CALL_OPTIONS, "instead"], true);
     try {
       const replay = replayOf(tool, this.#runs.current?.id);
-      if (replay) return played(replay, await replay.answer(this.#compared(tool, inputs)), options.revive) as R;
+      if (replay) {
+        const slot = await replay.answer(this.#compared(tool, inputs));
+        if (slot.outcome.why === "missing") await replay.linger(signal);
+        return played(replay, slot, options.revive) as R;
+      }
       const asked = this.#request(tool, inputs, options);
       const confirmation = this.#runs.confirm(tool);
       if (confirmation) await confirmation;
@@ -297,11 +308,11 @@ export class Assent {
     body: (recording: Recording) => R,
     options: ReplayOptions = {},
   ): Promise<Awaited<R>> {
-    checkOptions("replay", options, ["ordered", "waitMs", "errors"]);
+    checkOptions("replay", options, ["ordered", "waitMs", "realTime", "errors"]);
     if (typeof body !== "function") throw new TypeError("replay takes a run and a function that runs the agent");
-    const { ordered = true, waitMs = 5_000, errors = [] } = options;
+    const { ordered = true, waitMs = 5_000, realTime = false, errors = [] } = options;
     const recording = run instanceof Recording ? run : await this.recording(run);
-    const replay = new Replay(recording, { ordered, waitMs: whole("waitMs", waitMs), errors });
+    const replay = new Replay(recording, { ordered, waitMs: whole("waitMs", waitMs), realTime, errors });
     return replay.run(() => this.run(recording.runId, () => body(recording)));
   }
 

@@ -11,6 +11,7 @@ const TERMS = ["calls", "seconds", "constraints", "because"];
 export interface Lease {
   leaseId: string;
   calls: number;
+  /** RFC 3339, in UTC. */
   expires: string;
 }
 
@@ -87,10 +88,14 @@ export class Leases {
         terms: { ...terms, ...given({ environment, run_id: runId }) },
       };
       const { details } = await this.#operations.rule(call, runId, path, request, `assent.capability.${type}`);
-      return { lease_id: details.lease, calls: Number(details.calls), expires: details.expires };
+      return { lease_id: details.lease, calls: Number(details.calls), expires: timeOf(details.expires) };
     });
     return { leaseId: lease_id, calls, expires };
   }
+}
+
+function timeOf(micros: string): string {
+  return new Date(Number(micros.slice(0, -3))).toISOString().replace("Z", `${micros.slice(-3)}Z`);
 }
 
 function idOf(lease: Lease | string = ""): string {

@@ -90,8 +90,9 @@ export class Ledger {
     return this.#repeat(at, { method: "POST", body: JSON.stringify(request) }, patience);
   }
 
-  get(path: string, query: Json = {}): Promise<Answer<Json>> {
-    return this.#repeat(`${path}?${new URLSearchParams(given(query))}`, { method: "GET" });
+  /** `behindMax` limits the attempts for an entry that no node has, and that may not exist. */
+  get(path: string, query: Json = {}, behindMax = Infinity): Promise<Answer<Json>> {
+    return this.#repeat(`${path}?${new URLSearchParams(given(query))}`, { method: "GET" }, 1, behindMax);
   }
 
   /** Sends a request that has its id already. */
@@ -180,9 +181,9 @@ export class Ledger {
     return bodies;
   }
 
-  async #repeat<A>(path: string, request: Request, patience = 1): Promise<Answer<A>> {
+  async #repeat<A>(path: string, request: Request, patience = 1, behindMax = Infinity): Promise<Answer<A>> {
     let until = Date.now() + patience * this.#deadlineMs;
-    let [inDoubt, waits] = [false, 0];
+    let [inDoubt, waits, behind] = [false, 0, 0];
     for (let pause = PAUSE_FIRST_MS; ; pause = Math.min(2 * pause, PAUSE_LONGEST_MS)) {
       until += await this.#turns.take();
       try {
@@ -193,7 +194,8 @@ export class Ledger {
         const failure = Failure.of(error);
         const wait = Math.max(pause * (0.5 + Math.random() / 2), Math.min(failure.retryAfterMs, PAUSE_LONGEST_MS));
         inDoubt ||= failure.write === "outcome-unknown";
-        if (failure.write === "refused" || Date.now() + wait >= until) {
+        if (failure.code === "BEHIND") behind += 1;
+        if (failure.write === "refused" || behind >= behindMax || Date.now() + wait >= until) {
           // A refusal says nothing about the attempts before it.
           throw new NotDecided(failure.code, inDoubt ? "outcome-unknown" : failure.write, failure.message, {
             cause: failure.cause,

@@ -1,8 +1,8 @@
 // One namespace of the memory firewall, also in front of a user's own store (docs/policy/memory.md).
 
 import { createHash } from "node:crypto";
+import { candidatesOf } from "./documents.js";
 import { Denied } from "./errors.js";
-import { isPlain } from "./json.js";
 import { denialOf, encoded, jsonOf, type Operations } from "./operations.js";
 import { checkOptions, whole } from "./options.js";
 import { collecting, failure, given, type Json, typeNames } from "./outputs.js";
@@ -14,8 +14,9 @@ const CLASSIFICATIONS = ["none", "internal", "confidential", "secret"] as const;
 const RELEASE_ITEMS_MAX = 64;
 const ABSENT = ["MEMORY_UNKNOWN", "MEMORY_EXPIRED"];
 const ITEM_REASONS = [...ABSENT, "MEMORY_QUARANTINED", "MEMORY_CLASSIFICATION"];
-const ID_FIELDS = ["id", "id_", "_id", "node_id", "doc_id", "rowid"];
-const TEXT_FIELDS = ["page_content", "pageContent", "text", "content", "document"];
+/** How many ids are looked up for the warning that no result was recorded. */
+const LOOKUPS_MAX = 16;
+const UNRECORDED = ["warn", "withhold", "release"] as const;
 
 export type Classification = (typeof CLASSIFICATIONS)[number];
 
@@ -48,10 +49,26 @@ export interface RetrieverOptions<D> {
   classification?: Classification | ((document: D) => Classification | undefined);
   /** The highest classification to release. */
   clearance?: Classification;
+  /** What to do with documents without a recorded write. `warn`, the default, releases them, and warns if the first search finds no others. */
+  unrecorded?: (typeof UNRECORDED)[number];
   onWithheld?: (withheld: Withheld) => unknown;
   /** Rebuilds a document from its JSON in a replay. */
   revive?: (json: any) => D;
 }
+
+/** A document on its way through the firewall. */
+interface Found<D> {
+  document: D;
+  ids: string[];
+  /** Its ids, and the other values under which it may have been recorded. */
+  keys: string[];
+  labels: Json[];
+  classification: Classification;
+  withheld?: Withheld;
+}
+
+/** A retriever's options, and whether it remains to be seen if the documents' ids are the keys of recorded writes. */
+type Retriever<D> = RetrieverOptions<D> & { checksIds: boolean };
 
 /** A namespace. Each access is decided and recorded, and throws `Denied` unless it is allowed. */
 export class Memory {
@@ -119,7 +136,18 @@ export class Memory {
     options: RetrieverOptions<D> = {},
   ): (...args: A) => Promise<D[]> {
     if (typeof search !== "function") throw new TypeError("retriever takes the function that searches the store");
-    checkOptions("retriever", options, ["id", "labels", "classification", "clearance", "onWithheld", "revive"]);
+    checkOptions("retriever", options, [
+      "id",
+      "labels",
+      "classification",
+      "clearance",
+      "unrecorded",
+      "onWithheld",
+      "revive",
+    ]);
+    if (!UNRECORDED.includes(options.unrecorded ?? "warn"))
+      throw new TypeError(`unrecorded is one of ${UNRECORDED.join(", ")}`);
+    const retriever = { ...options, checksIds: options.unrecorded !== "release" };
     const [clearance, { revive }] = [checked(options.clearance), options];
     const revived = (types: string[]) => (value: Json) => {
       if (!revive && types.length > 0)
@@ -130,7 +158,7 @@ export class Memory {
       const call = this.#call("search", { query: args.map(jsonOf) }, { clearance });
       const found = await this.#operations.do(
         call,
-        runId => this.#search(call, runId, () => search(...args), options),
+        runId => this.#search(call, runId, () => search(...args), retriever),
         revived,
       );
       for (const each of found.withheld) options.onWithheld?.(each);
@@ -138,27 +166,52 @@ export class Memory {
     };
   }
 
-  async #search<D>(call: GovernedCall, runId: string, search: () => unknown, options: RetrieverOptions<D>) {
+  async #search<D>(call: GovernedCall, runId: string, search: () => unknown, retriever: Retriever<D>) {
     const ask = () =>
       this.#access(call, runId, "read", { ...call.options, query_base64: encoded(call.arguments?.query) });
-    const [query, inner] = [await ask(), [] as number[]];
-    const note = (outcome: Json) => this.#operations.note(call, runId, { outcome, inner }, query.seq);
+    const [query, inner, since] = [await ask(), [] as number[], performance.now()];
+    let [duration_ms, hasReleased] = [0, false];
+    const note = (outcome: Json) =>
+      this.#operations.note(call, runId, { outcome: { ...outcome, duration_ms }, inner }, query.seq);
+    const release = async (keys: (readonly [Found<D>, string])[], hasLabels: boolean) => {
+      for (let start = 0; start < keys.length; start += RELEASE_ITEMS_MAX) {
+        const batch = keys.slice(start, start + RELEASE_ITEMS_MAX);
+        const items = batch.map(([{ labels, classification }, id]) => ({
+          id,
+          labels: hasLabels ? labels : [],
+          classification,
+        }));
+        // A release uses up its query.
+        const { event_id } = hasReleased ? await collecting(inner, ask) : query;
+        hasReleased = true;
+        const reasons = await this.#release(runId, event_id, items);
+        for (const [at, [each, key]] of batch.entries())
+          if (reasons[at]) each.withheld ??= { key, reason: reasons[at] };
+      }
+    };
     const found = { documents: [] as D[], withheld: [] as Withheld[] };
     try {
-      const result = await collecting(inner, search);
+      const result = await collecting(inner, async () => search()).finally(() => {
+        duration_ms = Math.round(performance.now() - since);
+      });
       if (typeof result !== "object" || !(Symbol.iterator in Object(result))) {
         throw new TypeError("the search must return a list of documents; wrap it in a function that does");
       }
-      const all = [...(result as Iterable<D>)];
-      for (let start = 0; start < all.length; start += RELEASE_ITEMS_MAX) {
-        const batch = all.slice(start, start + RELEASE_ITEMS_MAX);
-        const items = batch.map(document => this.#item(document, options));
-        // A release uses up its query.
-        const { event_id } = start ? await collecting(inner, ask) : query;
-        const reasons = await this.#release(runId, event_id, items);
-        found.documents.push(...batch.filter((_, at) => !reasons[at]));
-        found.withheld.push(...items.flatMap(({ id }, at) => (reasons[at] ? [{ key: id, reason: reasons[at] }] : [])));
-      }
+      const all = [...(result as Iterable<D>)].map(document => this.#found(document, retriever));
+      // A document that is withheld for one key must not taint the run through another.
+      const isFinal = retriever.unrecorded !== "withhold" && all.every(({ keys }) => keys.length === 1);
+      await release(
+        all.flatMap(each => each.keys.map(key => [each, key] as const)),
+        isFinal,
+      );
+      await collecting(inner, () => this.#lookUp(runId, all, retriever));
+      const labelled = all.filter(each => each.labels.length > 0 && !isFinal && !each.withheld);
+      await release(
+        labelled.map(each => [each, each.ids[0] ?? ""] as const),
+        true,
+      );
+      found.documents = all.filter(each => !each.withheld).map(each => each.document);
+      found.withheld = all.flatMap(each => each.withheld ?? []);
     } catch (error) {
       await note(error instanceof Denied ? denialOf(error) : { type: "error", ...failure(error) }).catch(
         () => undefined,
@@ -196,9 +249,43 @@ export class Memory {
     }
   }
 
-  #item<D>(document: D, { id, labels = [], classification }: RetrieverOptions<D>): Json {
+  /** Finds out whether the released documents were recorded, which a release does not report. */
+  async #lookUp<D>(runId: string, all: Found<D>[], retriever: Retriever<D>): Promise<void> {
+    const hasRecord = async (keys: string[]) => {
+      for (const key of keys) {
+        const call = this.#call("read", { key }, { clearance: retriever.clearance });
+        const read = this.#access(call, runId, "read", { ...call.options, key });
+        if (await read.catch(error => unlessAmong(ITEM_REASONS, error, false))) return true;
+      }
+      return false;
+    };
+    // The caller's own classification can withhold a document that was never recorded.
+    let isKnown = all.some(({ withheld }) => withheld && withheld.reason !== "MEMORY_CLASSIFICATION");
+    const [released, withholds] = [all.filter(each => !each.withheld), retriever.unrecorded === "withhold"];
+    const ids = [...new Set(released.flatMap(each => each.ids))];
+    for (const each of withholds ? released : []) {
+      if (await hasRecord(each.ids)) isKnown = true;
+      else each.withheld = { key: each.ids[0] ?? "", reason: "MEMORY_UNKNOWN" };
+    }
+    if (!retriever.checksIds || (ids.length === 0 && !isKnown)) return;
+    isKnown ||= !withholds && (await hasRecord(ids.slice(0, LOOKUPS_MAX)));
+    retriever.checksIds = false;
+    if (isKnown) return;
+    const effect = withholds ? "all were withheld" : "the firewall cannot withhold them";
+    process.emitWarning(
+      `no result of the search has a recorded write in the namespace ${this.namespace}, so ${effect}; their ids are ${ids.slice(0, 3).join(", ")}${ids.length > 3 ? ", ..." : ""}; give the retriever an \`id\` that returns the key of the document's write, or unrecorded: "release" if the documents are not recorded`,
+      { code: "ASSENT_UNRECORDED_DOCUMENTS" },
+    );
+  }
+
+  #found<D>(document: D, { id, labels = [], classification }: RetrieverOptions<D>): Found<D> {
+    const own = id?.(document) ?? undefined;
+    const { ids, all } = own === undefined ? candidatesOf(document) : { ids: [own], all: [own] };
+    const keys = (values: unknown[]) => [...new Set(values.map(value => this.key(value)))];
     return {
-      id: this.key(id?.(document) ?? idOf(document)),
+      document,
+      ids: keys(ids),
+      keys: keys(all),
       labels: (typeof labels === "function" ? labels(document) : labels).map(taintLabel),
       classification:
         checked(typeof classification === "function" ? classification(document) : classification) ?? "none",
@@ -214,19 +301,6 @@ export class Memory {
     const act = given({ environment, subject, namespace: this.namespace, run_id: runId });
     return this.#operations.rule(call, runId, `/v1/memory/${verb}`, { ...request, act }, "dare.memory.access");
   }
-}
-
-/** A document's id where stores usually put it. One without an id is identified by its text. */
-function idOf(document: any): unknown {
-  if (typeof document !== "object" || document instanceof URL) return document;
-  // `[document, score]`, or a row that starts with its id.
-  if (Array.isArray(document)) return idOf(document[0]);
-  const ids = [document, document?.metadata].flatMap(holder => ID_FIELDS.map(name => holder?.[name]));
-  const texts = TEXT_FIELDS.map(name => document?.[name]).filter(text => !isPlain(text));
-  const found = [...ids, ...texts].find(value => (value || value === 0) && typeof value !== "function");
-  if (found === undefined)
-    throw new TypeError("cannot find the id of a document; give the retriever `id: document => ...`");
-  return found;
 }
 
 function checked(level: Classification | undefined): Classification | undefined {

@@ -13,6 +13,8 @@ import { type Label, taintLabel } from "./taint.js";
 
 const SIGNED_FIELDS =
   "schema_version time run_id trace_id protocol capabilities nonce expires_at sender_instance sender recipient recipient_run_id content_type payload_hash";
+/** How many attempts, each at the next node, find that an entry does not exist before a read gives up. */
+const BEHIND_MAX = 5;
 /** The DER that precedes the 32 bytes of an Ed25519 key. */
 const [PKCS8, SPKI] = ["302e020100300506032b657004220420", "302a300506032b6570032100"];
 
@@ -145,12 +147,14 @@ export class Messages {
     const found = await this.#operations.noted(call, async (): Promise<Json> => {
       const [{ ledger, subject }, identity] = [this.#operations, await this.#operations.identity()];
       try {
-        const { answer, text } = await ledger.get(`/v1/messages/${seq}`, { subject });
+        const { answer, text } = await ledger.get(`/v1/messages/${seq}`, { subject }, BEHIND_MAX);
         return verified(answer, exactBytes(answer.message, memberText(text, "message") ?? "{}", "payload"), identity, {
           ...pinned,
           ...expected,
         });
       } catch (error) {
+        if (error instanceof NotDecided && error.code === "BEHIND")
+          return { invalid: `the ledger has no entry ${seq} on the nodes that answered` };
         if (error instanceof NotDecided && ["NOT_FOUND", "FORBIDDEN", "CONFLICT"].includes(error.code))
           return { invalid: error.why };
         throw error;

@@ -37,6 +37,7 @@ export class Operations {
       const replay = replayOf(call.name, this.runs.current?.id);
       if (!replay) return await perform(this.runs.scopeOf(call.name).id);
       const slot = await replay.answer(call);
+      if (slot.outcome.why === "missing") await replay.linger();
       return played(replay, slot, revive?.(slot.outcome.types ?? [])) as T;
     } catch (error) {
       throw attributed(error, call.name);

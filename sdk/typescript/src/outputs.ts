@@ -5,6 +5,7 @@ import { isPlain, shown } from "./json.js";
 
 const MEDIA_TYPE_BYTES_MAX = 128;
 const ATTRIBUTE_CHARACTERS_MAX = 4096;
+const NESTED_ERRORS_MAX = 16;
 
 // Recorded JSON, whose shape the node's formats define.
 export type Json = Record<string, any>;
@@ -60,7 +61,11 @@ export function typeNames(value: unknown): string[] {
   const [names, all] = [new Set<string>(), new Set([value])];
   try {
     for (const each of all) {
-      if (isPlain(each) || Array.isArray(each)) Object.values(each).forEach(member => all.add(member));
+      // JSON writes `null` for a hole or `undefined`, and drops the other properties of an array.
+      if (Array.isArray(each) && each.includes(undefined)) names.add("undefined");
+      else if (Array.isArray(each) && Object.keys(each).length > each.length) names.add("array_property");
+      if (isPlain(each) || (Array.isArray(each) && each.constructor?.name === "Array"))
+        Object.values(each).forEach(member => all.add(member));
       else if (
         typeof each === "number" ? !Number.isFinite(each) : each && !["string", "boolean"].includes(typeof each)
       ) {
@@ -78,17 +83,31 @@ export function typeNames(value: unknown): string[] {
 }
 
 /** The output of a tool that threw: the text, and enough to throw the same in a replay. */
-export function failure(error: unknown): Json {
+export function failure(error: unknown, nesting = { left: NESTED_ERRORS_MAX }): Json {
   const isSmall = (value: unknown) =>
     typeNames(value).length === 0 && JSON.stringify(value ?? null).length <= ATTRIBUTE_CHARACTERS_MAX;
   try {
     if (!(error instanceof Error)) return { error: shown(error), exception: isSmall(error) ? { value: error } : {} };
-    const members = [...Object.entries(error), ["name", error.name]].filter(([, value]) => isSmall(value));
-    const exception = {
-      classes: [error.constructor.name],
-      message: error.message,
-      attributes: Object.fromEntries(members),
-    };
+    // `cause` and an AggregateError's `errors` are not enumerable.
+    const names = new Set([
+      ...Object.keys(error),
+      "name",
+      ...["cause", "errors"].filter(name => Object.hasOwn(error, name)),
+    ]);
+    const [attributes, nested, omitted]: [Json, Json, string[]] = [{}, {}, []];
+    for (const name of names) {
+      const value: unknown = Reflect.get(error, name);
+      const errors = [value].flat();
+      if (isSmall(value)) attributes[name] = value;
+      // The limit also ends a cycle of causes.
+      else if (errors.length <= nesting.left && errors.every(each => each instanceof Error)) {
+        nesting.left -= errors.length;
+        const described = errors.map(each => failure(each, nesting));
+        nested[name] = Array.isArray(value) ? described : described[0];
+      } else omitted.push(name);
+    }
+    const more = given({ nested: Object.keys(nested).length > 0 && nested, omitted });
+    const exception = { classes: [error.constructor.name], message: error.message, attributes, ...more };
     return { error: shown(error), exception };
   } catch {
     return { error: shown(error) };

@@ -32,17 +32,35 @@ export class Recording {
 
   static load(path: string | URL): Recording {
     try {
-      const { format, run_id, ...rest } = JSON.parse(readFileSync(path, "utf8").replace(/^\uFEFF/, ""));
-      if (format !== FORMAT) throw new Error(`its format is not ${FORMAT}`);
-      const wrong = rest.calls.findIndex(
-        (call: Json) => !call.name || !isPlain(call.outcome) || !(call.end >= call.seq),
-      );
-      if (wrong >= 0) throw new Error(`call ${wrong + 1} is incomplete`);
-      return Object.assign(new Recording(run_id), rest);
+      const file = JSON.parse(readFileSync(path, "utf8").replace(/^\uFEFF/, ""));
+      if (file?.format !== FORMAT) throw new Error(`its format is not ${FORMAT}`);
+      const [isText, isList, isWhole] = [
+        (value: unknown) => typeof value === "string",
+        Array.isArray,
+        Number.isInteger,
+      ];
+      checkMembers("it", file, { run_id: isText, calls: isList, approvals: isPlain, model: isPlain, steps: isList });
+      const { run_id, calls, approvals, model, steps } = file;
+      for (const [at, call] of calls.entries()) {
+        checkMembers(`call ${at + 1}`, call, {
+          seq: isWhole,
+          end: isWhole,
+          name: isText,
+          options: isPlain,
+          outcome: isPlain,
+        });
+        checkMembers(`the outcome of call ${at + 1}`, call.outcome, { type: isText });
+      }
+      return Object.assign(new Recording(run_id), { calls, approvals, model, steps });
     } catch (error) {
       throw new ReplayError(`cannot read the recording ${path}: ${shown(error)}`, { cause: error });
     }
   }
+}
+
+function checkMembers(what: string, value: Json | null, checks: Record<string, (member: unknown) => boolean>): void {
+  const [wrong] = Object.entries(checks).find(([name, isValid]) => !isValid(value?.[name])) ?? [];
+  if (wrong) throw new Error(`${what} has no valid ${wrong}`);
 }
 
 /** A payload that the ledger does not return. Its message is the `why` of the outcome. */
@@ -181,7 +199,7 @@ class Reader {
   }
 
   async #outcome(response: Json, call: Json): Promise<void> {
-    const { form, lost, types, again } = parameters(reference(response, "output")?.content_type);
+    const { form, lost, types, again, places, objects } = parameters(reference(response, "output")?.content_type);
     // The consumer of a generator makes other calls before the generator ends.
     if (!form?.endsWith("items")) call.end = Number(response.seq);
     const value = await this.#payload(response, reference(response, "output_redacted") ? "output_redacted" : "output");
@@ -195,7 +213,9 @@ class Reader {
     const outcome = isError
       ? { type: "error", ...value }
       : { type: "result", value: form === "void" ? undefined : value };
-    call.outcome = { ...outcome, ...given({ form, types: types?.split(".") }) };
+    // The Python SDK restores a result with `places`, `objects` and `plain`.
+    const marks = { form, types: types?.split("."), places, objects: Number(objects), plain: lost === "no" && !types };
+    call.outcome = { ...outcome, ...given(marks), duration_ms: Number(response.body.duration_ms ?? 0) };
   }
 
   async #memory(leaf: Json, call: Json): Promise<void> {

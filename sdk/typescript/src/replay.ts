@@ -1,12 +1,15 @@
 // Runs an agent's code against a recording. While a replay is open, no guarded tool of this process runs.
 
 import { AsyncLocalStorage } from "node:async_hooks";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { ReplayDifference, ReplayError } from "./errors.js";
 import { canonical } from "./json.js";
 import type { Json } from "./outputs.js";
 import type { Recording } from "./recording.js";
 
 const SHOWN_CHARACTERS_MAX = 2000;
+/** How much of a long call is shown before its first difference. */
+const CONTEXT_CHARACTERS = 200;
 
 /** A tool call, memory access, message or lease, as a replay compares it. */
 export interface GovernedCall {
@@ -23,6 +26,8 @@ export interface ReplayOptions {
   ordered?: boolean;
   /** How long a call that comes early waits for the calls recorded before it. By default 5,000. */
   waitMs?: number;
+  /** Each call takes as long as it did in the recording. */
+  realTime?: boolean;
   /** The classes of the errors that tools threw, other than those of JavaScript and of this package. */
   errors?: readonly (abstract new (...args: never[]) => Error)[];
 }
@@ -54,6 +59,7 @@ export class Replay {
   readonly #unclaimed = new Map<string, Slot[]>();
   #failure: ReplayError | undefined;
   #hasEnded = false;
+  readonly #stop = new AbortController();
 
   constructor(
     readonly recording: Recording,
@@ -78,9 +84,11 @@ export class Replay {
     open.add(this);
     const [end] = await Promise.allSettled([storage.run(this, async () => body())]);
     const missing = this.#slots.find(slot => !slot.isClaimed && !slot.optional);
-    if (missing) this.fail(this.#difference(missing, undefined));
+    // The agent's own error is the reason for a missing call, and must not be hidden.
+    if (missing && end.status === "fulfilled") this.fail(this.#difference(missing, undefined));
     this.#hasEnded = true;
     this.#slots.forEach(release);
+    this.#stop.abort();
     open.delete(this);
     if (this.#failure && end.status === "rejected" && end.reason !== this.#failure) this.#failure.cause ??= end.reason;
     if (this.#failure) throw this.#failure;
@@ -92,6 +100,7 @@ export class Replay {
   fail(error: ReplayError): ReplayError {
     if (this.#hasEnded) return error;
     if (!this.#failure) this.#slots.forEach(release);
+    this.#stop.abort();
     return (this.#failure ??= error);
   }
 
@@ -115,22 +124,43 @@ export class Replay {
       ?.pop();
     if (!slot) throw this.fail(this.#difference(this.#expected(call), call));
     slot.isClaimed = true;
+    // A generator's duration includes the time of its consumer.
+    if (this.options.realTime && !slot.outcome.form?.endsWith("items"))
+      await this.#pause(slot.outcome.duration_ms ?? 0);
     while (!slot.hasTurn) {
       const next = this.#next;
       await new Promise<void>(resolve => {
         const timer = setTimeout(resolve, this.options.waitMs);
         slot.wake = () => {
           clearTimeout(timer);
-          // The earlier call's caller continues first.
-          setImmediate(resolve);
+          resolve();
         };
       });
       if (!slot.hasTurn && next === this.#next) this.#overtake(slot);
     }
+    // The earlier call's caller, or its `Promise.race`, continues first.
+    await nextTurn();
     slot.isPassed = true;
     this.#advance();
-    this.check(call.name);
+    // A call that the agent did not await still gets its outcome.
+    if (this.#failure) throw this.#failure;
     return slot;
+  }
+
+  /** Keeps a call without an outcome pending while the replay makes progress: the agent may abort or abandon it again. */
+  async linger(signal?: AbortSignal): Promise<void> {
+    for (let next = -1; next !== this.#next && !this.#stop.signal.aborted && !signal?.aborted;) {
+      next = this.#next;
+      await this.#pause(this.options.waitMs, signal);
+    }
+    signal?.throwIfAborted();
+    // The recorded call never settled either.
+    if (this.#hasEnded) await new Promise(() => undefined);
+  }
+
+  async #pause(ms: number, signal?: AbortSignal): Promise<void> {
+    const stops = AbortSignal.any(signal ? [signal, this.#stop.signal] : [this.#stop.signal]);
+    await sleep(ms, undefined, { signal: stops }).catch(() => undefined);
   }
 
   /** After a wait without progress, a call may overtake only those that overlapped it in the recording. */
@@ -167,7 +197,7 @@ export class Replay {
           : "the agent made another call";
     }
     const where = recorded ? `${this.#slots.indexOf(recorded) + 1} (entry ${recorded.seq})` : this.#slots.length + 1;
-    const versions = `  recorded: ${described(recorded)}\n  replayed: ${described(replayed)}`;
+    const versions = `  recorded: ${described(recorded, replayed)}\n  replayed: ${described(replayed, recorded)}`;
     return new ReplayDifference(
       `the replay of ${this.recording.runId} differs at call ${where}: ${what}\n${versions}`,
       recorded,
@@ -191,10 +221,18 @@ function differences(one: GovernedCall, other: GovernedCall): string[] {
   return [...names(one.arguments ?? {}, other.arguments ?? {}), ...names(one.options, other.options)];
 }
 
-function described(call: GovernedCall | undefined): string {
+/** A call as text. Of a long one, the part in which it first differs from `other`. */
+function described(call: GovernedCall | undefined, other: GovernedCall | undefined): string {
   if (!call) return "no call";
-  const text = `${call.name} ${canonical(call.arguments)}${Object.keys(call.options).length ? ` with ${canonical(call.options)}` : ""}`;
-  return text.length > SHOWN_CHARACTERS_MAX ? `${text.slice(0, SHOWN_CHARACTERS_MAX)}...` : text;
+  const textOf = ({ arguments: args, options }: GovernedCall) =>
+    `${canonical(args)}${Object.keys(options).length ? ` with ${canonical(options)}` : ""}`;
+  const [text, theirs] = [textOf(call), other ? textOf(other) : ""];
+  let same = 0;
+  if (Math.max(text.length, theirs.length) > SHOWN_CHARACTERS_MAX)
+    while (same < text.length && text[same] === theirs[same]) same += 1;
+  const start = Math.max(same - CONTEXT_CHARACTERS, 0);
+  const end = start + SHOWN_CHARACTERS_MAX;
+  return `${call.name} ${start ? "..." : ""}${text.slice(start, end)}${end < text.length ? "..." : ""}`;
 }
 
 /** A function that runs code in the current replay, for callbacks that lose their context. */

@@ -59,12 +59,19 @@ export function recordedStatus(replay: Replay, approvalId: string): ApprovalStat
 }
 
 /** An error of the recorded class. With any other, the agent's `instanceof` would take another path. */
-function errorOf({ error: text, exception = {} }: Json, replay: Replay, fail: (why: string) => Error): unknown {
+function errorOf(
+  { error: text, exception = {} }: Json,
+  replay: Replay,
+  fail: (why: string) => Error,
+  isNested = false,
+): unknown {
   if ("value" in exception) return exception.value;
   const [, first = "", rest = ""] = /^(\w*): (.*)$/s.exec(text) ?? [];
-  const { classes: [name] = [first], message = rest, attributes = {} } = exception;
+  const { classes: [name] = [first], message = rest, attributes = {}, nested = {}, omitted = [] } = exception;
   const known = [...replay.options.errors, ...Object.values(errors), InvalidArgument, Reflect.get(globalThis, name)];
-  const kind = known.find(each => each?.name === name && (each === Error || each.prototype instanceof Error));
+  const listed = known.find(each => each?.name === name && (each === Error || each.prototype instanceof Error));
+  // Libraries rarely export the classes of causes.
+  const kind = listed ?? (isNested ? Error : undefined);
   if (!kind) return fail(`it threw ${text}; list the class ${name} in the replay's option \`errors\``);
   if (kind === DOMException) return new DOMException(message, attributes.name);
   // Constructors take other arguments than the message.
@@ -72,6 +79,18 @@ function errorOf({ error: text, exception = {} }: Json, replay: Replay, fail: (w
   for (const [key, value] of Object.entries(attributes)) {
     if (key !== "name" || error.name !== value)
       Object.defineProperty(error, key, { value, writable: true, enumerable: true, configurable: true });
+  }
+  const define = (key: string, value: unknown) =>
+    Object.defineProperty(error, key, { value, writable: true, configurable: true });
+  const inner = (each: Json) => errorOf(each, replay, fail, true);
+  for (const [key, value] of Object.entries<Json>(nested))
+    define(key, Array.isArray(value) ? value.map(inner) : inner(value));
+  for (const key of omitted) {
+    // No substitute would be right.
+    const get = () => {
+      throw fail(`the property ${key} of its ${name} was not JSON, and was not recorded`);
+    };
+    Object.defineProperty(error, key, { get, set: value => void define(key, value), configurable: true });
   }
   if (error instanceof errors.WaitsForApproval) error.wait = async () => recordedStatus(replay, error.approvalId);
   return error;

@@ -177,6 +177,7 @@ test("memory, retrieval and sent messages are replayed with their options", asyn
       /different ttl_seconds/,
     );
   await assert.rejects(notes.write("k", 1, { ttl: 5 }), /has no option ttl/);
+  await assert.rejects(assent.messages().read(999_999), { name: "InvalidMessage", message: /no entry 999999/ });
 });
 
 test("a delegated capability is used and revoked, and a reporter signals", async () => {
@@ -203,6 +204,7 @@ test("a delegated capability is used and revoked, and a reporter signals", async
   const delegate = () => assent.leases.delegate("helper", "notes", ["read"], { calls: 5, seconds: 60 });
   const use = () => helper.onBehalfOf("agent", () => helper.call("read_notes", {}, () => 7));
   const lease = await assent.run("plan", delegate);
+  assert.match(lease.expires, /^2\d{3}-\d\d-\d\dT[\d:]{8}\.\d{6}Z$/);
   assert.equal(await use(), 7);
   await assent.run("plan", () => assent.leases.revoke(lease));
   await assert.rejects(use(), Denied);

@@ -59,14 +59,21 @@ class Failure:
 
 
 def ask(
-    path: str, message: Mapping[str, Any] | None, patience: float, pause: float = 0.0, exact: Sequence[str] = ()
+    path: str,
+    message: Mapping[str, Any] | None,
+    patience: float,
+    pause: float = 0.0,
+    exact: Sequence[str] = (),
+    behind_max: int | None = None,
 ) -> Steps[dict[str, Any]]:
     """Asks until there is an answer. `message` has its request id already, so that it counts once however often it is sent; without one
-    something is read. `pause` comes before the first attempt. The content at the path `exact` is returned as its bytes in base64."""
+    something is read. `pause` comes before the first attempt. The content at the path `exact` is returned as its bytes in base64.
+    `behind_max` limits the attempts for an entry that no node has, and that may not exist."""
     body = None if message is None else text(message).encode()
     until = time.monotonic() + pause + patience
     longest = PAUSE_FIRST_SECONDS
     before: Failure | None = None
+    behind = 0
     while True:
         try:
             read = answer(path, (yield Attempt(path, body, until, pause)), exact)
@@ -79,7 +86,8 @@ def ask(
             return read
         pause, longest = max(random.uniform(longest / 2, longest), read.retry_after), longest * 2
         longest = min(longest, PAUSE_LONGEST_SECONDS)
-        if read.is_final or time.monotonic() + pause >= until:
+        behind += read.code == "BEHIND"
+        if read.is_final or behind == behind_max or time.monotonic() + pause >= until:
             raise Undecided(read.code, read.message)
         before = read
 

@@ -13,7 +13,7 @@ from . import approvals, steps
 from .approvals import Action, Approvals, ApprovalStatus
 from .arguments import Encoder
 from .asking import Steps
-from .config import read
+from .config import Offline, read
 from .connection import Connection, Source
 from .execution import Job
 from .function import Function
@@ -76,7 +76,9 @@ class Assent:
         self._connection = Connection(source)
         self._runs = OpenRuns(strict)
         self._approvals = Approvals(self._connection, patience)
-        self._encoder = Encoder(lambda: (source.now or source.find()).token)
+        self._encoder = Encoder(
+            source.token if isinstance(source, Offline) else lambda: (source.now or source.find()).token
+        )
         self._guard = Guard(self._caller, self._connection, self._runs, self._approvals, self._encoder)
         self._operations = Operations(self._caller, self._connection, self._runs, self._guard.attributed)
         self.leases = Leases(self._operations)
@@ -114,6 +116,14 @@ class Assent:
         Until a policy is activated for `environment`, every call is recorded and none is stopped.
         """
         return cls(LocalNode(environment), environment, patience=patience, strict=strict)
+
+    @classmethod
+    def offline(cls, *, token_file: str | os.PathLike[str] | None = None) -> Assent:
+        """A client without a ledger, for replaying saved recordings. Outside a replay, every call raises `Undecided`.
+
+        `token_file`: the token of the recorded agent, needed only to compare arguments that have hidden values.
+        """
+        return cls(Offline(token_file), "offline")
 
     @overload
     def tool(self, function: Callable[P, R], /) -> Callable[P, R]: ...
@@ -238,18 +248,20 @@ class Assent:
         """`recording` for an event loop."""
         return await self._connection.do_async(fetch(self._caller, run_id))
 
-    def replay(self, run: str | Recording, *, ordered: bool = True, wait: float = 5.0) -> Replay:
+    def replay(
+        self, run: str | Recording, *, ordered: bool = True, wait: float = 5.0, real_time: bool = False
+    ) -> Replay:
         """Inside `with assent.replay(run_id):` governed calls have their recorded outcomes. No tool runs, and nothing is recorded.
 
         A call that comes early waits up to `wait` seconds for the calls recorded before it, which may be in other threads or tasks.
-        `ordered=False` accepts the recorded calls in any order.
+        `ordered=False` accepts the recorded calls in any order. With `real_time`, each call takes as long as it did in the recording.
         """
         if not isinstance(run, str | Recording):
             raise TypeError("replay takes a run's id or a Recording; for a file, use Recording.load(path)")
         if not 0 < wait <= 86_400:
             raise ValueError(f"wait is {wait!r}; give a positive number of seconds, at most a day")
         source = run if isinstance(run, Recording) else fetch(self._caller, run)
-        return Replay(source, self._connection, self._runs, ordered, wait)
+        return Replay(source, self._connection, self._runs, ordered, wait, real_time)
 
     def call(
         self,

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from .connection import Target
+from .errors import Undecided
 from .trust import Pinned
 
 if sys.version_info >= (3, 11):
@@ -50,6 +51,29 @@ class Nodes:
     def lost(self, target: Target) -> None:
         if target is self.now:
             self._at = (self._at + 1) % len(self._targets)
+
+
+class Offline:
+    """No ledger."""
+
+    now = None
+    pinned = None
+
+    def __init__(self, token_file: str | os.PathLike[str] | None) -> None:
+        self._token = read_secret(Path(token_file)).strip() if token_file else ""
+
+    def token(self) -> str:
+        if not self._token:
+            raise Undecided(
+                "NOT_CONFIGURED", "an argument has a hidden value; give Assent.offline the agent's token_file"
+            )
+        return self._token
+
+    def find(self) -> Target:
+        raise Undecided("NOT_CONFIGURED", "Assent.offline() has no ledger, and can only replay a saved recording")
+
+    def lost(self, target: Target) -> None:
+        pass
 
 
 def read(file: Path, http_api: str | None = None, token_file: str | os.PathLike[str] | None = None) -> Nodes:

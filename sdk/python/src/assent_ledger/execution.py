@@ -45,6 +45,8 @@ class Job:
     """Names an argument of that call which the caller has modified since. Absent where the action gets its own copy."""
     is_lazy: bool = False
     """Whether the body starts only at the first step of the generator or coroutine that the action returns."""
+    is_annotated: bool = False
+    """See `Marks.is_annotated`."""
 
     @property
     def identity(self) -> str:
@@ -133,6 +135,7 @@ class Execution:
         marks = replace(
             self.items.marks() if self.items else Marks(), form=self.form, again=again, inner=self.body.entries
         )
+        marks.is_annotated = self.job.is_annotated and status == "success"
         return complete(self._executor.caller, self.leave, status, output, labels, marks)
 
 

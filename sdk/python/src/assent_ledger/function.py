@@ -15,7 +15,8 @@ from .arguments import Encoder
 from .errors import Undecided
 from .frameworks import is_hidden, is_injected
 from .names import NAME, NAME_RULE
-from .values import data, typed
+from .rebuild import return_hint
+from .values import PLAIN, data, typed
 
 PLAIN_VALUES = (str, int, float, bool, list, dict, type(None))
 
@@ -167,6 +168,11 @@ class Function:
             is_method = bool(owner) and not owner.endswith("<locals>")
             return type(value) not in PLAIN_VALUES if is_method else not is_json(value)
         return is_hidden(hint) and not is_json(value)
+
+    @functools.cached_property
+    def is_annotated(self) -> bool:
+        """Whether the return annotation names more than one of JSON's own types."""
+        return return_hint(self.function) not in PLAIN
 
     @functools.cached_property
     def _hints(self) -> dict[str, Any]:

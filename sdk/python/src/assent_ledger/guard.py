@@ -353,7 +353,8 @@ class Guard:
             now = other.replaced(asked.arguments, bound if other is function else None, call.arguments)
             return functools.partial(other.function, *now.args, **now.kwargs)
 
-        return Job(asked, scope, prepare, function.labels, function.only_reads, changed, function.is_lazy)
+        job = Job(asked, scope, prepare, function.labels, function.only_reads, changed, function.is_lazy)
+        return replace(job, is_annotated=function.is_annotated)
 
     def _instead(self, call: Call, is_async: bool, yields: bool) -> Function:
         """The guarded function that the policy has run in another tool's place."""

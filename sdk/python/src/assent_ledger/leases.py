@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from datetime import datetime, timedelta
 from urllib.parse import quote
 
 from . import request_id
 from .asking import Steps, ask
+from .messages import stamp
 from .operations import Operation, Operations, details, json_of, strings, whole
 from .recording import Json, options
 from .replay import GovernedCall
@@ -23,6 +25,7 @@ class Lease:
     lease_id: str
     calls: int
     expires: str
+    """RFC 3339, in UTC."""
 
 
 class Leases:
@@ -121,7 +124,8 @@ class Leases:
             place = options(environment=caller.environment, run_id=scope.run_id)
             request = {**target, **options(subject=caller.subject), "terms": {**terms, **place}}
             found = details((yield from operations.rule(call, scope, path, request, f"assent.capability.{kind}")))
-            return {"lease_id": found["lease"], "calls": int(found["calls"]), "expires": found["expires"]}
+            expires = stamp(datetime(1970, 1, 1) + timedelta(microseconds=int(found["expires"])))
+            return {"lease_id": found["lease"], "calls": int(found["calls"]), "expires": expires}
 
         return Operation(call, lambda scope: operations.noted(call, scope, steps(scope)), lambda lease: Lease(**lease))
 

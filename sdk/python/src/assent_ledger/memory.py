@@ -17,7 +17,7 @@ from .names import NAME, NAME_RULE, label
 from .operations import Operation, Operations, details, encoded, json_of, whole, with_taint
 from .recording import Json, options
 from .replay import GovernedCall
-from .retrieval import Retriever, Withheld, access
+from .retrieval import Retriever, Unknown, Withheld, access
 from .scope import Scope
 
 P = ParamSpec("P")
@@ -123,6 +123,7 @@ class Memory:
         labels: Sequence[str] | Callable[[D], Sequence[str]] = (),
         classification: Classification | Callable[[D], Classification | None] = "none",
         clearance: Classification | None = None,
+        unrecorded: Unknown = "warn",
         leave_out: Collection[str] = (),
         on_withheld: Callable[[Withheld], object] | None = None,
         revive: Callable[[Any], D] | None = None,
@@ -137,6 +138,7 @@ class Memory:
         labels: Sequence[str] | Callable[[D], Sequence[str]] = (),
         classification: Classification | Callable[[D], Classification | None] = "none",
         clearance: Classification | None = None,
+        unrecorded: Unknown = "warn",
         leave_out: Collection[str] = (),
         on_withheld: Callable[[Withheld], object] | None = None,
         revive: Callable[[Any], D] | None = None,
@@ -147,6 +149,8 @@ class Memory:
 
         `id`, `labels`, `classification`: a document's id in the store, its origin and its sensitivity.
         `clearance`: the highest classification to release. `on_withheld`: is told of each document that is not released.
+        `unrecorded`: `withhold` or `release` documents without a recorded write. `warn` releases them, and warns if the first search
+        finds no others.
         `revive`: rebuilds a document from its JSON in a replay.
         """
         return Retriever(self._operations, self._encoder, self.namespace, search, **given).guarded()

@@ -44,6 +44,8 @@ SIGNED_FIELDS = (
     "payload_hash",
 )
 TTL_SECONDS_MAX = 24 * 3600
+BEHIND_MAX = 5
+"""How many attempts, each at the next node, find that an entry does not exist before a read gives up."""
 
 
 class SigningKey:
@@ -190,8 +192,12 @@ class Messages:
             caller, identity = self._operations.caller, (yield from self._operations.identity())
             try:
                 path = f"/v1/messages/{seq}?{urlencode(options(subject=caller.subject))}"
-                answer = yield from ask(path, None, caller.patience, exact=("message", "payload"))
+                answer = yield from ask(
+                    path, None, caller.patience, exact=("message", "payload"), behind_max=BEHIND_MAX
+                )
             except Undecided as error:
+                if error.code == "BEHIND":
+                    return {"invalid": f"the ledger has no entry {seq} on the nodes that answered"}
                 if error.code not in ("NOT_FOUND", "FORBIDDEN", "CONFLICT"):
                     raise
                 return {"invalid": error.message}

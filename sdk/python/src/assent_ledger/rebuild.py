@@ -1,8 +1,7 @@
-"""Recorded JSON as the objects and exceptions that the agent saw. Nothing is imported because a record names it."""
+"""Recorded JSON as the objects that the agent saw. Nothing is imported because a record names it."""
 
 from __future__ import annotations
 
-import builtins
 import collections.abc as abc
 import dataclasses
 import datetime
@@ -20,9 +19,10 @@ from contextlib import suppress
 from decimal import Decimal
 from typing import Any
 
+from .fidelity import UNRESTORABLE, count_of, losses, with_places
 from .frameworks import is_among
-from .outputs import name_of, qualified, type_names
-from .values import WRITTEN_AS_TEXT, data, typed
+from .outputs import name_of, type_names
+from .values import WRITTEN_AS_TEXT, data, is_numpy_scalar, typed
 
 JSON_TYPES = (str, int, float, bool, list, dict, type(None))
 STREAMS = (abc.Iterator, abc.Iterable, abc.Generator, abc.AsyncIterator, abc.AsyncIterable, abc.AsyncGenerator)
@@ -49,8 +49,10 @@ def items_hint(hint: Any) -> Any:
     return types.GenericAlias(list, items[0] if items else Any)
 
 
-def restored(value: Any, hint: Any, names: Collection[str]) -> Any:
-    """The value as `hint` describes it. Raises `ValueError` unless that restores all the classes in `names`."""
+def restored(value: Any, hint: Any, names: Collection[str], places: str = "", objects: int = 0) -> Any:
+    """The value as `hint` describes it. Raises `ValueError` unless that restores all the classes and losses in `names`."""
+    if lost := [name for name in UNRESTORABLE if name in names]:
+        raise ValueError(f"the record lacks its {', '.join(lost)}")
     problem = ""
     for sequence in (list, tuple):
         try:
@@ -61,9 +63,14 @@ def restored(value: Any, hint: Any, names: Collection[str]) -> Any:
                 return value
             problem = f"it does not fit {hint}: {error}"
             continue
-        if not (missing := set(names) - set(type_names(result))):
-            return result
-        problem = f"the return annotation does not restore its {', '.join(sorted(missing))}"
+        if missing := set(names) - {*type_names(result), *losses(result)}:
+            problem = f"the return annotation does not restore its {', '.join(sorted(missing))}"
+        elif objects and objects != count_of(result):
+            problem = f"the return annotation does not restore each of its {', '.join(names)} to its place"
+        elif names and data(result) != value:
+            problem = f"validating it as {hint} changes it"
+        else:
+            return with_places(result, places) if places else result
     raise ValueError(problem)
 
 
@@ -178,6 +185,8 @@ class Builder:
 def scalar(value: Any, kind: Any, names: Collection[str]) -> Any:
     if kind in JSON_TYPES:
         return checked(value, (int, float) if kind is float else kind)
+    if is_numpy_scalar(kind):
+        return kind(checked(value, (int, float)))
     if kind is datetime.date and "datetime" in names and "T" in checked(value, str):
         kind = datetime.datetime
     if issubclass(kind, datetime.date | datetime.time):
@@ -246,45 +255,3 @@ def loaded_class(name: str) -> Any:
     for part in path.split("."):
         found = getattr(found, part, None)
     return found if isinstance(found, type) else Any
-
-
-def exception(output: Mapping[str, Any]) -> BaseException:
-    """The exception that `outputs.failure` described."""
-    name, _, message = str(output["error"]).partition(": ")
-    described = output.get("exception", {})
-    kind = exception_class(name, described.get("classes", []))
-    args = described.get("args", [message])
-    if "exceptions" in described:
-        return kind(*args, [exception(each) for each in described["exceptions"]])
-    if is_among(kind, {"pydantic_core.ValidationError"}):
-        return typing.cast(BaseException, typing.cast(Any, kind).from_exception_data(message, []))
-
-    def made(kind: type[BaseException]) -> BaseException:
-        # Constructors take other arguments than `args`.
-        error = next(base for base in kind.__mro__ if base.__module__ == "builtins").__new__(kind)  # type: ignore[call-overload]
-        error.args = tuple(args)
-        for attribute, value in described.get("attributes", {}).items():
-            with suppress(AttributeError):
-                setattr(error, attribute, value)
-        return typing.cast(BaseException, error)
-
-    with suppress(Exception):
-        if str(error := made(kind)) == message:
-            return error
-    # Its text comes from attributes that were not recorded.
-    return made(type(kind.__name__, (kind,), {"__str__": lambda _: message, "__module__": kind.__module__}))
-
-
-def exception_class(name: str, classes: list[str]) -> type[BaseException]:
-    """The recorded class. One that is not loaded cannot be in an `except` clause, so its nearest loaded base represents it."""
-    loaded = list(subclasses(BaseException))
-    for index, wanted in enumerate(classes or [f"builtins:{name}"]):
-        module, _, path = wanted.partition(":")
-        found = [loaded_class(wanted), *(each for each in loaded if qualified(each) == wanted)]
-        # A script's classes have another module when a test imports it, and earlier releases recorded only the name.
-        is_movable = module == "__main__" or not (classes or hasattr(builtins, name))
-        found += [each for each in loaded if is_movable and path in (each.__qualname__, each.__name__)]
-        found += [each for each in loaded if qualified(each) == f"__main__:{path}"]
-        if kind := next((each for each in found if each is not Any and issubclass(each, BaseException)), None):
-            return typing.cast(type[BaseException], type(name, (kind,), {}) if index else kind)
-    return type(name if name.isidentifier() else "Exception", (Exception,), {})

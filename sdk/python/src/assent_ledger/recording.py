@@ -23,6 +23,8 @@ FORMAT = "assent/recording/1"
 MODEL_TYPE = "application/vnd.assent.model+json"
 OPERATION_TYPE = "application/vnd.assent.operation+json"
 APPROVAL_STATUSES = {"used": "approved", "denied": "denied", "expired": "expired", "void": "void"}
+FILE_MEMBERS: dict[str, type] = {"run_id": str, "calls": list, "approvals": dict, "model": dict, "steps": list}
+CALL_MEMBERS: dict[str, type] = {"seq": int, "end": int, "name": str, "options": dict, "outcome": dict}
 
 Json = dict[str, Any]
 
@@ -49,16 +51,21 @@ class Recording:
     def load(cls, path: str | os.PathLike[str]) -> Recording:
         try:
             said = json.loads(Path(path).read_bytes())
-            if said.pop("format", None) != FORMAT:
+            if not isinstance(said, dict) or said.get("format") != FORMAT:
                 raise ValueError(f"its format is not {FORMAT}")
-            recording = cls(**said)
-            kinds = {"seq": int, "end": int, "name": str, "options": dict, "outcome": dict}
-            for index, call in enumerate(recording.calls):
-                if wrong := [name for name, kind in kinds.items() if not isinstance(call.get(name), kind)]:
-                    raise ValueError(f"call {index + 1} has no valid {wrong[0]}")
-        except (OSError, ValueError, TypeError, AttributeError) as error:
+            check_members("it", said, FILE_MEMBERS)
+            for number, call in enumerate(said["calls"], 1):
+                check_members(f"call {number}", call, CALL_MEMBERS)
+                check_members(f"the outcome of call {number}", call["outcome"], {"type": str})
+        except (OSError, ValueError, RecursionError) as error:
             raise ReplayError(f"cannot read the recording {path}: {error}") from error
-        return recording
+        return cls(**{name: said[name] for name in FILE_MEMBERS})
+
+
+def check_members(what: str, value: object, kinds: dict[str, type]) -> None:
+    for name, kind in kinds.items():
+        if not isinstance(value, dict) or not isinstance(value.get(name), kind):
+            raise ValueError(f"{what} has no valid {name}")
 
 
 class Unavailable(Exception):
@@ -229,6 +236,10 @@ class Reader:
         marks = parameters((reference(response, "output") or {}).get("content_type", ""))
         status = response["body"]["status"]
         outcome: Json = options(form=marks.get("form"), types=marks["types"].split(".") if "types" in marks else None)
+        outcome |= options(places=marks.get("places"), plain=marks.get("lost") == "no" and "types" not in marks)
+        if marks.get("objects", "").isdigit():
+            outcome["objects"] = int(marks["objects"])
+        outcome["duration_ms"] = int(response["body"].get("duration_ms", 0))
         # The consumer of a generator makes other calls before the generator ends.
         found: Json = {"end": seq} if marks.get("form", "").endswith("items") else {}
         if not reference(response, role):
@@ -238,11 +249,11 @@ class Reader:
         value = yield from self._payload(response, role)
         members = value.keys() if isinstance(value, dict) and status != "success" else set()
         if (lost := marks.get("lost") or stand_in(value)) in ("size", "json"):
-            outcome = {"type": "unavailable", "why": lost}
+            outcome = {"type": "unavailable", "why": lost, **options(types=outcome.get("types"))}
         elif members == {"paused"}:
             outcome, found["again"] = {"type": "unavailable", "why": "paused"}, True
         elif "error" in members and members <= {"error", "exception", "items"}:
-            outcome |= {"type": "error", **value, "duration_ms": int(response["body"]["duration_ms"])}
+            outcome |= {"type": "error", **value}
             found["again"] = "again" in marks
         else:
             outcome |= {"type": "result", "value": value}

@@ -20,6 +20,10 @@ from .recording import Json, Recording, options
 from .scope import OPEN_REPLAYS, STRAY_THREADS, Block, current
 
 SHOWN_CHARACTERS_MAX = 2000
+CONTEXT_CHARACTERS = 200
+"""How much of a long call is shown before its first difference."""
+LOOP_TURNS = 16
+"""How often the event loop runs between two results, so that the caller of the first, or its `asyncio.wait`, continues first."""
 
 
 @dataclass(frozen=True)
@@ -34,11 +38,26 @@ class GovernedCall:
     """The entry of a recorded call."""
 
     def __str__(self) -> str:
-        arguments, given = (
-            json.dumps(each, ensure_ascii=False, sort_keys=True) for each in (self.arguments, self.options)
-        )
-        text = f"{self.name} {arguments}{f' with {given}' if self.options else ''}"
-        return text if len(text) <= SHOWN_CHARACTERS_MAX else f"{text[:SHOWN_CHARACTERS_MAX]}..."
+        return self.excerpt(None)
+
+    def excerpt(self, other: GovernedCall | None) -> str:
+        """The call as text. Of a long one, the part in which it first differs from `other`."""
+        text = self._text(self.arguments, self.options)
+        if other is None or max(len(text), len(other._text(other.arguments, other.options))) <= SHOWN_CHARACTERS_MAX:
+            start = 0
+        else:
+            text, theirs = (
+                each._text(*json.loads(canonical([each.arguments, each.options]))) for each in (self, other)
+            )
+            differing = (at for at, pair in enumerate(zip(text, theirs, strict=False)) if pair[0] != pair[1])
+            start = max(next(differing, min(len(text), len(theirs))) - CONTEXT_CHARACTERS, 0)
+        end = start + SHOWN_CHARACTERS_MAX
+        return f"{self.name} {'...' if start else ''}{text[start:end]}{'...' if text[end:] else ''}"
+
+    @staticmethod
+    def _text(arguments: object, given: object) -> str:
+        shown = [json.dumps(each, ensure_ascii=False, sort_keys=True) for each in (arguments, given)]
+        return " with ".join(shown) if given else shown[0]
 
     @property
     def signature(self) -> str:
@@ -99,15 +118,22 @@ class Replay:
     """The recorded run, once the block is entered."""
 
     def __init__(
-        self, source: Recording | Steps[Recording], connection: Connection, runs: OpenRuns, ordered: bool, wait: float
+        self,
+        source: Recording | Steps[Recording],
+        connection: Connection,
+        runs: OpenRuns,
+        ordered: bool,
+        wait: float,
+        real_time: bool = False,
     ) -> None:
-        self.wait = wait
+        self.wait, self.real_time = wait, real_time
         self.outer: Replay | None = None
         self._source, self._connection, self._runs, self._ordered = source, connection, runs, ordered
         self._lock = threading.RLock()
         self._block: Block | None = None
         self._failure: ReplayError | None = None
         self._has_ended = False
+        self._stopped = threading.Event()
         self._slots: list[Slot] = []
         self._unclaimed: defaultdict[str, deque[Slot]] = defaultdict(deque)
         self._queue: deque[Slot] = deque()
@@ -144,8 +170,13 @@ class Replay:
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         with self._lock:
             if missing := next((slot for slot in self._slots if not (slot.is_claimed or slot.is_optional)), None):
-                self.fail(self._difference(missing.call, None))
+                if error is None or isinstance(error, ReplayError):
+                    self.fail(self._difference(missing.call, None))
+                elif not self._failure and hasattr(error, "add_note"):
+                    # The agent's own exception is the reason, and must not be hidden.
+                    error.add_note(f"The replay of {self.recording.run_id} had yet to make the call {missing.call}")
             self._has_ended = True
+            self._stopped.set()
             for slot in self._slots:
                 slot.release()
         STRAY_THREADS.update(dict.fromkeys(set(threading.enumerate()) - self._threads, self))
@@ -165,6 +196,7 @@ class Replay:
                 return error
             if self._failure is None:
                 self._failure = error
+                self._stopped.set()
                 for slot in self._slots:
                     slot.release()
             return self._failure
@@ -200,19 +232,39 @@ class Replay:
         return slot
 
     async def take_turn_async(self, slot: Slot) -> Slot:
-        loop, turn = asyncio.get_running_loop(), asyncio.Event()
-        slot.wake = lambda: loop.call_soon_threadsafe(turn.set)
+        loop = asyncio.get_running_loop()
+        turn = loop.create_future()
+        slot.wake = lambda: loop.call_soon_threadsafe(turn.cancel)
         try:
             while not slot.turn.is_set():
                 waiting = len(self._queue)
-                try:
-                    await asyncio.wait_for(turn.wait(), self.wait)
-                except asyncio.TimeoutError:
-                    self._overtake(slot, waiting)
+                # Before Python 3.12, `wait_for` drops a cancellation that arrives together with the result.
+                await asyncio.wait([turn], timeout=self.wait)
+                self._overtake(slot, waiting)
+            for _ in range(LOOP_TURNS):
+                await asyncio.sleep(0)
         finally:
             self._pass(slot)
         self.check(slot.call.name)
         return slot
+
+    def linger(self, slot: Slot) -> None:
+        """Keeps a call without an outcome waiting until the replay stops, or makes no progress."""
+        while True:
+            waiting = len(self._queue)
+            self._stopped.wait(self.wait)
+            self.check(slot.call.name)
+            if len(self._queue) == waiting:
+                break
+
+    async def linger_async(self, seconds: float) -> None:
+        """Gives the agent time to cancel a call: its recorded duration, and then as long as the replay makes progress."""
+        await asyncio.sleep(0 if self.real_time else seconds)
+        while not self._stopped.is_set():
+            waiting = len(self._queue)
+            await asyncio.sleep(self.wait)
+            if len(self._queue) == waiting:
+                break
 
     def _overtake(self, slot: Slot, waiting: int) -> None:
         """After a wait without progress, a call may overtake only those that overlapped it in the recording."""
@@ -259,7 +311,10 @@ class Replay:
         else:
             what = "the agent made another call"
         where = f"call {number}" + (f" (entry {recorded.seq})" if recorded else "")
-        versions = f"  recorded: {recorded or 'no call'}\n  replayed: {replayed or 'no call'}"
+        shown = [
+            one.excerpt(other) if one else "no call" for one, other in ((recorded, replayed), (replayed, recorded))
+        ]
+        versions = f"  recorded: {shown[0]}\n  replayed: {shown[1]}"
         message = f"the replay of {self.recording.run_id} differs at {where}: {what}\n{versions}"
         return ReplayDifference(message, recorded, replayed)
 

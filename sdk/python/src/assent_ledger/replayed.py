@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 import warnings
 from collections.abc import AsyncGenerator, Callable, Generator
 from dataclasses import dataclass
@@ -17,6 +18,7 @@ from .errors import (
     ResultTooLarge,
     WaitsForApproval,
 )
+from .exceptions import exception
 from .open_runs import callers_level
 from .replay import GovernedCall, Replay, Slot
 from .steps import CANCELLED, denied, not_redeemed
@@ -52,15 +54,28 @@ class Playback:
         return str(self.slot.outcome.get("form", ""))
 
     def result(self) -> Any:
+        time.sleep(self._delay())
         self.replay.take_turn(self.slot)
+        if self._is_unfinished():
+            # The agent may not wait for this thread, as it did not in the recording.
+            self.replay.linger(self.slot)
         return self._stream() or self._value()
 
     async def result_async(self) -> Any:
+        await asyncio.sleep(self._delay())
         await self.replay.take_turn_async(self.slot)
-        if self._was_stopped() and not self.form.endswith("items"):
-            # The agent's own timeout has to cancel it again.
-            await asyncio.sleep(self.slot.outcome.get("duration_ms", 0) / 1000 + self.replay.wait)
+        if self._is_unfinished() or (self._was_stopped() and not self.form.endswith("items")):
+            # The agent has to cancel it again, after its own timeout or the winner of a race.
+            await self.replay.linger_async(self.slot.outcome.get("duration_ms", 0) / 1000)
         return self._stream() or self._value()
+
+    def _delay(self) -> float:
+        # A generator's duration includes the time of its consumer.
+        is_delayed = self.replay.real_time and not self.form.endswith("items")
+        return float(self.slot.outcome.get("duration_ms", 0)) / 1000 if is_delayed else 0
+
+    def _is_unfinished(self) -> bool:
+        return self.slot.outcome.get("why") == "missing"
 
     def stream(self) -> object:
         """The result for a generator function, which is a generator unless the call was stopped or replaced."""
@@ -112,21 +127,29 @@ class Playback:
             raise WaitsForApproval(outcome["approval_id"])
         if kind == "error" and not self._was_stopped():
             try:
-                error = rebuild.exception(outcome)
+                error = exception(outcome, lambda why: self._fail(ResultNotJson, why))
             except Exception as problem:
                 raise self._fail(ResultNotJson, f"its exception cannot be rebuilt: {outcome['error']}") from problem
             raise error
+        if outcome.get("why") == "json" and outcome.get("types"):
+            raise self._fail(ResultNotJson, f"its result was not JSON; it contained {', '.join(outcome['types'])}")
         raise self._fail(
             *UNAVAILABLE.get("stopped" if kind == "error" else outcome.get("why", ""), UNAVAILABLE["missing"])
         )
+
+    def restored(self, value: Any, hint: Any, wrappers: int = 0) -> Any:
+        """`wrappers` counts the objects that `hint` adds around the recorded ones."""
+        outcome = self.slot.outcome
+        objects = outcome["objects"] + wrappers if outcome.get("objects") else 0
+        return rebuild.restored(value, hint, outcome.get("types", []), outcome.get("places", ""), objects)
 
     def _rebuilt(self, value: Any, hint: Any) -> Any:
         try:
             if self.revive:
                 return self.revive(value)
-            return rebuild.restored(value, hint, self.slot.outcome.get("types", []))
+            return value if self.slot.outcome.get("plain") else self.restored(value, hint)
         except Exception as error:
-            why = f"its result cannot be rebuilt from JSON: {error}; annotate the return type exactly, or give `revive`"
+            why = f"its result cannot be rebuilt from JSON: {error}; give `revive`, or annotate the return type exactly"
             raise self._fail(ResultNotJson, why) from error
 
     def _fail(self, kind: type[ReplayError], why: str) -> ReplayError:

@@ -18,7 +18,7 @@ from collections.abc import Mapping, Set, ValuesView
 from contextlib import suppress
 from decimal import Decimal
 from fractions import Fraction
-from typing import Any
+from typing import Any, cast
 from urllib.parse import ParseResult, SplitResult
 from zoneinfo import ZoneInfo
 
@@ -39,6 +39,7 @@ WRITTEN_AS_TEXT = (
     ipaddress.IPv6Network,
 )
 SECRETS = {"pydantic.SecretBytes", "pydantic.SecretStr", "pydantic._SecretBase"}
+NUMPY_SCALARS = {"numpy.bool", "numpy.bool_", "numpy.floating", "numpy.integer"}
 FOREIGN_TEXTS = {
     *SECRETS,
     "httpx.URL",
@@ -144,7 +145,14 @@ def scalar(value: object) -> object:
         return simple(value.pattern)
     if isinstance(value, WRITTEN_AS_TEXT) or is_among(type(value), FOREIGN_TEXTS):
         return str(value)
+    if is_numpy_scalar(type(value)) and type(item := cast(Any, value).item()) in (bool, int, float):
+        return item
     raise TypeError(f"a {type(value).__name__} cannot be written as JSON")
+
+
+def is_numpy_scalar(kind: type) -> bool:
+    """Whether it is one of NumPy's numbers or its boolean. NumPy derives its duration from its integer."""
+    return is_among(kind, NUMPY_SCALARS) and not is_among(kind, {"numpy.timedelta64"})
 
 
 def duration(value: datetime.timedelta) -> str:
