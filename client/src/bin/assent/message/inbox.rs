@@ -22,7 +22,7 @@ const LIFE_MICROS: u64 = 24 * 3_600 * 1_000_000;
 #[derive(Debug, Args)]
 pub struct RecipientArgs {
     /// Subject of the recipient; required with a tenant-wide credential [default: the credential's subject]
-    #[arg(long, alias = "subject", value_name = "SUBJECT")]
+    #[arg(long, value_name = "SUBJECT")]
     recipient: Option<String>,
 }
 
@@ -40,7 +40,7 @@ pub struct ReadArgs {
     #[arg(long, value_name = "PUB")]
     public_key: Option<String>,
     /// Also write the payload's exact bytes to a new file
-    #[arg(long, value_name = "FILE")]
+    #[arg(short, long, value_name = "FILE")]
     out: Option<PathBuf>,
 }
 
