@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 
 use crate::context::Context;
 use crate::credentials::LocalRole;
-use crate::files::bytes_of;
+use crate::files::json_of;
 use crate::lists::{self, ListArgs};
 use crate::output::{CliError, fields, warn};
 use crate::response::ruling;
@@ -84,7 +84,7 @@ pub async fn run(context: &Context, command: Approval) -> Result<ExitCode, CliEr
                 request_id: context.request_id(),
                 approval_id: args.approval,
                 action: action.into(),
-                inputs: bytes_of(args.inputs)?.into(),
+                inputs: json_of(args.inputs)?.into(),
                 conditions: args.conditions,
                 justification: args.because.into_bytes().into(),
                 tell_agent: args.tell_agent,

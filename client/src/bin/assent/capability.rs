@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 
 use crate::clock;
 use crate::context::Context;
-use crate::files::bytes_of;
+use crate::files::json_of;
 use crate::lists::{self, ListArgs};
 use crate::output::CliError;
 use crate::response::ruling;
@@ -93,7 +93,7 @@ fn terms(args: TermsArgs) -> Result<(String, v1::GrantTerms), CliError> {
         run_id: args.run,
         class: args.class,
         actions: args.actions,
-        constraints: bytes_of(args.constraints)?.into(),
+        constraints: json_of(args.constraints)?.into(),
         calls: args.calls,
         seconds: args.ttl,
         justification: args.because.into_bytes().into(),

@@ -27,7 +27,7 @@ pub struct Evaluate {
     /// Tool name
     #[arg(long, required_unless_present = "many")]
     tool: Option<String>,
-    /// Arguments as JSON, or @FILE; sent byte for byte
+    /// Arguments as JSON, or @FILE; sent as UTF-8 without a byte order mark, otherwise unchanged
     #[arg(long, value_name = "JSON|@FILE", default_value = "{}")]
     inputs: String,
     /// Environment
@@ -177,7 +177,7 @@ pub async fn check(context: &Context, args: Evaluate) -> Result<ExitCode, CliErr
 }
 
 fn request(context: &Context, args: Evaluate) -> Result<v1::EvaluateRequest, CliError> {
-    let inputs = files::bytes_of(args.inputs)?;
+    let inputs = files::content_of(args.inputs, &args.content_type)?;
     let redeem = match args.redeem {
         true => Some(v1::Redemption { request_id: Client::request_id()?, audience: args.audience }),
         false => None,
@@ -205,8 +205,7 @@ fn agent(instance_id: String, name: String, version: String) -> Option<v1::Agent
 }
 
 async fn many(context: &Context, file: &Path, environment: &str) -> Result<ExitCode, CliError> {
-    let text = String::from_utf8(files::read(file)?)
-        .map_err(|_| CliError::Usage(format!("{} is not UTF-8", file.display())))?;
+    let text = files::read_text(file)?;
     let requests = parse_lines(&text, environment)?;
     let client = context.client_as(LocalRole::Agent, "")?;
     let (mut allowed, mut other, mut failed) = (0usize, 0usize, 0usize);

@@ -9,7 +9,7 @@ use clap::{Args, Subcommand};
 use crate::clock;
 use crate::context::Context;
 use crate::credentials::LocalRole;
-use crate::files::bytes_of;
+use crate::files::{bytes_of, content_of};
 use crate::label::LabelArgs;
 use crate::lists::{self, ListArgs};
 use crate::output::CliError;
@@ -124,8 +124,8 @@ pub async fn redeem(context: &Context, args: RedeemArgs) -> Result<ExitCode, Cli
         environment: args.environment,
         subject: args.subject,
         tool: args.tool,
+        inputs: content_of(args.inputs, &args.content_type)?.into(),
         content_type: args.content_type,
-        inputs: bytes_of(args.inputs)?.into(),
         context: (!args.on_behalf_of.is_empty())
             .then(|| v1::CallContext { on_behalf_of: args.on_behalf_of, ..v1::CallContext::default() }),
         ..v1::EvaluateRequest::default()

@@ -6,6 +6,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
+use assent_bundles::text::decode;
 use assent_ledger::keys::SecretKey;
 use assent_sdk::settings;
 use zeroize::Zeroizing;
@@ -55,6 +56,25 @@ pub fn bytes_of(text: String) -> Result<Vec<u8>, CliError> {
         Some(path) => read(Path::new(path)),
         None => Ok(text.into_bytes()),
     }
+}
+
+/// The bytes of a JSON argument, as UTF-8 without a byte order mark. Bytes that are not text are unchanged.
+pub fn json_of(text: String) -> Result<Vec<u8>, CliError> {
+    let bytes = bytes_of(text)?;
+    Ok(decode(&bytes).map_or(bytes, |(text, _)| text.into_bytes()))
+}
+
+/// The bytes of an argument that has a media type; an empty type means JSON. Only JSON is re-encoded.
+pub fn content_of(text: String, media_type: &str) -> Result<Vec<u8>, CliError> {
+    let essence = media_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
+    let is_json = essence.is_empty() || essence == "application/json" || essence.ends_with("+json");
+    if is_json { json_of(text) } else { bytes_of(text) }
+}
+
+/// Reads a text file in UTF-8 or UTF-16, without its byte order mark.
+pub fn read_text(path: &Path) -> Result<String, CliError> {
+    let decoded = decode(&read(path)?).map_err(|e| CliError::Usage(format!("{}: {e}", path.display())))?;
+    Ok(decoded.0)
 }
 
 /// Reads a signing key: one line of 64 lower-case hexadecimal characters.

@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use crate::clock;
 use crate::context::Context;
-use crate::files::bytes_of;
+use crate::files::{content_of, json_of};
 use crate::label::{LabelArgs, label};
 use crate::output::CliError;
 use crate::response::ruling;
@@ -65,7 +65,7 @@ pub struct KeyArgs {
 pub struct WriteArgs {
     #[command(flatten)]
     entry: KeyArgs,
-    /// Value as JSON, or @FILE; stored byte for byte
+    /// Value as JSON, or @FILE; stored as UTF-8 without a byte order mark, otherwise unchanged
     #[arg(long, value_name = "JSON|@FILE")]
     value: String,
     /// Media type of the value [default: application/json]
@@ -99,7 +99,7 @@ pub struct ReadArgs {
 pub struct QueryArgs {
     #[command(flatten)]
     act: ActArgs,
-    /// Query as JSON, or @FILE; recorded byte for byte
+    /// Query as JSON, or @FILE; recorded as UTF-8 without a byte order mark, otherwise unchanged
     #[arg(value_name = "JSON|@FILE")]
     query: String,
     /// Media type of the query [default: application/json]
@@ -186,14 +186,14 @@ pub async fn run(context: &Context, command: Memory) -> Result<ExitCode, CliErro
                 request_id,
                 act: act(args.act),
                 key: String::new(),
-                query: bytes_of(args.query)?.into(),
+                query: content_of(args.query, &args.content_type)?.into(),
                 content_type: args.content_type,
                 clearance: args.clearance,
             };
             client.memory_read(request, deadline).await?
         }
         Memory::Release(args) => {
-            let items = items(&bytes_of(args.items)?)?;
+            let items = items(&json_of(args.items)?)?;
             let (act, query_decision) = (act(args.act), args.query);
             let request = v1::MemoryReleaseRequest { request_id, act, query_decision, items };
             client.memory_release(request, deadline).await?
@@ -222,8 +222,8 @@ fn written(request_id: String, args: WriteArgs) -> Result<v1::MemoryWriteRequest
         request_id,
         act: act(args.entry.act),
         key: args.entry.name,
+        value: content_of(args.value, &args.content_type)?.into(),
         content_type: args.content_type,
-        value: bytes_of(args.value)?.into(),
         external: args.external,
         ttl_seconds: args.ttl,
         labels: args.labels.read()?,

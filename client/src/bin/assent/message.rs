@@ -13,7 +13,7 @@ use clap::{Args, Subcommand};
 
 use crate::clock::{self, now};
 use crate::context::Context;
-use crate::files::{self, bytes_of};
+use crate::files::{self, json_of};
 use crate::key_files::public_key;
 use crate::output::CliError;
 use crate::response::ruling;
@@ -49,7 +49,7 @@ pub struct SendArgs {
     /// Subject of the recipient
     #[arg(long)]
     recipient: String,
-    /// Content as JSON, or @FILE; sent byte for byte
+    /// Content as JSON, or @FILE; sent as UTF-8 without a byte order mark, otherwise unchanged
     #[arg(long, value_name = "JSON|@FILE")]
     payload: String,
     /// Sender's run [default: its implicit run]
@@ -136,7 +136,7 @@ fn signed(context: &Context, args: SendArgs) -> Result<v1::RecordMessageRequest,
     context.must_be_fresh("each attempt signs the message with a new nonce")?;
     let (origin, _) = context.pinned()?;
     let (tenant, key) = (tenant(&args.tenant)?, files::read_signing_key(&args.sign_with)?);
-    let payload = bytes_of(args.payload)?;
+    let payload = json_of(args.payload)?;
     let (time, payload_hash) = (now(), sha256(&[&payload]));
     let expires_at = Time(time.0.saturating_add(args.ttl.saturating_mul(1_000_000)));
     let nonce = hex::encode(*files::random()?);

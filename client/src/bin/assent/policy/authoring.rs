@@ -15,7 +15,7 @@ use serde_json::json;
 use super::suggest;
 use crate::bundle::{ActivateArgs, activate_source, offer_and_activate, read};
 use crate::context::Context;
-use crate::files::bytes_of;
+use crate::files::json_of;
 use crate::mcp_state::activations::note_source;
 use crate::output::{CliError, warn};
 
@@ -252,7 +252,7 @@ fn diff(context: &Context, old: &Path, new: &Path) -> Result<ExitCode, CliError>
 
 fn explain(context: &Context, args: ExplainArgs) -> Result<ExitCode, CliError> {
     let (_, bundle) = compiled(&args.source)?;
-    let explained = assent_authoring::explain(&bundle, &args.subject, &args.tool, &bytes_of(args.inputs)?);
+    let explained = assent_authoring::explain(&bundle, &args.subject, &args.tool, &json_of(args.inputs)?);
     let lines = explained.map_err(|error| match error {
         ExplainError::Syntax(_) => CliError::Failed(format!("--inputs: {error}")),
         _ => CliError::Failed(error.to_string()),
