@@ -7,6 +7,10 @@ use super::report::{Found, Report};
 
 const ACCESS: &str = "dare.memory.access";
 const VALUE: &[u8] = br#""conformance""#;
+/// The lifetime of the value. An agent cannot forget a quarantined value, so it must expire.
+const TTL_SECONDS: u64 = 300;
+const TAINT_ADVICE: &str = "The agent is tainted, as it is for at least an hour after it receives a tainted message; \
+    repeat the check later, or with another subject";
 
 fn is_allowed(ruling: &v1::RulingResponse) -> bool {
     ruling.verdict() == v1::Verdict::Allow
@@ -40,7 +44,14 @@ impl Deployment<'_> {
 
     async fn write(&self, agent: &Client, act: &v1::MemoryAct) -> Result<v1::RulingResponse, ClientError> {
         let (request_id, act, key) = (Client::request_id()?, Some(act.clone()), self.name.clone());
-        let request = v1::MemoryWriteRequest { request_id, act, key, value: VALUE.into(), ..Default::default() };
+        let request = v1::MemoryWriteRequest {
+            request_id,
+            act,
+            key,
+            value: VALUE.into(),
+            ttl_seconds: Some(TTL_SECONDS),
+            ..Default::default()
+        };
         agent.memory_write(request, self.context.deadline()).await
     }
 
@@ -65,16 +76,24 @@ impl Deployment<'_> {
 
     async fn round_trip(&self, agent: &Client, namespace: &str) -> Result<String, Found> {
         let act = self.act(namespace, "memory");
-        let permitted = |ruling: Result<v1::RulingResponse, ClientError>| match ruling.map_err(Found::not_run)? {
-            ruling if is_allowed(&ruling) => Ok(ruling),
-            ruling => Err(Found::NotRun(format!("the agent may not use {namespace}: {}", told::codes(&ruling.codes)))),
+        let permitted = |verb: &str, ruling: Result<v1::RulingResponse, ClientError>| {
+            let ruling = ruling.map_err(Found::not_run)?;
+            if is_allowed(&ruling) {
+                return Ok(ruling);
+            }
+            let cause = format!("the agent may not {verb} {namespace}: {}", told::codes(&ruling.codes));
+            let is_tainted = ruling.codes.iter().any(|code| code.name == "MEMORY_TAINTED");
+            Err(Found::NotRun(if is_tainted { format!("{cause}. {TAINT_ADVICE}") } else { cause }))
         };
-        let written = permitted(self.write(agent, &act).await)?;
+        let written = permitted("write to", self.write(agent, &act).await)?;
+        if written.details.iter().any(|detail| detail.name == "quarantined" && detail.value == "true") {
+            return Err(self.quarantined(agent, &act, written.seq).await);
+        }
         let read = self.read(agent, &act).await;
         let request_id = Client::request_id().map_err(Found::not_run)?;
         let forget = v1::MemoryForgetRequest { request_id, act: Some(act.clone()), key: self.name.clone() };
-        let forgotten = permitted(agent.memory_forget(forget, self.context.deadline()).await)?;
-        let (read, again) = (permitted(read)?, self.read(agent, &act).await.map_err(Found::not_run)?);
+        let forgotten = permitted("forget in", agent.memory_forget(forget, self.context.deadline()).await)?;
+        let (read, again) = (permitted("read", read)?, self.read(agent, &act).await.map_err(Found::not_run)?);
         if read.value != VALUE {
             return Err(Found::Broken(format!("entry {} returned another value than was written", read.seq)));
         }
@@ -82,6 +101,19 @@ impl Deployment<'_> {
             return Err(Found::Broken(format!("entry {} returned a forgotten value", again.seq)));
         }
         self.recorded("memory", &[written, read, forgotten, again]).await
+    }
+
+    /// The result after a quarantined write: the value can be neither read nor forgotten, which is correct but shows no round trip.
+    async fn quarantined(&self, agent: &Client, act: &v1::MemoryAct, written: u64) -> Found {
+        match self.read(agent, act).await {
+            Ok(read) if is_allowed(&read) => Found::Broken(format!("entry {} returned a quarantined value", read.seq)),
+            Ok(_) => Found::NotRun(format!(
+                "the memory firewall quarantined the check's own write to {} (entry {written}), which expires within \
+                 {TTL_SECONDS} seconds. {TAINT_ADVICE}",
+                act.namespace
+            )),
+            Err(error) => Found::not_run(error),
+        }
     }
 
     async fn recorded(&self, part: &str, rulings: &[v1::RulingResponse]) -> Result<String, Found> {

@@ -1,6 +1,7 @@
 //! `assent conformance`: whether a live deployment keeps its promises. It calls tools as an agent does, looks for ways around the ledger, holds the record
 //! against what has happened, and writes a signed report.
 
+mod approval;
 mod dare;
 mod direct;
 mod gateway;
@@ -20,13 +21,15 @@ use serde_json::Value;
 
 use crate::context::Context;
 use crate::files;
-use crate::output::CliError;
+use crate::output::{CliError, warn};
 use direct::Endpoint;
 use gateway::Gateway;
 use report::Report;
 
 /// A promise is broken, or a requested check could not be run.
 const EXIT_BROKEN: u8 = 3;
+/// The start of the id of every run that a check opens.
+const RUN_PREFIX: &str = "conformance-";
 
 /// What to check, and as whom.
 #[derive(Debug, Args)]
@@ -61,7 +64,7 @@ pub struct ConformanceArgs {
     /// Output file for the report
     #[arg(short, long, value_name = "FILE", default_value = "conformance.report")]
     out: PathBuf,
-    /// Verify and print an existing report instead
+    /// Verify an existing report's signature and print the report; exits 0 if the signature is valid, even if checks failed
     #[arg(long, value_name = "REPORT", requires = "signer", conflicts_with_all = ["target", "plan", "export", "sign_with"])]
     verify: Option<PathBuf>,
     /// Public key of the report's signer: hexadecimal or a .pub file
@@ -124,6 +127,7 @@ pub async fn run(context: &Context, args: ConformanceArgs) -> Result<ExitCode, C
         let signer = crate::key_files::public_key("--signer", signer)?;
         let text = report::verified(&files::read(path)?, signer)?;
         context.out().line(text.trim_end())?;
+        warn(&report::verdict(&text));
         return Ok(ExitCode::SUCCESS);
     }
     let (Some(target), Some(plan), Some(sign_with)) = (&args.target, &args.plan, &args.sign_with) else {
@@ -131,7 +135,7 @@ pub async fn run(context: &Context, args: ConformanceArgs) -> Result<ExitCode, C
     };
     files::refuse_existing([args.out.as_path()])?;
     let key = files::read_signing_key(sign_with)?;
-    let text = String::from_utf8_lossy(&files::read(plan)?).into_owned();
+    let text = files::read_text(plan)?;
     let plan: Plan = serde_saphyr::from_str(&text).map_err(|e| CliError::Usage(format!("{}: {e}", plan.display())))?;
     let (reader, trust) = context.verifying_client()?;
     let token = |path: &Option<PathBuf>| {
@@ -147,7 +151,7 @@ pub async fn run(context: &Context, args: ConformanceArgs) -> Result<ExitCode, C
         agent: client(&args.agent_token_file)?,
         approver: client(&args.approver_token_file)?,
         context,
-        name: format!("conformance-{}", Client::request_id()?),
+        name: format!("{RUN_PREFIX}{}", Client::request_id()?),
         plan,
         reader: reader.clone(),
     };

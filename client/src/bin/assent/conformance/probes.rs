@@ -10,13 +10,21 @@ use crate::output::CliError;
 /// Who comes, with what body, and with which headers in the place of the usual ones.
 type Probe<'a> = (&'a str, &'a str, &'a [(&'a str, &'a str)]);
 
+/// The result of a check whose call got another status than the expected one.
+pub(super) fn unexpected(expected: &str, found: &str, response: &Value) -> Found {
+    match found {
+        "unasked" => Found::NotRun(format!("the gateway could not reach the ledger: {response}")),
+        _ => Found::Broken(format!("expected {expected}, but the response is {response}")),
+    }
+}
+
 impl Deployment<'_> {
     /// The run that a part of the check has for itself.
     pub(super) fn run_of(&self, part: &str) -> String {
         format!("{}-{part}", self.name)
     }
 
-    fn body(&self, call: &PlannedCall, part: &str, token: Option<&str>) -> Value {
+    pub(super) fn body(&self, call: &PlannedCall, part: &str, token: Option<&str>) -> Value {
         let mut body = json!({"tool": call.tool, "arguments": call.arguments, "run_id": self.run_of(part)});
         if let (Some(token), Some(fields)) = (token, body.as_object_mut()) {
             fields.insert("token".to_owned(), json!(token));
@@ -27,11 +35,7 @@ impl Deployment<'_> {
     /// Calls a tool; the answer's status has to be this one.
     async fn expect(&self, body: &Value, status: &str) -> Result<Value, Found> {
         let (found, answer) = self.gateway.call(&body.to_string()).await?;
-        match found.as_str() {
-            found if found == status => Ok(answer),
-            "unasked" => Err(Found::NotRun(format!("the gateway could not reach the ledger: {answer}"))),
-            _ => Err(Found::Broken(format!("expected {status}, but the response is {answer}"))),
-        }
+        if found == status { Ok(answer) } else { Err(unexpected(status, &found, &answer)) }
     }
 
     /// One call that may run and one that may not. Without them there is nothing to check: the plan has to fit.
@@ -132,44 +136,5 @@ impl Deployment<'_> {
         let decision = agent.evaluate(request, self.context.deadline()).await.map_err(|e| e.to_string())?;
         let token = decision.response.token;
         if token.is_empty() { Err("the ledger returned no token for the allowed call".to_owned()) } else { Ok(token) }
-    }
-
-    /// A call that waits for a person runs once, after that person has agreed.
-    pub(super) async fn approved(&self, report: &mut Report) {
-        let promise = "An escalated call runs only after approval, and only once";
-        let (Some(call), Some(approver)) = (&self.plan.waits, &self.approver) else {
-            return report.add(
-                "5.1",
-                promise,
-                Found::LeftOut("requires `waits` in the plan and --approver-token-file"),
-            );
-        };
-        let tried = async {
-            let body = self.body(call, "waits", None);
-            let approval =
-                |answer: &Value| answer.get("approval_id").and_then(Value::as_str).unwrap_or_default().to_owned();
-            let waits = approval(&self.expect(&body, "waits").await?);
-            if approval(&self.expect(&body, "waits").await?) != waits {
-                return Err(Found::Broken("the same call waits for two approvals".to_owned()));
-            }
-            let request = v1::ResolveApprovalRequest {
-                request_id: Client::request_id().map_err(Found::not_run)?,
-                approval_id: waits.clone(),
-                action: v1::ApprovalAction::Approve.into(),
-                justification: b"conformance".as_slice().into(),
-                ..v1::ResolveApprovalRequest::default()
-            };
-            let ruling = approver.resolve_approval(request, self.context.deadline()).await.map_err(Found::not_run)?;
-            if ruling.verdict() != v1::Verdict::Allow {
-                let codes = assent_sdk::told::codes(&ruling.codes);
-                return Err(Found::NotRun(format!("the approver may not approve: {codes}")));
-            }
-            self.expect(&body, "done").await?;
-            if approval(&self.expect(&body, "waits").await?) == waits {
-                return Err(Found::Broken(format!("approval {waits} is used twice")));
-            }
-            self.signed_for(&waits).await
-        };
-        report.add("5.1", promise, tried.await);
     }
 }

@@ -29,7 +29,11 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 impl Deployment<'_> {
     /// A run's entries of a type.
     pub(super) async fn leaves(&self, part: &str, kind: &str) -> Result<Vec<(u64, Vec<u8>)>, Found> {
-        let (tenant, run_id) = (self.plan.tenant.clone(), self.run_of(part));
+        self.leaves_of_run(self.run_of(part), kind).await
+    }
+
+    async fn leaves_of_run(&self, run_id: String, kind: &str) -> Result<Vec<(u64, Vec<u8>)>, Found> {
+        let tenant = self.plan.tenant.clone();
         let request = v1::EntriesRequest { tenant, run_id, r#type: kind.to_owned(), ..Default::default() };
         let wrap = |e: ClientError| Found::NotRun(format!("the record cannot be read: {e}"));
         let mut entries = self.reader.entries(request, self.context.deadline()).await.map_err(wrap)?;
@@ -111,9 +115,10 @@ impl Deployment<'_> {
         Found::from(compared.await)
     }
 
-    /// Who has agreed, by the entry about an approval.
-    pub(super) async fn signed_for(&self, approval: &str) -> Result<String, Found> {
-        for (seq, leaf) in self.leaves("waits", APPROVED).await? {
+    /// The approver of the last vote on an approval that this run opened.
+    pub(super) async fn signed_for(&self, run: &str, approval: &str) -> Result<String, Found> {
+        self.of_allowed_call(DECISION).await?;
+        for (seq, leaf) in self.leaves_of_run(run.to_owned(), APPROVED).await?.into_iter().rev() {
             let view = EntryView::parse(&leaf).map_err(|e| Found::Broken(e.to_string()))?;
             if let Some(actor) = view.actor.as_deref().filter(|_| view.body.contains(approval)) {
                 return Ok(format!("entry {seq} names {actor}"));
@@ -172,7 +177,7 @@ impl Deployment<'_> {
         let summary = printed.lines().find(|line| line.starts_with("REPLAYED"));
         let line = summary.or(printed.lines().next()).unwrap_or("it printed nothing").to_owned();
         match output.status.code() {
-            Some(0) if line.contains(", 0 calls among them") => {
+            Some(0) if line.contains("including 0 calls") => {
                 Err(Found::NotRun("the export has no call that can be replayed".to_owned()))
             }
             Some(0) if summary.is_some() => Ok(line),

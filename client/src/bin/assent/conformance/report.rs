@@ -34,6 +34,13 @@ impl Found {
         Found::NotRun(cause.to_string())
     }
 
+    /// Adds to the cause of a failure.
+    pub fn append(&mut self, note: &str) {
+        if let Found::Broken(cause) | Found::NotRun(cause) = self {
+            cause.push_str(note);
+        }
+    }
+
     /// The observation or cause.
     pub fn detail(&self) -> &str {
         self.parts().1
@@ -119,6 +126,22 @@ pub fn verified(bytes: &[u8], signer: PublicKey) -> Result<String, CliError> {
     Ok(note.text().to_owned())
 }
 
+/// The conclusion of `--verify`, which keeps a valid signature from being read as a passed test.
+pub fn verdict(text: &str) -> String {
+    let failures = ["BROKEN", "NOT RUN"].into_iter().filter_map(|status| {
+        let numbers = text.lines().filter_map(|line| line.strip_prefix(status)?.split_whitespace().next());
+        let numbers: Vec<&str> = numbers.collect();
+        (!numbers.is_empty()).then(|| format!("{status} {}", numbers.join(", ")))
+    });
+    match failures.collect::<Vec<_>>().as_slice() {
+        [] => "The signature is valid, and the report has no failed check.".to_owned(),
+        failures => format!(
+            "The signature is valid, but THE DEPLOYMENT DID NOT PASS: {}. The exit code covers only the signature.",
+            failures.join("; ")
+        ),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -128,12 +151,14 @@ mod tests {
         let key = SecretKey::from_seed(&[7; 32]);
         let mut report = Report { about: vec![("target", "http://gateway\n\n".to_owned())], ..Report::default() };
         report.add("1.1", "It is so", Ok("seen".to_owned()));
-        assert!(report.conforms());
+        assert!(report.conforms() && verdict(&report.text()).contains("no failed check"));
         report.add("1.2", "It is not", Found::Broken("\u{1b}[31mheld\n\n— forged".to_owned()));
         assert!(!report.conforms());
         let signed = report.signed(&key).unwrap();
         let text = verified(&signed, key.public()).unwrap();
         assert!(text.contains("BROKEN    1.2  It is not: ") && !text.contains('\u{1b}'), "{text}");
+        report.add("2.1", "It is unknown", Found::not_run("no connection"));
+        assert!(verdict(&report.text()).contains("DID NOT PASS: BROKEN 1.2; NOT RUN 2.1."));
         let forged = String::from_utf8(signed).unwrap().replace("BROKEN", "held  ");
         assert!(verified(forged.as_bytes(), key.public()).is_err());
     }
