@@ -18,16 +18,16 @@ const PATH: &str = "/v1/dare/tool-request";
 const EXAMPLE: &str = include_str!("../../../examples/dare/tool-request.json");
 const CRM: &str = "tools:\n  - {name: crm.update_contact, class: tools, action: do, category: reversible_write, risk_tier: medium, schema: {type: object}}";
 
-struct Deployment {
-    gateway: Gateway,
+pub(super) struct Deployment {
+    pub(super) gateway: Gateway,
     service: Service,
     agent: assent_sdk::Client,
     cluster: Cluster,
-    directory: TempDir,
+    pub(super) directory: TempDir,
 }
 
 impl Deployment {
-    async fn start() -> Deployment {
+    pub(super) async fn start() -> Deployment {
         let directory = tempfile::tempdir().unwrap();
         let dir = directory.path();
         let spec = ClusterSpec { nodes: 1, ..ClusterSpec::new(dir.join("cluster")) };
@@ -49,13 +49,13 @@ tools.find.search = {{ namespace = "docs", find = {{ sqlite = "tools.db", statem
         deployment
     }
 
-    fn assent(&self, line: &str) -> Output {
+    pub(super) fn assent(&self, line: &str) -> Output {
         let mut command = Command::new(Binaries::find().unwrap().assent);
         command.current_dir(self.directory.path()).env("HOME", self.directory.path());
         command.arg("--config").arg(self.cluster.client_config()).args(line.split(' ')).output().unwrap()
     }
 
-    fn ok(&self, line: &str) -> String {
+    pub(super) fn ok(&self, line: &str) -> String {
         let output = self.assent(line);
         assert!(output.status.success(), "{line}: {output:?}");
         String::from_utf8(output.stdout).unwrap()

@@ -31,14 +31,14 @@ DIR is an archive, which is verified first (--root-key), or a directory written 
   --help                    print this help
 
 what-if only:
-  --bundle FILE             the policy bundle to evaluate the recorded calls under
+  --bundle FILE             the policy to evaluate the recorded calls under; `assent policy pack` writes a directory as a file
   --preset NAME             a built-in bundle instead; `assent policy presets` lists them
   --environment NAME        only calls in this environment
   --since TIME, --until TIME
                             only calls in this period, end excluded: RFC 3339, a date, or an age such as 7d
 
 exit code   0 every result matches the record
-            2 usage or I/O error
+            2 usage or I/O error, or a tenant, environment or run that is not in the record
            10 to 14 the archive is not VALID: the verdict's code
            20 the record contradicts the kernel
            21 no contradiction, but some calls could not be replayed (erased or missing payloads, unsupported kernel)
@@ -112,6 +112,9 @@ fn build(what_if: bool, words: &Words) -> Result<Task, UsageError> {
         (None, None) if what_if => return Err(UsageError::Value("--bundle or --preset".to_owned())),
         (Some(_), Some(_)) => return Err(invalid("--preset", "it cannot be combined with --bundle".to_owned())),
         _ => {}
+    }
+    if let Some(directory) = task.bundle.as_deref().filter(|path| path.is_dir()) {
+        return Err(invalid("--bundle", format!("it is a directory; {}", super::pack_hint(directory))));
     }
     let own = task.dir.join("payloads");
     if is_export && own.is_file() {

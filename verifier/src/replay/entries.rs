@@ -9,6 +9,7 @@ use assent_kernel::event::EventBody;
 use assent_kernel::replay::Recorded;
 use assent_ledger::archive::{BundleReader, SpanFolder, SpanObject};
 
+use super::filters::Names;
 use super::payloads::Payloads;
 use super::{ReplayError, Task};
 use crate::layout::{self, LedgerDir};
@@ -28,14 +29,19 @@ enum Source {
 }
 
 impl<'a> Entries<'a> {
-    /// Opens a record. It is read once before, for what was erased: that is known only at the end of it.
+    /// Opens a record. A first pass finds the erased payloads, and checks that the filters name something in the record.
     pub fn open(task: &'a Task, payloads: &'a Payloads) -> Result<Entries<'a>, ReplayError> {
-        let first = Entries::start(task, payloads)?;
-        for recorded in first {
-            if let Some(EventBody::PayloadErased(body)) = recorded?.body {
+        let mut names = Names::default();
+        for recorded in (Entries { tenant: None, ..Entries::start(task, payloads)? }) {
+            let recorded = recorded?;
+            names.add(task, &recorded);
+            if let Some(EventBody::PayloadErased(body)) = &recorded.body
+                && is_selected(task.tenant.as_deref(), &recorded)
+            {
                 payloads.erased(body.commitment);
             }
         }
+        names.check(task)?;
         Entries::start(task, payloads)
     }
 
@@ -83,10 +89,7 @@ impl<'a> Entries<'a> {
                 }
             }
             let tenant = self.tenant;
-            self.queue.retain(|recorded| {
-                let of = &recorded.entry.tenant;
-                tenant.is_none_or(|tenant| of.is_system() || of.as_str() == tenant)
-            });
+            self.queue.retain(|recorded| is_selected(tenant, recorded));
         }
         Ok(())
     }
@@ -101,6 +104,11 @@ impl Iterator for Entries<'_> {
         }
         self.queue.pop_front().map(Ok)
     }
+}
+
+fn is_selected(tenant: Option<&str>, recorded: &Recorded) -> bool {
+    let of = &recorded.entry.tenant;
+    tenant.is_none_or(|tenant| of.is_system() || of.as_str() == tenant)
 }
 
 /// All entries of a span, and its payloads as far as there are keys.

@@ -2,8 +2,10 @@
 //! socket is opened; the feature `replay` brings the kernel into the build, which the short audit build leaves out.
 
 mod args;
+mod causes;
 mod entries;
 mod export;
+mod filters;
 mod one_run;
 mod payloads;
 mod table;
@@ -14,6 +16,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use assent_kernel::bundle::opa::OWN_FILES;
 use assent_kernel::bundle::{Preset, compile};
 use assent_kernel::dare::Json;
 use assent_kernel::replay::{Finding, FindingKind, Flip, Selection, WhatIf, replay};
@@ -172,6 +175,14 @@ fn finding_json(finding: &Finding) -> Json {
     ])
 }
 
+/// How to turn a policy directory into a file. The code that packs one links the network client, which the verifier must not.
+fn pack_hint(directory: &Path) -> String {
+    let name = directory.display().to_string();
+    let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "/._-".contains(c));
+    let quoted = if is_plain { name } else { format!("'{}'", name.replace('\'', r"'\''")) };
+    format!("run `assent policy pack {quoted} --out policy.bundle` and give `--bundle policy.bundle`")
+}
+
 fn ask(
     task: &Task,
     path: &Path,
@@ -181,7 +192,14 @@ fn ask(
     payloads: &Payloads,
 ) -> Result<ReplayOutput, ReplayError> {
     let bundle = compile(source).map_err(|errors| {
-        let texts: Vec<String> = errors.iter().map(|error| error.in_file(&path.display().to_string())).collect();
+        let mut texts: Vec<String> = errors.iter().map(|error| error.in_file(&path.display().to_string())).collect();
+        if path.file_name().is_some_and(|name| OWN_FILES.iter().any(|own| name == *own)) {
+            let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+            texts.push(format!(
+                "note: only this file was read. If its directory has Rego or data files, {}",
+                pack_hint(directory)
+            ));
+        }
         ReplayError::Malformed {
             path: path.to_owned(),
             reason: format!("the bundle does not compile:\n{}", texts.join("\n")),

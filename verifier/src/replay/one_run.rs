@@ -8,6 +8,7 @@ use assent_kernel::dare::Json;
 use assent_kernel::replay::{Boundary, Finding, Recorded, Served, replay};
 use assent_ledger::ids::{Seq, TenantId};
 
+use super::causes::{Cause, Causes};
 use super::entries::Entries;
 use super::payloads::Payloads;
 use super::{ReplayError, ReplayOutput, Task, exit_code, finding_line, table};
@@ -16,6 +17,7 @@ use crate::terminal::printable;
 /// What the record has of a run in one tenant.
 struct Run {
     boundary: Boundary,
+    causes: Causes,
     entries: BTreeSet<Seq>,
 }
 
@@ -31,9 +33,14 @@ pub fn replay_run(
     let mut collect = |recorded: &Recorded| {
         let entry = &recorded.entry;
         if entry.run_id.as_deref() == Some(id) {
-            let new = || Run { boundary: Boundary::new(entry.tenant.clone(), id.to_owned()), entries: BTreeSet::new() };
+            let new = || Run {
+                boundary: Boundary::new(entry.tenant.clone(), id.to_owned()),
+                causes: Causes::default(),
+                entries: BTreeSet::new(),
+            };
             let run = runs.entry(entry.tenant.clone()).or_insert_with(new);
             run.entries.insert(entry.seq);
+            run.causes.add(recorded);
             run.boundary.add(recorded, None, payloads);
         }
     };
@@ -45,7 +52,8 @@ pub fn replay_run(
     let count = |n: usize| u64::try_from(n).unwrap_or(u64::MAX);
     let contradictions = count(findings.iter().filter(|finding| finding.what.contradicts()).count());
     let not_replayable = count(findings.len()) - contradictions;
-    let (entries, calls) = (count(run.entries.len()), count(run.boundary.calls().count()));
+    let (entries, decisions) = (count(run.entries.len()), count(run.boundary.calls().count()));
+    let calls = count(run.causes.calls());
     let outside = summary.contradictions.saturating_sub(contradictions);
     let mut text = calls_of(&run, &findings, task.json);
     text.extend(findings.iter().map(|finding| finding_line(task, finding)));
@@ -56,7 +64,8 @@ pub fn replay_run(
             ("tenant", Json::text(Some(tenant.as_str()))),
             ("run_id", Json::text(Some(id))),
             ("entries", number(entries)),
-            ("decisions", number(calls)),
+            ("decisions", number(decisions)),
+            ("calls", number(calls)),
             ("contradictions", number(contradictions)),
             ("not_replayable", number(not_replayable)),
             ("contradictions_outside", number(outside)),
@@ -65,8 +74,8 @@ pub fn replay_run(
     } else {
         let word = if contradictions == 0 { "REPLAYED" } else { "CONTRADICTED" };
         text += &format!(
-            "{word}: run {} of tenant {tenant}, {entries} entries, including {calls} decisions; {contradictions} contradictions, \
-             {not_replayable} not replayable\n",
+            "{word}: run {} of tenant {tenant}, {entries} entries, including {decisions} decisions on {calls} calls; \
+             {contradictions} contradictions, {not_replayable} not replayable\n",
             printable(id)
         );
         if outside > 0 {
@@ -97,26 +106,42 @@ fn only(task: &Task, id: &str, mut runs: BTreeMap<TenantId, Run>) -> Result<(Ten
 fn calls_of(run: &Run, findings: &[Finding], json: bool) -> String {
     let found: BTreeMap<Seq, &str> = findings.iter().map(|finding| (finding.seq, finding.what.name())).collect();
     let rows = run.boundary.calls().map(|(seq, tool, served)| {
-        let replayed = found.get(&seq).copied().unwrap_or("SAME");
-        [seq.to_string(), printable(tool), result(served), replayed.to_owned()]
+        let (cause, replayed) = (run.causes.of(seq), found.get(&seq).copied().unwrap_or("SAME"));
+        (seq, printable(tool), cause, result(served, cause), replayed)
     });
     if json {
-        let line = |[seq, tool, result, replayed]: [String; 4]| {
-            let members = [("seq", seq), ("tool", tool), ("result", result), ("replay", replayed)];
+        let lines = rows.map(|(seq, tool, cause, result, replayed)| {
+            let members = [
+                ("seq", seq.to_string()),
+                ("tool", tool),
+                ("cause", cause.name().to_owned()),
+                ("call_seq", cause.first().unwrap_or(seq).to_string()),
+                ("result", result),
+                ("replay", replayed.to_owned()),
+            ];
             Json::object(members.map(|(name, text)| (name, Json::Text(text)))).to_text() + "\n"
-        };
-        return rows.map(line).collect();
+        });
+        return lines.collect();
     }
-    let header = ["SEQ", "TOOL", "RECORDED", "REPLAY"].map(str::to_owned);
+    let rows = rows.map(|(seq, tool, cause, result, replayed)| {
+        let cause = match cause {
+            Cause::Call => "call".to_owned(),
+            Cause::Repeat(first) => format!("repeat of {first}"),
+            Cause::Vote(first) => format!("vote on {first}"),
+        };
+        [seq.to_string(), tool, cause, result, replayed.to_owned()]
+    });
+    let header = ["SEQ", "TOOL", "CAUSE", "RECORDED", "REPLAY"].map(str::to_owned);
     table::lines(&std::iter::once(header).chain(rows).collect::<Vec<_>>()) + "\n"
 }
 
-fn result(served: &Served) -> String {
+fn result(served: &Served, cause: Cause) -> String {
     match served {
         Served::Response(response) => format!("ran: {}, {} bytes", response.status.name(), response.output.len()),
         Served::NotAllowed { verdict, codes } => {
             format!("{verdict}: {}", codes.iter().map(|code| code.name()).collect::<Vec<_>>().join(","))
         }
+        Served::NoOutcome if matches!(cause, Cause::Vote(_)) => "approved".to_owned(),
         Served::NoOutcome => "allowed, no outcome".to_owned(),
         Served::NotReplayable => "ran: result erased or not provided".to_owned(),
     }

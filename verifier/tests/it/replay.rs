@@ -348,6 +348,27 @@ fn what_if_takes_a_preset_and_never_reports_success_for_calls_that_it_skipped() 
 }
 
 #[test]
+fn a_filter_that_names_nothing_in_the_record_is_an_error() {
+    let recorder = recorded();
+    let (key, opened) = (root_key().public().to_string(), recorder.file("opened", &recorder.opened));
+    let ask = |verb, more: &str| {
+        let more: Vec<&str> = more.split(' ').collect();
+        run(verb, recorder.dir.path(), &[&["--root-key", &key, "--payloads", &opened], more.as_slice()].concat())
+    };
+    for (verb, more, cause) in [
+        ("replay", "--tenant acmee", "--tenant can be: acme\n"),
+        ("replay", "--tenant acmee --run r1", "--tenant can be: acme\n"),
+        ("what-if", "--preset deny-all --tenant acmee", "--tenant can be: acme\n"),
+        ("what-if", "--preset deny-all --environment prd", "--environment can be: prod\n"),
+        ("what-if", "--preset deny-all --since 2026-02-01 --until 2026-01-01", "later than --since"),
+    ] {
+        let (code, text) = ask(verb, more);
+        assert!(code == 2 && text.contains(cause), "{more}: {text}");
+    }
+    assert_eq!(ask("what-if", "--preset deny-all --tenant acme --environment prod").0, 22);
+}
+
+#[test]
 fn an_export_replays_too_and_must_agree_with_its_checkpoint() {
     let recorder = recorded();
     let export = TempDir::new().unwrap();

@@ -8,6 +8,7 @@ mod preview;
 #[cfg(feature = "policy")]
 mod suggest;
 
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Subcommand;
@@ -29,6 +30,15 @@ pub enum Policy {
     #[cfg(feature = "policy")]
     #[command(flatten)]
     Authoring(authoring::Command),
+    /// Write a policy directory as one file, with the bytes that `activate` uploads
+    Pack {
+        /// Directory with a bundle.yaml
+        #[arg(value_name = "DIR")]
+        source: PathBuf,
+        /// Output file
+        #[arg(short, long, value_name = "FILE")]
+        out: PathBuf,
+    },
     /// Upload a policy without activating it, and print its hash
     Offer(OfferArgs),
     /// Activate a policy in an environment; a file or directory is checked and uploaded first
@@ -61,6 +71,7 @@ pub async fn run(context: &Context, command: Policy) -> Result<ExitCode, CliErro
     match command {
         #[cfg(feature = "policy")]
         Policy::Authoring(command) => return authoring::run(context, command).await,
+        Policy::Pack { source, out } => pack(context, &source, &out),
         Policy::Offer(args) => bundle::run(context, Bundle::Offer(args)).await,
         #[cfg(feature = "policy")]
         Policy::Activate { args, preview } if preview.is_requested() => preview::run(context, args, preview).await,
@@ -74,4 +85,13 @@ pub async fn run(context: &Context, command: Policy) -> Result<ExitCode, CliErro
         Policy::List(args) => bundle::run(context, Bundle::Active(args)).await,
     }
     .map(|()| ExitCode::SUCCESS)
+}
+
+fn pack(context: &Context, source: &Path, out: &Path) -> Result<(), CliError> {
+    if source.is_file() {
+        return Err(CliError::Usage(format!("{} is a file; give the policy's directory", source.display())));
+    }
+    crate::files::write_public(out, &bundle::read(source)?)?;
+    let shown = out.display().to_string();
+    context.out().emit(&serde_json::json!({"file": shown}), || format!("wrote {shown}"))
 }
