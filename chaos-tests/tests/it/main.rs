@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
 mod anchor_outage;
+mod apply;
 mod broken_backup;
 mod command_line;
 mod dead_follower;

@@ -180,8 +180,8 @@ pub async fn sources(
 }
 
 /// A bundle that an entry names.
-struct Named {
-    hash: Hash,
+pub struct Named {
+    pub hash: Hash,
     seq: u64,
     environment: Option<String>,
 }
@@ -208,7 +208,7 @@ pub fn names_of(source: &[u8]) -> [Hash; 2] {
 }
 
 /// Offers a bundle. One that the tenant has already is found by the entry that offered it.
-async fn offer(context: &Context, client: &Client, tenant: &str, source: Vec<u8>) -> Result<Named, CliError> {
+pub async fn offer(context: &Context, client: &Client, tenant: &str, source: Vec<u8>) -> Result<Named, CliError> {
     let names = names_of(&source);
     let request =
         v1::OfferBundleRequest { request_id: context.request_id(), tenant: tenant.to_owned(), source: source.into() };

@@ -9,7 +9,7 @@ const GROUPS: [(&str, &str); 7] = [
     ("Agent developers", "evaluate check redeem complete status run memory message capability"),
     ("Policy authors", "policy attack"),
     ("Approvers and responders", "approval intents kill-switch signal"),
-    ("Tenant administrators", "tenant principal credential payload"),
+    ("Tenant administrators", "apply tenant principal credential payload"),
     ("Operators", "keys cluster doctor kernel seal anchor conformance"),
     ("Auditors", "entries show export evidence report feed checkpoint seals prove check-proof receipt witness"),
 ];

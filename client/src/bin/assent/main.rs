@@ -1,10 +1,11 @@
 //! `assent`: the command line of Assent.
 //!
-//! Exit codes: 0 done (for `evaluate`: allowed), 1 error, 2 wrong usage, 3 not allowed (`evaluate` only), 141 the output's reader
+//! Exit codes: 0 done (for `evaluate`: allowed), 1 error, 2 wrong usage, 3 not allowed or a failed check, 141 the output's reader
 //! has gone.
 
 mod activation;
 mod anchor;
+mod apply;
 mod approval;
 #[cfg(feature = "policy")]
 mod attack;
@@ -99,6 +100,8 @@ enum Command {
     Cluster(cluster::Cluster),
     /// Diagnose disks, clocks, certificates, limits, connectivity and storage locks
     Doctor(doctor::DoctorArgs),
+    /// Make tenants, principals, credentials and policies match files
+    Apply(apply::ApplyArgs),
     /// Create, configure and list tenants
     #[command(subcommand)]
     Tenant(tenant::Tenant),
@@ -230,6 +233,7 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Anchor(command) => anchor::run(&context, command).await,
         Command::Witness(command) => witness::run(&context, command).await,
         Command::Cluster(command) => cluster::run(&context, command).await,
+        Command::Apply(args) => return apply::run(&context, args).await,
         Command::Tenant(command) => tenant::run_tenant(&context, command).await,
         Command::Principal(command) => tenant::run_principal(&context, command).await,
         Command::Credential(command) => tenant::run_credential(&context, command).await,

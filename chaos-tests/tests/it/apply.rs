@@ -1,0 +1,147 @@
+//! Invariant: `assent apply` makes the ledger match its files, changes nothing the second time, and removes nothing unasked.
+
+use std::fs;
+
+use assent_chaos_tests::support::real_cluster::{RealCluster, TENANT};
+use assent_testkit::commands::Program;
+
+const POLICY: &str = "name: p\nversion: \"1\"\ntools: [{name: ping, class: net, action: read, category: read}]\n\
+    principals: [{subject: \"*\", capabilities: [{class: net, actions: [read]}]}]\n\
+    rules: [{id: ping, match: {tool: ping}, decision: allow}]\n";
+
+const FULL: &str = "tenants:
+  one:
+    require_attested: true
+    retention_days: 30
+    policies: {prod: policies/p.yaml, test: policies/p.yaml}
+    principals: [{subject: a, owner: team}, {subject: b}]
+    credentials:
+      - {name: a, role: agent, subject: a, token_file: keys/a.token}
+      - {name: b, role: agent, subject: b, token_file: keys/b.token}
+      - {name: admin, role: tenant-admin, token_file: keys/admin.token}
+";
+
+const REDUCED: &str = "tenants:
+  one:
+    policies: {prod: policies/p.yaml}
+    principals: [{subject: a}]
+    credentials: [{name: a, role: agent, subject: a}]
+";
+
+/// A ledger and a directory of files for it.
+struct Repository(RealCluster);
+
+impl Repository {
+    async fn create(name: &str) -> Repository {
+        let repository = Repository(RealCluster::create(name, |spec| spec.nodes = 1).await);
+        repository.write("policies/p.yaml", POLICY);
+        repository.write("one.yaml", FULL);
+        repository
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        let path = self.0.dir().join("git").join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+
+    /// Runs a command that must exit with `code` and print each of `parts`.
+    async fn expect(&self, line: &str, code: i32, parts: &[&str]) -> String {
+        let args: Vec<&str> = ["--config", "client.toml"].into_iter().chain(line.split(' ')).collect();
+        let output = self.0.cluster.commands().output(Program::Assent, &args).await.unwrap();
+        let text = output.out + &output.err;
+        assert!(output.code == Some(code) && parts.iter().all(|part| text.contains(part)), "{line}: {text}");
+        text
+    }
+
+    async fn entries(&self) -> String {
+        self.expect("--json entries --tenant one", 0, &[]).await
+    }
+
+    async fn ping(&self, agent: &str, environment: &str, code: i32) {
+        let line = format!("--token-file git/keys/{agent}.token evaluate --tool ping --environment {environment}");
+        self.expect(&line, code, &[]).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_second_run_changes_nothing_and_drift_is_found_and_corrected() {
+    let git = Repository::create("apply-twice").await;
+    git.expect("apply -f git --dry-run", 3, &["+ one tenant\n", "10 changes planned"]).await;
+    assert!(!git.expect("tenant list", 0, &[]).await.contains("one ") && !git.0.dir().join("git/keys").exists());
+    git.expect("apply -f git", 0, &["10 changes applied"]).await;
+    let before = git.entries().await;
+    for line in ["apply -f git", "apply -f git --prune", "--token-file git/keys/admin.token apply -f git --dry-run"] {
+        assert_eq!(git.expect(line, 0, &[]).await, "no changes\n");
+    }
+    assert_eq!(git.entries().await, before);
+    git.ping("a", "prod", 0).await;
+
+    git.expect("tenant configure one --opened-runs", 0, &[]).await;
+    git.expect("tenant retain one --days 7", 0, &[]).await;
+    git.write("policies/p.yaml", &POLICY.replace("decision: allow", "decision: deny"));
+    let drift = ["require_attested false -> true", "7 days -> 30 days", "~ one policy prod", "4 changes"];
+    git.expect("apply -f git --dry-run", 3, &drift).await;
+    git.expect("credential issue --tenant - --name ci --role auditor -o ci.token", 0, &[]).await;
+    git.expect("--token-file ci.token --json apply -f git --dry-run", 3, &[r#""changes":4"#]).await;
+    git.expect("--token-file ci.token apply -f git", 1, &["0 of 4 changes were applied"]).await;
+    git.expect("apply -f git", 0, &drift).await;
+    git.expect("tenant list", 0, &["require-attested opened-runs"]).await;
+
+    // A reverted commit names a policy that was uploaded before.
+    git.write("policies/p.yaml", POLICY);
+    git.write("one.yaml", &FULL.replace("retention_days", "opened_runs: false\n    retention_days"));
+    git.expect("apply -f git", 0, &["3 changes applied"]).await;
+    git.ping("a", "prod", 0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_pruning_removes_and_only_an_explicit_key_enables() {
+    let git = Repository::create("apply-prune").await;
+    git.expect("apply -f git", 0, &[]).await;
+    git.write("policies/runtime.yaml", "rules: [{id: any, match: {tool: ping}, decision: allow}]");
+    git.expect("policy runtime git/policies/runtime.yaml --tenant one --environment test", 0, &[]).await;
+    git.write("one.yaml", "tenants: {one: {}}");
+    assert_eq!(git.expect("apply -f git --prune", 0, &[]).await, "no changes\n");
+    git.write("one.yaml", REDUCED);
+    git.expect("apply -f git", 0, &["# one principal b: not in the files", "no changes"]).await;
+    git.ping("b", "test", 0).await;
+    let removals =
+        ["- one policy test", "- one principal b", "- one credential b", "# one credential admin", "3 changes"];
+    git.expect("apply -f git --prune --dry-run", 3, &removals).await;
+    git.expect("apply -f git --prune", 0, &removals).await;
+    git.expect("apply -f git --prune", 0, &["no changes"]).await;
+    git.ping("a", "prod", 0).await;
+    git.ping("a", "test", 3).await;
+    git.ping("b", "prod", 1).await;
+
+    git.expect("principal disable a --tenant one", 0, &[]).await;
+    git.expect("apply -f git", 0, &["# one principal a: disabled", "no changes"]).await;
+    git.expect("tenant disable one", 0, &[]).await;
+    git.expect("apply -f git", 0, &["# one tenant: disabled", "no changes"]).await;
+    let enabled = REDUCED.replace("[{subject: a}]", "[{subject: a, disabled: false}]\n    disabled: false");
+    git.write("one.yaml", &enabled);
+    git.expect("apply -f git", 0, &["2 changes applied"]).await;
+    git.ping("a", "prod", 0).await;
+    git.expect("apply -f git --prune --all-tenants", 0, &[&format!("- {TENANT} tenant: disable"), "1 change"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_conflict_stops_the_whole_plan() {
+    let git = Repository::create("apply-conflict").await;
+    git.expect("apply -f git", 0, &[]).await;
+    let before = git.entries().await;
+    let new = "name: admin, role: tenant-admin, token_file: keys/admin.token";
+    for (from, to, cause) in [
+        ("owner: team", "owner: other", "registered with owner team"),
+        ("role: tenant-admin", "role: auditor", "issued as tenant-wide tenant-admin"),
+        (new, "name: c, role: agent", "set token_file"),
+        (new, "name: c, role: agent, subject: c, token_file: c.token", "c is not an enabled principal"),
+        (new, "name: c, role: agent, token_file: policies/p.yaml", "! one credential c: git/policies/p.yaml"),
+    ] {
+        git.write("one.yaml", &FULL.replace(from, to).replace("days: 30", "days: 60"));
+        git.expect("apply -f git --dry-run", 3, &[cause, "1 change planned, 1 conflict"]).await;
+        git.expect("apply -f git", 1, &[cause, "nothing was changed"]).await;
+    }
+    assert_eq!(git.entries().await, before);
+}

@@ -1,0 +1,89 @@
+//! `assent apply`: makes the ledger's tenants match files.
+//!
+//! Each kind of resource has one file, with its declaration, its offline check and its `plan`. To add a kind, give it a field in
+//! [`tenants::Tenant`] and call it from `Tenant::resolve` and `tenants::plan`.
+
+mod credentials;
+mod documents;
+mod names;
+mod plan;
+mod policies;
+mod principals;
+mod retention;
+mod tenants;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::Args;
+use serde_json::json;
+
+use crate::context::Context;
+use crate::output::{CliError, NOT_ALLOWED, counted, warn};
+use plan::{Ledger, Plan};
+
+/// The files and what to do with them.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Exit codes: 0 the ledger matches the files, 1 error or conflict, 2 invalid file, 3 drift (--dry-run only)."
+)]
+pub struct ApplyArgs {
+    /// YAML or JSON file, or a directory of such files; repeatable
+    #[arg(short, long = "file", value_name = "FILE|DIR", required = true, num_args = 1..)]
+    files: Vec<PathBuf>,
+    /// Print the plan and change nothing; exit with 3 if the ledger differs from the files
+    #[arg(long)]
+    dry_run: bool,
+    /// Remove what a tenant's lists omit: disable principals, revoke credentials, and deny all calls in environments
+    #[arg(long)]
+    prune: bool,
+    /// With --prune, also disable every tenant that the files omit
+    #[arg(long, requires = "prune")]
+    all_tenants: bool,
+}
+
+pub async fn run(context: &Context, args: ApplyArgs) -> Result<ExitCode, CliError> {
+    context.must_be_fresh("each change is a separate request")?;
+    let declared = documents::read(&args.files)?;
+    let client = context.client()?;
+    let mut plan = Plan::new(Ledger { context, client: &client }, args.prune);
+    tenants::plan(&mut plan, &declared, args.all_tenants).await?;
+    let Plan { mut changes, conflicts, notes, .. } = plan;
+    // Removals come last, so that a replacement exists before its predecessor stops working.
+    changes.sort_by_key(|change| change.item.action.is_removal());
+    let (out, total) = (context.out(), changes.len() as u64);
+    for item in notes.iter().chain(&conflicts) {
+        item.print(out, None)?;
+    }
+    let summary =
+        |applied: u64| json!({"action": "summary", "changes": total, "applied": applied, "conflicts": conflicts.len()});
+    let unresolved = counted(conflicts.len() as u64, "conflict");
+    if total == 0 && conflicts.is_empty() {
+        out.emit(&summary(0), || "no changes".to_owned())?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    if args.dry_run {
+        for change in &changes {
+            change.item.print(out, None)?;
+        }
+        out.emit(&summary(0), || format!("{} planned, {unresolved}; nothing was changed", counted(total, "change")))?;
+        return Ok(ExitCode::from(NOT_ALLOWED));
+    }
+    if !conflicts.is_empty() {
+        return Err(CliError::Failed(format!("the files have {unresolved} with the ledger; nothing was changed")));
+    }
+    for (applied, change) in changes.into_iter().enumerate() {
+        let seq = change.step.await.inspect_err(|_| {
+            // With --json, standard error has only the error's object.
+            if !out.is_json() {
+                let item = &change.item;
+                warn(&format!(
+                    "failed: {item}\n{applied} of {total} changes were applied; repeat the command to continue"
+                ));
+            }
+        })?;
+        change.item.print(out, Some(seq))?;
+    }
+    out.emit(&summary(total), || format!("{} applied", counted(total, "change")))?;
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,42 @@
+//! The kernel's rules for names, checked before the first request so that a mistake cannot stop a plan halfway.
+
+use std::collections::BTreeSet;
+
+const NAME_BYTES_MAX: usize = 128;
+const SUBJECT_BYTES_MAX: usize = 256;
+
+/// Checks the name of a credential or an environment.
+pub fn name(field: &str, text: &str) -> Result<(), String> {
+    check(field, text, NAME_BYTES_MAX)
+}
+
+/// Checks a subject or an owner.
+pub fn subject(field: &str, text: &str) -> Result<(), String> {
+    check(field, text, SUBJECT_BYTES_MAX)
+}
+
+fn check(field: &str, text: &str, max: usize) -> Result<(), String> {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"._:/@#-".contains(&byte);
+    if (1..=max).contains(&text.len()) && text.bytes().all(is_plain) {
+        return Ok(());
+    }
+    let shown: String = text.chars().take(max).collect();
+    Err(format!("{field} {shown:?} must have 1 to {max} letters, digits or . _ : / @ # -"))
+}
+
+/// Refuses a name that a list has twice.
+pub fn distinct<'a>(kind: &str, mut names: impl Iterator<Item = &'a str>) -> Result<(), String> {
+    let mut seen = BTreeSet::new();
+    names.find(|name| !seen.insert(*name)).map_or(Ok(()), |name| Err(format!("{kind} {name} is listed twice")))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_limits_are_the_kernels() {
+        assert_eq!(super::NAME_BYTES_MAX, assent_kernel::limits::NAME_BYTES_MAX);
+        assert_eq!(super::SUBJECT_BYTES_MAX, assent_kernel::limits::SUBJECT_BYTES_MAX);
+        assert_eq!(crate::apply::retention::DAYS_MAX, assent_kernel::limits::RETENTION_DAYS_MAX);
+        assert_eq!(crate::apply::policies::ENVIRONMENTS_MAX, assent_kernel::limits::ENVIRONMENTS_MAX);
+    }
+}
