@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks the chart, its alert rules and its dashboards, without a cluster: check.sh FOLDER [PROGRAMS]
 #
-# FOLDER is for everything that is installed here. With PROGRAMS, which has `assentd` and `assent`, the node checks the configuration that the
+# FOLDER is for everything that is installed here. With PROGRAMS, the directory of the binaries, they check the configuration that the
 # chart writes. Rules are tried with `promtool` where that is installed; Debian has it in the package prometheus.
 set -euo pipefail
 if [ $# -lt 1 ] || [ $# -gt 2 ]; then

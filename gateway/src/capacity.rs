@@ -78,6 +78,11 @@ impl Capacity {
         self.streams.clone().try_acquire_owned().map_err(|_| Overloaded(self.slots))
     }
 
+    /// The number of calls in progress.
+    pub fn calls_in_flight(&self) -> usize {
+        (self.slots as usize).saturating_sub(self.calls.available_permits())
+    }
+
     /// Completes when no call is in progress, including those whose caller has left.
     pub async fn drained(&self) {
         let _ = self.calls.acquire_many(self.slots).await;

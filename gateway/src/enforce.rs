@@ -19,14 +19,15 @@ use tokio_util::sync::CancellationToken;
 use crate::answer::CallResult;
 use crate::arguments::{Arguments, ArgumentsError};
 use crate::error::Failure;
+use crate::metrics::Metrics;
 use crate::run::invocation::{Firewall, RunResult, raw};
 use crate::run::tool::Tool;
 use crate::secrets::Secrets;
 use crate::tokens::{TokenCheckError, TokenKeys};
 use crate::traced;
 
-/// The gateway's ledger, whose decisions are added to the call's trace.
-pub struct TracedLedger(pub ReloadingClient);
+/// The gateway's ledger, whose decisions are counted and added to the call's trace.
+pub struct TracedLedger(pub ReloadingClient, Arc<Metrics>);
 
 impl Ledger for TracedLedger {
     fn connect(&self) -> BoxFuture<'_, Connection> {
@@ -34,6 +35,7 @@ impl Ledger for TracedLedger {
     }
 
     fn decided(&self, tool: &str, response: &v1::EvaluateResponse) {
+        self.1.decided(response.verdict());
         traced::decided(tool, response);
     }
 }
@@ -113,7 +115,7 @@ impl From<TokenCallError> for Rejection {
 impl Enforcer {
     /// An enforcer that redeems as the executor `name`.
     pub fn new(name: String, ledger: ReloadingClient, tools: BTreeMap<String, Tool>, secrets: Secrets) -> Enforcer {
-        let ledger = Arc::new(TracedLedger(ledger));
+        let ledger = Arc::new(TracedLedger(ledger, Arc::default()));
         Enforcer {
             guard: Guard::new(ledger.clone(), name.clone()),
             ledger,
@@ -122,6 +124,11 @@ impl Enforcer {
             keys: TokenKeys::default(),
             secrets,
         }
+    }
+
+    /// The gateway's metrics.
+    pub fn metrics(&self) -> &Arc<Metrics> {
+        &self.ledger.1
     }
 
     /// The ledger's client.

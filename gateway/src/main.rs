@@ -20,6 +20,7 @@ mod limited;
 mod listen;
 mod log;
 mod mcp;
+mod metrics;
 mod opa;
 mod request;
 mod routes;

@@ -14,7 +14,7 @@ use axum::routing::{any, get, post};
 use crate::address::{is_loopback, split_port};
 use crate::answer::refused;
 use crate::gateway::Gateway;
-use crate::{call, dare, mcp, opa, traced};
+use crate::{call, dare, mcp, metrics, opa, traced};
 
 /// How long the ledger may take to answer a readiness probe.
 const READY_TIMEOUT: Duration = Duration::from_secs(2);
@@ -28,8 +28,8 @@ pub fn router(gateway: Arc<Gateway>) -> Router {
         .layer(from_fn_with_state(gateway.tracer.clone(), traced::door))
         .route("/mcp/{server}", any(mcp::route::handle))
         .layer(from_fn_with_state(gateway.clone(), check_host))
-        .route("/health/live", get(|| async { StatusCode::OK }))
-        .route("/health/ready", get(ready))
+        .layer(from_fn_with_state(gateway.enforcer.metrics().clone(), metrics::observe))
+        .merge(health())
         .fallback(|| async {
             refused(
                 StatusCode::NOT_FOUND,
@@ -40,6 +40,18 @@ pub fn router(gateway: Arc<Gateway>) -> Router {
             refused(StatusCode::METHOD_NOT_ALLOWED, "this route does not support this method")
         })
         .with_state(gateway)
+}
+
+/// The routes of `metrics_listen`, which run no tool and need no token.
+pub fn monitoring(gateway: Arc<Gateway>) -> Router {
+    let scrape = async |State(gateway): State<Arc<Gateway>>| {
+        gateway.enforcer.metrics().scrape(gateway.capacity.calls_in_flight())
+    };
+    health().route("/metrics", get(scrape)).with_state(gateway)
+}
+
+fn health() -> Router<Arc<Gateway>> {
+    Router::new().route("/health/live", get(|| async { StatusCode::OK })).route("/health/ready", get(ready))
 }
 
 /// A sidecar needs no token, so a web page could reach it under the page's own name by DNS rebinding.

@@ -20,6 +20,10 @@ use crate::{certificate, routes};
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(28);
 /// How long it may take to record the calls that were stopped.
 const ABORT_TIMEOUT: Duration = Duration::from_millis(1_500);
+/// Most connections to `metrics_listen`, which must not use up the file descriptors that calls need.
+const SCRAPES_MAX: usize = 64;
+/// How long such a connection may be idle.
+const SCRAPE_IDLE: Duration = Duration::from_secs(5);
 
 /// Serves until a signal arrives, then drains.
 pub async fn run(config: Config, secrets: &Secrets) -> Result<(), GatewayError> {
@@ -44,10 +48,14 @@ pub async fn run(config: Config, secrets: &Secrets) -> Result<(), GatewayError> 
             tonic::service::Routes::new(AuthorizationServer::new(Authorizer(gateway.clone()))).into_axum_router();
         listeners.spawn(listener(bind(address).await?, Protocol::Grpc).serve(router, capacity.stopping.clone()));
     }
-    listeners.spawn(
-        listener(bind(&config.listen).await?, protocol)
-            .serve(routes::router(gateway.clone()), capacity.stopping.clone()),
-    );
+    // Bound first: a probe of `metrics_listen` must not succeed before calls are accepted.
+    let calls = listener(bind(&config.listen).await?, protocol);
+    if let Some(address) = &config.metrics_listen {
+        let monitoring =
+            Listener { socket: bind(address).await?, protocol: Protocol::Http, most: SCRAPES_MAX, idle: SCRAPE_IDLE };
+        listeners.spawn(monitoring.serve(routes::monitoring(gateway.clone()), capacity.stopping.clone()));
+    }
+    listeners.spawn(calls.serve(routes::router(gateway.clone()), capacity.stopping.clone()));
     tokio::select! {
         _ = terminate.recv() => {}
         _ = interrupt.recv() => {}

@@ -199,5 +199,34 @@ console:
   # Default: requests of 100m CPU and 256Mi, and a limit of 2Gi.
   resources: {}
 
+# The gateway as a service; see docs/operating/kubernetes-gateway.md. Enable it after you have created the ledger, because it needs a credential.
+gateway:
+  enabled: false
+  replicas: 2
+  # The gateway's name as an executor. Default: the name of its service.
+  name: ""
+  # The environment whose policy applies.
+  environment: prod
+  # An existing secret whose key `token` is a tenant-wide credential with the role agent.
+  tokenSecret: ""
+  # The agents that may call, each with an existing secret whose key `token` it sends, such as [{subject: spiffe://acme/agent/a, secret: agent-a}].
+  callers: []
+  # The rest of gateway.toml: further top-level keys, then the tools and MCP servers.
+  config: ""
+  # An existing secret with the tools' credentials, mounted at /tools.
+  toolsSecret: ""
+  # An existing secret with ca.crt, tls.crt and tls.key, for both the service's TLS and the connection to the nodes. Default: cert-manager issues one.
+  certificateSecret: ""
+  # Volumes for file, shell and SQLite tools, in the standard Kubernetes formats.
+  extraVolumes: []
+  extraVolumeMounts: []
+  networkPolicy:
+    # Peers that may call. An empty list allows all; they still need a token.
+    clients: []
+    # Egress rules for the tools, and for a trace collector.
+    egress: []
+  # Default: requests of 100m CPU and 128Mi, and a limit of 1Gi.
+  resources: {}
+
 # The base name of all resources. Default: the release's name.
 name: ""

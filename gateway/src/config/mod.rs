@@ -23,6 +23,9 @@ const SECONDS_MAX: u64 = 24 * 3_600;
 pub struct Config {
     /// The address at which agents call, `host:port`.
     pub listen: String,
+    /// The address of metrics and health checks, in plain HTTP.
+    #[serde(default)]
+    pub metrics_listen: Option<String>,
     /// The name by which policies and tokens know this executor.
     pub name: String,
     /// The environment whose policy decides.
@@ -134,7 +137,11 @@ impl Config {
             (Some(_), false) => return Err(format!("`subject` and `callers` are both set: {advice}")),
             _ => {}
         }
-        for (key, address) in [("listen", Some(&self.listen)), ("envoy", self.envoy.as_ref())] {
+        for (key, address) in [
+            ("listen", Some(&self.listen)),
+            ("envoy", self.envoy.as_ref()),
+            ("metrics_listen", self.metrics_listen.as_ref()),
+        ] {
             let has_port =
                 |address: &&String| address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
             if let Some(address) = address.filter(|address| !has_port(address)) {

@@ -59,6 +59,29 @@
 {{- if and (or $v.anchor.url $v.anchor.witnesses $v.anchor.timeAuthorities) $v.networkPolicy.enabled (not $v.networkPolicy.egress) }}
 {{- fail "the network policy blocks the nodes' access to their bucket, witnesses or timestamp authorities: allow it in networkPolicy.egress, such as [{ports: [{port: 443}]}]" }}
 {{- end }}
+{{- if ($v.gateway).enabled }}
+{{- $gateway := $v.gateway }}
+{{- if not $gateway.tokenSecret }}
+{{- fail "gateway.tokenSecret is missing: run `assent credential issue --tenant TENANT --name gateway --role agent --out token` and `kubectl create secret generic assent-gateway-token --from-file token`, and set gateway.tokenSecret to the secret's name" }}
+{{- end }}
+{{- if not $gateway.callers }}
+{{- fail "gateway.callers is missing: list each agent's subject, and a secret with the token that it sends" }}
+{{- end }}
+{{- range $gateway.callers }}
+{{- if eq .secret $gateway.tokenSecret }}
+{{- fail "a caller's secret is gateway.tokenSecret, with which that agent could act as any other: give it its own token" }}
+{{- end }}
+{{- end }}
+{{- if not (or $gateway.certificateSecret $v.certificates.certManager) }}
+{{- fail "the gateway has no certificate: set gateway.certificateSecret to a secret with ca.crt, tls.crt and tls.key" }}
+{{- end }}
+{{- if eq ($gateway.certificateSecret | default "") (include "assent.certificate" .) }}
+{{- fail "gateway.certificateSecret is the nodes' certificate, with which the gateway could act as a node: give it its own" }}
+{{- end }}
+{{- if and $v.networkPolicy.enabled (regexMatch "(?m)^[^#]*(https?|postgres(ql)?)://|(?m)^[^#]*postgres *=" ($gateway.config | default "")) (not ($gateway.networkPolicy).egress) }}
+{{- fail "the network policy blocks the gateway's tools: allow them in gateway.networkPolicy.egress, such as [{ports: [{port: 443}]}]" }}
+{{- end }}
+{{- end }}
 {{- if ($v.console).enabled }}
 {{- $console := $v.console }}
 {{- if not $console.monitorSecret }}

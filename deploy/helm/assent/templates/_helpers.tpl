@@ -17,6 +17,13 @@ app.kubernetes.io/instance: {{ include "assent.name" . }}
 app.kubernetes.io/component: console
 {{- end }}
 
+{{/* The selector labels of the gateway's pods. */}}
+{{- define "assent.gatewaySelector" -}}
+app.kubernetes.io/name: assent-gateway
+app.kubernetes.io/instance: {{ include "assent.name" . }}
+app.kubernetes.io/component: gateway
+{{- end }}
+
 {{- define "assent.labels" -}}
 app.kubernetes.io/name: assent
 app.kubernetes.io/instance: {{ include "assent.name" . }}

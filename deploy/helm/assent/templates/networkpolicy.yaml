@@ -41,6 +41,14 @@ spec:
       ports:
         - port: grpc
     {{- end }}
+    {{- if (.Values.gateway).enabled }}
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "assent.gatewaySelector" . | nindent 14 }}
+      ports:
+        - port: grpc
+    {{- end }}
   egress:
     - to:
         - podSelector:
