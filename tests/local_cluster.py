@@ -1,4 +1,4 @@
-"""Three nodes on this machine, set up as docs/operating/cluster.md does it, with what a test wants to break."""
+"""Three nodes on this machine, set up as docs/operating/cluster-manual.md does it, with what a test wants to break."""
 
 from __future__ import annotations
 

@@ -4,6 +4,7 @@
 mod anchor_outage;
 mod apply;
 mod broken_backup;
+mod cluster_init;
 mod command_line;
 mod dead_follower;
 mod diverged_node_is_fenced;

@@ -1,6 +1,7 @@
 //! `assent cluster`: creating the ledger, looking at the nodes, changing the membership.
 
 mod identities;
+mod init;
 pub mod retirement;
 mod waiting_seal;
 
@@ -22,7 +23,11 @@ use crate::response::recorded;
 /// Cluster commands.
 #[derive(Debug, Subcommand)]
 pub enum Cluster {
-    /// Create the ledger; run once, before any other command
+    /// Set up a new cluster: write its keys and configuration, then create its ledger
+    Init(Box<init::InitArgs>),
+    /// Sign the request of `assent cluster init` on the machine with an offline root key
+    Sign(init::signing::SignArgs),
+    /// Create the ledger of a cluster that was configured by hand
     Bootstrap(BootstrapArgs),
     /// Show the nodes and the active kernel version
     Info(InfoArgs),
@@ -98,6 +103,8 @@ pub struct InfoArgs {
 
 pub async fn run(context: &Context, command: Cluster) -> Result<(), CliError> {
     match command {
+        Cluster::Init(args) => init::run(context, *args).await,
+        Cluster::Sign(args) => init::signing::run(context, &args),
         Cluster::Bootstrap(args) => bootstrap(context, &args).await,
         Cluster::Info(args) => info(context, &args).await,
         Cluster::Identities(args) => identities::write(context, &args).await,

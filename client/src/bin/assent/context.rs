@@ -220,6 +220,13 @@ impl Context {
             (None, None) if Path::new(IN_FOLDER).exists() => Settings::read(Path::new(IN_FOLDER))?,
             (None, None) => Settings::default(),
         };
+        self.apply_flags(&mut settings);
+        Ok(settings)
+    }
+
+    /// Overrides settings with the global flags.
+    pub fn apply_flags(&self, settings: &mut Settings) {
+        let global = &self.global;
         if !global.endpoints.is_empty() {
             settings.endpoints.clone_from(&global.endpoints);
         }
@@ -231,9 +238,8 @@ impl Context {
         ] {
             *key = flag.clone().or_else(|| key.take());
         }
-        settings.root_key = global.root_key.clone().or(settings.root_key);
-        settings.origin = global.ledger.clone().or_else(|| global.origin.clone()).or(settings.origin);
-        Ok(settings)
+        settings.root_key = global.root_key.clone().or(settings.root_key.take());
+        settings.origin = global.ledger.clone().or_else(|| global.origin.clone()).or(settings.origin.take());
     }
 }
 

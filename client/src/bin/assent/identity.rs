@@ -41,8 +41,13 @@ pub struct NodeIdentity {
 impl NodeIdentity {
     /// Reads an identity file strictly.
     pub fn read(path: &Path) -> Result<Self, CliError> {
+        Self::parse(path, &files::read(path)?)
+    }
+
+    /// Parses an identity that was read from `path`.
+    pub fn parse(path: &Path, bytes: &[u8]) -> Result<Self, CliError> {
         let bad = |what: String| CliError::Usage(format!("{}: {what}", path.display()));
-        let document: Document = serde_json::from_slice(&files::read(path)?).map_err(|e| bad(e.to_string()))?;
+        let document: Document = serde_json::from_slice(bytes).map_err(|e| bad(e.to_string()))?;
         Ok(NodeIdentity {
             node: document.node.parse().map_err(|e| bad(format!("node: {e}")))?,
             name: document.name,

@@ -1,4 +1,4 @@
-//! Certificates for development: one authority, and leaves that are good for both ends of mutual TLS.
+//! Certificates for a new cluster: one authority, and leaves that are good for both ends of mutual TLS.
 
 use std::net::IpAddr;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -33,9 +33,14 @@ pub struct Authority {
 impl Authority {
     /// Makes a new authority: ECDSA P-256, may sign leaves and nothing below them.
     pub fn new(name: &str) -> Result<Self, CliError> {
+        Authority::lasting(name, VALID_DAYS)
+    }
+
+    /// Like [`Authority::new`], valid for this many days.
+    pub fn lasting(name: &str, days: u64) -> Result<Self, CliError> {
         let key_pair = KeyPair::generate().map_err(failed)?;
         let key = Zeroizing::new(key_pair.serialize_pem());
-        let mut params = params(name)?;
+        let mut params = params(name, days)?;
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages =
             vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign, KeyUsagePurpose::DigitalSignature];
@@ -49,8 +54,13 @@ impl Authority {
 
     /// Signs a new leaf for the given hosts and SPIFFE id.
     pub fn leaf(&self, name: &str, hosts: &[String], spiffe_id: &str) -> Result<Pair, CliError> {
+        self.shared_leaf(name, hosts, &[spiffe_id.to_owned()])
+    }
+
+    /// Signs a new leaf that several nodes share.
+    pub fn shared_leaf(&self, name: &str, hosts: &[String], spiffe_ids: &[String]) -> Result<Pair, CliError> {
         let key_pair = KeyPair::generate().map_err(failed)?;
-        let mut params = params(name)?;
+        let mut params = params(name, VALID_DAYS)?;
         params.is_ca = IsCa::ExplicitNoCa;
         params.use_authority_key_identifier_extension = true;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
@@ -61,13 +71,15 @@ impl Authority {
                 Err(_) => SanType::DnsName(host.as_str().try_into().map_err(failed)?),
             });
         }
-        params.subject_alt_names.push(SanType::URI(spiffe_id.try_into().map_err(failed)?));
+        for id in spiffe_ids {
+            params.subject_alt_names.push(SanType::URI(id.as_str().try_into().map_err(failed)?));
+        }
         let cert = params.signed_by(&key_pair, &*self.issuer).map_err(failed)?;
         Ok(Pair { cert: cert.pem(), key: Zeroizing::new(key_pair.serialize_pem()) })
     }
 }
 
-fn params(name: &str) -> Result<CertificateParams, CliError> {
+fn params(name: &str, days: u64) -> Result<CertificateParams, CliError> {
     let mut params = CertificateParams::default();
     params.distinguished_name.push(DnType::CommonName, name);
     let now = SystemTime::now()
@@ -76,7 +88,7 @@ fn params(name: &str) -> Result<CertificateParams, CliError> {
     let start = now.saturating_sub(Duration::from_secs(SKEW_SECONDS));
     let epoch = date_time_ymd(1970, 1, 1);
     params.not_before = epoch + start;
-    params.not_after = epoch + now + Duration::from_secs(VALID_DAYS * 86_400);
+    params.not_after = epoch + now + Duration::from_secs(days * 86_400);
     Ok(params)
 }
 

@@ -15,10 +15,10 @@ use crate::files;
 use crate::output::{CliError, fields};
 
 /// Newest kernel of the nodes of this release, with which a ledger begins; a node refuses a genesis that names one it does not know.
-const KERNEL_VERSION: u32 = 12;
+pub const KERNEL_VERSION: u32 = 12;
 
 /// Seal intervals in the longest time between two seals, unless that is given.
-const INTERVALS_MAX: u32 = 4;
+pub const INTERVALS_MAX: u32 = 4;
 
 /// A new ledger's parameters.
 #[derive(Debug, Args)]

@@ -9,9 +9,10 @@ mod operator;
 mod pair;
 mod root;
 
+pub use certificates::{Authority, Pair};
 pub use endorse::{Statement, endorse_node, read_endorsements, submit_all};
-pub use genesis::{canonical as canonical_genesis, read_genesis};
-pub use root::warn_root;
+pub use genesis::{INTERVALS_MAX, KERNEL_VERSION, canonical as canonical_genesis, read_genesis};
+pub use root::{read_root, warn_root};
 
 use std::path::{Path, PathBuf};
 
