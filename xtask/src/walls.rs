@@ -17,6 +17,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
         &[],
     ),
     ("assent-storage", &["assent-ledger"], &[]),
+    ("assent-kms", &["assent-ledger", "assent-storage"], &[]),
     ("assent-calls", &["assent-ledger"], &[]),
     ("assent-time", &["assent-ledger"], &[]),
     ("assent-timestamp", &["assent-ledger"], &[]),
@@ -24,6 +25,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
         "assent-node",
         &[
             "assent-kernel",
+            "assent-kms",
             "assent-ledger",
             "assent-platform",
             "assent-proto",
@@ -58,6 +60,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
             "assent-diagnosis",
             "assent-evidence",
             "assent-export",
+            "assent-kms",
             "assent-ledger",
             "assent-mcp",
             "assent-platform",
@@ -122,6 +125,7 @@ const RESERVED: &[(&str, &[&str])] = &[
     ("openraft", &["assent-node", "assent-chaos-tests"]),
     ("rocksdb", &["assent-node"]),
     ("librocksdb-sys", &["assent-node"]),
+    ("cryptoki", &["assent-client"]),
 ];
 
 /// Runtimes, network, TLS, storage and consensus. Each name stands for its family: `tokio` for `tokio-util`, too.

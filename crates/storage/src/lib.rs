@@ -21,7 +21,7 @@ use object_store::{ObjectStore, PutMode};
 
 pub use error::StorageError;
 pub use location::{Bucket, Location, Service};
-pub use s3::{Lock, Mode, Proof, S3, has_credentials};
+pub use s3::{AwsSigner, Lock, Mode, Proof, S3, has_credentials};
 
 use container::Container;
 use folder::Folder;

@@ -3,6 +3,7 @@
 mod credentials;
 mod lock;
 mod proof;
+mod signer;
 #[cfg(test)]
 mod tests;
 mod versions;
@@ -24,6 +25,7 @@ use object_store::signer::{SignedUrlOptions, Signer};
 pub use credentials::has_credentials;
 pub use lock::{Lock, Mode};
 pub use proof::Proof;
+pub use signer::AwsSigner;
 
 use crate::location::endpoint;
 use crate::transport::{self, Answer};
