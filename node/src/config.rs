@@ -105,7 +105,7 @@ pub struct Tls {
     pub key: PathBuf,
 }
 
-/// Key files: one line of lower-case hexadecimal, 32 bytes; for their owner to read, and at most for a group of the process.
+/// Key files: 32 bytes in lower-case hexadecimal, or wrapped by a key management service; for their owner to read, and at most for a group of the process.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Keys {

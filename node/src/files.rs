@@ -55,11 +55,12 @@ pub fn create_secret(path: &Path, bytes: &[u8]) -> io::Result<()> {
     })
 }
 
-/// Whether `path` is a file with a key or a token: 64 hexadecimal characters, or a private key in PEM. An unreadable file counts as one.
+/// Whether `path` is a file with a key or a token: 64 hexadecimal characters, a wrapped key, or a private key in PEM. An unreadable file counts as one.
 pub fn is_key_file(path: &Path) -> bool {
     let is_key = |bytes: Zeroizing<Vec<u8>>| {
         let line = bytes.trim_ascii();
         (line.len() == 64 && line.iter().all(u8::is_ascii_hexdigit))
+            || assent_kms::KeyFile::parse(&bytes).is_ok()
             || line.windows(PEM_KEY.len()).any(|window| window == PEM_KEY)
     };
     path.is_file() && fs::read(path).map(Zeroizing::new).map_or(true, is_key)
@@ -128,8 +129,8 @@ pub enum KeyFileError {
     },
 }
 
-/// Reads 32 secret bytes from a file that only its owner may read, or besides a group of this process: so Kubernetes mounts secrets.
-pub fn read_key(path: &Path) -> Result<Zeroizing<[u8; 32]>, KeyFileError> {
+/// Reads a file that only its owner may read, and at most a group of this process, which is how Kubernetes mounts secrets.
+pub(crate) fn read_secret(path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyFileError> {
     let wrap = |source| KeyFileError::Read { path: path.to_owned(), source };
     let found = fs::metadata(path).map_err(wrap)?;
     let mode = found.permissions().mode() & 0o777;
@@ -137,8 +138,14 @@ pub fn read_key(path: &Path) -> Result<Zeroizing<[u8; 32]>, KeyFileError> {
     if mode & 0o077 != 0 && !for_own_group {
         return Err(KeyFileError::Permissions { path: path.to_owned(), mode });
     }
-    let text = Zeroizing::new(fs::read_to_string(path).map_err(wrap)?);
-    assent_ledger::hash::hex32(text.trim_end_matches('\n'))
+    fs::read(path).map(Zeroizing::new).map_err(wrap)
+}
+
+/// Reads a plain key from a secret file. [`crate::key_files`] reads the keys that may be wrapped.
+pub fn read_key(path: &Path) -> Result<Zeroizing<[u8; 32]>, KeyFileError> {
+    str::from_utf8(&read_secret(path)?)
+        .ok()
+        .and_then(|text| assent_ledger::hash::hex32(text.trim_end_matches('\n')))
         .map(Zeroizing::new)
         .ok_or_else(|| KeyFileError::Format { path: path.to_owned() })
 }

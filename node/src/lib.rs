@@ -17,6 +17,8 @@ pub mod fence;
 pub mod files;
 pub mod handles;
 pub mod identity;
+pub mod key_files;
+pub mod key_rotation;
 pub mod log_keys;
 pub mod node;
 pub mod outcome;

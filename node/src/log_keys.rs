@@ -8,7 +8,8 @@ use assent_ledger::ids::TreeSize;
 use assent_ledger::keys::{Role, SecretKey, log_key_name};
 
 use crate::config::Keys;
-use crate::files::{self, KeyFileError};
+use crate::files::KeyFileError;
+use crate::key_files;
 use crate::node::Node;
 
 /// Every log key that this node has.
@@ -20,7 +21,7 @@ pub struct LogKeys {
 impl LogKeys {
     /// Loads the files that a configuration names.
     pub fn load(keys: &Keys) -> Result<LogKeys, KeyFileError> {
-        let load = |file: &PathBuf| Ok(Arc::new(SecretKey::from_seed(&*files::read_key(file)?)));
+        let load = |file: &PathBuf| Ok(Arc::new(SecretKey::from_seed(&*key_files::log_key(file)?)));
         Ok(LogKeys { today: load(&keys.log)?, earlier: keys.log_earlier.iter().map(load).collect::<Result<_, _>>()? })
     }
 }

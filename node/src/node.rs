@@ -27,6 +27,8 @@ use crate::erasure::{self, ErasureStatus};
 use crate::fence::Fence;
 use crate::files;
 use crate::identity::{IdentityError, NodeIdentity};
+use crate::key_files;
+use crate::key_rotation::{self, RotationStatus};
 use crate::log_keys::LogKeys;
 use crate::outdated;
 use crate::payload_reads::{self, PayloadReads};
@@ -82,6 +84,7 @@ pub struct Node {
     backup: BackupStatus,
     storage_key: StorageKey,
     erasure: ErasureStatus,
+    pub(crate) rotation: RotationStatus,
     payload_reads: PayloadReads,
     raft_log: RaftLogStore,
     clock: LedgerClock,
@@ -135,7 +138,7 @@ async fn open_data(
     fence: &Arc<Fence>,
 ) -> Result<(Arc<Store>, RaftLogStore), StartError> {
     let (store, log) = std::thread::scope(|scope| {
-        let log = scope.spawn(|| raft::open::open(&config.data_dir.join("raft"), key.as_bytes(), &config.origin));
+        let log = scope.spawn(|| raft::open::open_with(&config.data_dir.join("raft"), key, &config.origin));
         (Store::open(&config.data_dir, config.origin.clone(), key.clone(), fence.clone()), log.join())
     });
     let store = store.map_err(failed)?;
@@ -155,8 +158,7 @@ impl Node {
     pub async fn start_with_clock(config: Config, clock: Arc<dyn Clock>) -> Result<Arc<Node>, StartError> {
         let identity = identity(&config)?;
         let folder = own_folder(&config.data_dir).await?;
-        let log_keys = LogKeys::load(&config.keys).map_err(failed)?;
-        let storage_key = StorageKey::new(files::read_key(&config.keys.storage).map_err(failed)?);
+        let (log_keys, storage_key) = key_files::load_at_start(&config.keys).await.map_err(failed)?;
         let tls = TlsMaterial::load(&config.tls).map_err(failed)?;
         let fence = Arc::new(Fence::load(&config.data_dir).map_err(failed)?);
         // First of all: what follows writes to the disk, for which this makes room.
@@ -197,6 +199,7 @@ impl Node {
             id: identity.id,
             store,
             storage_key,
+            rotation: RotationStatus::default(),
             raft_log,
             raft,
             batcher,
@@ -233,6 +236,7 @@ impl Node {
         tokio::spawn(attester::run(self.clone()));
         tokio::spawn(ticker::run(self.clone()));
         tokio::spawn(erasure::run(self.clone()));
+        tokio::spawn(key_rotation::run(self.clone()));
         tokio::spawn(payload_reads::run(self.clone()));
         tokio::spawn(watchers::follow_members(self.clone()));
         tokio::spawn(watchers::bound_log(self.clone()));

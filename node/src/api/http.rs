@@ -151,7 +151,14 @@ impl Api {
         let storage = super::archive::troubles(&self.node).into_iter().chain(self.node.backup().trouble());
         let tolerated = if self.node.lacks_sound_leader() { self.sicknesses() } else { Vec::new() };
         let sick = tolerated.into_iter().map(|why| format!("{why}. It keeps serving because no healthy node can lead"));
-        let keys = self.node.tls().trouble().into_iter().chain(endorse).chain(self.node.too_few_signers());
+        let keys = self
+            .node
+            .tls()
+            .trouble()
+            .into_iter()
+            .chain(endorse)
+            .chain(self.node.too_few_signers())
+            .chain(self.node.rotation_progress());
         let others = clock.into_iter().chain(erasure).chain(storage).chain(keys);
         sick.chain(self.node.formation().key_mismatch()).chain(others).collect()
     }

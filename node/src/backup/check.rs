@@ -9,7 +9,7 @@ use super::copies::{self, Copy};
 use super::log::{self, Piece};
 use super::plan::{Condition, CopyState, Inventory};
 use super::scrub::{Object, Scrubber};
-use super::vault::{OVERHEAD_BYTES, Vault};
+use super::vault::{OVERHEAD_BYTES, Vault, WrittenUnder};
 use crate::runtime::aside;
 
 /// The result of a check.
@@ -68,6 +68,11 @@ impl Checker {
             ));
         }
         Ok(report)
+    }
+
+    /// The key of a log piece, once a check has read it.
+    pub fn key_of(&self, piece: Piece) -> Option<WrittenUnder> {
+        self.scrubber.key(Object::Piece(piece))
     }
 
     /// Forgets a copy that was deleted on purpose.

@@ -11,7 +11,7 @@ use assent_ledger::ids::Time;
 use assent_proto::v1::SnapshotChunk;
 
 use super::BackupError;
-use super::vault::Vault;
+use super::vault::{Vault, WrittenUnder};
 use crate::raft::types::Vote;
 use crate::raft::wire::{self, SnapshotFile, SnapshotHeader};
 use crate::store::snapshot::{SnapshotFolder, SnapshotStore};
@@ -36,6 +36,8 @@ pub struct Copy {
     pub time: Time,
     /// The parts of each file, in the header's order.
     parts: Vec<Vec<Hash>>,
+    /// The key of its index file and of all its parts.
+    pub key: WrittenUnder,
 }
 
 impl Copy {
@@ -63,7 +65,7 @@ impl Copy {
         w.finish()
     }
 
-    fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+    fn decode(bytes: &[u8], key: WrittenUnder) -> Result<Self, CodecError> {
         let mut r = Reader::versioned(bytes, "a copy of the store", VERSION)?;
         let time = r.time("its time")?;
         let (_, header) = wire::decode_snapshot_header(r.bytes("its header", HEADER_BYTES_MAX)?)?;
@@ -73,7 +75,7 @@ impl Copy {
             parts.push((0..count).map(|_| r.hash("a part")).collect::<Result<_, _>>()?);
         }
         r.finish()?;
-        Ok(Copy { header, time, parts })
+        Ok(Copy { header, time, parts, key })
     }
 }
 
@@ -95,7 +97,8 @@ pub async fn indexes(vault: &Vault) -> Result<Vec<u64>, BackupError> {
 /// Reads a copy's index file.
 pub async fn read(vault: &Vault, index: u64) -> Result<Copy, BackupError> {
     let name = name(index);
-    let copy = Copy::decode(&vault.get(&name).await?);
+    let (bytes, key) = vault.get_with_key(&name).await?;
+    let copy = Copy::decode(&bytes, key);
     copy.map_err(|error| BackupError::Malformed { name, reason: error.to_string() })
 }
 
@@ -111,8 +114,8 @@ pub async fn put(
 ) -> Result<Copy, BackupError> {
     let mut known = Vec::new();
     for index in indexes(vault).await? {
-        // A damaged index file only means that its files are hashed again.
-        known.extend(read(vault, index).await.ok());
+        // A damaged index file only means that its files are hashed again. Parts under another key are not reused, so a copy needs one key.
+        known.extend(read(vault, index).await.ok().filter(|copy| copy.key == WrittenUnder::ActiveKey));
     }
     let known = known.iter().flat_map(|copy| copy.header.files.iter().map(|file| file.digest).zip(&copy.parts));
     let known: BTreeMap<[u8; 32], &Vec<Hash>> = known.collect();
@@ -127,7 +130,7 @@ pub async fn put(
             }
         }
     }
-    let mut copy = Copy { header: snapshot.header.clone(), time, parts: Vec::new() };
+    let mut copy = Copy { header: snapshot.header.clone(), time, parts: Vec::new(), key: WrittenUnder::ActiveKey };
     for file in &snapshot.header.files {
         let kept = known.get(&file.digest).filter(|parts| parts.iter().all(|part| there.contains(part)));
         let parts = match kept {

@@ -20,6 +20,7 @@ mod pending;
 mod plan;
 mod recover;
 mod restore;
+mod rotation;
 mod scrub;
 mod ship;
 mod source;

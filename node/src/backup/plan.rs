@@ -53,6 +53,8 @@ pub enum Reason {
     Age,
     /// The newest copy may hold erased data, or an erasure has deleted the older copy.
     Erasure,
+    /// A copy or a log piece is under a previous storage key.
+    Rotation,
 }
 
 /// The leader's next step.

@@ -22,6 +22,7 @@ use crate::config::Config;
 use crate::fence::Fence;
 use crate::files;
 use crate::identity::{IdentityError, NodeIdentity};
+use crate::key_files;
 use crate::raft;
 use crate::raft::types::{Entry, LogId, Member, Membership, Vote};
 use crate::seal::anchor::AnchorTarget;
@@ -82,9 +83,9 @@ pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool
     let data_dir = &config.data_dir;
     fs::create_dir_all(data_dir).map_err(failed)?;
     let _folder = files::keep_to_oneself(data_dir).map_err(failed)?;
+    let key = key_files::storage_key(&config.keys.storage).map_err(failed)?;
     clear(data_dir)?;
     let identity = kept_or_new_identity(data_dir).map_err(failed)?;
-    let key = StorageKey::new(files::read_key(&config.keys.storage).map_err(failed)?);
     let fence = Arc::new(Fence::load(data_dir).map_err(failed)?);
     let store = Store::open(data_dir, config.origin.clone(), key.clone(), fence).map_err(failed)?;
     let source::Recovered { from_log, mut warnings, loss } =
@@ -215,7 +216,7 @@ async fn take_over(
         target.sync().map_err(failed)
     });
     work.await.map_err(failed)??;
-    let mut log = raft::open::open(&data_dir.join("raft"), key.as_bytes(), store.origin()).map_err(failed)?;
+    let mut log = raft::open::open_with(&data_dir.join("raft"), key, store.origin()).map_err(failed)?;
     // Its next term is then later than any that the restored entries know.
     log.save_vote(&Vote::new(leader_id.term, id)).await.map_err(failed)
 }
@@ -236,7 +237,7 @@ pub async fn begin_lineage(config: &Config, file: &Path) -> Result<u32, RestoreE
         return Err(failed(format!("the restore into {} did not finish; repeat it with --from", data_dir.display())));
     }
     let identity = NodeIdentity::load(data_dir).map_err(failed)?;
-    let key = StorageKey::new(files::read_key(&config.keys.storage).map_err(failed)?);
+    let key = key_files::storage_key(&config.keys.storage).map_err(failed)?;
     let fence = Arc::new(Fence::load(data_dir).map_err(failed)?);
     let store = Store::open(data_dir, config.origin.clone(), key, fence).map_err(failed)?;
     let ledger = store.view().ledger().ok_or_else(|| failed("the data directory contains no ledger"))?;

@@ -8,7 +8,7 @@ use assent_ledger::hash::Hash;
 use super::copies;
 use super::limits::{SCRUB_BYTES, SCRUB_FILES};
 use super::log::Piece;
-use super::vault::{Stat, Vault};
+use super::vault::{Stat, Vault, WrittenUnder};
 use crate::runtime::aside;
 
 /// A file that is read back.
@@ -28,7 +28,7 @@ enum Verdict {
     /// It was unreadable, for this reason. It is read again, because the error may be transient.
     Damaged(String),
     Unread,
-    Intact,
+    Intact(WrittenUnder),
 }
 
 /// This leader's knowledge of each file.
@@ -48,9 +48,10 @@ impl Scrubber {
                 Object::Piece(piece) => piece.name(),
             };
             // Decryption authenticates the content and the name.
-            let read = vault.get(&name).await;
+            let read = vault.get_with_key(&name).await;
             if let Some((_, verdict)) = self.files.get_mut(&object) {
-                *verdict = read.map_or_else(|error| Verdict::Damaged(error.to_string()), |_| Verdict::Intact);
+                *verdict =
+                    read.map_or_else(|error| Verdict::Damaged(error.to_string()), |(_, key)| Verdict::Intact(key));
             }
         }
     }
@@ -65,7 +66,8 @@ impl Scrubber {
             };
             self.files.insert(object, (stat, verdict));
         }
-        let mut urgent: Vec<_> = self.files.iter().filter(|(_, (_, verdict))| *verdict != Verdict::Intact).collect();
+        let mut urgent: Vec<_> =
+            self.files.iter().filter(|(_, (_, verdict))| !matches!(verdict, Verdict::Intact(_))).collect();
         // Newest first: a new leader then begins with what was modified while no leader was checking.
         urgent.sort_by_key(|&(_, (stat, verdict))| (verdict, Reverse(stat.modified)));
         let mut selected = within_budget(urgent.into_iter());
@@ -81,6 +83,14 @@ impl Scrubber {
     /// The length of a file; `None` when it is missing.
     pub fn length(&self, object: Object) -> Option<u64> {
         self.files.get(&object).map(|(stat, _)| stat.length)
+    }
+
+    /// The key of a file, once it has been read.
+    pub fn key(&self, object: Object) -> Option<WrittenUnder> {
+        match self.files.get(&object) {
+            Some((_, Verdict::Intact(key))) => Some(*key),
+            _ => None,
+        }
     }
 
     /// Why a file is unreadable, if it is known to be.

@@ -73,7 +73,7 @@ async fn from_node(from: &Path, origin: &Origin, key: &StorageKey, store: &Arc<S
         first = snapshot.header.meta.last_log_id.map_or(0, |id| id.index + 1);
         install(store, snapshot).await?;
     }
-    let mut raft_log = raft::open::open(&from.join("raft"), key.as_bytes(), origin).map_err(failed)?;
+    let mut raft_log = raft::open::open_with(&from.join("raft"), key, origin).map_err(failed)?;
     let end = raft_log.get_log_state().await?.last_log_id.map_or(0, |id| id.index + 1);
     let mut next = first;
     while next < end {

@@ -14,6 +14,7 @@ use super::erasure::Remains;
 use super::limits::{CHECK_PAUSE_MIN, COPY_BACKOFF_MAX, LATE_AFTER, SHIP_EVERY, pause_after};
 use super::log::Piece;
 use super::plan::{Condition, Plan, Reason, plan};
+use super::rotation::OldFiles;
 use super::ship::{last_index, open, pause, writing_term};
 use super::status::{Position, Task};
 use super::vault::Vault;
@@ -26,6 +27,8 @@ type CopyTask = JoinHandle<Result<(), BackupError>>;
 #[derive(Default)]
 struct Upkeep {
     term: u64,
+    /// This leader has shipped the Raft entries after this one.
+    shipped_from: u64,
     checker: Checker,
     /// When a check first found the directory without a copy.
     first_check: Option<Instant>,
@@ -50,7 +53,8 @@ pub async fn keep_copies(node: Arc<Node>) {
         let position = node.backup().position().filter(|position| Some(position.term) == writing_term(&node));
         let Some(position) = position else { continue };
         if upkeep.term != position.term {
-            (upkeep, next_check) = (Upkeep { term: position.term, ..Upkeep::default() }, Instant::now());
+            (upkeep, next_check) =
+                (Upkeep { term: position.term, shipped_from: position.index, ..Upkeep::default() }, Instant::now());
         }
         if upkeep.finish_copy(&node).await || Instant::now() >= next_check {
             let begun = Instant::now();
@@ -98,6 +102,7 @@ impl Upkeep {
         }
         let step = plan(&report.inventory, node.now(), copy_every);
         let step = self.with_erasure(node, &vault, &report, step).await?;
+        let step = self.with_rotation(node, &vault, &report, step).await?;
         // A damaged copy that is about to be deleted has been replaced.
         let defect = defect.filter(|_| !matches!(step, Plan::Delete { .. }));
         node.backup().checked(position.index, has(Condition::Sound), defect);
@@ -146,6 +151,37 @@ impl Upkeep {
         }
         let applied = node.store().progress().borrow().applied_index;
         Ok(remains.amend(plan, node.now(), applied))
+    }
+
+    /// Amends the plan while the storage key has a predecessor, and reports when the backup no longer needs it.
+    async fn with_rotation(
+        &self,
+        node: &Node,
+        vault: &Vault,
+        report: &Report,
+        plan: Plan,
+    ) -> Result<Plan, BackupError> {
+        if node.storage_key().previous_keys().is_empty() || node.rotation.is_backup_done(self.term) {
+            return Ok(plan);
+        }
+        let used: BTreeSet<_> = report.copies.iter().flat_map(|copy| copy.parts().map(|(part, _)| *part)).collect();
+        let inherited = report.inventory.pieces.iter().filter(|piece| piece.first <= self.shipped_from);
+        let old = OldFiles {
+            copies: report.copies.iter().map(|copy| (copy.index(), copy.key)).collect(),
+            pieces: inherited.map(|piece| self.checker.key_of(*piece)).collect(),
+            has_unused_parts: report.parts.iter().any(|part| !used.contains(part)),
+        };
+        if old.are_gone(&plan) {
+            // No copy is being written, and this leader's own pieces come later.
+            let from = self.shipped_from;
+            let is_old = move |name: &str| Piece::parse(name).is_none_or(|piece| piece.first <= from);
+            for directory in [copies::PARTS, log::DIRECTORY] {
+                vault.remove_unfinished(directory, is_old).await?;
+            }
+            node.rotation.set_backup_done(self.term);
+        }
+        let applied = node.store().progress().borrow().applied_index;
+        Ok(old.amend(plan, applied))
     }
 
     /// A crash in between leaves more than is needed, which the next leader deletes.

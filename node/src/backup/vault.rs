@@ -37,6 +37,15 @@ pub struct Stat {
     pub modified: Option<SystemTime>,
 }
 
+/// The storage key of an object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum WrittenUnder {
+    /// The key that this node writes with.
+    ActiveKey,
+    /// The next or a previous key of a rotation.
+    OtherKey,
+}
+
 /// The backup of one lineage of a ledger.
 pub struct Vault {
     storage: LocalFileSystem,
@@ -46,6 +55,8 @@ pub struct Vault {
     root: PathBuf,
     pending: Pending,
     key: Zeroizing<[u8; 32]>,
+    /// Derived from the other keys of a rotation; only for reading.
+    other_keys: Vec<Zeroizing<[u8; 32]>>,
 }
 
 /// The numbers that name entries of a directory.
@@ -74,9 +85,10 @@ impl Vault {
             Ok::<_, BackupError>((LocalFileSystem::new_with_prefix(&found)?.with_fsync(true), found))
         });
         let (storage, directory) = opened.await.map_err(io::Error::other)??;
-        let key = Zeroizing::new(sha256(&[b"assent backup/1\n", key.as_bytes()]).0);
+        let derive = |key: &StorageKey| Zeroizing::new(sha256(&[b"assent backup/1\n", key.as_bytes()]).0);
+        let (key, other_keys) = (derive(key), key.all().skip(1).map(derive).collect());
         let prefix = format!("{}/{lineage}", ledger_prefix(origin));
-        Ok(Vault { storage, root: directory.join(&prefix), prefix, lineage, key, pending: pending.clone() })
+        Ok(Vault { storage, root: directory.join(&prefix), prefix, lineage, key, other_keys, pending: pending.clone() })
     }
 
     /// The lineages of a ledger of which a folder has anything.
@@ -106,10 +118,6 @@ impl Vault {
         self.pending.begin(format!("{verb} {}", self.root.join(name).display()))
     }
 
-    fn cipher(&self) -> XChaCha20Poly1305 {
-        XChaCha20Poly1305::new(&(*self.key).into())
-    }
-
     /// A name for content that tells nothing about it to whoever lacks the key.
     pub fn digest(&self, content: &[u8]) -> Hash {
         sha256(&[b"assent backup part/1\n", self.key.as_slice(), content])
@@ -120,7 +128,7 @@ impl Vault {
         let path = self.path(name);
         let nonce: [u8; NONCE_BYTES] = random::bytes();
         let payload = Payload { msg: content, aad: path.as_ref().as_bytes() };
-        let sealed = self.cipher().encrypt(&XNonce::from(nonce), payload);
+        let sealed = cipher(&self.key).encrypt(&XNonce::from(nonce), payload);
         let sealed = sealed.map_err(|_| BackupError::Sealed(name.to_owned()))?;
         let mut bytes = Vec::with_capacity(1 + NONCE_BYTES + sealed.len());
         bytes.push(VERSION);
@@ -133,6 +141,11 @@ impl Vault {
 
     /// Reads an object.
     pub async fn get(&self, name: &str) -> Result<Vec<u8>, BackupError> {
+        Ok(self.get_with_key(name).await?.0)
+    }
+
+    /// Reads an object, and returns the key that it was written under.
+    pub async fn get_with_key(&self, name: &str) -> Result<(Vec<u8>, WrittenUnder), BackupError> {
         let path = self.path(name);
         let _operation = self.begin("reading", name);
         let bytes = match self.storage.get(&path).await {
@@ -141,8 +154,11 @@ impl Vault {
         };
         let opened = bytes.split_first().filter(|(version, _)| **version == VERSION).and_then(|(_, rest)| {
             let (nonce, sealed) = rest.split_first_chunk::<NONCE_BYTES>()?;
-            let payload = Payload { msg: sealed, aad: path.as_ref().as_bytes() };
-            aside(|| self.cipher().decrypt(&XNonce::from(*nonce), payload).ok())
+            let open = |key: &Zeroizing<[u8; 32]>| {
+                cipher(key).decrypt(&XNonce::from(*nonce), Payload { msg: sealed, aad: path.as_ref().as_bytes() }).ok()
+            };
+            let other = || self.other_keys.iter().find_map(open).map(|content| (content, WrittenUnder::OtherKey));
+            aside(|| open(&self.key).map(|content| (content, WrittenUnder::ActiveKey)).or_else(other))
         });
         opened.ok_or_else(|| BackupError::Sealed(name.to_owned()))
     }
@@ -214,6 +230,10 @@ impl Vault {
             Err(error) => Err(error.into()),
         }
     }
+}
+
+fn cipher(key: &[u8; 32]) -> XChaCha20Poly1305 {
+    XChaCha20Poly1305::new(&(*key).into())
 }
 
 fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {

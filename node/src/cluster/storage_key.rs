@@ -1,4 +1,4 @@
-//! All nodes of a cluster need the same storage key. They compare fingerprints, and a node with another key cannot join.
+//! All nodes of a cluster need the same storage key. They compare fingerprints, and a node with an unknown key cannot join.
 //!
 //! Earlier releases send no fingerprint and are accepted. A node that is a member already only warns: refusing it could cost the quorum in
 //! the middle of an upgrade.
@@ -15,7 +15,7 @@ use crate::store::secrets::StorageKey;
 /// How long a mismatch is reported after the last message that showed it.
 const REPORTED_FOR: Duration = Duration::from_secs(10);
 const REMEDY: &str = "keys.storage must be the same file on every node; give the node with the wrong key the cluster's key and an empty \
-                      data directory";
+                      data directory; if it only missed a step of a key rotation, give it the current file and keep its data";
 
 /// The fingerprint of a storage key. The key is 256 random bits and no other derivation uses this prefix, so the hash reveals nothing.
 pub fn fingerprint(key: &StorageKey, origin: &Origin) -> String {
@@ -38,7 +38,9 @@ impl KeyMismatch {
 impl Node {
     /// Compares the fingerprint that the node called `name` sent with this node's.
     pub fn compare_storage_key(&self, name: &str, theirs: &str) -> Result<(), String> {
-        if theirs.is_empty() || theirs == self.network().key_fingerprint() {
+        // During a rotation, the other node may be one step ahead or behind.
+        let is_known = || self.storage_key().all().any(|key| fingerprint(key, self.origin()) == theirs);
+        if theirs.is_empty() || theirs == self.network().key_fingerprint() || is_known() {
             return Ok(());
         }
         Err(format!("the storage key of {name} differs from that of {}: {REMEDY}", self.config().name))

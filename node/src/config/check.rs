@@ -8,7 +8,7 @@ use assent_storage::Location;
 use tokio_rustls::rustls::pki_types::ServerName;
 
 use super::Config;
-use crate::files;
+use crate::key_files;
 use crate::tls::{TlsMaterial, node_spiffe_id};
 
 /// What is wrong with a configuration that can be read.
@@ -95,19 +95,13 @@ impl Config {
     }
 
     fn look_at_keys(&self, errors: &mut Vec<String>) {
-        let mut read = |key: &str, path| match files::read_key(path) {
-            Ok(found) => Some(found),
-            Err(error) => {
-                errors.push(format!("{key}: {error}"));
-                None
-            }
-        };
-        for earlier in &self.keys.log_earlier {
-            read("keys.log_earlier", earlier);
-        }
-        let both = (read("keys.log", &self.keys.log), read("keys.storage", &self.keys.storage));
-        if let (Some(log), Some(storage)) = both
-            && *log == *storage
+        let earlier = self.keys.log_earlier.iter().filter_map(|path| key_files::log_key(path).err());
+        errors.extend(earlier.map(|error| format!("keys.log_earlier: {error}")));
+        let log = key_files::log_key(&self.keys.log).map_err(|error| errors.push(format!("keys.log: {error}")));
+        let storage =
+            key_files::storage_key(&self.keys.storage).map_err(|error| errors.push(format!("keys.storage: {error}")));
+        if let (Ok(log), Ok(storage)) = (log, storage)
+            && storage.all().any(|key| *key.as_bytes() == *log)
         {
             errors.push("keys.storage: this is the log key; generate a separate key".to_owned());
         }

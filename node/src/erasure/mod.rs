@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use crate::node::Node;
 use crate::store::erasure::Erasure;
 
+pub(crate) use purge::replace_files;
 pub use status::ErasureStatus;
 
 /// Interval of the check for new erasures.
@@ -73,6 +74,6 @@ async fn position(node: &Node) -> std::io::Result<(String, u64, Option<Erasure>)
 }
 
 /// Sleeps; false when the node stops instead.
-async fn pause(node: &Node, time: Duration) -> bool {
+pub(crate) async fn pause(node: &Node, time: Duration) -> bool {
     tokio::time::timeout(time, node.stopped()).await.is_err()
 }

@@ -14,6 +14,13 @@ const WHOLE_LOG_FROM: usize = 4;
 
 /// Purges what was erased up to a Raft index. A crash at any point leaves a sound node, and the next start begins again.
 pub(super) async fn purge(node: &Node, generation: String, erased_at: u64) -> io::Result<()> {
+    replace_files(node).await?;
+    let store = node.store().clone();
+    tokio::task::spawn_blocking(move || store.set_purged(&generation, erased_at)).await?
+}
+
+/// Replaces the Raft log's segments, the tables of keys and records, and the snapshots; returns once the old files are gone.
+pub(crate) async fn replace_files(node: &Node) -> io::Result<()> {
     // The log holds each command with its text and with the seed of its keys.
     let (segment, log_end) = node.raft_log().begin_segment().await?;
     let store = node.store().clone();
@@ -29,10 +36,7 @@ pub(super) async fn purge(node: &Node, generation: String, erased_at: u64) -> io
         node.raft().trigger().purge_log(through).await.map_err(io::Error::other)?;
         match remaining(node, segment, old_tables.clone()).await? {
             Some(what) => left = what,
-            None => {
-                let store = node.store().clone();
-                return tokio::task::spawn_blocking(move || store.set_purged(&generation, erased_at)).await?;
-            }
+            None => return Ok(()),
         }
     }
     Err(io::Error::other(left))

@@ -10,6 +10,7 @@ use super::log_store::RaftLogStore;
 use crate::random;
 use crate::rlog::disk::RealDisk;
 use crate::rlog::{LogOptions, OpenError, RaftLogConfig, RaftLogEngine};
+use crate::store::secrets::StorageKey;
 
 /// Why the Raft log cannot be opened.
 #[derive(Debug, thiserror::Error)]
@@ -23,12 +24,24 @@ pub enum OpenLogError {
         source: std::io::Error,
     },
     /// Its content. Damage to acknowledged records is named here: such a node must not vote.
-    #[error("raft log: {0}; this node must not vote: remove it from the cluster and add a new one under a new id")]
+    #[error("raft log: {0}{advice}", advice = advice(.0))]
     Log(#[from] OpenError),
+}
+
+const fn advice(error: &OpenError) -> &'static str {
+    match error {
+        OpenError::WrongKey { .. } => ", or add it to keys.storage as a `previous` key if it is being replaced",
+        _ => "; this node must not vote: remove it from the cluster and add a new one under a new id",
+    }
 }
 
 /// Opens the log in `folder`, encrypted under the storage key, for one ledger.
 pub fn open(folder: &Path, storage_key: &[u8; 32], origin: &Origin) -> Result<RaftLogStore, OpenLogError> {
+    open_with(folder, &StorageKey::new((*storage_key).into()), origin)
+}
+
+/// Like [`open`], and also reads segments under the other keys of a rotation.
+pub fn open_with(folder: &Path, key: &StorageKey, origin: &Origin) -> Result<RaftLogStore, OpenLogError> {
     let disk =
         RealDisk::open(folder).map_err(|source| OpenLogError::Disk { path: folder.display().to_string(), source })?;
     let sync_seconds = disk.sync_seconds().clone();
@@ -42,7 +55,8 @@ pub fn open(folder: &Path, storage_key: &[u8; 32], origin: &Origin) -> Result<Ra
             std::process::abort();
         }),
     };
-    let (engine, recovered) = RaftLogEngine::open(Arc::new(disk), options, storage_key)?;
+    let others: Vec<_> = key.all().skip(1).map(StorageKey::as_bytes).collect();
+    let (engine, recovered) = RaftLogEngine::open_rotating(Arc::new(disk), options, key.as_bytes(), &others)?;
     if let Some(torn) = &recovered.torn {
         tracing::warn!(?torn, "truncated a torn tail left by a crash; none of it was acknowledged");
     }

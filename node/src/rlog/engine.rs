@@ -69,7 +69,17 @@ impl RaftLogEngine {
         options: LogOptions,
         storage_key: &[u8; 32],
     ) -> Result<(Self, Recovered), OpenError> {
-        Self::open_with(disk, options, storage_key, AckMode::AfterFsync)
+        Self::open_rotating(disk, options, storage_key, &[])
+    }
+
+    /// Like [`open`](Self::open), and also reads segments that were written under one of `other_keys`.
+    pub fn open_rotating(
+        disk: Arc<dyn Disk>,
+        options: LogOptions,
+        storage_key: &[u8; 32],
+        other_keys: &[&[u8; 32]],
+    ) -> Result<(Self, Recovered), OpenError> {
+        Self::open_with(disk, options, storage_key, other_keys, AckMode::AfterFsync)
     }
 
     /// The negative control of the crash tests: answers before the fsync. It takes the simulated disk by type, so no
@@ -80,17 +90,19 @@ impl RaftLogEngine {
         options: LogOptions,
         storage_key: &[u8; 32],
     ) -> Result<(Self, Recovered), OpenError> {
-        Self::open_with(disk, options, storage_key, AckMode::BeforeFsync)
+        Self::open_with(disk, options, storage_key, &[], AckMode::BeforeFsync)
     }
 
     fn open_with(
         disk: Arc<dyn Disk>,
         mut options: LogOptions,
         storage_key: &[u8; 32],
+        other_keys: &[&[u8; 32]],
         ack: AckMode,
     ) -> Result<(Self, Recovered), OpenError> {
         let failed = |doing| move |source| OpenError::Io { doing, source };
-        let secrets = Secrets { storage_key: Zeroizing::new(*storage_key), ledger: options.ledger };
+        let other_keys = other_keys.iter().map(|key| Zeroizing::new(**key)).collect();
+        let secrets = Secrets { storage_key: Zeroizing::new(*storage_key), other_keys, ledger: options.ledger };
         let replay = recover::replay(disk.as_ref(), &secrets)?;
         let previous = replay.segments.last().map(|last| Previous { seq: last.segment.seq, len: last.len });
         let state = replay.state.clone();

@@ -54,17 +54,19 @@ pub struct Previous {
 /// What opens every segment of one log.
 #[derive(Clone)]
 pub struct Secrets {
-    /// The key all segment keys come from.
+    /// The key that the keys of new segments come from.
     pub storage_key: zeroize::Zeroizing<[u8; 32]>,
+    /// Keys that existing segments may have been written under, during a rotation.
+    pub other_keys: Vec<zeroize::Zeroizing<[u8; 32]>>,
     /// SHA-256 of the ledger's identity: a log of another ledger is refused.
     pub ledger: [u8; 32],
 }
 
 impl Secrets {
-    fn cipher(&self, id: &[u8; 32]) -> (Cipher, [u8; 16]) {
+    fn cipher(storage_key: &[u8; 32], id: &[u8; 32]) -> (Cipher, [u8; 16]) {
         let key = Sha256::new()
             .chain_update(b"assent raft log key/1\n")
-            .chain_update(self.storage_key.as_slice())
+            .chain_update(storage_key)
             .chain_update(id)
             .finalize();
         let check = Sha256::new().chain_update(b"assent raft log key check/1\n").chain_update(key).finalize();
@@ -83,7 +85,7 @@ impl Secrets {
         previous: Option<Previous>,
         state: &LogState,
     ) -> io::Result<(Vec<u8>, Cipher)> {
-        let (cipher, check) = self.cipher(id);
+        let (cipher, check) = Self::cipher(&self.storage_key, id);
         let mut out = Vec::with_capacity(512);
         out.extend_from_slice(&MAGIC);
         out.extend_from_slice(&VERSION.to_be_bytes());
@@ -121,8 +123,8 @@ impl Secrets {
         let mut bytes = vec![0; SEGMENT_HEADER_BYTES + HEADER_BYTES];
         let have = file.read_at(0, &mut bytes)?;
         bytes.truncate(have);
-        let id = match self.check_header(seq, &bytes) {
-            Ok(id) => id,
+        let cipher = match self.check_header(seq, &bytes) {
+            Ok(cipher) => cipher,
             Err(fault) => return Ok(Err(fault)),
         };
         let at = SEGMENT_HEADER_BYTES as u64;
@@ -131,7 +133,6 @@ impl Secrets {
         let Some(header) = header.filter(|header| header.kind == Kind::State) else {
             return damaged;
         };
-        let (cipher, _) = self.cipher(&id);
         let mut frame = vec![0; header.frame_len()];
         if file.read_at(at, &mut frame)? != frame.len() {
             return damaged;
@@ -143,7 +144,7 @@ impl Secrets {
         Ok(Ok(Head { cipher, previous, state, len: at + header.frame_len() as u64 }))
     }
 
-    fn check_header(&self, seq: u64, bytes: &[u8]) -> Result<[u8; 32], HeadFault> {
+    fn check_header(&self, seq: u64, bytes: &[u8]) -> Result<Cipher, HeadFault> {
         let damaged = || HeadFault::Damaged { offset: 0 };
         let plain = bytes.get(..SEGMENT_HEADER_BYTES - 4).ok_or_else(damaged)?;
         let mut fields = Fields(bytes);
@@ -165,13 +166,12 @@ impl Secrets {
         if ledger != self.ledger {
             return Err(HeadFault::WrongLedger);
         }
-        if check != self.cipher(&id).1 {
-            return Err(HeadFault::WrongKey);
-        }
+        let mut candidates = [&self.storage_key].into_iter().chain(&self.other_keys).map(|key| Self::cipher(key, &id));
+        let (cipher, _) = candidates.find(|(_, expected)| *expected == check).ok_or(HeadFault::WrongKey)?;
         if written_seq != seq {
             return Err(damaged());
         }
-        Ok(id)
+        Ok(cipher)
     }
 
     fn decode_state(&self, seq: u64, body: &[u8]) -> Option<(Option<Previous>, LogState)> {

@@ -78,6 +78,8 @@ pub mod meta {
     pub const SPLIT: &[u8] = b"split";
     /// Raft index and time of the last erasure; absent before the first.
     pub const ERASURE: &[u8] = b"erasure";
+    /// Id of the storage key that all encrypted rows are under; empty while they are being re-encrypted, absent before the first rotation.
+    pub const STORAGE_KEY: &[u8] = b"storage_key";
 }
 
 /// `Column::Entries`.

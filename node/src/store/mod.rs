@@ -20,6 +20,7 @@ mod pipeline;
 mod read;
 mod record_cipher;
 mod records;
+mod rekey;
 pub mod seals;
 pub mod secrets;
 pub mod snapshot;
@@ -147,7 +148,7 @@ impl Store {
         };
         remove_others(&root, &name)?;
         let bundles = CompiledBundles::default();
-        let db = Db::open(&root.join(&name), false)?.with_key(&storage_key);
+        let db = rekey::open(&root.join(&name), &storage_key)?;
         let generation = Generation::new(name.clone(), db, bundles.clone());
         let loaded = load::load(&generation.db)?;
         if *loaded.machine.origin() != origin {
@@ -321,7 +322,7 @@ impl Store {
     fn open_received(&self, folder: &SnapshotFolder, name: &str) -> Result<(Generation, LoadedState), SnapshotError> {
         let path = self.root.join(name);
         folder.install_into(&path)?;
-        let db = Db::open(&path, false)?.with_key(&self.storage_key);
+        let db = rekey::open(&path, &self.storage_key)?;
         let generation = Generation::new(name.to_owned(), db, self.bundles.clone());
         let loaded = snapshot::check(&folder.header, &generation.db)?;
         generation.compile_active()?;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use assent_kms::{KeyFile, KeyId, KmsError, StoredKey};
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::TenantId;
 use chacha20poly1305::aead::{Aead, KeyInit, Payload};
@@ -9,8 +10,14 @@ use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 use zeroize::Zeroizing;
 
 /// The cluster's storage key, the same on every node. It is never written anywhere by the node.
+///
+/// Everything is written under the active key. During a rotation, data under the next or a previous key can be read too.
 #[derive(Clone)]
-pub struct StorageKey(Arc<Zeroizing<[u8; 32]>>);
+pub struct StorageKey {
+    active: Arc<Zeroizing<[u8; 32]>>,
+    next: Option<Arc<StorageKey>>,
+    previous: Vec<StorageKey>,
+}
 
 /// A wrapped key does not open: the storage key is another, or the database is damaged.
 #[derive(Debug, thiserror::Error)]
@@ -20,12 +27,42 @@ pub struct UnwrapError(pub TenantId);
 impl StorageKey {
     /// From the operator's file.
     pub fn new(key: Zeroizing<[u8; 32]>) -> Self {
-        StorageKey(Arc::new(key))
+        StorageKey { active: Arc::new(key), next: None, previous: Vec::new() }
     }
 
-    /// The bytes, for deriving the Raft log's keys.
+    /// All keys of a file. Blocks while a key management service unwraps them.
+    pub fn open(file: &KeyFile) -> Result<Self, KmsError> {
+        let open = |key: &StoredKey| key.open().map(StorageKey::new);
+        Ok(StorageKey {
+            active: open(&file.active)?.active,
+            next: file.next.as_ref().map(open).transpose()?.map(Arc::new),
+            previous: file.previous.iter().map(open).collect::<Result<_, _>>()?,
+        })
+    }
+
+    /// The id of the active key.
+    pub fn id(&self) -> KeyId {
+        KeyId::of(self.as_bytes())
+    }
+
+    /// The key that becomes active in the next step of a rotation.
+    pub fn next_key(&self) -> Option<&StorageKey> {
+        self.next.as_deref()
+    }
+
+    /// The keys that a rotation is replacing.
+    pub fn previous_keys(&self) -> &[StorageKey] {
+        &self.previous
+    }
+
+    /// Every key that data can be read with, the active one first.
+    pub fn all(&self) -> impl Iterator<Item = &StorageKey> {
+        [self].into_iter().chain(&self.previous).chain(self.next_key())
+    }
+
+    /// The bytes of the active key, for deriving the Raft log's keys.
     pub fn as_bytes(&self) -> &[u8; 32] {
-        &self.0
+        &self.active
     }
 
     fn cipher(&self) -> XChaCha20Poly1305 {
