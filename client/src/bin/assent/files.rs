@@ -80,7 +80,12 @@ pub fn read_text(path: &Path) -> Result<String, CliError> {
 /// Reads a signing key: one line of 64 lower-case hexadecimal characters.
 pub fn read_signing_key(path: &Path) -> Result<SecretKey, CliError> {
     key_files::refuse_public(path)?;
-    let key = key_files::secret_of(&settings::read_secret(path)?).ok_or_else(|| {
+    signing_key(path, &settings::read_secret(path)?)
+}
+
+/// The signing key in the `bytes` that were read from `path`.
+pub fn signing_key(path: &Path, bytes: &[u8]) -> Result<SecretKey, CliError> {
+    let key = key_files::secret_of(bytes).ok_or_else(|| {
         CliError::Usage(format!("{} must contain one line of 64 lower-case hexadecimal characters", path.display()))
     })?;
     key_files::refuse_copy_of_public(&key, path, &[])?;

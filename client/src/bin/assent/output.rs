@@ -40,6 +40,12 @@ impl From<assent_storage::StorageError> for CliError {
     }
 }
 
+impl From<assent_kms::KmsError> for CliError {
+    fn from(error: assent_kms::KmsError) -> CliError {
+        CliError::Failed(error.to_string())
+    }
+}
+
 /// The exit code of a call that is not allowed.
 pub const NOT_ALLOWED: u8 = 3;
 /// What a shell reports of a program that SIGPIPE ended.

@@ -25,7 +25,7 @@ pub struct IdentitiesArgs {
 /// The root key at hand.
 #[derive(Debug, Args)]
 pub struct EndorseArgs {
-    /// File with the SECRET root key. To keep it offline, use `assent cluster identities`, `assent keys endorse` and `assent keys submit` instead
+    /// File with the SECRET root key, or with a reference to it. To keep it offline, use `assent cluster identities`, `assent keys endorse` and `assent keys submit` instead
     #[arg(long, alias = "root", value_name = "FILE")]
     root_secret: PathBuf,
     /// Do not retire the keys of non-members, such as a node that was endorsed in advance and has not joined yet
@@ -58,7 +58,7 @@ pub async fn write(context: &Context, args: &IdentitiesArgs) -> Result<(), CliEr
 
 pub async fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliError> {
     let (origin, pinned) = context.pinned()?;
-    let root = files::read_signing_key(&args.root_secret)?;
+    let root = keys::RootKey::open(&args.root_secret)?;
     if root.public() != pinned {
         let text = format!("{} is not the root key of {origin}, which is {pinned}", args.root_secret.display());
         return Err(CliError::Usage(text));
@@ -86,7 +86,7 @@ pub async fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliErr
             continue;
         }
         for statement in keys::endorse_node(&origin, &root, &identity, (from, None))? {
-            statements.extend(retirement::after_earlier(&keyring, &root, statement));
+            statements.extend(retirement::after_earlier(&keyring, &root, statement)?);
         }
     }
     if info.last_sealed_size > info.last_cosigned_size {
@@ -99,7 +99,7 @@ pub async fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliErr
         let text = if skipped { "nothing was endorsed" } else { "the keys of all reachable members are endorsed" };
         return context.out().emit(&json!([]), || text.to_owned());
     }
-    keys::warn_root(&args.root_secret);
+    root.warn(&args.root_secret);
     keys::submit_all(context, &statements).await
 }
 

@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use assent_ledger::endorse::{EndorsedKey, Keyring, endorsement_text, retire};
+use assent_ledger::endorse::{EndorsedKey, Keyring, endorsement_text};
 use assent_ledger::ids::TreeSize;
-use assent_ledger::keys::SecretKey;
 use assent_sdk::{Client, v1};
 
 use crate::context::Context;
 use crate::identity::NodeIdentity;
-use crate::keys::Statement;
+use crate::keys::{RootKey, Statement};
 use crate::output::{CliError, warn};
 
 /// How long to wait for a node to apply its log: this many pauses.
@@ -23,7 +22,7 @@ pub async fn of_non_members(
     context: &Context,
     client: &Client,
     keyring: &Keyring,
-    root: &SecretKey,
+    root: &RootKey,
 ) -> Result<Vec<Statement>, CliError> {
     let info = client.cluster_info(context.deadline()).await?;
     let keys = assent_diagnosis::stale_keys(keyring, &info);
@@ -37,8 +36,8 @@ pub async fn of_non_members(
         return Ok(Vec::new());
     }
     let size = size_after(context, client, info.last_log_index).await?;
-    let sign = |key: &EndorsedKey| retire(keyring.origin(), root, key.role, &key.key_name, key.public_key, size);
-    Ok(keys.into_iter().filter(|key| key.valid_at(size)).map(sign).map(Statement::Retired).collect())
+    let sign = |key: &EndorsedKey| root.retire(keyring.origin(), key.role, &key.key_name, key.public_key, size);
+    keys.into_iter().filter(|key| key.valid_at(size)).map(|key| sign(key).map(Statement::Retired)).collect()
 }
 
 /// Whether every member runs a release with kernel version 12.
@@ -77,11 +76,12 @@ pub fn was_retired(keyring: &Keyring, identity: &NodeIdentity) -> bool {
 }
 
 /// Moves the start of an endorsement past the key's retirement, for a node that joins again. Nothing if the key is still endorsed.
-pub fn after_earlier(keyring: &Keyring, root: &SecretKey, statement: Statement) -> Option<Statement> {
-    let Statement::Endorsed(mut body) = statement else { return Some(statement) };
+pub fn after_earlier(keyring: &Keyring, root: &RootKey, statement: Statement) -> Result<Option<Statement>, CliError> {
+    let Statement::Endorsed(mut body) = statement else { return Ok(Some(statement)) };
     for earlier in keyring.keys().filter(|key| key.public_key == body.public_key) {
-        body.from_size = body.from_size.max(TreeSize(earlier.to_size?.0.saturating_add(1)));
+        let Some(retired_at) = earlier.to_size else { return Ok(None) };
+        body.from_size = body.from_size.max(TreeSize(retired_at.0.saturating_add(1)));
     }
-    body.signature = root.sign(endorsement_text(keyring.origin(), &body).as_bytes());
-    Some(Statement::Endorsed(body))
+    body.signature = root.sign(&endorsement_text(keyring.origin(), &body))?;
+    Ok(Some(Statement::Endorsed(body)))
 }

@@ -1,13 +1,13 @@
 //! Completing a seal that is older than the endorsements of the nodes that must co-sign it.
 
-use assent_ledger::endorse::{EndorsedKey, Grant, Keyring, endorse};
+use assent_ledger::endorse::{EndorsedKey, Grant, Keyring};
 use assent_ledger::ids::{NodeId, TreeSize};
-use assent_ledger::keys::{Role, SecretKey};
+use assent_ledger::keys::Role;
 use assent_sdk::{Client, v1};
 
 use super::retirement::is_upgraded;
 use crate::context::Context;
-use crate::keys::Statement;
+use crate::keys::{RootKey, Statement};
 use crate::output::CliError;
 
 /// Endorses voters for the size of a seal that waits for cosignatures, if they were endorsed only from a later size. After the loss of a
@@ -16,7 +16,7 @@ pub async fn endorsements(
     context: &Context,
     client: &Client,
     info: &v1::ClusterInfoResponse,
-    (keyring, root): (&Keyring, &SecretKey),
+    (keyring, root): (&Keyring, &RootKey),
 ) -> Result<Vec<Statement>, CliError> {
     let sealed = TreeSize(info.last_sealed_size);
     let votes = |node: NodeId| info.members.iter().any(|member| member.voter && member.node_id == node.to_string());
@@ -35,8 +35,7 @@ pub async fn endorsements(
     let sign = |key: &EndorsedKey| {
         let to_size = Some(TreeSize(key.from_size.0.saturating_sub(1)));
         let grant = Grant { role: key.role, node: key.node, from_size: sealed, to_size };
-        let body = endorse(keyring.origin(), root, key.public_key, grant);
-        body.map(Statement::Endorsed).map_err(|e| CliError::Failed(e.to_string()))
+        root.endorse(keyring.origin(), key.public_key, grant).map(Statement::Endorsed)
     };
     cosigners().filter(is_late).map(sign).collect()
 }

@@ -2,18 +2,19 @@
 
 use std::path::{Path, PathBuf};
 
-use assent_ledger::endorse::{Grant, endorse as sign_endorsement, retire as sign_retirement, verify_endorsement};
+use assent_ledger::endorse::{Grant, verify_endorsement};
 use assent_ledger::ids::{NodeId, Origin, TreeSize};
 use assent_ledger::json;
-use assent_ledger::keys::{PublicKey, Role, SecretKey};
+use assent_ledger::keys::{PublicKey, Role};
 use assent_ledger::seal::{KeyEndorsed, KeyRetired};
 use assent_sdk::v1;
 use clap::Args;
 use serde_json::Value;
 use serde_json::json;
 
-use super::genesis;
-use super::root::{read_root, warn_root};
+use super::remote::RemoteKey;
+use super::root::{RootKey, read_root};
+use super::{genesis, wrap};
 use crate::context::Context;
 use crate::files;
 use crate::identity::NodeIdentity;
@@ -23,7 +24,7 @@ use crate::output::{CliError, table};
 /// Endorsements.
 #[derive(Debug, Args)]
 pub struct EndorseArgs {
-    /// File with the SECRET root key
+    /// File with the SECRET root key, or with a reference to it from `assent keys root --kms KEY`
     #[arg(long, alias = "root", value_name = "FILE")]
     root_secret: PathBuf,
     /// Origin (name) of the ledger
@@ -49,7 +50,7 @@ pub struct EndorseArgs {
 /// A retirement.
 #[derive(Debug, Args)]
 pub struct RetireArgs {
-    /// File with the SECRET root key
+    /// File with the SECRET root key, or with a reference to it from `assent keys root --kms KEY`
     #[arg(long, alias = "root", value_name = "FILE")]
     root_secret: PathBuf,
     /// Origin (name) of the ledger
@@ -141,14 +142,14 @@ pub fn endorse(context: &Context, args: &EndorseArgs) -> Result<(), CliError> {
     if statements.is_empty() {
         return Err(CliError::Usage("nothing to endorse; give --log or --identities".to_owned()));
     }
-    warn_root(&args.root_secret);
+    root.warn(&args.root_secret);
     write_list(context, &args.out, &statements)
 }
 
 /// Endorses both keys of a node for the checkpoints between two sizes.
 pub fn endorse_node(
     origin: &Origin,
-    root: &SecretKey,
+    root: &RootKey,
     identity: &NodeIdentity,
     interval: (TreeSize, Option<TreeSize>),
 ) -> Result<[Statement; 2], CliError> {
@@ -163,14 +164,13 @@ pub fn endorse_node(
 
 fn sign(
     origin: &Origin,
-    root: &SecretKey,
+    root: &RootKey,
     key: PublicKey,
     (role, node): (Role, Option<NodeId>),
     (from_size, to_size): (TreeSize, Option<TreeSize>),
 ) -> Result<Statement, CliError> {
     let grant = Grant { role, node, from_size, to_size };
-    let body = sign_endorsement(origin, root, key, grant).map_err(|e| CliError::Usage(e.to_string()))?;
-    Ok(Statement::Endorsed(body))
+    root.endorse(origin, key, grant).map(Statement::Endorsed)
 }
 
 pub fn retire(context: &Context, args: &RetireArgs) -> Result<(), CliError> {
@@ -180,8 +180,8 @@ pub fn retire(context: &Context, args: &RetireArgs) -> Result<(), CliError> {
     let name = args.role.key_name(&origin, args.node).ok_or_else(|| {
         CliError::Usage("give --node for cosigner and receipt keys, and none for the log key".to_owned())
     })?;
-    let body = sign_retirement(&origin, &root, args.role, &name, key, TreeSize(args.to));
-    warn_root(&args.root_secret);
+    let body = root.retire(&origin, args.role, &name, key, TreeSize(args.to))?;
+    root.warn(&args.root_secret);
     write_list(context, &args.out, &[Statement::Retired(body)])
 }
 
@@ -240,6 +240,14 @@ fn print(context: &Context, statements: &[Statement]) -> Result<(), CliError> {
 
 pub fn show(context: &Context, args: &ShowArgs) -> Result<(), CliError> {
     let bytes = zeroize::Zeroizing::new(files::read(&args.file)?);
+    if let Some(file) = wrap::wrapped_or_rotating(&bytes) {
+        return wrap::print(context, &file);
+    }
+    if let Some(key) = RemoteKey::parse(&bytes) {
+        let key = key.map_err(|what| CliError::Usage(format!("{}: {what}", args.file.display())))?;
+        let value = json!({"public": key.public.to_string(), "kms": key.to_string()});
+        return context.out().emit(&value, || format!("public key  {}\nsigns in    {key}", key.public));
+    }
     match bytes.first() {
         Some(b'[') => print(context, &read_list(&args.file)?),
         Some(b'{') if genesis::is_genesis(&bytes) => genesis::print(context, &genesis::read_genesis(&args.file)?),

@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use assent_ledger::endorse::{GenesisParameters, sign_genesis, verify_genesis};
+use assent_ledger::endorse::{GenesisParameters, verify_genesis};
 use assent_ledger::json;
 use assent_ledger::seal::LedgerCreated;
 use clap::Args;
 
 use super::endorse;
-use super::root::{read_root, warn_root};
+use super::root::read_root;
 use crate::clock;
 use crate::context::Context;
 use crate::files;
@@ -23,7 +23,7 @@ pub const INTERVALS_MAX: u32 = 4;
 /// A new ledger's parameters.
 #[derive(Debug, Args)]
 pub struct GenesisArgs {
-    /// File with the SECRET root key
+    /// File with the SECRET root key, or with a reference to it from `assent keys root --kms KEY`
     #[arg(long, alias = "root", value_name = "FILE")]
     root_secret: PathBuf,
     /// Origin (name) of the ledger
@@ -60,8 +60,9 @@ pub fn genesis(context: &Context, args: &GenesisArgs) -> Result<(), CliError> {
         seal_seconds: args.seal_seconds,
         interval_max_seconds: interval_max,
     };
-    let created = sign_genesis(&read_root(context, &args.root_secret, &args.out)?, parameters);
-    warn_root(&args.root_secret);
+    let root = read_root(context, &args.root_secret, &args.out)?;
+    let created = root.genesis(parameters)?;
+    root.warn(&args.root_secret);
     let mut bytes = canonical(&created)?;
     bytes.push(b'\n');
     files::write_public(&args.out, &bytes)?;

@@ -6,7 +6,7 @@ use assent_ledger::lineage::LineageNote;
 use clap::Args;
 use serde_json::json;
 
-use super::root::{read_root, warn_root};
+use super::root::read_root;
 use crate::context::Context;
 use crate::files;
 use crate::output::{CliError, fields};
@@ -14,7 +14,7 @@ use crate::output::{CliError, fields};
 /// A lineage to sign.
 #[derive(Debug, Args)]
 pub struct LineageArgs {
-    /// File with the SECRET root key
+    /// File with the SECRET root key, or with a reference to it from `assent keys root --kms KEY`
     #[arg(long, alias = "root", value_name = "FILE")]
     root_secret: PathBuf,
     /// Output file
@@ -31,8 +31,9 @@ pub fn run(context: &Context, args: &LineageArgs) -> Result<(), CliError> {
     if lineage.number == 0 {
         return Err(bad(&"this is the ledger's first lineage, which needs no signature"));
     }
-    let signed = lineage.clone().signed(&read_root(context, &args.root_secret, &args.out)?);
-    warn_root(&args.root_secret);
+    let root = read_root(context, &args.root_secret, &args.out)?;
+    let signed = LineageNote { signature: Some(root.sign(&lineage.to_string())?), lineage: lineage.clone() };
+    root.warn(&args.root_secret);
     files::write_public(&args.out, signed.to_string().as_bytes())?;
     let nodes: Vec<String> =
         lineage.founders.iter().map(|founder| format!("{} ({})", founder.name, founder.node)).collect();

@@ -7,18 +7,22 @@ mod genesis;
 mod lineage;
 mod operator;
 mod pair;
+mod pkcs11;
+mod remote;
 mod root;
+mod rotate;
+mod wrap;
 
 pub use certificates::{Authority, Pair};
 pub use endorse::{Statement, endorse_node, read_endorsements, submit_all};
 pub use genesis::{INTERVALS_MAX, KERNEL_VERSION, canonical as canonical_genesis, read_genesis};
-pub use root::{read_root, warn_root};
+pub use root::{RootKey, read_root, warn_root};
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use assent_ledger::ids::Origin;
 use assent_ledger::keys::{PublicKey, Role};
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 
 use crate::context::Context;
 use crate::identity::NodeIdentity;
@@ -29,10 +33,17 @@ use crate::output::CliError;
 pub enum Keys {
     /// Generate keys, certificates and an operator token for development
     Dev(dev::DevArgs),
-    /// Generate a root key; do this on an offline machine
-    Root(SingleArgs),
+    /// Generate a root key on an offline machine, or refer to one in Vault or a PKCS#11 token
+    Root(root::RootArgs),
     /// Generate the log key that all nodes share
-    Log(SingleArgs),
+    Log(wrap::LogArgs),
+    /// Generate the storage key that all nodes share
+    Storage(wrap::StorageArgs),
+    /// Wrap an existing log key or storage key with a key management service (KMS)
+    Wrap(wrap::WrapArgs),
+    /// Replace the storage key of a running cluster, in three steps
+    #[command(subcommand)]
+    Rotate(rotate::Rotate),
     /// Sign the parameters of a new ledger with the root key
     Genesis(genesis::GenesisArgs),
     /// Sign endorsements with the root key
@@ -49,23 +60,14 @@ pub enum Keys {
     Submit(endorse::SubmitArgs),
 }
 
-/// One key.
-#[derive(Debug, Args)]
-pub struct SingleArgs {
-    /// Output file for the secret key; the public key gets the same name with the extension .pub
-    #[arg(short, long, value_name = "FILE")]
-    out: PathBuf,
-}
-
 pub async fn run(context: &Context, command: Keys) -> Result<(), CliError> {
     match command {
         Keys::Dev(args) => dev::run(context, &args),
-        Keys::Root(args) => {
-            pair::generate(context, &args.out)?;
-            warn_root(&args.out);
-            Ok(())
-        }
-        Keys::Log(args) => pair::generate(context, &args.out),
+        Keys::Root(args) => root::create(context, &args),
+        Keys::Log(args) => pair::generate(context, &args.out, args.kms.as_ref()),
+        Keys::Storage(args) => wrap::storage(context, &args),
+        Keys::Wrap(args) => wrap::wrap(context, &args),
+        Keys::Rotate(step) => rotate::run(context, &step),
         Keys::Genesis(args) => genesis::genesis(context, &args),
         Keys::Endorse(args) => endorse::endorse(context, &args),
         Keys::Retire(args) => endorse::retire(context, &args),

@@ -11,7 +11,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::endorse;
-use super::root::{read_root, warn_root};
+use super::root::read_root;
 use crate::clock;
 use crate::context::Context;
 use crate::files;
@@ -23,7 +23,7 @@ const TTL_HOURS_MAX: u64 = 87_600;
 /// A new operator.
 #[derive(Debug, Args)]
 pub struct OperatorArgs {
-    /// File with the SECRET root key
+    /// File with the SECRET root key, or with a reference to it from `assent keys root --kms KEY`
     #[arg(long, alias = "root", value_name = "FILE")]
     root_secret: PathBuf,
     /// Origin (name) of the ledger
@@ -59,7 +59,7 @@ pub fn run(context: &Context, args: &OperatorArgs) -> Result<(), CliError> {
     let expires = Time((clock::now().unix_seconds() + ttl) * 1_000_000);
     let token = files::hex_line(&*files::random()?);
     let token_hash = sha256(&[token.trim_ascii_end()]);
-    let signature = root.sign(operator_text(&origin, &args.name, &token_hash, expires).as_bytes());
+    let signature = root.sign(&operator_text(&origin, &args.name, &token_hash, expires))?;
     let statement = Value::map([
         ("expires", Value::decimal(expires.0)),
         ("name", Value::str(args.name.as_str())),
@@ -68,7 +68,7 @@ pub fn run(context: &Context, args: &OperatorArgs) -> Result<(), CliError> {
     ]);
     let mut bytes = statement.to_bytes().map_err(|e| CliError::Usage(e.to_string()))?;
     bytes.push(b'\n');
-    warn_root(&args.root_secret);
+    root.warn(&args.root_secret);
     files::write_secret(&args.token_out, &token)?;
     files::write_public(&args.out, &bytes)?;
     let value = json!({"name": args.name, "statement": args.out, "token_file": args.token_out});

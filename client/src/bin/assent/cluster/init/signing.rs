@@ -2,10 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use assent_ledger::endorse::{GenesisParameters, Grant, Keyring, endorse, sign_genesis};
+use assent_ledger::endorse::{GenesisParameters, Grant, Keyring};
 use assent_ledger::ids::{NodeId, TreeSize};
 use assent_ledger::json::{self, Value};
-use assent_ledger::keys::{PublicKey, Role, SecretKey};
+use assent_ledger::keys::{PublicKey, Role};
 use assent_ledger::seal::{KeyEndorsed, LedgerCreated};
 use clap::Args;
 use serde::{Deserialize, Serialize};
@@ -14,6 +14,7 @@ use super::layout::SIGNED;
 use super::spec::Manifest;
 use crate::context::Context;
 use crate::identity::NodeIdentity;
+use crate::keys::RootKey;
 use crate::output::{CliError, fields, table};
 use crate::{files, keys};
 
@@ -23,7 +24,7 @@ pub struct SignArgs {
     /// The request.json from `assent cluster init`
     #[arg(value_name = "REQUEST")]
     request: PathBuf,
-    /// File with the SECRET root key
+    /// File with the SECRET root key, or with a reference to it from `assent keys root --kms KEY`
     #[arg(long, value_name = "FILE")]
     root_secret: PathBuf,
     /// Output file
@@ -55,7 +56,7 @@ pub fn run(context: &Context, args: &SignArgs) -> Result<(), CliError> {
     let request = Request::read(&args.request)?;
     let root = open_root(context, &args.root_secret, Some(request.manifest.root_key))?;
     let signatures = request.sign(&root)?;
-    keys::warn_root(&args.root_secret);
+    root.warn(&args.root_secret);
     files::write_public(&args.out, &signatures.to_bytes()?)?;
     let value = serde_json::json!({"origin": request.manifest.spec.origin, "file": args.out});
     context.out().emit(&value, || {
@@ -68,7 +69,7 @@ pub fn run(context: &Context, args: &SignArgs) -> Result<(), CliError> {
 }
 
 /// Opens the root key, which must be `expected` if that is given.
-pub fn open_root(context: &Context, path: &Path, expected: Option<PublicKey>) -> Result<SecretKey, CliError> {
+pub fn open_root(context: &Context, path: &Path, expected: Option<PublicKey>) -> Result<RootKey, CliError> {
     let root = keys::read_root(context, path, path)?;
     match expected.filter(|expected| *expected != root.public()) {
         Some(key) => Err(CliError::Usage(format!("{} is not this cluster's root key, which is {key}", path.display()))),
@@ -145,13 +146,13 @@ impl Request {
         [(Role::Log, None, self.manifest.log_key)].into_iter().chain(of_nodes).collect()
     }
 
-    pub fn sign(&self, root: &SecretKey) -> Result<Signatures, CliError> {
+    pub fn sign(&self, root: &RootKey) -> Result<Signatures, CliError> {
         let endorsement = |(role, node, key)| {
             let grant = Grant { role, node, from_size: TreeSize(0), to_size: None };
-            endorse(&self.manifest.spec.origin, root, key, grant).map_err(|error| CliError::Usage(error.to_string()))
+            root.endorse(&self.manifest.spec.origin, key, grant)
         };
         let endorsements = self.grants().into_iter().map(endorsement).collect::<Result<_, _>>()?;
-        Ok(Signatures { genesis: sign_genesis(root, parameters(&self.manifest)), endorsements })
+        Ok(Signatures { genesis: root.genesis(parameters(&self.manifest))?, endorsements })
     }
 
     /// Reads the response, which must be signed by the root key and cover this request and nothing else.
