@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup build programs release packages image demo test test-kernel test-programs test-s3 test-siem chaos kube-test up down lint bench bench-kernel
+.PHONY: help setup build programs release packages image demo test test-kernel test-programs test-s3 test-keys test-siem chaos kube-test up down lint bench bench-kernel
 
 # A toolchain that rustup installed a moment ago is found without a new shell.
 export PATH := $(PATH):$(HOME)/.cargo/bin
@@ -74,9 +74,13 @@ test: ## Run all tests
 	@$(STEP) "example: a second verifier agrees" examples/verifier/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
 	@$(STEP) "Helm chart, alerts and dashboards" deploy/helm/check.sh "$(PYTHON_TOOLS)" "$(BIN)"
 	@$(STEP) "storage, timestamps and witnesses" tests/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)" --quick
+	@$(STEP) "wrapped keys and key rotation" tests/keys/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)" --quick
 
 test-s3: setup test-programs ## Anchor to MinIO, Ceph and others on this machine, which it installs; needs Go
 	@$(STEP) "real storage" tests/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)"
+
+test-keys: setup test-programs ## Run a cluster with its keys in real Vault and SoftHSM, and rotate the storage key; needs micromamba or vault
+	@$(STEP) "Vault and SoftHSM" tests/keys/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)"
 
 test-siem: setup test-programs ## Check the SIEM feed against OCSF's schema and an OpenTelemetry Collector; needs Go
 	@ASSENT_FEED_SAMPLES="$(CARGO_TARGET_DIR)/feed-samples.jsonl" $(STEP) "sample events" cargo test --workspace $(FEATURES) --bin assent feed::
