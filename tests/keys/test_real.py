@@ -150,6 +150,22 @@ class Clusters(RealCase):
         self.seal(cluster, "mark-after")
         self.verify(cluster)
 
+    def test_cluster_init_creates_a_ledger_without_a_plain_root_log_or_storage_key(self):
+        self.start_vault()
+        self.succeeds("assent", "keys", "root", "--kms", self.start_token(), "--out", "root.key")
+        init = ("assent", "cluster", "init", "--root-secret", "root.key", "--kms")
+        port = min(free_port() for _ in range(4))
+        ledger = ("--origin", ORIGIN, "--archive", "worm", "--nodes", f"n1=127.0.0.1:{port}")
+        self.fails("names of the mount", *init, "vault:other/assent", *ledger)
+        self.succeeds(*init, KMS, *ledger)
+        for file in ("keys/log.key", "keys/storage.key", "n1/log.key", "n1/storage.key"):
+            self.assertTrue((self.directory / file).read_text().startswith("wrapped "), file)
+        self.assertFalse((self.directory / "keys/root.key").exists())
+        self.spawn(PROGRAMS / "assentd", "run", "--config", self.directory / "n1/assentd.toml")
+        self.succeeds(*init, KMS)
+        self.succeeds("assent", "apply", "-f", "tenants.yaml")
+        self.succeeds("assent", "--token-file", "keys/agent.token", "evaluate", "--tool", "ping")
+
     def test_a_development_node_keeps_its_data_when_its_keys_are_wrapped(self):
         self.start_vault()
         dev = self.directory / "dev"

@@ -2,11 +2,12 @@
 
 use std::path::Path;
 
+use assent_kms::{KeyFile, Kms, Purpose, Secret, StoredKey};
 use assent_ledger::keys::{PublicKey, SecretKey};
 use serde_json::Value;
 use zeroize::Zeroizing;
 
-use super::layout::{CLIENT_CONFIG, MANIFEST, ROOT_SECRET};
+use super::layout::{CLIENT_CONFIG, MANIFEST, ROOT_SECRET, STORAGE_KEY};
 use super::spec::{Manifest, Platform, Spec};
 use super::staging::OutputFile;
 use super::{hosts, kubernetes, signing};
@@ -53,7 +54,12 @@ pub fn quoted_list(texts: impl Iterator<Item = String>) -> String {
 }
 
 /// All files of a new cluster.
-pub fn files(context: &Context, spec: Spec, root_secret: Option<&Path>) -> Result<Vec<OutputFile>, CliError> {
+pub fn files(
+    context: &Context,
+    spec: Spec,
+    root_secret: Option<&Path>,
+    kms: Option<&Kms>,
+) -> Result<Vec<OutputFile>, CliError> {
     let mut set = Vec::new();
     let root_key = root_key(context, root_secret, &mut set)?;
     let log_seed = files::random()?;
@@ -62,8 +68,8 @@ pub fn files(context: &Context, spec: Spec, root_secret: Option<&Path>) -> Resul
     let material = Material {
         manifest: Manifest { spec, root_key, log_key },
         authority: Authority::lasting(&name, AUTHORITY_DAYS)?,
-        log: files::hex_line(&log_seed),
-        storage: files::hex_line(&*files::random()?),
+        log: key_file(log_seed, Purpose::Log, kms)?,
+        storage: key_file(files::random()?, Purpose::Storage, kms)?,
     };
     let Material { manifest, authority, .. } = &material;
     let (ca, client) = (authority.pair(), authority.leaf("operator", &[], "spiffe://assent/client/operator")?);
@@ -73,7 +79,7 @@ pub fn files(context: &Context, spec: Spec, root_secret: Option<&Path>) -> Resul
         OutputFile::public("keys/root.pub", format!("{root_key}\n")),
         OutputFile::public("keys/log.pub", format!("{log_key}\n")),
         OutputFile::secret("keys/log.key", &material.log),
-        OutputFile::secret("keys/storage.key", &material.storage),
+        OutputFile::secret(STORAGE_KEY, &material.storage),
         OutputFile::public("keys/ca.pem", &ca.cert),
         OutputFile::secret("keys/ca.key", &ca.key),
         OutputFile::public("keys/client.pem", &client.cert),
@@ -91,6 +97,10 @@ pub fn files(context: &Context, spec: Spec, root_secret: Option<&Path>) -> Resul
         Platform::Kubernetes(release) => kubernetes::files(&material, release)?,
     });
     Ok(set)
+}
+
+fn key_file(key: Secret, purpose: Purpose, kms: Option<&Kms>) -> Result<Zeroizing<Vec<u8>>, CliError> {
+    Ok(KeyFile::from(StoredKey::new(key, purpose, kms)?).to_text().as_bytes().to_vec().into())
 }
 
 /// The public root key: the given one, or that of a new key, whose file is added to `set`.

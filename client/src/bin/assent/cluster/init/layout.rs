@@ -4,6 +4,8 @@
 pub const MANIFEST: &str = "cluster.json";
 /// The root key that the first stage generates if it is given none.
 pub const ROOT_SECRET: &str = "keys/root.key";
+/// The operator's copy of the storage key.
+pub const STORAGE_KEY: &str = "keys/storage.key";
 /// The configuration that commands use by default in this directory.
 pub const CLIENT_CONFIG: &str = ".assent/client.toml";
 /// What an offline root key must sign.

@@ -15,14 +15,16 @@ mod staging;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use assent_kms::{KeyFile, Kms};
 use clap::Args;
 use serde_json::json;
+use zeroize::Zeroizing;
 
 use crate::clock;
 use crate::context::Context;
 use crate::output::{CliError, warn};
 use crate::shell::word;
-use layout::{CLIENT_CONFIG, MANIFEST, ROOT_SECRET};
+use layout::{CLIENT_CONFIG, MANIFEST, ROOT_SECRET, STORAGE_KEY};
 use spec::{Manifest, SpecArgs};
 use staging::Workspace;
 
@@ -37,9 +39,12 @@ flags, to create the ledger. It is safe to repeat at any time. To keep the root 
 pub struct InitArgs {
     #[command(flatten)]
     spec: SpecArgs,
-    /// File with the SECRET root key [default: keys/root.key, which is generated unless --root-key is given]
+    /// File with the SECRET root key, or with a reference to it [default: keys/root.key, which is generated unless --root-key is given]
     #[arg(long, value_name = "FILE")]
     root_secret: Option<PathBuf>,
+    /// Wrap the new log key and storage key with this key of a KMS: vault:MOUNT/NAME, or an AWS KMS ARN
+    #[arg(long, value_name = "KEY")]
+    kms: Option<Kms>,
     /// How long to wait for the nodes and the first seal [default: 5m; the first run does not wait]
     #[arg(long, value_name = "DURATION", value_parser = clock::seconds_u32::<0>)]
     wait: Option<u32>,
@@ -57,7 +62,10 @@ pub async fn run(context: &Context, args: InitArgs) -> Result<(), CliError> {
                 "this directory has no {MANIFEST}; for a new cluster, give --origin, --archive, and --nodes or --kubernetes"
             ))
         })?;
-        workspace.publish(&generate::files(context, spec, root_secret)?)?;
+        workspace.publish(&generate::files(context, spec, root_secret, args.kms.as_ref())?)?;
+    } else if args.kms.is_some() && !has_wrapped_keys() {
+        let text = "--kms applies only to the first run; wrap existing keys with `assent keys wrap`";
+        return Err(CliError::Usage(text.to_owned()));
     }
     let manifest = Manifest::read(Path::new(MANIFEST))?;
     let pinned = context.configured_root_key().filter(|_| context.names_a_root_key());
@@ -71,12 +79,22 @@ pub async fn run(context: &Context, args: InitArgs) -> Result<(), CliError> {
     }
     if is_new {
         announce(context, &manifest, root_secret)?;
+        if let Some(kms) = &args.kms {
+            warn(&format!(
+                "the nodes need access to {kms} to start; set its address and credentials in their environment"
+            ));
+        }
         if args.wait.is_none() {
             return Ok(());
         }
     }
     let wait = Duration::from_secs(args.wait.map_or(WAIT_SECONDS, u64::from));
     founding::run(context, &manifest, root_secret, (wait, &start_instructions(&manifest))).await
+}
+
+fn has_wrapped_keys() -> bool {
+    let file = std::fs::read(STORAGE_KEY).ok().and_then(|bytes| KeyFile::parse(&Zeroizing::new(bytes)).ok());
+    file.is_some_and(|file| file.active.wrapped().is_some())
 }
 
 /// Reports the first stage, and what to do next.
