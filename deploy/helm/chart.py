@@ -83,6 +83,16 @@ BUCKET: Values = {
     },
 }
 
+# Workloads authenticate with their own tokens.
+FEDERATED: Values = {
+    **NEEDED,
+    "grpcCertificates": False,
+    "issuers": [
+        {"url": "https://kubernetes.default.svc.cluster.local", "inCluster": True, "tenants": ["acme"]},
+        {"url": "spiffe://example.org", "keysUrl": "https://spire.example:8443/bundle"},
+    ],
+}
+
 
 def merged(values: Values, changes: Values) -> Values:
     """The values with others over them, as a second `--values` does it."""

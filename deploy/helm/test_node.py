@@ -8,7 +8,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from chart import ALL, BUCKET, NAME, NEEDED, Values, one, render
+from chart import ALL, BUCKET, FEDERATED, NAME, NEEDED, Values, one, render
 
 PROGRAMS = os.environ.get("ASSENT_PROGRAMS", "")
 POD = f"{NAME}-0"
@@ -45,7 +45,7 @@ def make_pod(folder: Path, values: Values) -> None:
 @unittest.skipUnless(PROGRAMS, "check.sh was called without PROGRAMS")
 class Configuration(unittest.TestCase):
     def test_the_node_finds_nothing_wrong(self) -> None:
-        for values in (NEEDED, ALL, BUCKET):
+        for values in (NEEDED, ALL, BUCKET, FEDERATED):
             with tempfile.TemporaryDirectory() as name, self.subTest(replicas=values.get("replicas")):
                 folder = Path(name)
                 make_pod(folder, values)

@@ -46,6 +46,10 @@ pub fn open_ledger(config: &Config, secrets: &Secrets) -> Result<(ReloadingClien
     let mut settings = Settings::read(&config.path(&config.ledger)).map_err(|error| GatewayError(error.to_string()))?;
     settings.token_file = config.token_file.as_ref().map(|path| config.path(path)).or(settings.token_file);
     let token = settings.token_file.clone().map(|path| secrets.open(path)).transpose()?;
+    if let Some(path) = settings.identity_token_file.clone() {
+        // For redaction only. Kubernetes mounts the file readable by everybody by default, which is no reason not to start.
+        let _ = secrets.open(path);
+    }
     Ok((ReloadingClient::new(settings).map_err(|error| GatewayError(error.to_string()))?, token))
 }
 

@@ -8,6 +8,7 @@ mod control;
 mod execution;
 mod field;
 mod grant;
+mod identity;
 mod layout;
 mod memory;
 mod message;
@@ -19,6 +20,7 @@ mod signal;
 
 pub use crate::terms::archive::WriteOnce;
 pub use crate::terms::execution::{Completion, Ended, Fulfilled, Usage};
+pub use crate::terms::issuer::{Issuer, RoleMapping, VerifiedIdentity};
 pub use crate::terms::request_id::{RequestId, RequestIdError};
 pub use crate::terms::role::Role;
 pub use crate::terms::signal::Signals;
@@ -31,6 +33,7 @@ pub use call::{Agent, CallContext, CallerBudgets, ClaimedTool, Evaluate};
 pub use control::ControlCommand;
 pub use execution::{Complete, ExecutionCommand, Redeem};
 pub use grant::{GrantCommand, GrantTerms};
+pub use identity::{IdentityCommand, VerifiedToken};
 pub use layout::offered_sources;
 pub(crate) use memory::Items;
 pub use memory::{

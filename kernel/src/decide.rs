@@ -18,6 +18,7 @@ mod evaluate;
 mod execution;
 mod genesis;
 mod grants;
+mod issuers;
 mod keys;
 mod memory;
 mod messages;
@@ -95,7 +96,7 @@ pub(crate) fn prepare_checked(state: &impl StateRead, command: &Command) -> Resu
     if !is_created && !is_genesis {
         return Err(Refusal::NotCreated);
     }
-    caller::check(state, command)?;
+    caller::check(state, command, now)?;
     let row = idempotency::lookup(state, command, now)?;
     let tenant = &command.caller.tenant;
     Ok(row.map(|row| approvals::current(state, tenant, with_conditions(state, tenant, row), now)))
@@ -144,6 +145,7 @@ pub(crate) fn decide_read(
         CommandBody::Memory(asked) => memory::memory(&ctx, asked),
         CommandBody::Run(asked) => run_commands::run(&ctx, asked),
         CommandBody::Signal(asked) => signals::report(&ctx, asked),
+        CommandBody::Identity(asked) => issuers::decide(&ctx, asked),
         CommandBody::Tick => tick::tick(&ctx),
     }?;
     Ok(Decision::Events(events))

@@ -11,6 +11,7 @@ mod effects;
 mod execution;
 mod expiry;
 mod grant;
+mod identity;
 mod memory;
 mod message;
 mod orchestration;
@@ -43,6 +44,7 @@ pub use effects::{Effects, ShadowVote, StandingRefusal};
 pub use execution::{ExpiredToken, TokenExpired, ToolRequest, ToolResponse};
 pub use expiry::ExpirySwept;
 pub use grant::{CapabilityDelegated, CapabilityExpired, CapabilityGranted, CapabilityRevoked, GrantRuled};
+pub use identity::{CredentialExchanged, CredentialExpirySet, IssuerRemoved, IssuerSet};
 pub use memory::{MemoryAccess, MemoryAsked, MemoryValue};
 pub use message::{AgentKeyRegistered, AgentKeyRotated, AgentMessageChecked};
 pub use orchestration::OrchestrationAdjusted;
@@ -190,6 +192,10 @@ event_bodies! {
         OperatorRecovered(OperatorRecovered),
         LedgerRestored(LedgerRestored),
         PayloadsRead(PayloadsRead),
+        IssuerSet(IssuerSet),
+        IssuerRemoved(IssuerRemoved),
+        CredentialExchanged(CredentialExchanged),
+        CredentialExpirySet(CredentialExpirySet),
     }
     others {
         LedgerCreated(LedgerCreated),

@@ -7,6 +7,7 @@ mod budgets;
 mod conditions;
 mod control;
 mod counts;
+mod credentials;
 mod decided;
 mod entry;
 mod execution;

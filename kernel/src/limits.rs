@@ -191,6 +191,21 @@ pub const RUN_SCOPE_MICROS: u64 = 24 * 3_600 * 1_000_000;
 /// An implicit run that was idle for longer is closed and a new one opened, in microseconds.
 pub const IMPLICIT_RUN_IDLE_MICROS: u64 = 30 * 60 * 1_000_000;
 
+/// Most trusted issuers of one tenant.
+pub const ISSUERS_MAX: usize = 32;
+/// Most items in each list of an issuer: subject patterns, required claims, recorded claims and role mappings.
+pub const ISSUER_ITEMS_MAX: usize = 32;
+/// Most claim values that one credential records.
+pub const CLAIM_VALUES_MAX: usize = 32;
+/// Longest issuer URL, audience, claim path and claim value, in bytes.
+pub const CLAIM_BYTES_MAX: usize = 256;
+/// Most bytes of a credential's claim names and values together. Every decision repeats them.
+pub const CLAIMS_BYTES_MAX: usize = 2_048;
+/// Longest lifetime of an exchanged credential.
+pub const EXCHANGED_SECONDS_MAX: u32 = 24 * 3_600;
+/// The highest limit on the live exchanged credentials of one subject.
+pub const EXCHANGED_PER_SUBJECT_MAX: u32 = 100_000;
+
 // Replicas of all releases refuse the same committed batches (`Batch::excess`): these two never change.
 const _: () = assert!(BATCH_BYTES_MAX == 16 << 20 && COMMANDS_PER_BATCH_MAX == 4_096);
 const _: () = assert!(COMMANDS_PER_BATCH_MAX as u64 * 3 <= ledger::RECEIPT_BATCH_MAX);

@@ -103,7 +103,7 @@ refusals! {
     /// The caller belongs to another tenant.
     OtherTenant = 31, "OTHER_TENANT", "the credential belongs to another tenant; nothing was recorded";
     /// The caller's credential is not (or no longer) what it was taken for.
-    CredentialNotValid = 32, "CREDENTIAL_NOT_VALID", "the credential is unknown, revoked or changed; authenticate again; nothing was recorded";
+    CredentialNotValid = 32, "CREDENTIAL_NOT_VALID", "the credential is unknown, expired, revoked or changed; authenticate again; nothing was recorded";
     /// Neither the credential nor the command names a subject.
     SubjectMissing = 33, "SUBJECT_MISSING", "a tenant-wide credential must name the subject; nothing was recorded";
     /// The command names another subject than the credential.
@@ -182,7 +182,19 @@ refusals! {
     /// The name of the agent's key is taken, perhaps by a key that has ended.
     AgentKeyExists = 72, "AGENT_KEY_EXISTS", "the subject has already used this key name; choose a new name; nothing was recorded";
     /// The revocation could leave the ledger without an operator.
-    LastOperator = 73, "LAST_OPERATOR", "this may be the last operator credential; issue another one and revoke this one with it; nothing was recorded";
+    LastOperator = 73, "LAST_OPERATOR", "this may be the last operator credential that does not expire; issue another one and revoke this one with it; nothing was recorded";
+    /// The tenant has no such issuer, or replaced it after a token was verified.
+    IssuerUnknown = 74, "ISSUER_UNKNOWN", "no such issuer, or it has just been changed; nothing was recorded";
+    /// A token does not meet its issuer's terms.
+    TokenRefused {
+        /// The cause.
+        reason: String,
+    } = 75, "TOKEN_REFUSED", "{reason}; nothing was recorded";
+    /// A subject has as many live exchanged credentials as its issuer allows.
+    TooManyCredentials {
+        /// The limit.
+        max: u32,
+    } = 76, "TOO_MANY_CREDENTIALS", "the subject has reached its limit of {max} exchanged credentials; reuse a credential until it expires, or raise the issuer's credentials_max; nothing was recorded";
     /// The seal was proposed for another span than the open one.
     StaleSeal {
         /// Where the open span starts.

@@ -77,6 +77,10 @@ pub struct Rules {
     pub memory_keys_can_be_salted: bool,
     /// A Rego policy can declare its result, map its input and call `glob.match`.
     pub rego_is_extended: bool,
+    /// A rule can match the issuer and the claims of a verified identity.
+    pub rules_match_identities: bool,
+    /// An approval that was given and never redeemed takes its call with it when it is swept. Before version 12 the call could stay in the state.
+    pub unused_approvals_free_their_calls: bool,
 }
 
 impl Rules {
@@ -114,6 +118,8 @@ impl Rules {
             conditions_are_payloads: version >= 12,
             memory_keys_can_be_salted: version >= 12,
             rego_is_extended: version >= 12,
+            rules_match_identities: version >= 12,
+            unused_approvals_free_their_calls: version >= 12,
         }
     }
 }

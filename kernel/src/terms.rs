@@ -4,6 +4,7 @@ pub mod approval;
 pub mod archive;
 pub mod counters;
 pub mod execution;
+pub mod issuer;
 pub mod memory;
 pub mod orchestration;
 pub mod request_id;

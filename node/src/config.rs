@@ -4,10 +4,12 @@ mod anchor;
 mod check;
 mod environment;
 mod erasure;
+mod issuer;
 
 pub use anchor::{Anchor, LockMode, LockSettings, TimeAuthority, Witness};
 pub use check::Checked;
 pub use erasure::Erasure;
+pub use issuer::IssuerSource;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -50,6 +52,9 @@ pub struct Config {
     /// How the node finds its cluster by itself. Default: an operator forms the cluster.
     #[serde(default)]
     pub cluster: Option<Cluster>,
+    /// The token issuers that tenants may trust, and where their keys are. Default: none.
+    #[serde(default)]
+    pub issuer: Vec<IssuerSource>,
     /// Consensus timing.
     #[serde(default)]
     pub raft: RaftTiming,
@@ -77,6 +82,9 @@ pub struct Listen {
     /// Whether callers of HTTP/JSON need a certificate, too. Without one their token alone says who they are. Default: they do.
     #[serde(default = "needed")]
     pub http_api_certificates: bool,
+    /// The same for callers of gRPC. Default: they do.
+    #[serde(default = "needed")]
+    pub client_certificates: bool,
 }
 
 const fn needed() -> bool {
@@ -287,6 +295,7 @@ impl Config {
         }
         config.anchor.resolve(folder);
         config.telemetry.resolve(folder);
+        config.issuer.iter_mut().for_each(|issuer| issuer.resolve(folder));
         config.check(path)?;
         Ok(config)
     }
@@ -342,6 +351,7 @@ impl Config {
             return wrong("name", "must consist of letters, digits and - _ .".to_owned());
         }
         self.anchor.check().or_else(|(key, message)| wrong(key, message))?;
+        issuer::check(&self.issuer).or_else(|(key, message)| wrong(key, message))?;
         self.telemetry.check().or_else(|error| wrong(error.key, error.message))
     }
 

@@ -17,6 +17,7 @@ pub mod fence;
 pub mod files;
 pub mod handles;
 pub mod identity;
+mod issuers;
 pub mod key_files;
 pub mod key_rotation;
 pub mod log_keys;

@@ -148,6 +148,12 @@ impl ApiError {
         Self::new("OUTDATED", Code::Unavailable, WriteOutcome::NotAccepted, format!("{reason}; try another node"), 0)
     }
 
+    /// An issuer's keys are needed and cannot be fetched.
+    pub fn issuer_unavailable(cause: &str) -> Self {
+        let message = format!("cannot get the issuer's keys: {cause}");
+        Self::new("ISSUER_UNAVAILABLE", Code::Unavailable, WriteOutcome::NotAccepted, message, 1000)
+    }
+
     /// The node is stopping.
     pub fn stopping() -> Self {
         let message = "this node is stopping; try another node".to_owned();
@@ -204,7 +210,7 @@ impl From<&Refusal> for ApiError {
         use WriteOutcome::{NotAccepted, Refused};
         let (grpc, write, retry_after_ms) = match refusal {
             Refusal::Malformed { .. } => (Code::InvalidArgument, Refused, 0),
-            Refusal::CredentialNotValid => (Code::Unauthenticated, Refused, 0),
+            Refusal::CredentialNotValid | Refusal::TokenRefused { .. } => (Code::Unauthenticated, Refused, 0),
             Refusal::OtherTenant | Refusal::RoleNotPermitted { .. } => (Code::PermissionDenied, Refused, 0),
             Refusal::RequestIdReused => (Code::AlreadyExists, Refused, 0),
             // What only has to wait is told apart from what would be refused again.

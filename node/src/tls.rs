@@ -108,7 +108,7 @@ impl TlsMaterial {
         if protocols == GRPC { loaded.grpc.clone() } else { loaded.https.clone() }
     }
 
-    /// For a listener of HTTP/JSON that also takes callers without a certificate: their token says who they are.
+    /// For a listener of HTTP/JSON or gRPC that also takes callers without a certificate: their token says who they are.
     pub fn open_listener(&self) -> Arc<ServerConfig> {
         self.now().open.clone()
     }

@@ -55,6 +55,7 @@ mod stages;
 mod stored_ledgers;
 mod streams_never_end_silently;
 mod time_queries;
+mod trusted_issuers;
 mod unreadable_batches;
 mod upgraded_ledger;
 mod version_12_live;

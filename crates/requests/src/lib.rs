@@ -9,6 +9,7 @@ mod envelope;
 mod execution;
 pub mod field;
 mod grants;
+mod identity;
 mod memory;
 mod messages;
 mod registry;
@@ -18,7 +19,8 @@ mod token;
 
 pub use envelope::{ToolRequestEnvelope, differing_claim};
 pub use execution::{RedeemEvaluated, decisions_seq};
-pub use registry::{created, endorsement};
+pub use identity::issuer_message;
+pub use registry::{created, endorsement, role};
 pub use token::{NamedCall, arguments, call_hash};
 
 use assent_kernel::command::{CommandBody, RequestId};

@@ -52,7 +52,8 @@ impl Ask for v1::RegisterCredentialRequest {
     }
 }
 
-fn role(text: &str) -> Result<Role, Malformed> {
+/// A role that a credential can have.
+pub fn role(text: &str) -> Result<Role, Malformed> {
     let right = "agent, tenant-admin, approver, auditor, monitor, reporter or operator";
     let wrong = || wrong("role", format_args!("is {}", shown(text)), right);
     // The nodes' own commands never come over this wire.

@@ -104,6 +104,13 @@ clusterDomain: cluster.local
 # Whether HTTP/JSON callers need a client certificate. If false, the token alone authenticates them.
 httpCertificates: true
 
+# The same for gRPC callers.
+grpcCertificates: true
+
+# The token issuers that tenants may trust (docs/operating/issuers.md). Each has a url, and optionally keysUrl and tenants. With inCluster: true, the keys
+# come from this cluster's API server, and the nodes get a service-account token to read them.
+issuers: []
+
 # The service for clients; it routes to ready nodes.
 service:
   type: ClusterIP

@@ -174,6 +174,9 @@ impl DeniedCall<'_> {
             let failing: Vec<String> = rule.parameters.iter().filter(fails).map(parameter).collect();
             match (failing.is_empty(), &rule.condition) {
                 (false, _) => format!("{} applies only if {}", rule.id, failing.join(" and ")),
+                (true, _) if rule.identity.is_some() => {
+                    format!("{} applies only to callers with certain verified claims", rule.id)
+                }
                 (true, Some(_)) => format!("the condition of {} is false", rule.id),
                 (true, None) => format!("{} applies only to tainted calls", rule.id),
             }

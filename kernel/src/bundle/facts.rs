@@ -6,6 +6,7 @@ use assent_ledger::ids::Time;
 use super::orchestration::Adjustment;
 use super::outcome::{Granted, Per};
 use super::taint_sources::TaintSources;
+use crate::terms::issuer::VerifiedIdentity;
 use crate::value::{Number, Object};
 
 /// What happened in the run before this call, counted.
@@ -52,6 +53,8 @@ pub struct Situation<'a> {
     pub leased: bool,
     /// What reported signals make stricter.
     pub adjusted: Option<&'a Adjustment>,
+    /// The caller's issuer and claims, if it exchanged a token.
+    pub identity: Option<&'a VerifiedIdentity>,
 }
 
 /// What the calls before this one added up to under one key.

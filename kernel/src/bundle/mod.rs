@@ -28,6 +28,7 @@ mod explain;
 mod facts;
 mod fields;
 mod host;
+mod identity;
 mod inputs;
 mod layers;
 pub mod limits;

@@ -11,6 +11,7 @@ use super::contract::open_host_message;
 use super::error::{BundleErrorKind, Diagnostics, LintKind, Position, nearest_hint};
 use super::facts::Situation;
 use super::fields::{Fields, boolean, count, list, name, names, one_or_many, text, wrong_type};
+use super::identity::IdentityMatch;
 use super::limits::{PRIORITY_DEFAULT, PRIORITY_MAX};
 use super::obligation::{Obligation, read_obligations};
 use super::outcome::ApprovalNeed;
@@ -50,6 +51,7 @@ pub(super) struct Rule {
     pub(super) actions: Option<Vec<Arc<str>>>,
     pub(super) tools: Option<Vec<(Position, Arc<str>)>>,
     pub(super) subjects: Option<Vec<SubjectPattern>>,
+    pub(super) identity: Option<IdentityMatch>,
     pub(super) taint: Option<TaintMatch>,
     pub(super) parameters: Vec<Parameter>,
     /// Asked last, when everything else matches.
@@ -106,6 +108,9 @@ impl Rule {
             return Ok(false);
         }
         let against_caller = self.is_against_caller();
+        if !self.identity.as_ref().is_none_or(|wanted| wanted.holds(situation.identity, against_caller)) {
+            return Ok(false);
+        }
         let odd_matches = |check: Check| check == Check::Holds || (check == Check::Odd && against_caller);
         let fits = self.parameters.iter().all(|parameter| {
             let value = parameter.selector.find(call.args);
@@ -133,7 +138,7 @@ impl Rule {
     /// Whether the rule matches every call of the tools it concerns, and ends the search there.
     pub(super) fn is_unconditional(&self) -> bool {
         let matches_all = self.subjects.is_none() && self.parameters.is_empty() && self.taint.is_none();
-        matches_all && self.condition.is_none() && !self.shadow
+        matches_all && self.identity.is_none() && self.condition.is_none() && !self.shadow
     }
 
     /// Reads one item of `rules`.
@@ -188,6 +193,7 @@ impl Rule {
             actions: None,
             tools: None,
             subjects: None,
+            identity: None,
             taint: None,
             parameters: Vec::new(),
             condition: match condition {
@@ -203,7 +209,7 @@ impl Rule {
     }
 
     fn read_match(&mut self, node: &Node, patterns: &mut Patterns, d: &mut Diagnostics) {
-        const KNOWN: [&str; 11] = [
+        const KNOWN: [&str; 13] = [
             "toolClass",
             "tool_class",
             "action",
@@ -215,6 +221,8 @@ impl Rule {
             "taintScope",
             "taint_scope",
             "parameters",
+            "issuer",
+            "claims",
         ];
         let Some(fields) = Fields::open(node, "match", &KNOWN, &[], d) else { return };
         let bare = |names: Vec<(Position, Arc<str>)>| names.into_iter().map(|(_, name)| name).collect();
@@ -226,6 +234,7 @@ impl Rule {
             let items = one_or_many(node, "principalId", ITEMS_MAX, d);
             items.iter().filter_map(|item| SubjectPattern::read(item, d)).collect()
         });
+        self.identity = IdentityMatch::read(&fields, d);
         self.taint = read_taint(&fields, d);
         let Some(parameters) = fields.get("parameters") else { return };
         let NodeKind::Map(members) = &parameters.kind else {

@@ -10,6 +10,7 @@ use super::control::ControlCommand;
 use super::execution::ExecutionCommand;
 use super::field::{Name, NameOrAny, Source, Stated, Subject, part};
 use super::grant::GrantCommand;
+use super::identity::IdentityCommand;
 use super::memory::MemoryCommand;
 use super::message::MessageCommand;
 use super::payload_reads::PayloadReadCount;
@@ -107,6 +108,8 @@ commands! {
         Memory(MemoryCommand);
         /// Changes a run's mode, taint or record.
         Run(RunCommand);
+        /// Trusts an issuer, exchanges its token, or makes a credential expire.
+        Identity(IdentityCommand);
     }
     where is_for_everybody;
 }

@@ -1,7 +1,7 @@
 //! A call that is to be decided, and what it was asked for before.
 
 use crate::bundle::Granted;
-use crate::command::{Caller, Command, Evaluate, RequestId};
+use crate::command::{Caller, Command, Evaluate, RequestId, VerifiedIdentity};
 use crate::value::Object;
 
 /// A call that is to be decided. It need not be the command's own: an approval decides the call that it was asked for.
@@ -9,6 +9,8 @@ use crate::value::Object;
 pub(super) struct CallRequest<'a> {
     /// Who asked.
     pub(super) caller: &'a Caller,
+    /// The caller's verified identity, if it exchanged a token.
+    pub(super) identity: Option<&'a VerifiedIdentity>,
     /// The caller's id of the request.
     pub(super) request_id: RequestId,
     /// The call.
@@ -49,7 +51,15 @@ impl<'a> CallRequest<'a> {
     /// A call that this command asks for, and that has not waited for people.
     pub(super) fn of(command: &'a Command, evaluate: &'a Evaluate) -> Self {
         let Command { caller, request_id, .. } = command;
-        CallRequest { caller, request_id: *request_id, evaluate, arguments: None, again: None, approved_by: None }
+        CallRequest {
+            caller,
+            identity: None,
+            request_id: *request_id,
+            evaluate,
+            arguments: None,
+            again: None,
+            approved_by: None,
+        }
     }
 
     /// The credential's subject, or the one that a tenant-wide credential states.

@@ -1,11 +1,14 @@
 //! Who may do what: the role that each command needs, and whether the credential still is what the node took it for.
 
+use assent_ledger::ids::Time;
+
 use crate::command::{Caller, Command, CommandBody, Role};
 use crate::refusal::Refusal;
+use crate::state::keys::Lapse;
 use crate::state::{Record, StateKey, StateRead};
 
 /// Checks role, tenant and credential of a command's caller.
-pub(super) fn check(state: &impl StateRead, command: &Command) -> Result<(), Refusal> {
+pub(super) fn check(state: &impl StateRead, command: &Command, now: Time) -> Result<(), Refusal> {
     let caller = &command.caller;
     let role = caller.role;
     if !command.body.permitted().contains(&role) {
@@ -22,18 +25,19 @@ pub(super) fn check(state: &impl StateRead, command: &Command) -> Result<(), Ref
     if role == Role::Node || matches!(command.body, CommandBody::Genesis(_)) {
         return Ok(());
     }
-    check_credential(state, caller)
+    check_credential(state, caller, now)
 }
 
 /// A revocation holds from its entry on, also for commands that were accepted before it and are committed behind it.
-fn check_credential(state: &impl StateRead, caller: &Caller) -> Result<(), Refusal> {
+fn check_credential(state: &impl StateRead, caller: &Caller, now: Time) -> Result<(), Refusal> {
     let name = state.named(StateKey::CredentialName, &caller.tenant, &[&caller.credential]);
     let Some(Record::CredentialName(name)) = name.as_deref() else { return Err(Refusal::CredentialNotValid) };
     match state.get(&StateKey::Credential(name.token_hash)).as_deref() {
         Some(Record::Credential(known))
             if !known.revoked && known.role == caller.role && known.subject == caller.subject =>
         {
-            Ok(())
+            Lapse::of(state, &caller.tenant, name.token_hash, || now)
+                .map_or(Ok(()), |_| Err(Refusal::CredentialNotValid))
         }
         _ => Err(Refusal::CredentialNotValid),
     }

@@ -56,7 +56,7 @@ pub fn check(state: &impl StateRead, caller: &Caller, evaluate: &Evaluate, now: 
     if ledger(state).is_none() {
         return Err(Refusal::NotCreated);
     }
-    caller::check(state, &command)?;
+    caller::check(state, &command, now)?;
     let ctx = Context { state, command: &command, now };
     let decision = evaluate::evaluate(&ctx, evaluate, None)?.pop();
     match decision.map(|event| (event.body, event.payloads)) {

@@ -17,6 +17,7 @@ use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
 use crate::state::keys::{KillSwitchRecord, RestoredRecord, TenantRecord};
 use crate::state::{Record, StateKey, StateRead};
+use crate::terms::issuer::is_exchanged_by;
 
 /// Decides a control command.
 pub(super) fn control<S: StateRead>(ctx: &Context<'_, S>, asked: &ControlCommand) -> Result<Vec<Event>, Refusal> {
@@ -85,13 +86,17 @@ pub(super) fn control<S: StateRead>(ctx: &Context<'_, S>, asked: &ControlCommand
     }
 }
 
-/// The reads have happened, so they are recorded for a disabled tenant and a revoked reader too.
+/// The reads have happened, so they are recorded for a disabled tenant and a revoked or expired reader too.
 fn record_reads<S: StateRead>(ctx: &Context<'_, S>, count: &PayloadReadCount) -> Result<Vec<Event>, Refusal> {
     if !count.tenant.is_system() {
         known_tenant(ctx, &count.tenant)?;
     }
     let reader = credentials::named(ctx.state, &count.reader_tenant, &count.reader);
-    if !reader.is_some_and(|known| known.role == count.role && known.subject == count.subject) {
+    let is_known = match reader {
+        Some(known) => known.role == count.role && known.subject == count.subject,
+        None => is_exchanged_by(&count.reader, count.role, count.subject.as_deref()),
+    };
+    if !is_known {
         return Err(Refusal::CredentialUnknown);
     }
     Ok(vec![ctx.event(&count.tenant, PayloadsRead::from(count))])

@@ -1,31 +1,22 @@
 //! Credentials: the roles that a tenant can give, names unique within it, tokens unique on the ledger.
 
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::TenantId;
+use assent_ledger::ids::{TenantId, Time};
 
 use super::context::{Context, ledger};
 use super::principals;
-use crate::command::{NewCredential, Role};
-use crate::event::{CredentialRegistered, CredentialRevoked, Event, OperatorRecovered};
+use crate::command::{Caller, NewCredential, Role};
+use crate::event::{CredentialExpirySet, CredentialRegistered, CredentialRevoked, Event, OperatorRecovered};
 use crate::refusal::Refusal;
 use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{CredentialRecord, OperatorsRecord};
+use crate::state::keys::{CredentialRecord, CredentialTermsRecord, OperatorsRecord};
 use crate::state::{Record, StateKey, StateRead};
+use crate::terms::issuer::{EXCHANGED_PREFIX, VerifiedIdentity};
 
 /// Makes a credential known.
 pub(super) fn register<S: StateRead>(ctx: &Context<'_, S>, new: &NewCredential) -> Result<Vec<Event>, Refusal> {
     let tenant = &new.tenant;
-    // Roles of the whole ledger live in the system tenant, all others in a tenant of their own; auditors and monitors are of both kinds.
-    let fits = match new.role {
-        Role::Operator => tenant.is_system(),
-        Role::TenantAdmin | Role::Agent | Role::Approver | Role::Reporter => !tenant.is_system(),
-        Role::Auditor | Role::Monitor => true,
-        // Nodes prove themselves by certificate; a token never makes one.
-        Role::Node => false,
-    };
-    if !fits {
-        return Err(Refusal::RoleNotOfTenant { role: new.role });
-    }
+    require_role(tenant, new.role)?;
     require_tenant(ctx, tenant)?;
     if let Some(subject) = new.subject.as_deref().filter(|_| new.role == Role::Agent) {
         principals::require_enabled(ctx, tenant, subject)?;
@@ -43,41 +34,119 @@ pub(super) fn register<S: StateRead>(ctx: &Context<'_, S>, new: &NewCredential) 
     Ok(vec![ctx.event(tenant, body)])
 }
 
+/// The role must be one that the tenant can give.
+pub(super) fn require_role(tenant: &TenantId, role: Role) -> Result<(), Refusal> {
+    // Roles of the whole ledger live in the system tenant, all others in a tenant of their own; auditors and monitors are of both kinds.
+    let fits = match role {
+        Role::Operator => tenant.is_system(),
+        Role::TenantAdmin | Role::Agent | Role::Approver | Role::Reporter => !tenant.is_system(),
+        Role::Auditor | Role::Monitor => true,
+        // Nodes prove themselves by certificate; a token never makes one.
+        Role::Node => false,
+    };
+    if fits { Ok(()) } else { Err(Refusal::RoleNotOfTenant { role }) }
+}
+
+/// Registers a credential that expires.
+pub(super) fn register_expiring<S: StateRead>(
+    ctx: &Context<'_, S>,
+    new: &NewCredential,
+    expires: Time,
+) -> Result<Vec<Event>, Refusal> {
+    require_future(ctx, expires)?;
+    let mut events = register(ctx, new)?;
+    let body = CredentialExpirySet { expires, name: new.name.clone(), token_hash: new.token_hash };
+    events.push(ctx.event(&new.tenant, body));
+    Ok(events)
+}
+
 /// Ends a credential.
 pub(super) fn revoke<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, name: &str) -> Result<Vec<Event>, Refusal> {
+    let token_hash = endable(ctx, tenant, name)?;
+    Ok(vec![ctx.event(tenant, CredentialRevoked { name: name.to_owned(), token_hash })])
+}
+
+/// Sets a credential's expiry. An expiry is never postponed: a leaked token must not become valid again.
+pub(super) fn expire<S: StateRead>(
+    ctx: &Context<'_, S>,
+    tenant: &TenantId,
+    name: &str,
+    expires: Time,
+) -> Result<Vec<Event>, Refusal> {
+    let token_hash = endable(ctx, tenant, name)?;
+    require_future(ctx, expires)?;
+    match CredentialTermsRecord::of(ctx.state, token_hash) {
+        Some(known) if known.expires == expires => Err(Refusal::Unchanged),
+        Some(known) if known.expires < expires => {
+            let expected = "before the credential's current expiry; issue a new credential instead";
+            Err(Refusal::Malformed { field: "expires", expected })
+        }
+        _ => Ok(vec![ctx.event(tenant, CredentialExpirySet { expires, name: name.to_owned(), token_hash })]),
+    }
+}
+
+fn require_future<S: StateRead>(ctx: &Context<'_, S>, expires: Time) -> Result<(), Refusal> {
+    let expected = "in the future, and before the year 10000";
+    if ctx.now < expires && expires <= Time::MAX {
+        Ok(())
+    } else {
+        Err(Refusal::Malformed { field: "expires", expected })
+    }
+}
+
+/// The token hash of a credential that may be revoked or made to expire.
+fn endable<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, name: &str) -> Result<Hash, Refusal> {
     require_tenant(ctx, tenant)?;
-    let found = ctx.state.get(&StateKey::CredentialName(tenant.clone(), name.to_owned()));
-    let Some(Record::CredentialName(found)) = found.as_deref() else { return Err(Refusal::CredentialUnknown) };
-    match ctx.state.get(&StateKey::Credential(found.token_hash)).as_deref() {
+    let token = token_of(ctx.state, tenant, name).ok_or(Refusal::CredentialUnknown)?;
+    match ctx.state.get(&StateKey::Credential(token)).as_deref() {
         Some(Record::Credential(credential)) if credential.revoked => Err(Refusal::CredentialRevoked),
-        Some(Record::Credential(_)) if is_last_operator(ctx, tenant, name, found.token_hash) => {
-            Err(Refusal::LastOperator)
-        }
-        Some(Record::Credential(_)) => {
-            let body = CredentialRevoked { name: name.to_owned(), token_hash: found.token_hash };
-            Ok(vec![ctx.event(tenant, body)])
-        }
+        Some(Record::Credential(credential)) if is_last_operator(ctx, credential, token) => Err(Refusal::LastOperator),
+        Some(Record::Credential(_)) => Ok(token),
         _ => Err(Refusal::CredentialUnknown),
     }
 }
 
+/// The token hash of a tenant's credential.
+pub(super) fn token_of(state: &impl StateRead, tenant: &TenantId, name: &str) -> Option<Hash> {
+    match state.named(StateKey::CredentialName, tenant, &[name]).as_deref() {
+        Some(Record::CredentialName(found)) => Some(found.token_hash),
+        _ => None,
+    }
+}
+
+/// The terms of a tenant's credential, if it expires.
+pub(super) fn terms(state: &impl StateRead, tenant: &TenantId, name: &str) -> Option<CredentialTermsRecord> {
+    CredentialTermsRecord::of(state, token_of(state, tenant, name)?)
+}
+
+/// The verified identity of a caller that exchanged a token.
+pub(super) fn identity(state: &impl StateRead, caller: &Caller) -> Option<VerifiedIdentity> {
+    // The prefix spares all other callers the lookups.
+    caller.credential.starts_with(EXCHANGED_PREFIX).then(|| terms(state, &caller.tenant, &caller.credential))??.identity
+}
+
 /// A tenant's credential by its name, revoked or not.
 pub(super) fn named(state: &impl StateRead, tenant: &TenantId, name: &str) -> Option<CredentialRecord> {
-    let found = state.named(StateKey::CredentialName, tenant, &[name])?;
-    let Record::CredentialName(found) = &*found else { return None };
-    match &*state.get(&StateKey::Credential(found.token_hash))? {
+    match &*state.get(&StateKey::Credential(token_of(state, tenant, name)?))? {
         Record::Credential(credential) => Some(credential.clone()),
         _ => None,
     }
 }
 
-/// Only operators revoke in the system tenant, and the caller's credential is valid: an operator remains unless it revokes itself.
-fn is_last_operator<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, name: &str, token: Hash) -> bool {
+/// An operator that does not expire must remain. Only operators act in the system tenant, and the caller's credential is valid, so the caller
+/// remains unless it is the target or expires.
+fn is_last_operator<S: StateRead>(ctx: &Context<'_, S>, target: &CredentialRecord, token: Hash) -> bool {
+    let expires = |token: Hash| CredentialTermsRecord::of(ctx.state, token).is_some();
     let is_valid = |other: &Hash| matches!(ctx.state.get(&StateKey::Credential(*other)).as_deref(), Some(Record::Credential(known)) if !known.revoked);
-    tenant.is_system()
-        && ctx.command.caller.credential == name
+    let caller = &ctx.command.caller.credential;
+    target.role == Role::Operator
+        && !expires(token)
+        && (*caller == target.name || terms(ctx.state, &target.tenant, caller).is_some())
         && Rules::of(version_in_force(ctx.state)).an_operator_remains
-        && !OperatorsRecord::of(ctx.state).tokens.iter().any(|other| *other != token && is_valid(other))
+        && !OperatorsRecord::of(ctx.state)
+            .tokens
+            .iter()
+            .any(|other| *other != token && is_valid(other) && !expires(*other))
 }
 
 /// Registers the operator of a statement by the root key. It is usable once, because a name and a token stay taken after their revocation.

@@ -25,7 +25,7 @@ use assent_ledger::ids::Time;
 
 use super::call::CallRequest;
 use super::context::Context;
-use super::{approvals, grants, runs, subjects};
+use super::{approvals, credentials, grants, runs, subjects};
 use crate::accumulator::{self, Scope};
 use crate::bundle::Outcome;
 use crate::bundle::rego::limits::BUDGET_DEFAULT as REGO_UNITS_PER_CALL_MAX;
@@ -49,7 +49,8 @@ pub(super) fn evaluate<S: StateRead>(
     evaluate: &Evaluate,
     arguments: Option<&Object>,
 ) -> Result<Vec<Event>, Refusal> {
-    let asked = CallRequest { arguments, ..CallRequest::of(ctx.command, evaluate) };
+    let identity = credentials::identity(ctx.state, &ctx.command.caller);
+    let asked = CallRequest { arguments, identity: identity.as_ref(), ..CallRequest::of(ctx.command, evaluate) };
     let mut events = Vec::with_capacity(1);
     if !approvals::decide_approved(ctx.state, (ctx.command, ctx.now), &asked, &mut events)?
         && !approvals::decide_still_waiting(ctx, &asked, &mut events)?

@@ -16,8 +16,9 @@ use crate::limits::CHAIN_MAX;
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
 use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{OutstandingRecord, RestoredRecord, RunMode};
+use crate::state::keys::{Lapse, OutstandingRecord, RestoredRecord, RunMode};
 use crate::state::{Record, StateKey, StateRead};
+use crate::terms::issuer::is_exchanged_by;
 use crate::verdict::Verdict;
 
 /// Decides what an executor asks for or reports.
@@ -268,7 +269,7 @@ fn settled<S: StateRead>(
 }
 
 /// Whether the caller is the credential that redeemed, or took its place: credentials are renewed while tools run. Of a subject's own each speaks for
-/// it; one for the whole tenant speaks for another only when that is revoked.
+/// it; one for the whole tenant speaks for another only when that is revoked or has expired.
 fn may_report<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, redeemer: &str) -> bool {
     let caller = &ctx.command.caller;
     if caller.credential == redeemer {
@@ -278,12 +279,16 @@ fn may_report<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, redeemer: &
         return false;
     }
     let name = ctx.state.get(&StateKey::CredentialName(tenant.clone(), redeemer.to_owned()));
-    let Some(Record::CredentialName(name)) = name.as_deref() else { return false };
+    let Some(Record::CredentialName(name)) = name.as_deref() else {
+        // Only exchanged credentials leave the state.
+        return is_exchanged_by(redeemer, caller.role, caller.subject.as_deref());
+    };
+    let has_lapsed = || Lapse::of(ctx.state, tenant, name.token_hash, || ctx.now).is_some();
     match ctx.state.get(&StateKey::Credential(name.token_hash)).as_deref() {
         Some(Record::Credential(before)) => {
             before.role == caller.role
                 && before.subject == caller.subject
-                && (before.subject.is_some() || before.revoked)
+                && (before.subject.is_some() || before.revoked || has_lapsed())
         }
         _ => false,
     }

@@ -33,6 +33,7 @@ pub(super) fn offer<S: StateRead>(ctx: &Context<'_, S>, offer: &OfferedSource) -
         if (compiled.limits().strike_burst.is_some() && !rules.strikes_are_tallied)
             || (compiled.specifies_salted_keys() && !rules.memory_keys_can_be_salted)
             || (compiled.has_extended_rego() && !rules.rego_is_extended)
+            || (compiled.matches_identities() && !rules.rules_match_identities)
         {
             return Err(Refusal::NeedsKernel { version: 12 });
         }
@@ -89,6 +90,9 @@ pub(super) fn set_runtime<S: StateRead>(
     let Some(Record::ActiveBundle(active)) = active.as_deref() else { return Err(Refusal::BundleNotOffered) };
     let compiled = ctx.state.bundle(&active.bundle).ok_or(Refusal::BundleNotOffered)?;
     let rules = bundle::compile_runtime(source, &compiled).map_err(|errors| invalid(&errors))?;
+    if rules.matches_identities() && !Rules::of(version_in_force(ctx.state)).rules_match_identities {
+        return Err(Refusal::NeedsKernel { version: 12 });
+    }
     let known = ctx.state.get(&StateKey::RuntimeRules(tenant.clone(), environment.to_owned()));
     let same = matches!(known.as_deref(), Some(Record::RuntimeRules(known)) if known.hash == rules.hash());
     if same || (known.is_none() && rules.is_empty()) {

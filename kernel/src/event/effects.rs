@@ -9,6 +9,7 @@ use crate::limits::{BUDGETS_PER_CALL_MAX, CHAIN_MAX, OBLIGATIONS_MAX, RULES_SHOW
 use crate::taint::TaintLabel;
 use crate::terms::counters::RunCounters;
 use crate::terms::execution::{Obligation, PAIRS_MAX, Reservation};
+use crate::terms::issuer::VerifiedIdentity;
 use crate::terms::run::RunMode;
 use crate::verdict::Verdict;
 
@@ -40,6 +41,8 @@ pub struct Effects {
     pub depth: u32,
     /// The caller's key of the effect, which must not happen twice.
     pub effect_key: Option<String>,
+    /// The issuer and claims that a node verified, if the caller exchanged a token. Everything else about the caller is asserted.
+    pub identity: Option<VerifiedIdentity>,
     /// Whether the denial belongs to the burst of the last strike, and is no strike itself.
     pub in_burst: bool,
     /// Rules of behaviour that come to a step.
@@ -116,6 +119,7 @@ object! {
         counts: Vec<&'static str> as List<CounterName, { RunCounters::NAMES.len() }>,
         depth: u32 as Rare,
         effect_key: Option<String>,
+        identity: Option<VerifiedIdentity> as One<Nested>,
         in_burst: bool as Rare,
         latches: Vec<(String, u8)> as Latches,
         lease: Option<String>,
@@ -157,6 +161,8 @@ impl Effects {
         let params: usize = self.obligations.iter().map(|known| known.params.len()).sum();
         let parts = [
             self.chain.len(),
+            // At its limits, an identity is as long as so many other parts.
+            self.identity.as_ref().map_or(0, |_| SMALL_PARTS_MAX / 2),
             self.latches.len(),
             self.output_labels.len(),
             self.rates.len(),

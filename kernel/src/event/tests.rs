@@ -338,6 +338,7 @@ fn effects() -> Effects {
         taint: vec![label],
         token_expires: Some(Time(5)),
         acts: true,
+        identity: None,
         in_burst: true,
         refusal: Some(StandingRefusal { approval: "a-0".into(), entry: assent_ledger::ids::Seq(4), expires: Time(6) }),
     }

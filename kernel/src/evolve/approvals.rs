@@ -121,6 +121,7 @@ fn waits(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &Pol
     };
     standing::waits(state, tenant, id, &call, expires);
     pending_calls::set(state, tenant, id, Some(call));
+    pending_calls::set_identity(state, tenant, id, body.effects.identity.clone());
 }
 
 fn payload<'a>(event: &'a Event, role: &str) -> Option<&'a PayloadIntent> {

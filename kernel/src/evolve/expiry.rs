@@ -1,6 +1,7 @@
 //! What a walk over expiries removes: its rows, and what ends without an entry of its own.
 
 use super::approvals;
+use super::credentials;
 use super::entry::EntryFacts;
 use super::memory;
 use super::salted_keys;
@@ -8,6 +9,7 @@ use super::scoped::{self, Look};
 use super::standing;
 use crate::event::ExpirySwept;
 use crate::expiry::Walk;
+use crate::rules::{Rules, version_in_force};
 use crate::state::keys::ApprovalStatus;
 use crate::state::{Record, StateKey, StateWrite};
 
@@ -42,6 +44,9 @@ fn forget(state: &mut impl StateWrite, at: &EntryFacts, item: StateKey) {
         Some(Record::MessageNonce(nonce)) => nonce.expires <= at.time,
         Some(Record::Approval(known)) if known.status != ApprovalStatus::Pending && known.expires <= at.time => {
             if let StateKey::Approval(tenant, id) = &item {
+                if Rules::of(version_in_force(state)).unused_approvals_free_their_calls {
+                    standing::expired(state, tenant, id);
+                }
                 approvals::forget(state, tenant, id, known);
             }
             true
@@ -49,6 +54,12 @@ fn forget(state: &mut impl StateWrite, at: &EntryFacts, item: StateKey) {
         Some(Record::StandingApproval(known)) if known.expires <= at.time => {
             if let StateKey::StandingApproval(tenant, _) = &item {
                 standing::expired(state, tenant, &known.approval);
+            }
+            true
+        }
+        Some(Record::CredentialTerms(terms)) if terms.identity.is_some() && terms.expires <= at.time => {
+            if let StateKey::CredentialTerms(token) = &item {
+                credentials::remove(state, *token);
             }
             true
         }

@@ -5,8 +5,9 @@ use assent_ledger::ids::TenantId;
 
 use super::standing;
 use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{PendingCall, PendingPayloadRecord};
+use crate::state::keys::{PendingCall, PendingIdentityRecord, PendingPayloadRecord};
 use crate::state::{Record, StateKey, StateWrite};
+use crate::terms::issuer::VerifiedIdentity;
 
 /// Sets or removes an approval's call.
 pub(super) fn set(state: &mut impl StateWrite, tenant: &TenantId, id: &str, call: Option<PendingCall>) {
@@ -20,9 +21,27 @@ pub(super) fn set(state: &mut impl StateWrite, tenant: &TenantId, id: &str, call
             state.put(index(payload), Record::PendingPayload(PendingPayloadRecord { approval: id.to_owned() }));
         }
     }
+    if call.is_none() {
+        set_identity(state, tenant, id, None);
+    }
     match call {
         Some(call) => state.put(key, Record::PendingCall(call)),
         None => state.delete(key),
+    }
+}
+
+/// Sets or removes the verified identity of an approval's call.
+pub(super) fn set_identity(
+    state: &mut impl StateWrite,
+    tenant: &TenantId,
+    id: &str,
+    identity: Option<VerifiedIdentity>,
+) {
+    let key = StateKey::PendingIdentity(tenant.clone(), id.to_owned());
+    match identity {
+        Some(identity) => state.put(key, Record::PendingIdentity(PendingIdentityRecord { identity })),
+        None if state.get(&key).is_some() => state.delete(key),
+        None => {}
     }
 }
 

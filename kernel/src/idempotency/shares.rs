@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use assent_ledger::ids::TenantId;
 
-use crate::command::{Command, CommandBody, ControlCommand};
+use crate::command::{Command, CommandBody, ControlCommand, IdentityCommand};
 use crate::limits::{REQUEST_SHARE_MIN, REQUEST_SHARES_MAX, REQUESTS_MAX};
 use crate::refusal::Refusal;
 use crate::state::keys::{RequestSharesRecord, RequestWindowRecord};
@@ -41,6 +41,7 @@ fn is_exempt(command: &Command) -> bool {
     command.caller.tenant.is_system()
         || match &command.body {
             CommandBody::RevokeCredential { .. } | CommandBody::DisablePrincipal { .. } => true,
+            CommandBody::Identity(asked) => matches!(**asked, IdentityCommand::RemoveIssuer { .. }),
             CommandBody::Control(asked) => matches!(**asked, ControlCommand::KillSwitch { engaged: true, .. }),
             _ => false,
         }

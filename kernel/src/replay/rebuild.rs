@@ -289,6 +289,11 @@ fn command(recorded: &Recorded, body: CommandBody, state: &impl StateRead) -> Co
             caller.role = grants::role_of_approver(answer);
             caller.credential.clone_from(&answer.credential);
         }
+        Some(EventBody::Decision(decision)) => {
+            if let Some(identity) = &decision.effects.identity {
+                caller.credential.clone_from(&identity.credential);
+            }
+        }
         // In a run that is not one's own only an admin may do it.
         Some(EventBody::TaintAttached(attached)) if caller.subject.as_ref().is_some_and(|s| *s != attached.subject) => {
             caller.role = Role::TenantAdmin;

@@ -8,6 +8,7 @@ pub(crate) mod bundle;
 pub(crate) mod credential;
 pub(crate) mod decided;
 pub(crate) mod expiry;
+pub(crate) mod issuer;
 pub(crate) mod keyring;
 pub(crate) mod lease;
 pub(crate) mod ledger;
@@ -44,6 +45,7 @@ pub use bundle::{ActiveBundleRecord, BundleRecord, EnvironmentsRecord, OfferedBu
 pub use credential::{CredentialNameRecord, CredentialRecord};
 pub use decided::{DecidedRecord, DecisionStatusRecord, DecisionTerms, ReplacedDecision, RuledRecord};
 pub use expiry::{ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord};
+pub use issuer::{CredentialTermsRecord, HolderRecord, IssuersRecord, Lapse, PendingIdentityRecord, TrustedIssuer};
 pub use keyring::{KeyEvent, KeyringRecord};
 pub use lease::{ALL_ACTIONS, LeaseConstraints, LeaseIndexRecord, LeaseRecord};
 pub use ledger::LedgerRecord;

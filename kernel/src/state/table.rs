@@ -20,6 +20,7 @@ use super::keys::bundle::{
 use super::keys::credential::{CredentialNameRecord, CredentialRecord};
 use super::keys::decided::{DecidedRecord, DecisionStatusRecord};
 use super::keys::expiry::{ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord};
+use super::keys::issuer::{CredentialTermsRecord, HolderRecord, IssuersRecord, PendingIdentityRecord};
 use super::keys::keyring::KeyringRecord;
 use super::keys::lease::{LeaseConstraints, LeaseIndexRecord, LeaseRecord};
 use super::keys::ledger::LedgerRecord;
@@ -274,6 +275,14 @@ state! {
     55 Operators => OperatorsRecord 1;
     /// The last restore.
     56 Restored => RestoredRecord 1;
+    /// The issuers that a tenant trusts.
+    72 Issuers(tenant: TenantId) => IssuersRecord 1;
+    /// A credential's expiry and verified identity, by the hash of its token; absent if it does not expire.
+    73 CredentialTerms(token: Hash) => CredentialTermsRecord 1;
+    /// A subject that has exchanged a token.
+    74 Holder(tenant: TenantId, subject: String) => HolderRecord 1;
+    /// The verified identity of a waiting call, by the approval's id.
+    75 PendingIdentity(tenant: TenantId, approval: String) => PendingIdentityRecord 1;
 }
 
 impl StateKey {

@@ -62,6 +62,7 @@ mod grants_random;
 mod hostile_patterns;
 mod idempotency;
 mod inbox_taint;
+mod issuers;
 mod kernel_versions;
 mod latches;
 mod lease_bounds;

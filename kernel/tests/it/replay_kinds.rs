@@ -316,8 +316,9 @@ fn a_changed_record_of_each_kind_is_found() {
     let unseen = |found: &BTreeSet<String>| -> BTreeSet<&str> {
         EventBody::KINDS.iter().copied().filter(|kind| !found.contains(*kind)).collect()
     };
-    let scripted: [fn() -> World; 5] = [
+    let scripted: [fn() -> World; 6] = [
         corners,
+        crate::issuers::short_exchange,
         crate::recovery::short_recovery,
         crate::readers::monitors_and_counts,
         crate::version_8::archived,

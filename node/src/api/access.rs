@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use assent_kernel::command::Caller;
+use assent_kernel::state::keys::{CredentialRecord, Lapse};
 use assent_ledger::hash::Hash;
 use tonic::metadata::MetadataMap;
 
@@ -30,12 +31,26 @@ impl Api {
         if was_led || self.node.leads_a_quorum() { Ok(()) } else { Err(ApiError::cut_off()) }
     }
 
-    /// Fails unless the token's credential is registered and not revoked.
+    /// Fails unless the token's credential is valid.
     pub(super) fn check_credential(&self, token: &Hash) -> Result<(), ApiError> {
-        auth::caller(self.node.store().view().credential(token).as_ref()).map(drop)
+        self.valid_caller(token, self.node.store().view().credential(token).as_ref()).map(drop)
     }
 
-    /// Waits until the token's credential, once seen valid, is revoked.
+    /// The caller of a credential that is registered, not revoked and not lapsed.
+    pub(super) fn valid_caller(&self, token: &Hash, credential: Option<&CredentialRecord>) -> Result<Caller, ApiError> {
+        let caller = auth::caller(credential)?;
+        match Lapse::of(self.node.store().view().as_ref(), &caller.tenant, *token, || self.node.now()) {
+            None => Ok(caller),
+            Some(Lapse::Expired(at)) => {
+                Err(ApiError::unauthenticated(&format!("the credential expired at {at}; get a new one")))
+            }
+            Some(Lapse::IssuerChanged) => {
+                Err(ApiError::unauthenticated("the credential's issuer was changed or removed; exchange a token again"))
+            }
+        }
+    }
+
+    /// Waits until the token's credential, once seen valid, is revoked or expires.
     pub(super) async fn revocation(&self, token: Option<Hash>) -> ApiError {
         let Some(token) = token else { return std::future::pending().await };
         let mut was_valid = false;

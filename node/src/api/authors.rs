@@ -5,6 +5,7 @@
 
 use assent_kernel::command::{Caller, Role, principal_of_credential};
 use assent_kernel::decide::settings;
+use assent_kernel::state::keys::HolderRecord;
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::TenantId;
@@ -43,8 +44,11 @@ pub(super) fn may_assert(state: &impl StateRead, caller: &Caller) -> bool {
     caller.role == Role::Agent && !settings(state, &caller.tenant).require_attested
 }
 
-/// Whether a credential, valid or revoked, was ever issued for a subject.
+/// Whether a credential, valid or not, was ever issued for a subject.
 pub(super) async fn has_credential(scan: &Scan, tenant: &TenantId, subject: &str) -> Result<bool, ApiError> {
+    if HolderRecord::of(scan.api.node.store().view().as_ref(), tenant, subject).is_some() {
+        return Ok(true);
+    }
     let mut after = String::new();
     loop {
         let (tenant, subject) = (tenant.clone(), subject.to_owned());

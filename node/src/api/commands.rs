@@ -63,6 +63,7 @@ impl Api {
         rules::admits(self.node.store().view().as_ref(), &command.body).map_err(|e| errors::refused(&e))?;
         self.keep_an_operator(&command)?;
         self.check_erasure(&command)?;
+        self.check_issuer(&command)?;
         self.compile_ahead(&command).await;
         Ok(self.submit(command).await?.1)
     }

@@ -32,6 +32,14 @@ plain_commands_of!(Control, command_service, {
             done.map(Response::new).map_err(|e| self.api.failed(e))
         }
 
+        async fn exchange_token(
+            &self,
+            request: Request<v1::ExchangeTokenRequest>,
+        ) -> ServiceResult<v1::ExchangeTokenResponse> {
+            let (metadata, _, request) = request.into_parts();
+            self.api.exchange_token(&metadata, request).await.map(Response::new).map_err(|e| self.api.failed(e))
+        }
+
         async fn recover_operator(
             &self,
             request: Request<v1::RecoverOperatorRequest>,

@@ -21,6 +21,7 @@ pub mod entries;
 mod erasure;
 pub mod errors;
 mod examine;
+mod exchange;
 pub mod execution;
 pub mod forward;
 pub mod grants;
@@ -68,6 +69,7 @@ use assent_ledger::hash::Hash;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
 
+use crate::issuers::Issuers;
 use crate::node::Node;
 use crate::outcome::ApiError;
 use crate::tls::TlsMaterial;
@@ -88,6 +90,7 @@ pub struct Api {
     under_way: InFlightRequests,
     scan_slots: Slots,
     archive_slots: Slots,
+    issuers: Issuers,
 }
 
 impl Api {
@@ -98,7 +101,8 @@ impl Api {
             Metrics::new(node.raft_log().sync_seconds().clone()).of(node.store()).of_reads(node.payload_reads()),
         );
         let (scan_slots, archive_slots) = (Slots::default(), Slots::default());
-        Arc::new(Api { node, forwarder, metrics, under_way: InFlightRequests::default(), scan_slots, archive_slots })
+        let (under_way, issuers) = (InFlightRequests::default(), Issuers::new(&node.config().issuer));
+        Arc::new(Api { node, forwarder, metrics, under_way, scan_slots, archive_slots, issuers })
     }
 
     /// The node behind the services.
@@ -140,7 +144,7 @@ impl Api {
             Some(found) => Some(found),
             None => self.credential_after_catching_up(&token).await,
         };
-        auth::caller(found.as_ref())
+        self.valid_caller(&token, found.as_ref())
     }
 
     /// Who calls, for a call that any node serves.

@@ -118,22 +118,22 @@ pub async fn start(api: Arc<Api>) -> Result<Servers, ServeError> {
         let tls = api.node().tls().clone();
         Some(Box::new(move || tls.listener(protocols)))
     };
+    let for_clients = |protocols, needs_certificate: bool| -> Option<Certificates> {
+        let material = api.node().tls().clone();
+        if needs_certificate { tls(protocols) } else { Some(Box::new(move || material.open_listener())) }
+    };
     let routes = client_routes(&api);
     let (mut running, traffic) = (Vec::new(), Traffic::default());
     if let Some(listener) = http_api {
-        let certificates = if listen.http_api_certificates {
-            tls(HTTPS)
-        } else {
-            let tls = api.node().tls().clone();
-            Some(Box::new(move || tls.open_listener()) as Certificates)
-        };
+        let certificates = for_clients(HTTPS, listen.http_api_certificates);
         let terms = Terms { connections_max, tls: certificates, http: http_json::protocol(), traffic: traffic.clone() };
         let router = http_json::router(api.clone(), http_json::Services::new(routes.clone()));
         let tracer = api.node().traces().tracer().clone();
         let router = router.layer(from_fn_with_state(tracer, traced::http_json));
         running.push(run(listener, terms, router, CancellationToken::new()));
     }
-    let clients = Terms { connections_max, tls: tls(GRPC), http: client_protocol(), traffic: traffic.clone() };
+    let certificates = for_clients(GRPC, listen.client_certificates);
+    let clients = Terms { connections_max, tls: certificates, http: client_protocol(), traffic: traffic.clone() };
     running.push(run(client, clients, routes, CancellationToken::new()));
     let peers = Terms { connections_max, tls: tls(GRPC), http: peer_protocol(), traffic: Traffic::default() };
     // The other nodes keep streams open for as long as they may: these end when the listener is to stop.

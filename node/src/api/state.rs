@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use assent_kernel::command::{Caller, Role};
 use assent_kernel::decide::{is_void, successor};
+use assent_kernel::state::keys::IssuersRecord;
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::{Seq, TenantId};
 use assent_proto::v1;
 use assent_proto::v1::ListRequest;
 use assent_proto::v1::state_server::State;
-use assent_requests::field;
+use assent_requests::{field, issuer_message};
 use prost::Message;
 use tonic::{Request, Response, Status};
 
@@ -168,11 +169,24 @@ async fn credentials(scan: &Scan, request: ListRequest) -> Result<v1::Credential
         let key = |name| StateKey::CredentialName(tenant.clone(), name);
         let rows = api.node.store().records(key, &page.after, page.rows_wanted()).map_err(errors::storage)?;
         let view = api.node.store().view();
-        page.add(rows, |request, _, record| write::credential(request, view.as_ref(), record));
+        page.add(rows, |request, _, record| write::credential_at(api.node.now(), request, view.as_ref(), record));
         Ok(())
     };
     let (credentials, next_after) = Page::fill(scan, request, step).await?;
     Ok(v1::CredentialsResponse { credentials, next_after })
+}
+
+fn issuers(scan: &Scan, request: &ListRequest) -> Result<v1::IssuersResponse, ApiError> {
+    if !matches!(scan.caller.role, Role::Operator | Role::TenantAdmin | Role::Auditor) {
+        return Err(ApiError::forbidden("only operators, tenant admins and auditors may list issuers"));
+    }
+    let (tenant, limit) = (tenant_of(&request.tenant, &scan.caller)?, page_size(request.limit.into())?);
+    let all = IssuersRecord::of(scan.api.node.store().view().as_ref(), &tenant).issuers;
+    let mut rest =
+        all.into_iter().map(|known| issuer_message(known.issuer)).filter(|issuer| issuer.name > request.after);
+    let issuers: Vec<_> = rest.by_ref().take(limit).collect();
+    let next_after = rest.next().and(issuers.last()).map(|last| last.name.clone()).unwrap_or_default();
+    Ok(v1::IssuersResponse { issuers, next_after })
 }
 
 async fn approvals(scan: &Scan, request: ListRequest) -> Result<v1::ApprovalsResponse, ApiError> {
@@ -301,6 +315,11 @@ impl State for StateService {
     async fn credentials(&self, request: Request<ListRequest>) -> Result<Response<v1::CredentialsResponse>, Status> {
         let (scan, request) = self.scan(request).await?;
         credentials(&scan, request).await.map(Response::new).map_err(|e| self.api.failed(e))
+    }
+
+    async fn issuers(&self, request: Request<ListRequest>) -> Result<Response<v1::IssuersResponse>, Status> {
+        let (scan, request) = self.scan(request).await?;
+        issuers(&scan, &request).map(Response::new).map_err(|e| self.api.failed(e))
     }
 
     async fn principals(&self, request: Request<ListRequest>) -> Result<Response<v1::PrincipalsResponse>, Status> {

@@ -8,7 +8,7 @@ use assent_telemetry::Settings;
 use zeroize::Zeroizing;
 
 use super::pki::DevPki;
-use crate::config::{Advertise, Anchor, Config, Keys, Limits, Listen, RaftTiming, Tls};
+use crate::config::{Advertise, Anchor, Config, IssuerSource, Keys, Limits, Listen, RaftTiming, Tls};
 use crate::files::{self, KeyFileError};
 
 /// Ports of a development node: for clients, the other nodes, health and HTTP/JSON.
@@ -105,7 +105,15 @@ impl DevFiles {
             name: "dev".to_owned(),
             origin: origin.parse().map_err(io::Error::other)?,
             data_dir: self.path("data"),
-            listen: Listen { client, peer, http, http_api: Some(http_api), http_api_certificates: true },
+            issuer: IssuerSource::load_all(&self.path("issuers.toml"))?,
+            listen: Listen {
+                client,
+                peer,
+                http,
+                http_api: Some(http_api),
+                http_api_certificates: true,
+                client_certificates: true,
+            },
             advertise: Advertise::default(),
             tls: Tls { ca: self.path("ca.pem"), cert: self.path("node.pem"), key: self.path("node.key") },
             keys: Keys { log: self.path("log.key"), log_earlier: Vec::new(), storage: self.path("storage.key") },

@@ -3798,6 +3798,169 @@ pub mod cluster_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+/// A token issuer that a tenant trusts. A claim is addressed by its name, or by a JSON pointer such as `/kubernetes.io/namespace`.
+/// A pattern is an exact value, or a prefix followed by `*`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Issuer {
+    /// The name in policies and entries.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The `iss` of its tokens, or `spiffe://` and a trust domain. The nodes' configuration must list it.
+    #[prost(string, tag = "2")]
+    pub url: ::prost::alloc::string::String,
+    /// The value that `aud` must contain.
+    #[prost(string, tag = "3")]
+    pub audience: ::prost::alloc::string::String,
+    /// Patterns, one of which the subject claim must match.
+    #[prost(string, repeated, tag = "4")]
+    pub subjects: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Defaults to `sub`.
+    #[prost(string, tag = "5")]
+    pub subject_claim: ::prost::alloc::string::String,
+    /// Text before the subject claim in the credential's subject.
+    #[prost(string, tag = "6")]
+    pub subject_prefix: ::prost::alloc::string::String,
+    /// Each claim must match one of the patterns that are listed for it.
+    #[prost(message, repeated, tag = "7")]
+    pub required_claims: ::prost::alloc::vec::Vec<ClaimCondition>,
+    /// Claims that are recorded permanently, and that policies can match.
+    #[prost(message, repeated, tag = "8")]
+    pub recorded_claims: ::prost::alloc::vec::Vec<RecordedClaim>,
+    /// The roles that its tokens can get, in order of preference. Defaults to `agent`.
+    #[prost(message, repeated, tag = "9")]
+    pub roles: ::prost::alloc::vec::Vec<RoleMapping>,
+    /// The longest lifetime of a credential, at most 86400; defaults to 900.
+    #[prost(uint32, tag = "10")]
+    pub lifetime_seconds: u32,
+    /// Credentials stay valid after their token has expired.
+    #[prost(bool, tag = "11")]
+    pub outlive_token: bool,
+    /// The most live credentials of one subject, at most 100000; defaults to 10000.
+    #[prost(uint32, tag = "12")]
+    pub credentials_max: u32,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClaimCondition {
+    #[prost(string, tag = "1")]
+    pub claim: ::prost::alloc::string::String,
+    /// A pattern.
+    #[prost(string, tag = "2")]
+    pub value: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RecordedClaim {
+    /// The name in policies and entries.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// Defaults to the name.
+    #[prost(string, tag = "2")]
+    pub claim: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RoleMapping {
+    #[prost(string, tag = "1")]
+    pub role: ::prost::alloc::string::String,
+    /// A claim such as `groups`; empty for all tokens.
+    #[prost(string, tag = "2")]
+    pub claim: ::prost::alloc::string::String,
+    /// A pattern for the claim.
+    #[prost(string, tag = "3")]
+    pub value: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SetIssuerRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(message, optional, tag = "3")]
+    pub issuer: ::core::option::Option<Issuer>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RemoveIssuerRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct IssuersResponse {
+    #[prost(message, repeated, tag = "1")]
+    pub issuers: ::prost::alloc::vec::Vec<Issuer>,
+    #[prost(string, tag = "2")]
+    pub next_after: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ExchangeTokenRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    /// The issuer's JSON Web Token, at most 16 KiB. It is not recorded.
+    #[prost(string, tag = "3")]
+    pub identity_token: ::prost::alloc::string::String,
+    /// SHA-256 of the new bearer token, which the caller generates: 64 random lower-case hexadecimal characters.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub token_hash: ::prost::bytes::Bytes,
+    /// Defaults to the first role that the token can get.
+    #[prost(string, tag = "5")]
+    pub role: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ExchangeTokenResponse {
+    #[prost(message, optional, tag = "1")]
+    pub command: ::core::option::Option<CommandResponse>,
+    /// The credential's name.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub subject: ::prost::alloc::string::String,
+    #[prost(string, tag = "4")]
+    pub role: ::prost::alloc::string::String,
+    /// The issuer's name.
+    #[prost(string, tag = "5")]
+    pub issuer: ::prost::alloc::string::String,
+    /// RFC 3339.
+    #[prost(string, tag = "6")]
+    pub expires: ::prost::alloc::string::String,
+    /// The remaining lifetime, for callers whose clock differs from the ledger's.
+    #[prost(uint32, tag = "7")]
+    pub expires_in_ms: u32,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RegisterExpiringCredentialRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+    /// SHA-256 of the token. The token itself is not sent.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub token_hash: ::prost::bytes::Bytes,
+    #[prost(string, tag = "5")]
+    pub role: ::prost::alloc::string::String,
+    /// Empty for a tenant-wide credential.
+    #[prost(string, tag = "6")]
+    pub subject: ::prost::alloc::string::String,
+    /// RFC 3339 in UTC with six fraction digits.
+    #[prost(string, tag = "7")]
+    pub expires: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ExpireCredentialRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+    /// RFC 3339 in UTC with six fraction digits.
+    #[prost(string, tag = "4")]
+    pub expires: ::prost::alloc::string::String,
+}
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ErasePayloadRequest {
     #[prost(string, tag = "1")]
@@ -4259,6 +4422,133 @@ pub mod control_client {
                 .insert(GrpcMethod::new("assent.v1.Control", "RecoverOperator"));
             self.inner.unary(req, path, codec).await
         }
+        /// Trusts a token issuer, or replaces the issuer of that name and ends its credentials. Needs kernel version 12.
+        pub async fn set_issuer(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SetIssuerRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CommandResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/SetIssuer",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "SetIssuer"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Stops trusting an issuer and ends its credentials. Needs kernel version 12.
+        pub async fn remove_issuer(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RemoveIssuerRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CommandResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/RemoveIssuer",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "RemoveIssuer"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Exchanges a trusted issuer's token for a short-lived credential. Needs kernel version 12, but no bearer token.
+        pub async fn exchange_token(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ExchangeTokenRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ExchangeTokenResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/ExchangeToken",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "ExchangeToken"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Registers a credential with an expiry. Needs kernel version 12.
+        pub async fn register_expiring_credential(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RegisterExpiringCredentialRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CommandResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/RegisterExpiringCredential",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("assent.v1.Control", "RegisterExpiringCredential"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Gives a credential an expiry, or an earlier one. Needs kernel version 12.
+        pub async fn expire_credential(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ExpireCredentialRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CommandResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/ExpireCredential",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "ExpireCredential"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -4323,6 +4613,34 @@ pub mod control_server {
         async fn recover_operator(
             &self,
             request: tonic::Request<super::RecoverOperatorRequest>,
+        ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status>;
+        /// Trusts a token issuer, or replaces the issuer of that name and ends its credentials. Needs kernel version 12.
+        async fn set_issuer(
+            &self,
+            request: tonic::Request<super::SetIssuerRequest>,
+        ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status>;
+        /// Stops trusting an issuer and ends its credentials. Needs kernel version 12.
+        async fn remove_issuer(
+            &self,
+            request: tonic::Request<super::RemoveIssuerRequest>,
+        ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status>;
+        /// Exchanges a trusted issuer's token for a short-lived credential. Needs kernel version 12, but no bearer token.
+        async fn exchange_token(
+            &self,
+            request: tonic::Request<super::ExchangeTokenRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ExchangeTokenResponse>,
+            tonic::Status,
+        >;
+        /// Registers a credential with an expiry. Needs kernel version 12.
+        async fn register_expiring_credential(
+            &self,
+            request: tonic::Request<super::RegisterExpiringCredentialRequest>,
+        ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status>;
+        /// Gives a credential an expiry, or an earlier one. Needs kernel version 12.
+        async fn expire_credential(
+            &self,
+            request: tonic::Request<super::ExpireCredentialRequest>,
         ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status>;
     }
     /// Operational commands for operators and tenant admins. Each is recorded as a ledger entry.
@@ -4838,6 +5156,236 @@ pub mod control_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = RecoverOperatorSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/SetIssuer" => {
+                    #[allow(non_camel_case_types)]
+                    struct SetIssuerSvc<T: Control>(pub Arc<T>);
+                    impl<T: Control> tonic::server::UnaryService<super::SetIssuerRequest>
+                    for SetIssuerSvc<T> {
+                        type Response = super::CommandResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SetIssuerRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::set_issuer(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SetIssuerSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/RemoveIssuer" => {
+                    #[allow(non_camel_case_types)]
+                    struct RemoveIssuerSvc<T: Control>(pub Arc<T>);
+                    impl<
+                        T: Control,
+                    > tonic::server::UnaryService<super::RemoveIssuerRequest>
+                    for RemoveIssuerSvc<T> {
+                        type Response = super::CommandResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RemoveIssuerRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::remove_issuer(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RemoveIssuerSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/ExchangeToken" => {
+                    #[allow(non_camel_case_types)]
+                    struct ExchangeTokenSvc<T: Control>(pub Arc<T>);
+                    impl<
+                        T: Control,
+                    > tonic::server::UnaryService<super::ExchangeTokenRequest>
+                    for ExchangeTokenSvc<T> {
+                        type Response = super::ExchangeTokenResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ExchangeTokenRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::exchange_token(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ExchangeTokenSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/RegisterExpiringCredential" => {
+                    #[allow(non_camel_case_types)]
+                    struct RegisterExpiringCredentialSvc<T: Control>(pub Arc<T>);
+                    impl<
+                        T: Control,
+                    > tonic::server::UnaryService<
+                        super::RegisterExpiringCredentialRequest,
+                    > for RegisterExpiringCredentialSvc<T> {
+                        type Response = super::CommandResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<
+                                super::RegisterExpiringCredentialRequest,
+                            >,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::register_expiring_credential(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RegisterExpiringCredentialSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/ExpireCredential" => {
+                    #[allow(non_camel_case_types)]
+                    struct ExpireCredentialSvc<T: Control>(pub Arc<T>);
+                    impl<
+                        T: Control,
+                    > tonic::server::UnaryService<super::ExpireCredentialRequest>
+                    for ExpireCredentialSvc<T> {
+                        type Response = super::CommandResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ExpireCredentialRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::expire_credential(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ExpireCredentialSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -11612,6 +12160,15 @@ pub struct CredentialInfo {
     pub subject: ::prost::alloc::string::String,
     #[prost(bool, tag = "5")]
     pub revoked: bool,
+    /// RFC 3339; empty if it does not expire.
+    #[prost(string, tag = "6")]
+    pub expires: ::prost::alloc::string::String,
+    /// It is past its expiry, or its issuer was changed.
+    #[prost(bool, tag = "7")]
+    pub expired: bool,
+    /// The issuer whose token was exchanged for it; empty for a static credential.
+    #[prost(string, tag = "8")]
+    pub issuer: ::prost::alloc::string::String,
 }
 /// Generated client implementations.
 pub mod state_client {
@@ -11908,7 +12465,7 @@ pub mod state_client {
             req.extensions_mut().insert(GrpcMethod::new("assent.v1.State", "Tenants"));
             self.inner.unary(req, path, codec).await
         }
-        /// A tenant's credentials, without tokens or their hashes. Their status is `active` or `revoked`. For operators, tenant admins and auditors.
+        /// A tenant's credentials, without tokens or their hashes. Their status is `active`, `expired` or `revoked`. For operators, tenant admins and auditors.
         pub async fn credentials(
             &mut self,
             request: impl tonic::IntoRequest<super::ListRequest>,
@@ -11931,6 +12488,28 @@ pub mod state_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("assent.v1.State", "Credentials"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// A tenant's trusted issuers. For operators, tenant admins and auditors.
+        pub async fn issuers(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::IssuersResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.State/Issuers");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.State", "Issuers"));
             self.inner.unary(req, path, codec).await
         }
     }
@@ -12005,7 +12584,7 @@ pub mod state_server {
             &self,
             request: tonic::Request<super::ListRequest>,
         ) -> std::result::Result<tonic::Response<super::TenantsResponse>, tonic::Status>;
-        /// A tenant's credentials, without tokens or their hashes. Their status is `active` or `revoked`. For operators, tenant admins and auditors.
+        /// A tenant's credentials, without tokens or their hashes. Their status is `active`, `expired` or `revoked`. For operators, tenant admins and auditors.
         async fn credentials(
             &self,
             request: tonic::Request<super::ListRequest>,
@@ -12013,6 +12592,11 @@ pub mod state_server {
             tonic::Response<super::CredentialsResponse>,
             tonic::Status,
         >;
+        /// A tenant's trusted issuers. For operators, tenant admins and auditors.
+        async fn issuers(
+            &self,
+            request: tonic::Request<super::ListRequest>,
+        ) -> std::result::Result<tonic::Response<super::IssuersResponse>, tonic::Status>;
     }
     /// Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors, operators and monitors see any.
     #[derive(Debug)]
@@ -12506,6 +13090,49 @@ pub mod state_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = CredentialsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.State/Issuers" => {
+                    #[allow(non_camel_case_types)]
+                    struct IssuersSvc<T: State>(pub Arc<T>);
+                    impl<T: State> tonic::server::UnaryService<super::ListRequest>
+                    for IssuersSvc<T> {
+                        type Response = super::IssuersResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as State>::issuers(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = IssuersSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -492,6 +492,100 @@ input: &REMOVE_LEARNER_REQUEST, output: &MEMBERSHIP_RESPONSE, streams_in: false,
 /// `Cluster`.
 pub static CLUSTER: Service = Service {
 name: "Cluster", doc: "Cluster membership and health. Every method except Info requires the operator role.", methods: &[&CLUSTER_INFO, &CLUSTER_IDENTITIES, &CLUSTER_EXAMINE, &CLUSTER_BOOTSTRAP, &CLUSTER_ADD_LEARNER, &CLUSTER_CHANGE_MEMBERS, &CLUSTER_TRANSFER_LEADER, &CLUSTER_RESUME, &CLUSTER_REMOVE_LEARNER] };
+/// `Issuer`.
+pub static ISSUER: Message = Message {
+name: "Issuer", doc: "A token issuer that a tenant trusts. A claim is addressed by its name, or by a JSON pointer such as `/kubernetes.io/namespace`. A pattern is an exact value, or a prefix followed by `*`.", fields: &[
+Field { name: "name", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The name in policies and entries." },
+Field { name: "url", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The `iss` of its tokens, or `spiffe://` and a trust domain. The nodes' configuration must list it." },
+Field { name: "audience", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The value that `aud` must contain." },
+Field { name: "subjects", number: 4, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Patterns, one of which the subject claim must match." },
+Field { name: "subject_claim", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to `sub`." },
+Field { name: "subject_prefix", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Text before the subject claim in the credential's subject." },
+Field { name: "required_claims", number: 7, kind: Kind::Message(&CLAIM_CONDITION), label: Label::Repeated, choice: None, doc: "Each claim must match one of the patterns that are listed for it." },
+Field { name: "recorded_claims", number: 8, kind: Kind::Message(&RECORDED_CLAIM), label: Label::Repeated, choice: None, doc: "Claims that are recorded permanently, and that policies can match." },
+Field { name: "roles", number: 9, kind: Kind::Message(&ROLE_MAPPING), label: Label::Repeated, choice: None, doc: "The roles that its tokens can get, in order of preference. Defaults to `agent`." },
+Field { name: "lifetime_seconds", number: 10, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "The longest lifetime of a credential, at most 86400; defaults to 900." },
+Field { name: "outlive_token", number: 11, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Credentials stay valid after their token has expired." },
+Field { name: "credentials_max", number: 12, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "The most live credentials of one subject, at most 100000; defaults to 10000." },
+] };
+/// `ClaimCondition`.
+pub static CLAIM_CONDITION: Message = Message {
+name: "ClaimCondition", doc: "", fields: &[
+Field { name: "claim", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "value", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "A pattern." },
+] };
+/// `RecordedClaim`.
+pub static RECORDED_CLAIM: Message = Message {
+name: "RecordedClaim", doc: "", fields: &[
+Field { name: "name", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The name in policies and entries." },
+Field { name: "claim", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the name." },
+] };
+/// `RoleMapping`.
+pub static ROLE_MAPPING: Message = Message {
+name: "RoleMapping", doc: "", fields: &[
+Field { name: "role", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "claim", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "A claim such as `groups`; empty for all tokens." },
+Field { name: "value", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "A pattern for the claim." },
+] };
+/// `SetIssuerRequest`.
+pub static SET_ISSUER_REQUEST: Message = Message {
+name: "SetIssuerRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "issuer", number: 3, kind: Kind::Message(&ISSUER), label: Label::Single, choice: None, doc: "" },
+] };
+/// `RemoveIssuerRequest`.
+pub static REMOVE_ISSUER_REQUEST: Message = Message {
+name: "RemoveIssuerRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "name", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+] };
+/// `IssuersResponse`.
+pub static ISSUERS_RESPONSE: Message = Message {
+name: "IssuersResponse", doc: "", fields: &[
+Field { name: "issuers", number: 1, kind: Kind::Message(&ISSUER), label: Label::Repeated, choice: None, doc: "" },
+Field { name: "next_after", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+] };
+/// `ExchangeTokenRequest`.
+pub static EXCHANGE_TOKEN_REQUEST: Message = Message {
+name: "ExchangeTokenRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "identity_token", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The issuer's JSON Web Token, at most 16 KiB. It is not recorded." },
+Field { name: "token_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "SHA-256 of the new bearer token, which the caller generates: 64 random lower-case hexadecimal characters." },
+Field { name: "role", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the first role that the token can get." },
+] };
+/// `ExchangeTokenResponse`.
+pub static EXCHANGE_TOKEN_RESPONSE: Message = Message {
+name: "ExchangeTokenResponse", doc: "", fields: &[
+Field { name: "command", number: 1, kind: Kind::Message(&COMMAND_RESPONSE), label: Label::Single, choice: None, doc: "" },
+Field { name: "name", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The credential's name." },
+Field { name: "subject", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "role", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "issuer", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "The issuer's name." },
+Field { name: "expires", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "RFC 3339." },
+Field { name: "expires_in_ms", number: 7, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "The remaining lifetime, for callers whose clock differs from the ledger's." },
+] };
+/// `RegisterExpiringCredentialRequest`.
+pub static REGISTER_EXPIRING_CREDENTIAL_REQUEST: Message = Message {
+name: "RegisterExpiringCredentialRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "name", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "token_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "SHA-256 of the token. The token itself is not sent." },
+Field { name: "role", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "subject", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty for a tenant-wide credential." },
+Field { name: "expires", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "RFC 3339 in UTC with six fraction digits." },
+] };
+/// `ExpireCredentialRequest`.
+pub static EXPIRE_CREDENTIAL_REQUEST: Message = Message {
+name: "ExpireCredentialRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "name", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "expires", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "RFC 3339 in UTC with six fraction digits." },
+] };
 /// `ErasePayloadRequest`.
 pub static ERASE_PAYLOAD_REQUEST: Message = Message {
 name: "ErasePayloadRequest", doc: "", fields: &[
@@ -609,9 +703,29 @@ input: &RECORD_STORAGE_CHECK_REQUEST, output: &COMMAND_RESPONSE, streams_in: fal
 pub static CONTROL_RECOVER_OPERATOR: Method = Method {
 service: "Control", name: "RecoverOperator", path: "/assent.v1.Control/RecoverOperator", doc: "Registers an operator with a statement signed by the root key. Needs kernel version 12, but no token.",
 input: &RECOVER_OPERATOR_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.SetIssuer`.
+pub static CONTROL_SET_ISSUER: Method = Method {
+service: "Control", name: "SetIssuer", path: "/assent.v1.Control/SetIssuer", doc: "Trusts a token issuer, or replaces the issuer of that name and ends its credentials. Needs kernel version 12.",
+input: &SET_ISSUER_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.RemoveIssuer`.
+pub static CONTROL_REMOVE_ISSUER: Method = Method {
+service: "Control", name: "RemoveIssuer", path: "/assent.v1.Control/RemoveIssuer", doc: "Stops trusting an issuer and ends its credentials. Needs kernel version 12.",
+input: &REMOVE_ISSUER_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.ExchangeToken`.
+pub static CONTROL_EXCHANGE_TOKEN: Method = Method {
+service: "Control", name: "ExchangeToken", path: "/assent.v1.Control/ExchangeToken", doc: "Exchanges a trusted issuer's token for a short-lived credential. Needs kernel version 12, but no bearer token.",
+input: &EXCHANGE_TOKEN_REQUEST, output: &EXCHANGE_TOKEN_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.RegisterExpiringCredential`.
+pub static CONTROL_REGISTER_EXPIRING_CREDENTIAL: Method = Method {
+service: "Control", name: "RegisterExpiringCredential", path: "/assent.v1.Control/RegisterExpiringCredential", doc: "Registers a credential with an expiry. Needs kernel version 12.",
+input: &REGISTER_EXPIRING_CREDENTIAL_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.ExpireCredential`.
+pub static CONTROL_EXPIRE_CREDENTIAL: Method = Method {
+service: "Control", name: "ExpireCredential", path: "/assent.v1.Control/ExpireCredential", doc: "Gives a credential an expiry, or an earlier one. Needs kernel version 12.",
+input: &EXPIRE_CREDENTIAL_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control`.
 pub static CONTROL: Service = Service {
-name: "Control", doc: "Operational commands for operators and tenant admins. Each is recorded as a ledger entry.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK, &CONTROL_RECOVER_OPERATOR] };
+name: "Control", doc: "Operational commands for operators and tenant admins. Each is recorded as a ledger entry.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK, &CONTROL_RECOVER_OPERATOR, &CONTROL_SET_ISSUER, &CONTROL_REMOVE_ISSUER, &CONTROL_EXCHANGE_TOKEN, &CONTROL_REGISTER_EXPIRING_CREDENTIAL, &CONTROL_EXPIRE_CREDENTIAL] };
 /// `Agent`.
 pub static AGENT: Message = Message {
 name: "Agent", doc: "", fields: &[
@@ -1772,6 +1886,9 @@ Field { name: "name", number: 2, kind: Kind::String, label: Label::Single, choic
 Field { name: "role", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Empty for a tenant-wide credential." },
 Field { name: "revoked", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
+Field { name: "expires", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "RFC 3339; empty if it does not expire." },
+Field { name: "expired", number: 7, kind: Kind::Bool, label: Label::Single, choice: None, doc: "It is past its expiry, or its issuer was changed." },
+Field { name: "issuer", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "The issuer whose token was exchanged for it; empty for a static credential." },
 ] };
 /// `State.Runs`.
 pub static STATE_RUNS: Method = Method {
@@ -1811,10 +1928,14 @@ service: "State", name: "Tenants", path: "/assent.v1.State/Tenants", doc: "Tenan
 input: &LIST_REQUEST, output: &TENANTS_RESPONSE, streams_in: false, streams_out: false };
 /// `State.Credentials`.
 pub static STATE_CREDENTIALS: Method = Method {
-service: "State", name: "Credentials", path: "/assent.v1.State/Credentials", doc: "A tenant's credentials, without tokens or their hashes. Their status is `active` or `revoked`. For operators, tenant admins and auditors.",
+service: "State", name: "Credentials", path: "/assent.v1.State/Credentials", doc: "A tenant's credentials, without tokens or their hashes. Their status is `active`, `expired` or `revoked`. For operators, tenant admins and auditors.",
 input: &LIST_REQUEST, output: &CREDENTIALS_RESPONSE, streams_in: false, streams_out: false };
+/// `State.Issuers`.
+pub static STATE_ISSUERS: Method = Method {
+service: "State", name: "Issuers", path: "/assent.v1.State/Issuers", doc: "A tenant's trusted issuers. For operators, tenant admins and auditors.",
+input: &LIST_REQUEST, output: &ISSUERS_RESPONSE, streams_in: false, streams_out: false };
 /// `State`.
 pub static STATE: Service = Service {
-name: "State", doc: "Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors, operators and monitors see any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS, &STATE_TENANTS, &STATE_CREDENTIALS] };
+name: "State", doc: "Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors, operators and monitors see any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS, &STATE_TENANTS, &STATE_CREDENTIALS, &STATE_ISSUERS] };
 /// Every service.
 pub static SERVICES: &[&Service] = &[&ADMIN, &APPROVALS, &ARCHIVE, &CAPABILITIES, &CLUSTER, &CONTROL, &LEDGER, &EXECUTION, &MEMORY, &MESSAGES, &PEER, &QUERY, &RUNS, &SIGNALS, &STATE];

@@ -9,10 +9,11 @@ use protox::prost_reflect::prost_types::FileDescriptorSet;
 use crate::tables::{comment, comments};
 
 /// Commands that the node cannot make of the request alone: they are written out there.
-const BY_HAND: [&str; 6] = [
+const BY_HAND: [&str; 7] = [
     "Admin.OfferBundle",
     "Admin.SealNow",
     "Control.ActivateKernelVersion",
+    "Control.ExchangeToken",
     "Control.RecoverOperator",
     "Execution.Redeem",
     "Memory.Read",
@@ -23,7 +24,7 @@ pub fn write(files: &FileDescriptorSet) -> Result<String, Box<dyn Error>> {
     let (mut all, mut plain) = (String::new(), String::new());
     for file in &files.file {
         let has_id = |name: &str| {
-            let message = file.message_type.iter().find(|message| message.name() == name);
+            let message = files.file.iter().flat_map(|any| &any.message_type).find(|message| message.name() == name);
             message.is_some_and(|message| message.field.iter().any(|field| field.name() == "request_id"))
         };
         let comments = comments(file);

@@ -212,8 +212,9 @@ impl Client {
             history.give_up(&Kind::Read, failure)
         };
         let connection = self.endpoints.connect_to(endpoint, deadline).await.map_err(unavailable)?;
+        let token = self.endpoints.authorization(deadline).await.map_err(unavailable)?;
         let time = deadline.attempt(self.endpoints.policy().attempt_max);
-        let request = authorized(request, self.endpoints.token(), time);
+        let request = authorized(request, token.as_ref(), time);
         match tokio::time::timeout(time, ask(ClusterClient::new(connection.channel), request)).await {
             Ok(Ok(response)) => Ok(response.into_inner()),
             Ok(Err(status)) => Err(unavailable(Failure::from_status(&status))),

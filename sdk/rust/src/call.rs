@@ -18,6 +18,9 @@ pub(crate) const ANSWER_BYTES_MAX: usize = 128 << 20;
 /// The code of a node that has too much to do: another node would only pass the request on to it.
 const OVERLOADED: &str = "OVERLOADED";
 
+/// The code of an exchange that fails through no fault of the node.
+const ISSUER_UNAVAILABLE: &str = "ISSUER_UNAVAILABLE";
+
 /// A request with the bearer token, its trace, and the time that the node may take.
 pub(crate) fn authorized<Q>(message: Q, token: Option<&AsciiMetadataValue>, time: Duration) -> Request<Q> {
     let mut request = Request::new(message);
@@ -47,12 +50,16 @@ where
 {
     let mut history = History::default();
     let mut backoff = Backoff::new(endpoints.policy());
+    let mut may_exchange_again = endpoints.exchanges();
     loop {
         let failure = match attempt(endpoints, deadline, message.clone(), &send).await {
             Ok(answer) => return Ok(answer),
             Err(failure) => failure,
         };
         history.note(&failure);
+        if failure.is_about_credential() && std::mem::take(&mut may_exchange_again) {
+            continue;
+        }
         let again = !matches!((&kind, failure.effect), (_, Effect::Refused) | (Kind::Once, Effect::Unknown));
         let pause = backoff.pause(failure.retry_after, jitter());
         if !again || deadline.remaining() <= pause {
@@ -67,15 +74,37 @@ where
     F: Fn(Channel, Request<Q>) -> Fut,
     Fut: Future<Output = Result<Response<A>, Status>>,
 {
+    let token = endpoints.authorization(deadline).await?;
+    let result = attempt_with(endpoints, token.as_ref(), deadline, message, send).await;
+    if let (Err(failure), Some(token)) = (&result, &token)
+        && failure.is_about_credential()
+    {
+        endpoints.discard(token);
+    }
+    result
+}
+
+/// One attempt with a given `authorization` value.
+pub(crate) async fn attempt_with<Q, A, F, Fut>(
+    endpoints: &Endpoints,
+    token: Option<&AsciiMetadataValue>,
+    deadline: Deadline,
+    message: Q,
+    send: &F,
+) -> Result<A, Failure>
+where
+    F: Fn(Channel, Request<Q>) -> Fut,
+    Fut: Future<Output = Result<Response<A>, Status>>,
+{
     let connection = endpoints.connection(deadline).await?;
     let time = deadline.attempt(endpoints.policy().attempt_max);
-    let request = authorized(message, endpoints.token(), time);
+    let request = authorized(message, token, time);
     let failure = match tokio::time::timeout(time, send(connection.channel, request)).await {
         Ok(Ok(response)) => return Ok(response.into_inner()),
         Ok(Err(status)) => Failure::from_status(&status),
         Err(_) => Failure::timeout(),
     };
-    if failure.effect != Effect::Refused {
+    if failure.effect != Effect::Refused && failure.code != ISSUER_UNAVAILABLE {
         if failure.answered && failure.code == OVERLOADED {
             endpoints.not_accepted().await;
         } else {

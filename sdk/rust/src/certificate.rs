@@ -17,13 +17,14 @@ pub fn date(seconds: u64) -> String {
 /// The client's own certificate.
 pub(crate) struct OwnCertificate {
     validity: Option<Validity>,
+    pub(crate) is_absent: bool,
     /// Where it was read from, if that is known.
     file: OnceLock<String>,
 }
 
 impl OwnCertificate {
     pub(crate) fn of(pem: &[u8]) -> Self {
-        OwnCertificate { validity: Validity::of_pem(pem), file: OnceLock::new() }
+        OwnCertificate { validity: Validity::of_pem(pem), is_absent: pem.is_empty(), file: OnceLock::new() }
     }
 
     /// Says from which file it is; the first name stays.
@@ -33,6 +34,10 @@ impl OwnCertificate {
 
     /// Why it is not good now, by this machine's clock.
     pub(crate) fn fault(&self) -> Option<String> {
+        if self.is_absent {
+            let advice = "configure cert and key, or ask the operator to set listen.client_certificates = false";
+            return Some(format!("the node does not answer a client without a certificate; {advice}"));
+        }
         let (validity, now) = (self.validity?, SystemTime::now());
         if matches!(validity.standing(now), Standing::Good | Standing::EndsSoon) {
             return None;

@@ -12,6 +12,7 @@ use crate::config::ClientConfig;
 use crate::deadline::Deadline;
 use crate::endpoints::Endpoints;
 use crate::error::{ClientError, History, Kind};
+use crate::exchange::IdentityToken;
 use crate::request_id::RequestId;
 use crate::trust::Trust;
 
@@ -81,6 +82,15 @@ impl Client {
     pub fn with_token(&self, token: &str, tenant: Option<String>) -> Result<Self, ClientError> {
         let endpoints = Arc::new(self.endpoints.with_token(token)?);
         Ok(Client { endpoints, trust: self.trust.clone(), tenant })
+    }
+
+    /// The same client over the same connections, with credentials that it gets by exchanging an issuer's token. It exchanges at its first
+    /// call, and renews when a call finds half of the lifetime over.
+    #[must_use]
+    pub fn with_identity(&self, identity: IdentityToken) -> Self {
+        // A credential of the whole ledger reads every tenant's entries.
+        let tenant = Some(identity.tenant.clone()).filter(|tenant| tenant != "-");
+        Client { endpoints: Arc::new(self.endpoints.with_identity(identity)), trust: self.trust.clone(), tenant }
     }
 
     /// Makes the client verify every receipt. Without this, decisions are believed because the connection is

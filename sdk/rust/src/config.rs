@@ -12,7 +12,7 @@ pub struct ClientConfig {
     pub endpoints: Vec<String>,
     /// The authority that signed the nodes' certificates, PEM.
     pub ca_pem: Vec<u8>,
-    /// The client's certificate, PEM.
+    /// The client's certificate, PEM. It and the key may be empty if the nodes do not require one (`listen.client_certificates`).
     pub cert_pem: Vec<u8>,
     /// The key of the client's certificate, PEM.
     pub key_pem: Zeroizing<Vec<u8>>,

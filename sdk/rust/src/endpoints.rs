@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use assent_proto::v1::cluster_client::ClusterClient;
 use assent_proto::v1::{ClusterInfoRequest, ClusterInfoResponse};
 use tokio::sync::Mutex;
+use tonic::metadata::AsciiMetadataValue;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
 
 use crate::call::authorized;
@@ -16,6 +17,7 @@ use crate::certificate::{OwnCertificate, fault};
 use crate::config::{ClientConfig, RetryPolicy};
 use crate::deadline::Deadline;
 use crate::error::{ClientError, Failure, with_causes};
+use crate::exchange::{Exchanger, IdentityToken};
 
 /// Most addresses that the client keeps, so that no answer can make the list grow for ever.
 const TARGETS_MAX: usize = 64;
@@ -28,10 +30,13 @@ const RECHECK_AFTER: Duration = Duration::from_secs(2);
 pub(crate) type Connector = Box<dyn Fn() -> Option<Channel> + Send + Sync>;
 
 /// The endpoints with their connections, and the credential with which they are used.
+#[derive(Clone)]
 pub(crate) struct Endpoints {
     nodes: Arc<Nodes>,
     policy: RetryPolicy,
-    token: Option<tonic::metadata::AsciiMetadataValue>,
+    token: Option<AsciiMetadataValue>,
+    /// Replaces `token`.
+    exchanger: Option<Arc<Exchanger>>,
 }
 
 /// What clients with different credentials can share.
@@ -69,9 +74,10 @@ impl Endpoints {
         if config.endpoints.is_empty() {
             return Err(ClientError::Config("no endpoint is given; name at least one node as host:port".to_owned()));
         }
-        let mut tls = ClientTlsConfig::new()
-            .ca_certificate(Certificate::from_pem(&config.ca_pem))
-            .identity(Identity::from_pem(&config.cert_pem, config.key_pem.as_slice()));
+        let mut tls = ClientTlsConfig::new().ca_certificate(Certificate::from_pem(&config.ca_pem));
+        if !(config.cert_pem.is_empty() && config.key_pem.is_empty()) {
+            tls = tls.identity(Identity::from_pem(&config.cert_pem, config.key_pem.as_slice()));
+        }
         if let Some(domain) = &config.domain {
             tls = tls.domain_name(domain.clone());
         }
@@ -86,7 +92,7 @@ impl Endpoints {
         let state = State { targets, current: 0, find_leader_at: Some(Instant::now()), avoid: None };
         let certificate = OwnCertificate::of(&config.cert_pem);
         let nodes = Arc::new(Nodes { embedded: None, tls, certificate, state: Mutex::new(state) });
-        Ok(Endpoints { nodes, policy: config.retry, token })
+        Ok(Endpoints { nodes, policy: config.retry, token, exchanger: None })
     }
 
     /// A ledger in this process, without a credential.
@@ -94,7 +100,7 @@ impl Endpoints {
         let state = Mutex::new(State { targets: Vec::new(), current: 0, find_leader_at: None, avoid: None });
         let (tls, certificate) = (ClientTlsConfig::new(), OwnCertificate::of(&[]));
         let nodes = Arc::new(Nodes { embedded: Some(connector), tls, certificate, state });
-        Endpoints { nodes, policy: RetryPolicy::default(), token: None }
+        Endpoints { nodes, policy: RetryPolicy::default(), token: None, exchanger: None }
     }
 
     fn embedded_connection(&self) -> Option<Result<Connection, Failure>> {
@@ -104,14 +110,38 @@ impl Endpoints {
 
     /// The same nodes over the same connections with another credential.
     pub(crate) fn with_token(&self, token: &str) -> Result<Self, ClientError> {
-        Ok(Endpoints { nodes: self.nodes.clone(), policy: self.policy, token: Some(bearer(token)?) })
+        Ok(Endpoints { nodes: self.nodes.clone(), policy: self.policy, token: Some(bearer(token)?), exchanger: None })
+    }
+
+    /// The same nodes over the same connections with credentials from an identity token.
+    pub(crate) fn with_identity(&self, identity: IdentityToken) -> Self {
+        Endpoints { token: None, exchanger: Some(Exchanger::new(identity)), ..self.clone() }
+    }
+
+    /// Whether a refused credential can be replaced by an exchange.
+    pub(crate) const fn exchanges(&self) -> bool {
+        self.exchanger.is_some()
+    }
+
+    /// The `authorization` value for a call, after an exchange if one is needed.
+    pub(crate) async fn authorization(&self, deadline: Deadline) -> Result<Option<AsciiMetadataValue>, Failure> {
+        match &self.exchanger {
+            // Boxed, so that the futures of all calls stay small.
+            Some(exchanger) => Box::pin(exchanger.header(self, deadline)).await.map(Some),
+            None => Ok(self.token.clone()),
+        }
+    }
+
+    /// Drops an exchanged credential that the ledger has refused.
+    pub(crate) fn discard(&self, header: &AsciiMetadataValue) {
+        self.exchanger.iter().for_each(|exchanger| exchanger.discard(header));
     }
 
     pub(crate) fn policy(&self) -> &RetryPolicy {
         &self.policy
     }
 
-    pub(crate) fn token(&self) -> Option<&tonic::metadata::AsciiMetadataValue> {
+    fn token(&self) -> Option<&AsciiMetadataValue> {
         self.token.as_ref()
     }
 
@@ -270,7 +300,10 @@ impl Endpoints {
         match tokio::time::timeout(time, endpoint.connect()).await {
             // Over TLS 1.3 a client hears only with the first answer that the node does not accept it.
             Ok(Ok(channel)) => match own.fault() {
-                Some(fault) if !self.answers(&channel, deadline).await => Err(Failure::certificate(fault)),
+                Some(fault) if !self.answers(&channel, deadline).await => {
+                    // A node that accepts clients without a certificate may just be slow.
+                    Err(if own.is_absent { Failure::unreachable(fault) } else { Failure::certificate(fault) })
+                }
                 _ => Ok(channel),
             },
             Ok(Err(error)) => Err(wrap(&error)),
@@ -279,9 +312,9 @@ impl Endpoints {
     }
 }
 
-fn bearer(token: &str) -> Result<tonic::metadata::AsciiMetadataValue, ClientError> {
+pub(crate) fn bearer(token: &str) -> Result<AsciiMetadataValue, ClientError> {
     let text = zeroize::Zeroizing::new(format!("Bearer {token}"));
-    let mut value: tonic::metadata::AsciiMetadataValue =
+    let mut value: AsciiMetadataValue =
         text.parse().map_err(|_| ClientError::Config("the token is not one line of printable ASCII".to_owned()))?;
     value.set_sensitive(true);
     Ok(value)

@@ -139,6 +139,10 @@ impl Entries {
 
     /// Waits before the next attempt, or gives up.
     async fn pause(&mut self, failure: Failure) -> Result<(), ClientError> {
+        if failure.is_about_credential() && self.endpoints.exchanges() {
+            // The stream outlived its credential. Opening the next one fails if no new credential can be had.
+            return Ok(());
+        }
         let outage = self.outage();
         outage.history.note(&failure);
         let pause = outage.backoff.pause(failure.retry_after, jitter());

@@ -135,6 +135,11 @@ impl Failure {
         Failure { effect: Effect::Refused, code, message, retry_after: Duration::ZERO, answered: false }
     }
 
+    /// Whether the node refused the bearer token.
+    pub(crate) fn is_about_credential(&self) -> bool {
+        matches!(self.code.as_str(), "UNAUTHENTICATED" | "CREDENTIAL_NOT_VALID")
+    }
+
     /// No answer came in time.
     pub(crate) fn timeout() -> Self {
         let message = "no response in time".to_owned();

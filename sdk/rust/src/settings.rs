@@ -14,6 +14,7 @@ use zeroize::Zeroizing;
 use crate::client::Client;
 use crate::config::{ClientConfig, RetryPolicy};
 use crate::error::ClientError;
+use crate::exchange::IdentityToken;
 use crate::trust::Trust;
 
 /// Why settings make no client.
@@ -43,6 +44,10 @@ pub struct Settings {
     pub key: Option<PathBuf>,
     /// The bearer token.
     pub token_file: Option<PathBuf>,
+    /// A token of an issuer that `tenant` trusts, which is exchanged for credentials. It is used only without `token_file`.
+    pub identity_token_file: Option<PathBuf>,
+    /// The role to request in the exchange.
+    pub identity_role: Option<String>,
     /// The ledger's public root key, or its file.
     pub root_key: Option<String>,
     /// The ledger's name.
@@ -59,8 +64,11 @@ impl Settings {
         let text = String::from_utf8(read(path)?).map_err(|_| wrong(path, "is not UTF-8"))?;
         let mut settings: Settings = toml::from_str(&text).map_err(|e| wrong_because(path, &e))?;
         let folder = path.parent().unwrap_or(Path::new("."));
-        let Settings { ca, cert, key, token_file, root_key, .. } = &mut settings;
-        for path in [ca, cert, key, token_file].into_iter().flatten() {
+        let Settings { ca, cert, key, token_file, identity_token_file, root_key, .. } = &mut settings;
+        if token_file.is_some() && identity_token_file.is_some() {
+            return Err(wrong(path, "has both token_file and identity_token_file; remove one"));
+        }
+        for path in [ca, cert, key, token_file, identity_token_file].into_iter().flatten() {
             *path = folder.join(&*path);
         }
         if let Some(text) = root_key.as_mut().filter(|text| text.parse::<PublicKey>().is_err()) {
@@ -92,6 +100,19 @@ impl Settings {
         }
     }
 
+    /// The identity token, if it is the configured credential.
+    fn identity(&self) -> Result<Option<IdentityToken>, SettingsError> {
+        let Some(file) = self.identity_token_file.clone().filter(|_| self.token_file.is_none()) else {
+            return Ok(None);
+        };
+        let missing = || SettingsError::Wrong("identity_token_file is given without tenant; give both".to_owned());
+        Ok(Some(IdentityToken {
+            file,
+            tenant: self.tenant.clone().ok_or_else(missing)?,
+            role: self.identity_role.clone(),
+        }))
+    }
+
     fn file_versions(&self) -> Vec<FileVersion> {
         [&self.ca, &self.cert, &self.key, &self.token_file]
             .into_iter()
@@ -108,18 +129,26 @@ impl Settings {
             let missing = || format!("no {name} is configured; give --{name} or a configuration file");
             path.clone().ok_or_else(|| SettingsError::Wrong(missing()))
         };
-        let cert = path(&self.cert, "cert")?;
+        // A workload with an identity token needs no other secret, if the nodes accept that.
+        let is_anonymous = self.identity_token_file.is_some() && self.cert.is_none() && self.key.is_none();
+        let cert = if is_anonymous { None } else { Some(path(&self.cert, "cert")?) };
         let config = ClientConfig {
             endpoints: self.endpoints.clone(),
             ca_pem: read(&path(&self.ca, "ca")?)?,
-            cert_pem: read(&cert)?,
-            key_pem: read_secret(&path(&self.key, "key")?)?,
+            cert_pem: cert.as_deref().map(read).transpose()?.unwrap_or_default(),
+            key_pem: if is_anonymous { Zeroizing::default() } else { read_secret(&path(&self.key, "key")?)? },
             token,
             domain: self.domain.clone(),
             tenant: self.tenant.clone(),
             retry: RetryPolicy::default(),
         };
-        let client = Client::new(config)?.with_certificate_file(cert.display().to_string());
+        let mut client = Client::new(config)?;
+        if let Some(cert) = cert {
+            client = client.with_certificate_file(cert.display().to_string());
+        }
+        if let Some(identity) = self.identity()? {
+            client = client.with_identity(identity);
+        }
         Ok(match pinned {
             Some((origin, root_key)) => client.with_trust(Arc::new(Trust::new(origin, root_key))),
             None => client,

@@ -52,6 +52,8 @@ lists! {
     tenants: tenants -> TenantsResponse;
     /// A tenant's credentials, without tokens or their hashes.
     credentials: credentials -> CredentialsResponse;
+    /// A tenant's trusted issuers.
+    issuers: issuers -> IssuersResponse;
 }
 
 impl Client {

@@ -33,6 +33,8 @@ impl Client {
     {
         let connection =
             self.endpoints.connection(deadline).await.map_err(|f| History::default().give_up(&Kind::Read, f))?;
+        let token =
+            self.endpoints.authorization(deadline).await.map_err(|f| History::default().give_up(&Kind::Read, f))?;
         let (note, sent) = mpsc::channel(UNANSWERED_MAX);
         let outgoing = requests.filter_map(move |mut request| {
             let note = note.clone();
@@ -43,7 +45,7 @@ impl Client {
                 Some(request)
             }
         });
-        let request = authorized(outgoing, self.endpoints.token(), deadline.remaining());
+        let request = authorized(outgoing, token.as_ref(), deadline.remaining());
         match ledger(connection.channel).evaluate_stream(request).await {
             Ok(response) => Ok(Decisions { client: self.clone(), sent, answers: response.into_inner(), broken: false }),
             Err(status) => {

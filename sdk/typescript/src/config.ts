@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { parse } from "smol-toml";
+import type { IdentityToken } from "./identity.js";
 import type { Place } from "./ledger.js";
 import type { Pinned } from "./trust.js";
 
@@ -17,7 +18,18 @@ export interface PlaceOptions {
 }
 
 /** The keys of client.toml. Those that are not used here are there for the command line. */
-const TEXTS = ["ca", "cert", "key", "token_file", "domain", "tenant", "root_key", "origin"] as const;
+const TEXTS = [
+  "ca",
+  "cert",
+  "key",
+  "token_file",
+  "identity_token_file",
+  "identity_role",
+  "domain",
+  "tenant",
+  "root_key",
+  "origin",
+] as const;
 const LISTS = ["endpoints", "http_api"] as const;
 type File = { [key in (typeof TEXTS)[number]]?: string } & { [key in (typeof LISTS)[number]]?: string[] };
 
@@ -50,15 +62,28 @@ export function readPlace(path: string, given: Pick<PlaceOptions, "httpApi" | "t
     if (!/^[^\s/@?#]+:\d+$/.test(address))
       throw new Error(`${JSON.stringify(address)} is not a valid address; write host:port`);
   }
+  const identity = given.tokenFile ? undefined : identityOf(path, file);
   return {
     addresses,
     ca: readFileSync(named("ca")),
     // Nodes may take the token alone (`listen.http_api_certificates`).
     ...((file.cert || file.key) && { cert: readFileSync(named("cert")), key: readSecret(named("key")) }),
-    token: readToken(given.tokenFile ?? named("token_file")),
+    token: identity ? "" : readToken(given.tokenFile ?? named("token_file")),
+    identity,
     domain: file.domain,
     pinned: pinned(path, file),
   };
+}
+
+/** The identity token, if it is the configured credential. */
+function identityOf(
+  path: string,
+  { identity_token_file, identity_role, token_file, tenant }: File,
+): IdentityToken | undefined {
+  if (!identity_token_file) return undefined;
+  if (token_file) throw new Error(`${path} has both token_file and identity_token_file; remove one`);
+  if (!tenant) throw new Error(`${path} names identity_token_file without tenant; give both`);
+  return { file: resolve(dirname(path), identity_token_file), tenant, role: identity_role };
 }
 
 /** What answers are verified against. The root key is given itself, or as the name of its file. */

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Agent, fetch } from "undici";
 import { NotDecided } from "./errors.js";
 import { type DecisionEvent, Hooks, type OutcomeEvent } from "./hooks.js";
+import { Exchanger, type IdentityToken, UnreadableToken } from "./identity.js";
 import { given, type Json } from "./outputs.js";
 import { trace } from "./trace.js";
 import { Turns } from "./turns.js";
@@ -29,8 +30,10 @@ export interface Place {
   /** The client's certificate and its key, PEM; not needed where nodes take the token alone. */
   cert?: Buffer | undefined;
   key?: Buffer | undefined;
-  /** The bearer token. */
+  /** The bearer token; unused with `identity`. */
   token: string;
+  /** A token that is exchanged for bearer tokens. */
+  identity?: IdentityToken | undefined;
   /** The name to expect in the nodes' certificates instead of the address's host. */
   domain?: string | undefined;
   /** The ledger's name and its public root key, in hexadecimal: what answers are verified against. */
@@ -57,6 +60,7 @@ const PAUSE_FIRST_MS = 20;
 const PAUSE_LONGEST_MS = 500;
 /** Connections to a node; more requests at once wait for one of them. */
 const CONNECTIONS_MAX = 32;
+const STALE_CREDENTIAL = ["UNAUTHENTICATED", "CREDENTIAL_NOT_VALID"];
 
 export class Ledger {
   readonly decisions = new Hooks<DecisionEvent>();
@@ -67,6 +71,7 @@ export class Ledger {
   /** The connection to a ledger whose kernel is too old to redeem together with the decision. */
   #older: Promise<Connection> | undefined;
   #trust: Trust | undefined;
+  readonly #exchanger = new Exchanger();
   readonly #turns = new Turns(CONNECTIONS_MAX);
   /** Which of the addresses is asked. */
   #turn = 0;
@@ -220,22 +225,57 @@ export class Ledger {
   async #attempt(path: string, request: Request, timeMs: number): Promise<string> {
     const connecting = this.#connected();
     try {
-      const { place, agent } = await connecting;
-      const response = await fetch(`https://${place.addresses[this.#turn % place.addresses.length]}${path}`, {
-        ...request,
-        headers: { authorization: `Bearer ${place.token}`, "content-type": "application/json", ...trace() },
-        dispatcher: agent,
-        redirect: "error",
-        signal: AbortSignal.timeout(timeMs),
-      });
-      const text = await response.text();
-      if (response.ok) return text;
-      throw Failure.answered(response.status, text);
+      const connection = await connecting;
+      const signal = AbortSignal.timeout(timeMs);
+      const { identity, token } = connection.place;
+      if (!identity) return await this.#send(connection, path, request, token, signal);
+      for (let mayRepeat = true; ; mayRepeat = false) {
+        const exchanged = await this.#exchanged(connection, identity, timeMs);
+        try {
+          return await this.#send(connection, path, request, exchanged, signal);
+        } catch (error) {
+          if (!(error instanceof Failure && STALE_CREDENTIAL.includes(error.code))) throw error;
+          this.#exchanger.discard(exchanged);
+          if (!mayRepeat) throw error;
+        }
+      }
     } catch (error) {
       const failure = Failure.of(error);
       if (!failure.stays) this.#leave(connecting);
       throw failure;
     }
+  }
+
+  async #send(
+    connection: Connection,
+    path: string,
+    request: Request,
+    token: string,
+    signal: AbortSignal,
+  ): Promise<string> {
+    const { place, agent } = connection;
+    const response = await fetch(`https://${place.addresses[this.#turn % place.addresses.length]}${path}`, {
+      ...request,
+      headers: { ...(token && { authorization: `Bearer ${token}` }), "content-type": "application/json", ...trace() },
+      dispatcher: agent,
+      redirect: "error",
+      signal,
+    });
+    const text = await response.text();
+    if (response.ok) return text;
+    throw Failure.answered(response.status, text);
+  }
+
+  /** A bearer token from an exchange. If that fails, the call that needed it was not sent. */
+  #exchanged(connection: Connection, identity: IdentityToken, timeMs: number): Promise<string> {
+    const send = (path: string, body: string) =>
+      this.#send(connection, path, { method: "POST", body }, "", AbortSignal.timeout(timeMs));
+    return this.#exchanger.token(identity, send).catch((error: unknown) => {
+      if (error instanceof UnreadableToken) throw new Failure("IDENTITY_TOKEN", "refused", error.message);
+      const { code, write, message, cause, retryAfterMs, stays } = Failure.of(error);
+      const unsent = write === "refused" ? write : "not-accepted";
+      throw new Failure(code, unsent, `the token exchange failed: ${message}`, cause, retryAfterMs, stays);
+    });
   }
 
   async #connect(): Promise<Connection> {

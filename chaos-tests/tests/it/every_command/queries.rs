@@ -1,4 +1,4 @@
-//! The part of the play for the service `Query` and the role `monitor`.
+//! The part of the play for the service `Query`, the role `monitor` and trusted issuers.
 
 use assent_ledger::hash::sha256;
 use assent_ledger::keys::SecretKey;
@@ -57,4 +57,25 @@ async fn messages(play: &mut Play<'_>) {
     play.refused("Query.ReadMessage", "agents", json!({"seq": 1, "subject": "agent-2"}), "NOT_FOUND").await;
     let replayed = play.ruled("Messages.Record", "agents", message, "deny").await["seq"].take();
     play.refused("Query.ReadMessage", "agents", json!({"seq": replayed, "subject": "agent-2"}), "CONFLICT").await;
+}
+
+/// The nodes list no issuer, so that only the refusals are compared here. `trusted_issuers` has the rest.
+pub async fn identities(play: &mut Play<'_>) {
+    let tenant = play.own();
+    let issuer = json!({"name": "k8s", "url": "https://issuer.example", "audience": "assent", "subjects": ["agent-*"],
+        "recorded_claims": [{"name": "pod", "claim": "/kubernetes.io/pod/name"}], "roles": [{"role": "agent"}]});
+    play.refused("Control.SetIssuer", "admin", json!({"tenant": tenant, "issuer": issuer}), "CONFLICT").await;
+    play.refused("Control.SetIssuer", "agents", json!({"tenant": tenant, "issuer": issuer}), "ROLE_NOT_PERMITTED")
+        .await;
+    play.refused("Control.RemoveIssuer", "admin", json!({"tenant": tenant, "name": "k8s"}), "ISSUER_UNKNOWN").await;
+    play.ok("State.Issuers", "auditor", json!({})).await;
+    play.refused("State.Issuers", "agents", json!({}), "FORBIDDEN").await;
+    let token_hash = sha256(&[token(&tenant, "brief").as_bytes()]).to_string();
+    let exchange = json!({"tenant": tenant, "identity_token": "a.b.c", "token_hash": token_hash});
+    play.refused("Control.ExchangeToken", "unregistered", exchange, "TOKEN_REFUSED").await;
+    let expires = |year: u32| format!("{year}-01-01T00:00:00.000000Z");
+    let brief = json!({"tenant": tenant, "name": "brief", "token_hash": token_hash, "role": "auditor", "expires": expires(2200)});
+    play.ok("Control.RegisterExpiringCredential", "admin", brief).await;
+    play.ok("Control.ExpireCredential", "admin", json!({"tenant": tenant, "name": "brief", "expires": expires(2100)}))
+        .await;
 }

@@ -162,7 +162,7 @@ impl Context {
     /// A client that sends no token, so that it works when the configured token file is lost.
     pub fn client_without_token(&self) -> Result<Client, CliError> {
         let mut settings = self.settings_of(None)?;
-        settings.token_file = None;
+        (settings.token_file, settings.identity_token_file) = (None, None);
         Ok(settings.client()?)
     }
 

@@ -377,17 +377,27 @@ pub async fn tenants(context: &Context, status: String) -> Result<(), CliError> 
 
 /// Credentials.
 pub async fn credentials(context: &Context, args: ListArgs) -> Result<(), CliError> {
-    let args = args.among(&["active", "revoked"])?;
+    let args = args.among(&["active", "expired", "revoked"])?;
     let page = |client: Client, request| async move { client.credentials(request, context.deadline()).await };
     let (is_implicit, is_system) = (args.tenant.is_empty(), AtomicBool::new(false));
     let row = |one: v1::CredentialInfo| {
         is_system.store(one.tenant == "-", Ordering::Relaxed);
-        let value = json!({
+        let mut value = json!({
             "tenant": one.tenant, "name": one.name, "role": one.role, "subject": one.subject, "revoked": one.revoked,
         });
-        let state = if one.revoked { "revoked" } else { "active" };
+        if let (Some(members), false) = (value.as_object_mut(), one.expires.is_empty()) {
+            let more =
+                [("expires", json!(one.expires)), ("expired", json!(one.expired)), ("issuer", json!(one.issuer))];
+            members.extend(more.map(|(name, value)| (name.to_owned(), value)));
+        }
+        let state = match (one.revoked, one.expired, one.expires.as_str()) {
+            (true, ..) => "revoked".to_owned(),
+            (_, true, _) => "expired".to_owned(),
+            (.., "") => "active".to_owned(),
+            (.., expires) => format!("active until {expires:.19}Z"),
+        };
         let subject = if one.subject.is_empty() { "(tenant-wide)".to_owned() } else { one.subject };
-        Row { cells: vec![one.tenant, one.name, one.role, state.to_owned(), subject], value }
+        Row { cells: vec![one.tenant, one.name, one.role, state, subject], value }
     };
     let rows = |page: v1::CredentialsResponse| (page.credentials.into_iter().map(row).collect(), page.next_after);
     show(context, args, &["TENANT", "NAME", "ROLE", "STATE", "SUBJECT"], page, rows).await?;

@@ -37,6 +37,7 @@ mod help;
 mod identity;
 #[cfg(feature = "policy")]
 mod init;
+mod issuer;
 mod key_files;
 mod keys;
 mod label;
@@ -111,6 +112,9 @@ enum Command {
     /// Issue, revoke and list bearer tokens
     #[command(subcommand)]
     Credential(tenant::Credential),
+    /// Trust token issuers, such as Kubernetes, SPIFFE and CI systems
+    #[command(subcommand)]
+    Issuer(issuer::Issuer),
     /// Open, close, restrict and taint runs
     #[command(subcommand)]
     Run(run::Run),
@@ -237,6 +241,7 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Tenant(command) => tenant::run_tenant(&context, command).await,
         Command::Principal(command) => tenant::run_principal(&context, command).await,
         Command::Credential(command) => tenant::run_credential(&context, command).await,
+        Command::Issuer(command) => issuer::run(&context, command).await,
         Command::Run(command) => run::run(&context, command).await,
         Command::Bundle(command) => bundle::run(&context, command).await,
         Command::Policy(command) => return policy::run(&context, command).await,

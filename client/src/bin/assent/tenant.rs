@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use assent_ledger::hash::sha256;
+use assent_ledger::ids::Time;
 use assent_sdk::v1;
 use clap::{Args, Subcommand};
 
@@ -114,13 +115,27 @@ pub enum Credential {
         #[arg(long)]
         name: String,
     },
+    /// Give a credential an expiry, or an earlier one; needs kernel version 12
+    Expire {
+        /// Tenant; - is the system tenant
+        #[arg(long)]
+        tenant: String,
+        /// Credential name
+        #[arg(long)]
+        name: String,
+        /// Remaining lifetime
+        #[arg(long = "in", value_name = "DURATION", value_parser = clock::seconds_u32::<1>)]
+        seconds: u32,
+    },
+    /// Exchange a trusted issuer's token for a short-lived token; needs kernel version 12 but no token
+    Exchange(crate::issuer::ExchangeArgs),
     /// Register an operator with a statement signed by the root key; needs kernel version 12 but no token
     Recover {
         /// Statement file from `assent keys operator`
         #[arg(value_name = "STATEMENT")]
         statement: PathBuf,
     },
-    /// List a tenant's credentials, without tokens (operator, tenant admin or auditor); states: active, revoked
+    /// List a tenant's credentials, without tokens (operator, tenant admin or auditor); states: active, expired, revoked
     List(ListArgs),
 }
 
@@ -144,7 +159,7 @@ pub enum Role {
 }
 
 impl Role {
-    const fn as_str(self) -> &'static str {
+    pub const fn as_str(self) -> &'static str {
         match self {
             Role::Agent => "agent",
             Role::TenantAdmin => "tenant-admin",
@@ -172,6 +187,9 @@ pub struct IssueArgs {
     /// Principal that the credential authenticates [default: tenant-wide; each request asserts a subject]
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
+    /// Lifetime; needs kernel version 12 [default: unlimited]
+    #[arg(long, value_name = "DURATION", value_parser = clock::seconds_u32::<1>)]
+    expires_in: Option<u32>,
     /// Output file for the token (mode 0600)
     #[arg(short, long, value_name = "FILE")]
     out: PathBuf,
@@ -251,6 +269,14 @@ pub async fn run_credential(context: &Context, command: Credential) -> Result<()
     match command {
         Credential::Issue(args) => issue(context, args).await,
         Credential::List(args) => lists::credentials(context, args).await,
+        Credential::Exchange(args) => crate::issuer::exchange(context, args).await,
+        Credential::Expire { tenant, name, seconds } => {
+            context.must_be_fresh("each attempt computes a new expiry")?;
+            let expires = from_now(seconds);
+            let text = format!("credential {name} expires at {expires}");
+            let request = v1::ExpireCredentialRequest { request_id: context.request_id(), tenant, name, expires };
+            recorded(context, &context.client()?.expire_credential(request, context.deadline()).await?, &text)
+        }
         Credential::Recover { statement } => {
             let statement = files::read(&statement)?.into();
             let request = v1::RecoverOperatorRequest { request_id: context.request_id(), statement };
@@ -267,6 +293,10 @@ pub async fn run_credential(context: &Context, command: Credential) -> Result<()
     }
 }
 
+fn from_now(seconds: u32) -> String {
+    Time(clock::now().0.saturating_add(u64::from(seconds) * 1_000_000)).to_string()
+}
+
 /// The file is written before the hash is registered: a crash in between leaves a token that nobody accepts, never a
 /// credential whose token is lost.
 async fn issue(context: &Context, args: IssueArgs) -> Result<(), CliError> {
@@ -275,7 +305,7 @@ async fn issue(context: &Context, args: IssueArgs) -> Result<(), CliError> {
     let line = files::hex_line(&*files::random()?);
     files::write_secret(&args.out, &line)?;
     let token_hash = sha256(&[line.trim_ascii_end()]);
-    let IssueArgs { tenant, name, role, subject, out } = args;
+    let IssueArgs { tenant, name, role, subject, expires_in, out } = args;
     let text = format!("credential {name} of {tenant} issued for {}, token in {}", role.as_str(), out.display());
     let request = v1::RegisterCredentialRequest {
         request_id: context.request_id(),
@@ -285,7 +315,16 @@ async fn issue(context: &Context, args: IssueArgs) -> Result<(), CliError> {
         role: role.as_str().to_owned(),
         subject,
     };
-    match client.register_credential(request, context.deadline()).await {
+    let answer = match expires_in.map(from_now) {
+        None => client.register_credential(request, context.deadline()).await,
+        Some(expires) => {
+            let v1::RegisterCredentialRequest { request_id, tenant, name, token_hash, role, subject } = request;
+            let request =
+                v1::RegisterExpiringCredentialRequest { request_id, tenant, name, token_hash, role, subject, expires };
+            client.register_expiring_credential(request, context.deadline()).await
+        }
+    };
+    match answer {
         Ok(answer) => recorded(context, &answer, &text),
         Err(error) => {
             if !error.may_be_recorded() {

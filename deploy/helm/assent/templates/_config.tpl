@@ -12,6 +12,10 @@ peer = "{{ .Values.listen }}:7411"
 http = "{{ .Values.listen }}:7412"
 http_api = "{{ .Values.listen }}:7413"
 http_api_certificates = {{ .Values.httpCertificates }}
+{{- /* Omitted by default, because older images do not know the key. */}}
+{{- if eq (toString .Values.grpcCertificates) "false" }}
+client_certificates = false
+{{- end }}
 
 [advertise]
 client = "${POD_NAME}.{{ $peers }}:7410"
@@ -59,6 +63,21 @@ key = {{ toJson .key }}
 [[anchor.time_authority]]
 url = {{ toJson $authority.url }}
 certificate = "time-authority-{{ $index }}.pem"
+{{- end }}
+{{- end }}
+{{- range .Values.issuers }}
+
+[[issuer]]
+url = {{ toJson .url }}
+{{- if or .keysUrl .inCluster }}
+keys_url = {{ toJson (.keysUrl | default "https://kubernetes.default.svc/openid/v1/jwks") }}
+{{- end }}
+{{- if .inCluster }}
+ca = "/api-server/ca.crt"
+token_file = "/api-server/token"
+{{- end }}
+{{- with .tenants }}
+tenants = {{ toJson . }}
 {{- end }}
 {{- end }}
 {{- if .Values.backup.claim }}

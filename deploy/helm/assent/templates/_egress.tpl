@@ -29,6 +29,7 @@
 {{- /* A rule without ports is taken to be the one for the archive's destinations, and is not widened. */}}
 {{- if not $anyPort }}
 {{- range concat .Values.anchor.witnesses .Values.anchor.timeAuthorities }}{{ $urls = append $urls .url }}{{ end }}
+{{- range .Values.issuers }}{{ $urls = append $urls (regexFind "^https://.*" (.keysUrl | default .url)) }}{{ end }}
 {{- $endpoint := regexFind "[?&]endpoint=[^&]+" .Values.anchor.url | replace "%3A" ":" | replace "%2F" "/" }}
 {{- $urls = append $urls (regexFind "https?://.*" $endpoint) }}
 {{- end }}

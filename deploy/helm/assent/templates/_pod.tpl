@@ -56,6 +56,10 @@ initContainers:
 {{- end }}
 {{- end }}
 
+{{- define "assent.readsClusterKeys" -}}
+{{- range .Values.issuers }}{{ if .inCluster }}true{{ end }}{{ end }}
+{{- end }}
+
 {{- define "assent.mounts" -}}
 - name: data
   mountPath: /data
@@ -76,6 +80,11 @@ initContainers:
 - name: certificates
   mountPath: /certificates
   readOnly: true
+{{- if include "assent.readsClusterKeys" . }}
+- name: api-server
+  mountPath: /api-server
+  readOnly: true
+{{- end }}
 {{- with .Values.extraVolumeMounts }}
 {{- toYaml . | nindent 0 }}
 {{- end }}
@@ -110,6 +119,14 @@ initContainers:
   secret:
     secretName: {{ include "assent.certificate" . }}
     defaultMode: 0440
+{{- if include "assent.readsClusterKeys" . }}
+- name: api-server
+  projected:
+    defaultMode: 0440
+    sources:
+      - serviceAccountToken: {path: token}
+      - configMap: {name: kube-root-ca.crt}
+{{- end }}
 {{- with .Values.extraVolumes }}
 {{- toYaml . | nindent 0 }}
 {{- end }}

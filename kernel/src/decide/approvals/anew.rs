@@ -11,7 +11,7 @@ use super::consent::Consent;
 use super::open::recount;
 use super::stricter;
 use crate::bundle::{CompiledBundle, Granted};
-use crate::command::{Caller, Evaluate, RequestId};
+use crate::command::{Caller, Evaluate, RequestId, VerifiedIdentity};
 use crate::decide::call::{CallRequest, EarlierAttempt, GrantedApproval};
 use crate::decide::context::Context;
 use crate::decide::evaluate;
@@ -36,6 +36,8 @@ pub(super) struct WaitedCall<'a> {
     pub(super) first: &'a str,
     /// Who asks for it.
     pub(super) caller: &'a Caller,
+    /// The caller's verified identity.
+    pub(super) identity: Option<&'a VerifiedIdentity>,
     /// The id under which it is asked for.
     pub(super) request_id: RequestId,
     /// The call as its caller asks for it.
@@ -65,8 +67,8 @@ pub(super) fn decide_anew<S: StateRead>(
     });
     let PendingCall { latches, rates, .. } = pending;
     let again = Some(EarlierAttempt { latches, rates, modified: modified.is_some(), still_waits: false });
-    let (caller, request_id) = (waited.caller, waited.request_id);
-    let asked = CallRequest { caller, request_id, evaluate: &agreed_to, arguments: None, again, approved_by };
+    let (caller, identity, request_id) = (waited.caller, waited.identity, waited.request_id);
+    let asked = CallRequest { caller, identity, request_id, evaluate: &agreed_to, arguments: None, again, approved_by };
     evaluate::decide_call(ctx, &asked, events)?;
     let Some(event) = events.last_mut() else { return Ok(()) };
     let salt: [u8; 32] = ctx.command.stamp.derive(Purpose::RequestSalt, 0);

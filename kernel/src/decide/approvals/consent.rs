@@ -7,9 +7,11 @@ use super::stricter;
 use crate::bundle::CompiledBundle;
 use crate::decide::context::Context;
 use crate::decide::control::killed;
+use crate::decide::credentials;
 use crate::decide::subjects::of_subject;
 use crate::state::keys::{ApprovalRecord, RestoredRecord, Vote};
 use crate::state::{Record, StateKey, StateRead};
+use crate::terms::issuer::EXCHANGED_PREFIX;
 
 /// What enough people have agreed to.
 pub(super) struct Consent {
@@ -44,10 +46,11 @@ pub(super) fn is_stopped<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, 
 
 /// Whether the word of somebody who agreed before still counts: it does not outlive the person's access, nor a restore.
 pub(super) fn may_still<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, vote: &Vote) -> bool {
-    let name = ctx.state.get(&StateKey::CredentialName(tenant.clone(), vote.credential.clone()));
-    let Some(Record::CredentialName(name)) = name.as_deref() else { return false };
-    let credential = ctx.state.get(&StateKey::Credential(name.token_hash));
-    let valid = matches!(credential.as_deref(), Some(Record::Credential(known)) if !known.revoked);
+    // A vote outlives the expiry of its credential, but not a revocation. A revoked credential never leaves the state.
+    let valid = match credentials::named(ctx.state, tenant, &vote.credential) {
+        Some(known) => !known.revoked,
+        None => vote.credential.starts_with(EXCHANGED_PREFIX),
+    };
     let since = of_subject(ctx.state, tenant, &vote.approver).void_before;
     valid
         && vote.seq >= since

@@ -303,7 +303,13 @@ fn decide_waiting<S: StateRead>(
     };
     let first = &answer.known.decision;
     let (approval, request_id) = (&answer.command.approval, pending.request_id);
-    let waited = WaitedCall { approval, first, caller: &caller, request_id, evaluate: &evaluate, pending, modified };
+    let stored = ctx.state.named(StateKey::PendingIdentity, answer.tenant, &[approval]);
+    let identity = match stored.as_deref() {
+        Some(Record::PendingIdentity(known)) => Some(&known.identity),
+        _ => None,
+    };
+    let waited =
+        WaitedCall { approval, first, caller: &caller, identity, request_id, evaluate: &evaluate, pending, modified };
     decide_anew(ctx, &waited, consent, events)?;
     for event in events {
         if let EventBody::ApprovalRequested(body) = &mut event.body {

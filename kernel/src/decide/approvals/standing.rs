@@ -153,6 +153,7 @@ pub(in crate::decide) fn decide_approved(
         approval: &found.standing.approval,
         first: &found.known.decision,
         caller: asked.caller,
+        identity: asked.identity,
         request_id: asked.request_id,
         evaluate: &evaluate,
         pending: &found.pending,

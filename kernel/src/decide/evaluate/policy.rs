@@ -72,6 +72,7 @@ impl<S: StateRead> Facts for EvaluationContext<'_, S> {
             leased: self.cover.leased,
             authority: self.cover.authority.as_deref(),
             adjusted: Some(self.adjusted),
+            identity: self.asked.identity,
         }
     }
 

@@ -31,6 +31,7 @@ pub(super) fn decision(stamp: &Stamp, asked: &CallRequest<'_>, judged: Judgement
         effects.counts = counts;
     }
     effects.approved_by = asked.approved_by.map(|given| given.approval.to_owned());
+    effects.identity = asked.identity.cloned();
     effects.chain = evaluate.context.on_behalf_of.clone();
     effects.span_id = evaluate.context.span_id.clone();
     effects.cooperative = evaluate.context.cooperative;

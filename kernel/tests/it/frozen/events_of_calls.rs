@@ -92,7 +92,9 @@ fn decisions() -> Vec<EventBody> {
     let refusal = Some(StandingRefusal { approval: "refused".into(), entry: Seq(29), expires: Time(30) });
     let effects = Effects { acts: true, in_burst: true, refusal, ..Effects::default() };
     let of_version_12 = PolicyDecision { effects, ..least.clone() };
-    vec![full.into(), least.into(), of_version_12.into()]
+    let effects = Effects { identity: Some(super::identity::identity()), ..Effects::default() };
+    let verified = PolicyDecision { effects, ..least.clone() };
+    vec![full.into(), least.into(), of_version_12.into(), verified.into()]
 }
 
 fn executions() -> Vec<EventBody> {

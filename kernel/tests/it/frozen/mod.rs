@@ -8,6 +8,7 @@ mod events;
 mod events_of_agents;
 mod events_of_calls;
 mod heads;
+mod identity;
 mod numbers;
 mod parts;
 mod policies;

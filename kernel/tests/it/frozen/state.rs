@@ -32,7 +32,7 @@ fn every_state_record_has_its_bytes() {
 }
 
 fn rows() -> Vec<Row> {
-    [records::all(), records_of_runs::all(), records_of_calls::all()].concat()
+    [records::all(), records_of_runs::all(), records_of_calls::all(), super::identity::records()].concat()
 }
 
 macro_rules! kinds {
@@ -103,4 +103,8 @@ kinds! {
     StateKey::RequestShares(_) => "request-shares",
     StateKey::Operators => "operators",
     StateKey::Restored => "restored",
+    StateKey::Issuers(_) => "issuers",
+    StateKey::CredentialTerms(_) => "credential-terms",
+    StateKey::Holder(..) => "holder",
+    StateKey::PendingIdentity(..) => "pending-identity",
 }

@@ -1,7 +1,7 @@
 //! Records of the state on the wire; `None` for those that a list's filters leave out.
 
 use assent_kernel::command::{KillTarget, SignalScope, TenantSettings};
-use assent_kernel::state::keys::OutstandingRecord;
+use assent_kernel::state::keys::{CredentialTermsRecord, Lapse, OutstandingRecord};
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::{Seq, TenantId, Time};
 use assent_proto::v1;
@@ -136,17 +136,36 @@ pub fn tenant(request: &ListRequest, state: &impl StateRead, tenant: TenantId) -
 
 /// The credential that a name refers to. The token's hash never leaves the node.
 pub fn credential(request: &ListRequest, state: &impl StateRead, record: Record) -> Option<v1::CredentialInfo> {
+    credential_at(assent_time::now(), request, state, record)
+}
+
+/// The same at a ledger time.
+pub fn credential_at(
+    now: Time,
+    request: &ListRequest,
+    state: &impl StateRead,
+    record: Record,
+) -> Option<v1::CredentialInfo> {
     let Record::CredentialName(name) = record else { return None };
     let record = state.get(&StateKey::Credential(name.token_hash))?;
     let Record::Credential(credential) = &*record else { return None };
     let subject = credential.subject.clone().unwrap_or_default();
-    let status = if credential.revoked { "revoked" } else { "active" };
+    let terms = CredentialTermsRecord::of(state, name.token_hash);
+    let expired = Lapse::of(state, &credential.tenant, name.token_hash, || now).is_some();
+    let status = match (credential.revoked, expired) {
+        (true, _) => "revoked",
+        (false, true) => "expired",
+        (false, false) => "active",
+    };
     (wanted(&request.subject, &subject) && wanted(&request.status, status)).then(|| v1::CredentialInfo {
         tenant: credential.tenant.to_string(),
         name: credential.name.clone(),
         role: credential.role.to_string(),
         subject,
         revoked: credential.revoked,
+        expires: terms.as_ref().map(|terms| terms.expires.to_string()).unwrap_or_default(),
+        expired,
+        issuer: terms.and_then(|terms| terms.identity).map(|identity| identity.issuer).unwrap_or_default(),
     })
 }
 

@@ -8,7 +8,12 @@ use super::routes::{AnswerShape, Route, Verb};
 /// Codes of the node's own, and of the refusals that do not mean 409: status, its response's name, when it comes, codes.
 const STATUSES: &[(u16, &str, &str, &[&str])] = &[
     (400, "Malformed", "The request is malformed; the message names the field and the expected value.", &["MALFORMED"]),
-    (401, "Unauthenticated", "The token is missing or not registered.", &["UNAUTHENTICATED", "CREDENTIAL_NOT_VALID"]),
+    (
+        401,
+        "Unauthenticated",
+        "The token is missing or not valid.",
+        &["UNAUTHENTICATED", "CREDENTIAL_NOT_VALID", "TOKEN_REFUSED"],
+    ),
     (
         403,
         "Forbidden",
@@ -40,6 +45,7 @@ const STATUSES: &[(u16, &str, &str, &[&str])] = &[
             "HELD",
             "OUTDATED",
             "DISK_FULL",
+            "ISSUER_UNAVAILABLE",
             "STOPPING",
             "OUTCOME_UNKNOWN",
             "SEAL_PENDING",

@@ -73,7 +73,7 @@ fn operation(route: &Route) -> Value {
     if !rest.is_empty() {
         operation.insert("description".to_owned(), json!(rest.join("\n")));
     }
-    if method.name == "RecoverOperator" {
+    if ["RecoverOperator", "ExchangeToken"].contains(&method.name) {
         operation.insert("security".to_owned(), json!([{"certificate": []}]));
     }
     let parameters = parameters(route);

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import secrets
 import ssl
 import sys
 from collections.abc import Mapping
@@ -11,6 +12,7 @@ from pathlib import Path
 
 from .connection import Target
 from .errors import Undecided
+from .identity import Identity
 from .trust import Pinned
 
 if sys.version_info >= (3, 11):
@@ -26,6 +28,8 @@ KEYS = {
     "cert",
     "key",
     "token_file",
+    "identity_token_file",
+    "identity_role",
     "root_key",
     "origin",
     "domain",
@@ -87,13 +91,29 @@ def read(file: Path, http_api: str | None = None, token_file: str | os.PathLike[
     addresses = http_api.split(",") if http_api else said.get("http_api", [])
     if not addresses:
         raise ValueError("no address for HTTP/JSON is configured; set ASSENT_HTTP_API to the node's listen.http_api")
-    token = read_secret(Path(token_file) if token_file else path_of(said, file, "token_file")).strip()
+    identity = None if token_file else identity_of(said, file)
+    if identity:
+        token = secrets.token_hex(32)
+    else:
+        token = read_secret(Path(token_file) if token_file else path_of(said, file, "token_file")).strip()
     # Nodes may take the token alone (`listen.http_api_certificates`).
     has_certificate = bool(said.get("cert") or said.get("key"))
     own = (path_of(said, file, "cert"), path_of(said, file, "key")) if has_certificate else None
     context = tls(path_of(said, file, "ca"), own)
-    targets = [Target(url(address), token, context, said.get("domain")) for address in addresses]
+    targets = [Target(url(address), token, context, said.get("domain"), identity) for address in addresses]
     return Nodes(targets, pinned(said, file))
+
+
+def identity_of(said: Mapping[str, str], file: Path) -> Identity | None:
+    """The identity token, if it is the configured credential."""
+    if not said.get("identity_token_file"):
+        return None
+    if said.get("token_file"):
+        raise ValueError(f"{file} has both token_file and identity_token_file; remove one")
+    if not said.get("tenant"):
+        raise ValueError(f"{file} names identity_token_file without tenant; give both")
+    path = path_of(said, file, "identity_token_file").absolute()
+    return Identity(path, said["tenant"], said.get("identity_role", ""))
 
 
 def pinned(said: Mapping[str, str], file: Path) -> Pinned | None:

@@ -10,12 +10,14 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Any, Generic, Protocol, TypeVar
 
 import httpx
 
 from .asking import Attempt, Reply, Steps
+from .identity import Identity
 from .trust import Pinned
 
 ATTEMPT_SECONDS = 3.0
@@ -39,6 +41,12 @@ class Target:
     token: str = field(repr=False)
     tls: ssl.SSLContext = field(repr=False)
     domain: str | None = None
+    identity: Identity | None = None
+    """The source of bearer tokens, if they come from an exchange. `token` is then only a secret of this process."""
+
+
+class StaleCredential(Reply):
+    """The refusal of an exchanged credential. The attempt is repeated once with a new one."""
 
 
 class Source(Protocol):
@@ -152,48 +160,85 @@ class Connection:
             return done
 
     def _send(self, attempt: Attempt, progress: Progress) -> Reply:
+        reply = self._send_once(attempt, progress)
+        return self._send_once(replace(attempt, pause=0), progress) if isinstance(reply, StaleCredential) else reply
+
+    async def _send_async(self, attempt: Attempt, progress: Progress) -> Reply:
+        reply = await self._send_once_async(attempt, progress)
+        if isinstance(reply, StaleCredential):
+            return await self._send_once_async(replace(attempt, pause=0), progress)
+        return reply
+
+    def _send_once(self, attempt: Attempt, progress: Progress) -> Reply:
         time.sleep(attempt.pause)
         begun = time.monotonic()
         target = self._source.now or self._source.find()
         # A node that has to be started takes its own time.
         until = attempt.until + time.monotonic() - begun
+        token = self._token(target) or self._obtain(target, until)
+        if isinstance(token, Reply):
+            return token
         clients = self._of_process(target)
         turn = time.monotonic()
         with clients.free, clients.one() as client:
-            sent = request(target, attempt, until + self._queued(turn))
+            sent = request(target, token, attempt, until + self._queued(turn))
             progress.has_sent = True
             try:
-                return self._heard(target, client.request(**sent))
+                return self._heard(target, token, client.request(**sent))
             except httpx.RequestError:
                 self._source.lost(target)
                 raise
 
-    async def _send_async(self, attempt: Attempt, progress: Progress) -> Reply:
+    async def _send_once_async(self, attempt: Attempt, progress: Progress) -> Reply:
         await asyncio.sleep(attempt.pause)
         begun = time.monotonic()
         target = self._source.now or await asyncio.to_thread(self._source.find)
         until = attempt.until + time.monotonic() - begun
+        token: str | Reply = self._token(target) or ""
+        if not token:
+            token = await asyncio.to_thread(self._obtain, target, until)
+        if isinstance(token, Reply):
+            return token
         clients = self._of_loop(target)
         turn = time.monotonic()
         async with clients.free:
             with clients.one() as client:
-                sent = request(target, attempt, until + self._queued(turn))
+                sent = request(target, token, attempt, until + self._queued(turn))
                 progress.has_sent = True
                 try:
-                    return self._heard(target, await client.request(**sent))
+                    return self._heard(target, token, await client.request(**sent))
                 except httpx.RequestError:
                     self._source.lost(target)
                     raise
+
+    def _token(self, target: Target) -> str | None:
+        """The bearer token, unless an exchange has to come first."""
+        return target.identity.current(partial(self._exchange, target)) if target.identity else target.token
+
+    def _obtain(self, target: Target, until: float) -> str | Reply:
+        return target.identity.obtain(partial(self._exchange, target), until) if target.identity else target.token
+
+    def _exchange(self, target: Target, attempt: Attempt) -> Reply:
+        """Sends a request without a bearer token."""
+        with self._of_process(target).one() as client:
+            try:
+                return self._heard(target, "", client.request(**request(target, "", attempt, attempt.until)))
+            except httpx.RequestError:
+                self._source.lost(target)
+                raise
 
     def _queued(self, since: float) -> float:
         """How long a call has waited for its turn while others got answers: that is no sign of a ledger that gives none."""
         return time.monotonic() - since if self._answered > since else 0.0
 
-    def _heard(self, target: Target, response: httpx.Response) -> Reply:
+    def _heard(self, target: Target, token: str, response: httpx.Response) -> Reply:
         self._answered = time.monotonic()
         if response.status_code >= 500:
             # Stopping, fenced, or cut off from its leader: another node may do better.
             self._source.lost(target)
+        if response.status_code == httpx.codes.UNAUTHORIZED and target.identity and token:
+            target.identity.discard(token)
+            return StaleCredential(response.status_code, response.content)
         return Reply(response.status_code, response.content)
 
     def _of_process(self, target: Target) -> Clients[httpx.Client, threading.Semaphore]:
@@ -276,16 +321,17 @@ def trace() -> dict[str, str]:
     return {"traceparent": known} if span.is_valid else {}
 
 
-def request(target: Target, attempt: Attempt, until: float) -> dict[str, Any]:
+def request(target: Target, token: str, attempt: Attempt, until: float) -> dict[str, Any]:
     """An attempt as httpx takes it. It may have waited for too long already."""
     left = until - time.monotonic()
     if left <= 0:
         raise httpx.PoolTimeout("too many calls are in flight")
+    bearer = {"authorization": f"Bearer {token}"} if token else {}
     return {
         "method": "GET" if attempt.body is None else "POST",
         "url": target.address + attempt.path,
         "content": attempt.body,
-        "headers": {"authorization": f"Bearer {target.token}", "content-type": "application/json", **trace()},
+        "headers": {**bearer, "content-type": "application/json", **trace()},
         "timeout": httpx.Timeout(min(left, ATTEMPT_SECONDS), connect=min(left, CONNECT_SECONDS)),
         "extensions": {"sni_hostname": target.domain} if target.domain else {},
     }

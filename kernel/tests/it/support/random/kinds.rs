@@ -2,8 +2,8 @@
 //! here fails the test that asks every world for it until something generates it.
 
 use assent_kernel::command::{
-    ApprovalAction, CommandBody, ControlCommand, ExecutionCommand, GrantCommand, KillTarget, MemoryCommand,
-    MemoryQuarantine, MemoryTarget, MessageCommand, RunCommand, SignalScope,
+    ApprovalAction, CommandBody, ControlCommand, ExecutionCommand, GrantCommand, IdentityCommand, KillTarget,
+    MemoryCommand, MemoryQuarantine, MemoryTarget, MessageCommand, RunCommand, SignalScope,
 };
 use assent_kernel::state::keys::RunMode;
 
@@ -41,6 +41,7 @@ pub fn kind(body: &CommandBody) -> &'static str {
         },
         CommandBody::Run(asked) => run(asked),
         CommandBody::Signal(asked) => scope(&asked.scope),
+        CommandBody::Identity(asked) => identity(asked),
         other => plain(other),
     }
 }
@@ -73,6 +74,14 @@ kinds! {
         | CommandBody::Memory(_)
         | CommandBody::Run(_)
         | CommandBody::Signal(_)
+        | CommandBody::Identity(_)
+    };
+    identity(IDENTITY) of IdentityCommand {
+        IdentityCommand::SetIssuer { .. } => "set-issuer",
+        IdentityCommand::RemoveIssuer { .. } => "remove-issuer",
+        IdentityCommand::ExchangeToken(_) => "exchange-token",
+        IdentityCommand::RegisterExpiring { .. } => "register-expiring-credential",
+        IdentityCommand::ExpireCredential { .. } => "expire-credential",
     };
     control(CONTROL) of ControlCommand {
         ControlCommand::ErasePayload { .. } => "erase-payload",

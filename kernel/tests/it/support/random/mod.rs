@@ -28,10 +28,10 @@ pub const SOURCE: &str = include_str!("world.yaml");
 pub const SEEDS: [u64; 3] = [1, 2, 3];
 /// How many commands each of them has.
 pub const COMMANDS: usize = 2_000;
-/// The worlds of these seeds; made once, for they take a while. Each ends with a recovery and a count of reads, which need kernel version 12.
+/// The worlds of these seeds; made once, for they take a while. Each ends with the commands that need kernel version 12.
 pub static FIXED: LazyLock<Vec<World>> = LazyLock::new(|| {
     let recovered = SEEDS.into_iter().map(|seed| crate::recovery::recovered(random_world(seed, COMMANDS)));
-    recovered.map(crate::readers::counted).collect()
+    recovered.map(crate::readers::counted).map(crate::issuers::with_every_command).collect()
 });
 
 const TENANTS: [&str; 3] = ["acme", "zeta", "newco"];

@@ -1,0 +1,160 @@
+//! Entries about trusted issuers and credentials that expire.
+
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::{Seq, TenantId, Time};
+
+use super::parts::Named;
+use super::plain::Plain;
+use crate::codec::json::{self, Clock, Flat, List, Nested, Rare, body, object, pairs};
+use crate::command::{CommandBody, IdentityCommand, VerifiedToken};
+use crate::expiry;
+use crate::limits::{CLAIM_VALUES_MAX, ISSUER_ITEMS_MAX};
+use crate::state::keys::{
+    CredentialNameRecord, CredentialRecord, CredentialTermsRecord, HolderRecord, IssuersRecord, TrustedIssuer,
+};
+use crate::state::{Record, StateKey, StateWrite};
+use crate::terms::issuer::{Issuer, RoleMapping, VerifiedIdentity};
+use crate::terms::role::Role;
+
+body! {
+    /// An issuer is trusted on these terms. Credentials from its earlier terms are no longer valid.
+    "assent.issuer.set" => struct IssuerSet {
+        /// The terms.
+        issuer: Issuer as Flat,
+    }
+
+    /// An issuer is no longer trusted, and its credentials are no longer valid.
+    "assent.issuer.removed" => struct IssuerRemoved {
+        /// Its name.
+        name: String,
+    }
+
+    /// A node verified an issuer's token and exchanged it for a credential.
+    "assent.credential.exchanged" => struct CredentialExchanged {
+        /// The time from which the credential is refused.
+        expires: Time as Clock,
+        /// The credential's name, the issuer and the claims.
+        identity: VerifiedIdentity as Flat,
+        /// The entry that set the issuer's terms.
+        issuer_entry: Seq,
+        /// The credential's role.
+        role: Role,
+        /// The credential's subject.
+        subject: String,
+        /// The `exp` of the issuer's token.
+        token_expires: Time as Clock,
+        /// SHA-256 of the credential's bearer token.
+        token_hash: Hash,
+    }
+
+    /// A credential got an expiry, or an earlier one.
+    "assent.credential.expiry-set" => struct CredentialExpirySet {
+        /// The time from which it is refused.
+        expires: Time as Clock,
+        /// Its name.
+        name: String,
+        /// SHA-256 of its token.
+        token_hash: Hash,
+    }
+}
+
+pairs! {
+    /// A claim and a pattern for it.
+    RequiredClaim("claim": String, "value": String);
+    /// A name and the claim that is recorded under it.
+    RecordedClaim("name": String, "claim": String);
+}
+
+object! {
+    "an issuer" Issuer {
+        audience: String,
+        credentials_max: u32,
+        lifetime_seconds: u32,
+        name: String,
+        outlive_token: bool as Rare,
+        recorded_claims: Vec<(String, String)> as List<RecordedClaim, ISSUER_ITEMS_MAX>,
+        required_claims: Vec<(String, String)> as List<RequiredClaim, ISSUER_ITEMS_MAX>,
+        roles: Vec<RoleMapping> as List<Nested, ISSUER_ITEMS_MAX>,
+        subject_claim: String,
+        subject_prefix: String as Rare,
+        subjects: Vec<String> as List<json::Plain, ISSUER_ITEMS_MAX>,
+        url: String,
+    }
+    "a role mapping" RoleMapping { claim: String as Rare, role: Role, value: String as Rare }
+    "a verified identity" VerifiedIdentity {
+        claims: Vec<(String, String)> as List<Named, CLAIM_VALUES_MAX>,
+        credential: String,
+        issuer: String,
+        issuer_url: String,
+    }
+}
+
+fn command(command: IdentityCommand) -> CommandBody {
+    CommandBody::Identity(Box::new(command))
+}
+
+impl Plain for IssuerSet {
+    fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
+        // The progress already counts this entry.
+        let entry = Seq(crate::decide::progress(state).size.0.saturating_sub(1));
+        let mut record = IssuersRecord::of(state, tenant);
+        record.issuers.retain(|known| known.issuer.name != self.issuer.name);
+        record.issuers.push(TrustedIssuer { issuer: self.issuer.clone(), entry });
+        record.issuers.sort_by(|a, b| a.issuer.name.cmp(&b.issuer.name));
+        state.put(StateKey::Issuers(tenant.clone()), Record::Issuers(record));
+    }
+
+    fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
+        command(IdentityCommand::SetIssuer { tenant, issuer: Box::new(self.issuer.clone()) })
+    }
+}
+
+impl Plain for IssuerRemoved {
+    fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
+        let mut record = IssuersRecord::of(state, tenant);
+        record.issuers.retain(|known| known.issuer.name != self.name);
+        state.put(StateKey::Issuers(tenant.clone()), Record::Issuers(record));
+    }
+
+    fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
+        command(IdentityCommand::RemoveIssuer { tenant, name: self.name.clone() })
+    }
+}
+
+impl Plain for CredentialExchanged {
+    fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
+        let CredentialExchanged { expires, identity, issuer_entry, role, subject, token_hash, .. } = self.clone();
+        let live = HolderRecord::of(state, tenant, &subject).unwrap_or_default().live.saturating_add(1);
+        state.put(StateKey::Holder(tenant.clone(), subject.clone()), Record::Holder(HolderRecord { live }));
+        let name = identity.credential.clone();
+        let key = StateKey::CredentialName(tenant.clone(), name.clone());
+        state.put(key, Record::CredentialName(CredentialNameRecord { token_hash }));
+        let record = CredentialRecord { tenant: tenant.clone(), name, role, subject: Some(subject), revoked: false };
+        state.put(StateKey::Credential(token_hash), Record::Credential(record));
+        let terms = CredentialTermsRecord { expires, identity: Some(identity), issuer_entry: Some(issuer_entry) };
+        state.put(StateKey::CredentialTerms(token_hash), Record::CredentialTerms(terms));
+        expiry::schedule(state, expires, StateKey::CredentialTerms(token_hash));
+    }
+
+    fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
+        let CredentialExchanged { identity, issuer_entry, role, subject, token_expires, token_hash, .. } = self.clone();
+        let VerifiedIdentity { issuer, claims, .. } = identity;
+        let token = VerifiedToken { tenant, issuer, issuer_entry, subject, role, claims, token_expires, token_hash };
+        command(IdentityCommand::ExchangeToken(token))
+    }
+}
+
+impl Plain for CredentialExpirySet {
+    fn evolve(&self, state: &mut impl StateWrite, _: &TenantId, _: Time) {
+        let expires = self.expires;
+        let terms = match CredentialTermsRecord::of(state, self.token_hash) {
+            Some(known) => CredentialTermsRecord { expires, ..known },
+            None => CredentialTermsRecord { expires, identity: None, issuer_entry: None },
+        };
+        state.put(StateKey::CredentialTerms(self.token_hash), Record::CredentialTerms(terms));
+    }
+
+    fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
+        command(IdentityCommand::ExpireCredential { tenant, name: self.name.clone(), expires: self.expires })
+    }
+}

@@ -1,0 +1,112 @@
+//! Trusted issuers, and the terms of credentials that expire.
+
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::{Seq, TenantId, Time};
+
+use crate::codec::{List, Plain, record};
+use crate::limits::ISSUERS_MAX;
+use crate::state::{Record, StateKey, StateRead};
+use crate::terms::issuer::{Issuer, VerifiedIdentity};
+
+record! {
+    /// A tenant's issuers.
+    #[derive(Debug, Clone, PartialEq, Eq, Default)]
+    pub struct IssuersRecord {
+        /// Sorted by name.
+        pub issuers: Vec<TrustedIssuer> as List<Plain, ISSUERS_MAX>,
+    }
+
+    /// An issuer's current terms.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub struct TrustedIssuer {
+        /// The terms.
+        pub issuer: Issuer,
+        /// The entry that set them.
+        pub entry: Seq,
+    }
+
+    /// The terms of a credential that expires.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub struct CredentialTermsRecord {
+        /// The time from which it is refused.
+        pub expires: Time,
+        /// The identity that it was exchanged for; `None` for a static credential.
+        pub identity: Option<VerifiedIdentity>,
+        /// The entry that set its issuer's terms; `None` for a static credential.
+        pub issuer_entry: Option<Seq>,
+    }
+
+    /// A subject that has exchanged a token. The record outlives the credentials, as the evidence that the subject could be proven.
+    #[derive(Debug, Clone, PartialEq, Eq, Default)]
+    pub struct HolderRecord {
+        /// The number of its exchanged credentials that have not been swept.
+        pub live: u32,
+    }
+
+    /// The verified identity with which a waiting call was requested.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub struct PendingIdentityRecord {
+        /// The identity.
+        pub identity: VerifiedIdentity,
+    }
+}
+
+/// The reason why a credential that was not revoked is no longer valid.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Lapse {
+    /// It expired at this time.
+    Expired(Time),
+    /// Its issuer was replaced or removed.
+    IssuerChanged,
+}
+
+impl IssuersRecord {
+    /// A tenant's issuers.
+    pub fn of(state: &impl StateRead, tenant: &TenantId) -> IssuersRecord {
+        match state.get(&StateKey::Issuers(tenant.clone())).as_deref() {
+            Some(Record::Issuers(known)) => known.clone(),
+            _ => IssuersRecord::default(),
+        }
+    }
+
+    /// The issuer of a name.
+    pub fn named(&self, name: &str) -> Option<&TrustedIssuer> {
+        self.issuers.iter().find(|known| known.issuer.name == name)
+    }
+}
+
+impl CredentialTermsRecord {
+    /// A credential's terms, if it expires.
+    pub fn of(state: &impl StateRead, token: Hash) -> Option<CredentialTermsRecord> {
+        match state.get(&StateKey::CredentialTerms(token)).as_deref() {
+            Some(Record::CredentialTerms(known)) => Some(known.clone()),
+            _ => None,
+        }
+    }
+}
+
+impl HolderRecord {
+    /// The record of a subject, if it has ever exchanged a token.
+    pub fn of(state: &impl StateRead, tenant: &TenantId, subject: &str) -> Option<HolderRecord> {
+        match state.named(StateKey::Holder, tenant, &[subject]).as_deref() {
+            Some(Record::Holder(known)) => Some(known.clone()),
+            _ => None,
+        }
+    }
+}
+
+impl Lapse {
+    /// Whether a tenant's credential has lapsed. `now` is called only for a credential that expires.
+    pub fn of(state: &impl StateRead, tenant: &TenantId, token: Hash, now: impl FnOnce() -> Time) -> Option<Lapse> {
+        let record = state.get(&StateKey::CredentialTerms(token))?;
+        let Record::CredentialTerms(terms) = &*record else { return None };
+        if terms.expires <= now() {
+            return Some(Lapse::Expired(terms.expires));
+        }
+        let entry = terms.issuer_entry?;
+        match state.get(&StateKey::Issuers(tenant.clone())).as_deref() {
+            Some(Record::Issuers(known)) if known.issuers.iter().any(|issuer| issuer.entry == entry) => None,
+            _ => Some(Lapse::IssuerChanged),
+        }
+    }
+}

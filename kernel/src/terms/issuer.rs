@@ -1,0 +1,90 @@
+//! Trusted issuers, and the identities that they vouch for.
+
+use assent_ledger::hash::{Hash, sha256};
+
+use super::role::Role;
+use crate::codec::{List, Pair, Plain, Text, record};
+use crate::limits::{CLAIM_VALUES_MAX, ISSUER_ITEMS_MAX, TEXT_BYTES_MAX};
+
+type Texts = Pair<Text<TEXT_BYTES_MAX>, Text<TEXT_BYTES_MAX>>;
+
+/// The start of every exchanged credential's name.
+pub const EXCHANGED_PREFIX: &str = "exchanged/";
+
+record! {
+    /// A token issuer that a tenant trusts. A claim is addressed by its name, or by a JSON pointer if the text begins with `/`.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub struct Issuer {
+        /// Its name in policies and entries, unique within the tenant.
+        pub name: String as Text<TEXT_BYTES_MAX>,
+        /// The `iss` of its tokens, or `spiffe://` and a trust domain.
+        pub url: String as Text<TEXT_BYTES_MAX>,
+        /// The value that `aud` must contain.
+        pub audience: String as Text<TEXT_BYTES_MAX>,
+        /// The claim that holds the subject.
+        pub subject_claim: String as Text<TEXT_BYTES_MAX>,
+        /// Patterns, one of which the subject claim must match.
+        pub subjects: Vec<String> as List<Text<TEXT_BYTES_MAX>, ISSUER_ITEMS_MAX>,
+        /// Text before the subject claim in the credential's subject. It keeps the subjects of different issuers apart.
+        pub subject_prefix: String as Text<TEXT_BYTES_MAX>,
+        /// Claims and patterns. Each claim must match one of its patterns.
+        pub required_claims: Vec<(String, String)> as List<Texts, ISSUER_ITEMS_MAX>,
+        /// Names, and the claims that are recorded under them.
+        pub recorded_claims: Vec<(String, String)> as List<Texts, ISSUER_ITEMS_MAX>,
+        /// The roles that its tokens can get, in order of preference.
+        pub roles: Vec<RoleMapping> as List<Plain, ISSUER_ITEMS_MAX>,
+        /// The longest lifetime of a credential.
+        pub lifetime_seconds: u32,
+        /// Whether a credential stays valid after its token has expired.
+        pub outlive_token: bool,
+        /// The number of live credentials at which a subject is refused another.
+        pub credentials_max: u32,
+    }
+
+    /// A role for the tokens whose claim matches a pattern, or for all tokens if both are empty.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub struct RoleMapping {
+        /// The role.
+        pub role: Role,
+        /// The claim, such as `groups`.
+        pub claim: String as Text<TEXT_BYTES_MAX>,
+        /// The pattern.
+        pub value: String as Text<TEXT_BYTES_MAX>,
+    }
+
+    /// The facts about a caller that a node verified in an issuer's token.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub struct VerifiedIdentity {
+        /// The name of the credential that the token was exchanged for.
+        pub credential: String as Text<TEXT_BYTES_MAX>,
+        /// The issuer's name.
+        pub issuer: String as Text<TEXT_BYTES_MAX>,
+        /// The issuer's URL.
+        pub issuer_url: String as Text<TEXT_BYTES_MAX>,
+        /// Names and values of the recorded claims. A list has one pair for each element.
+        pub claims: Vec<(String, String)> as List<Texts, CLAIM_VALUES_MAX>,
+    }
+}
+
+/// Whether a text equals a pattern or, if the pattern ends in `*`, begins with the rest of it.
+pub fn matches_pattern(pattern: &str, text: &str) -> bool {
+    pattern.strip_suffix('*').map_or(pattern == text, |prefix| text.starts_with(prefix))
+}
+
+/// The name of an exchanged credential. It commits to the role and the subject, which can therefore be checked after the credential has left
+/// the state.
+pub fn exchanged_name(role: Role, subject: &str, token: &Hash) -> String {
+    let mut name = holder_prefix(role, subject);
+    name.extend(token.to_string().chars().take(16));
+    name
+}
+
+/// Whether a name is that of an exchanged credential with this role and subject.
+pub fn is_exchanged_by(name: &str, role: Role, subject: Option<&str>) -> bool {
+    subject.is_some_and(|subject| name.starts_with(&holder_prefix(role, subject)))
+}
+
+fn holder_prefix(role: Role, subject: &str) -> String {
+    let digest = sha256(&[b"assent holder/1\n", &[role.number()], subject.as_bytes()]).to_string();
+    format!("{EXCHANGED_PREFIX}{digest:.32}-")
+}

@@ -1,0 +1,95 @@
+//! The exchange of a trusted issuer's token for a short-lived credential.
+
+use assent_kernel::command::{Caller, Command, CommandBody, IdentityCommand, Role, VerifiedToken};
+use assent_kernel::decide::{Decision, decide, prepare};
+use assent_kernel::refusal::Refusal;
+use assent_kernel::state::keys::{CredentialTermsRecord, IssuersRecord};
+use assent_ledger::ids::TenantId;
+use assent_proto::v1::{CommandResponse, ExchangeTokenRequest, ExchangeTokenResponse};
+use assent_requests::field;
+use tonic::metadata::MetadataMap;
+
+use super::errors::{self, CallError};
+use super::route::Route;
+use super::{Api, convert, forward};
+use crate::issuers::Exchange;
+use crate::outcome::ApiError;
+
+/// The actor of an exchange's entry is `credential:` and this name. It is the same on all nodes, so that a retry finds its request id.
+const ACTOR: &str = "node/exchange";
+
+impl Api {
+    /// Verifies a token on the leader and commits a credential. The caller needs no bearer token.
+    pub(super) async fn exchange_token(
+        &self,
+        metadata: &MetadataMap,
+        request: ExchangeTokenRequest,
+    ) -> Result<ExchangeTokenResponse, CallError> {
+        match self.route().await? {
+            Route::Here => Ok(self.exchange_here(request).await?),
+            Route::Leader(address) => {
+                let mut client = forward::control(self.forwarder.channel(&address)?);
+                let request = forward::onward(request, metadata)?;
+                Ok(self.forwarder.answer(client.exchange_token(request)).await?.into_inner())
+            }
+        }
+    }
+
+    async fn exchange_here(&self, request: ExchangeTokenRequest) -> Result<ExchangeTokenResponse, ApiError> {
+        let request_id = field::request_id(&request.request_id)?;
+        let exchange = Exchange {
+            tenant: field::tenant("tenant", &request.tenant)?,
+            token: &request.identity_token,
+            role: field::text_opt(request.role).map(|role| assent_requests::role(&role)).transpose()?,
+            token_hash: field::hash("token_hash", &request.token_hash)?,
+        };
+        let trusted = IssuersRecord::of(self.node.store().view().as_ref(), &exchange.tenant);
+        let token = self.issuers.verify(&trusted, exchange, self.node.now()).await?;
+        let (tenant, credential) = (TenantId::system(), ACTOR.to_owned());
+        let caller = Caller { tenant, subject: None, attested: true, role: Role::Node, credential };
+        let body = CommandBody::Identity(Box::new(IdentityCommand::ExchangeToken(token.clone())));
+        let command = convert::admitted(Command { request_id, stamp: self.node.stamp(), caller, body })?;
+        // Decided here first, so that a refused caller writes nothing to the Raft log.
+        let decision = decide(self.node.store().view().as_ref(), &command).map_err(|refusal| match refusal {
+            Refusal::PrincipalUnknown => {
+                let message =
+                    format!("the token is valid, but its subject {} is not a registered principal", token.subject);
+                errors::with_message(errors::refused(&refusal), message)
+            }
+            other => errors::refused(&other),
+        })?;
+        let recorded = match decision {
+            Decision::Repeat(row) => CommandResponse { first_seq: row.first_seq.0, entries: row.count, replayed: true },
+            _ => self.recorded(&self.submit(command).await?.1)?,
+        };
+        self.exchanged(token, recorded)
+    }
+
+    fn exchanged(&self, token: VerifiedToken, command: CommandResponse) -> Result<ExchangeTokenResponse, ApiError> {
+        let terms = CredentialTermsRecord::of(self.node.store().view().as_ref(), token.token_hash);
+        let Some(CredentialTermsRecord { expires, identity: Some(identity), .. }) = terms else {
+            return Err(ApiError::conflict("the credential of this request id has expired; use a new id and token"));
+        };
+        let left = expires.0.saturating_sub(self.node.now().0) / 1_000;
+        Ok(ExchangeTokenResponse {
+            command: Some(command),
+            name: identity.credential,
+            subject: token.subject,
+            role: token.role.to_string(),
+            issuer: identity.issuer,
+            expires: expires.to_string(),
+            expires_in_ms: u32::try_from(left).unwrap_or(u32::MAX),
+        })
+    }
+
+    /// Refuses to trust an issuer that the operator has not listed, so that the administrator learns it before the workloads do.
+    pub(super) fn check_issuer(&self, command: &Command) -> Result<(), ApiError> {
+        let CommandBody::Identity(identity) = &command.body else { return Ok(()) };
+        let IdentityCommand::SetIssuer { tenant, issuer } = &**identity else { return Ok(()) };
+        // Callers that may not set an issuer get the kernel's refusal, and learn nothing about the list.
+        match prepare(self.node.store().view().as_ref(), command) {
+            Ok(None) => self.issuers.check_listed(tenant, &issuer.url),
+            _ => Ok(()),
+        }
+    }
+}

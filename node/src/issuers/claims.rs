@@ -1,0 +1,106 @@
+//! The checks of a token's claims against an issuer's terms.
+
+use std::collections::BTreeSet;
+
+use assent_kernel::command::{Issuer, Role, RoleMapping};
+use assent_kernel::limits::CLAIM_BYTES_MAX;
+use assent_kernel::refusal::beginning;
+use assent_kernel::terms::issuer::matches_pattern;
+use assent_ledger::ids::Time;
+use serde_json::Value;
+
+use super::jwt::Jwt;
+use super::limits::SKEW_SECONDS;
+
+/// The scheme of SPIFFE IDs.
+pub const SPIFFE: &str = "spiffe://";
+
+/// What an accepted token is exchanged for.
+pub struct Accepted {
+    pub subject: String,
+    pub role: Role,
+    pub claims: Vec<(String, String)>,
+}
+
+/// A claim by its name, or by a JSON pointer.
+fn find<'a>(jwt: &'a Jwt<'_>, claim: &str) -> Option<&'a Value> {
+    let Some(pointer) = claim.strip_prefix('/') else { return jwt.claims.get(claim) };
+    let (first, rest) = pointer.split_at(pointer.find('/').unwrap_or(pointer.len()));
+    jwt.claims.get(&first.replace("~1", "/").replace("~0", "~"))?.pointer(rest)
+}
+
+/// A claim that is a string.
+pub fn text<'a>(jwt: &'a Jwt<'_>, claim: &str) -> Option<&'a str> {
+    find(jwt, claim)?.as_str()
+}
+
+/// The string, number or boolean of a claim as text, or those of a list.
+fn values(jwt: &Jwt<'_>, claim: &str) -> Vec<String> {
+    let scalar = |value: &Value| match value {
+        Value::String(text) => Some(text.clone()),
+        Value::Number(_) | Value::Bool(_) => Some(value.to_string()),
+        Value::Null | Value::Array(_) | Value::Object(_) => None,
+    };
+    match find(jwt, claim) {
+        Some(Value::Array(items)) => items.iter().filter_map(scalar).collect(),
+        other => other.and_then(scalar).into_iter().collect(),
+    }
+}
+
+/// `spiffe://` and the trust domain, if the subject is a SPIFFE ID.
+pub fn trust_domain<'a>(jwt: &'a Jwt<'_>) -> Option<&'a str> {
+    let subject = text(jwt, "sub")?;
+    subject.get(..SPIFFE.len() + subject.strip_prefix(SPIFFE)?.find('/')?)
+}
+
+/// The token's expiry, if the token is valid now.
+pub fn expiry(jwt: &Jwt<'_>, now: Time) -> Result<Time, String> {
+    let seconds = |claim: &str| {
+        let number = |value: &Value| value.as_f64().ok_or_else(|| format!("the token's {claim} is not a number"));
+        jwt.claims.get(claim).map(number).transpose()
+    };
+    let time = |seconds: f64| Time((seconds * 1e6) as u64).min(Time::MAX);
+    let expires = time(seconds("exp")?.ok_or("the token has no expiry (exp)")?);
+    if expires <= now {
+        return Err(format!("the token expired at {expires}"));
+    }
+    for claim in ["nbf", "iat"] {
+        if let Some(start) = seconds(claim)?.filter(|start| time(start - SKEW_SECONDS) > now) {
+            return Err(format!("the token is not valid before {} ({claim}); check the issuer's clock", time(start)));
+        }
+    }
+    Ok(expires)
+}
+
+/// Checks audience, subject, required claims and role. An error does not reveal the patterns.
+pub fn accept(jwt: &Jwt<'_>, issuer: &Issuer, requested: Option<Role>) -> Result<Accepted, String> {
+    if !values(jwt, "aud").contains(&issuer.audience) {
+        return Err(format!("the token's audience does not include {:?}", issuer.audience));
+    }
+    let subject = text(jwt, &issuer.subject_claim)
+        .filter(|subject| !subject.is_empty())
+        .ok_or_else(|| format!("the token has no subject ({})", issuer.subject_claim))?;
+    if !issuer.subjects.iter().any(|pattern| matches_pattern(pattern, subject)) {
+        return Err(format!("the token's subject {:?} is not accepted", beginning(subject, CLAIM_BYTES_MAX)));
+    }
+    let has = |claim: &str, pattern: &str| values(jwt, claim).iter().any(|value| matches_pattern(pattern, value));
+    let required: BTreeSet<&String> = issuer.required_claims.iter().map(|(claim, _)| claim).collect();
+    for claim in required {
+        if !issuer.required_claims.iter().any(|(other, pattern)| other == claim && has(claim, pattern)) {
+            return Err(format!("the token's claim {claim} is missing or has another value than is required"));
+        }
+    }
+    let applies = |mapping: &&RoleMapping| {
+        requested.is_none_or(|role| role == mapping.role)
+            && (mapping.claim.is_empty() || has(&mapping.claim, &mapping.value))
+    };
+    let role = issuer.roles.iter().find(applies).map(|mapping| mapping.role).ok_or_else(|| match requested {
+        Some(role) => format!("the token does not get the role {role}"),
+        None => "the token gets no role".to_owned(),
+    })?;
+    // Nothing is cut to fit: the kernel refuses too many values, because a dropped one could evade a deny rule.
+    let recorded = issuer.recorded_claims.iter();
+    let claims =
+        recorded.flat_map(|(name, claim)| values(jwt, claim).into_iter().map(move |value| (name.clone(), value)));
+    Ok(Accepted { subject: format!("{}{subject}", issuer.subject_prefix), role, claims: claims.collect() })
+}

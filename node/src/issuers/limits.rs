@@ -1,0 +1,22 @@
+//! Limits on issuers' tokens and keys.
+
+use std::time::Duration;
+
+/// Longest token, in bytes.
+pub const TOKEN_BYTES_MAX: usize = 16 << 10;
+/// Longest discovery document or key set, in bytes.
+pub const DOCUMENT_BYTES_MAX: usize = 256 << 10;
+/// Most signing keys of an issuer. A token without `kid` is checked against each.
+pub const KEYS_MAX: usize = 64;
+/// How far an issuer's clock may be ahead, for `nbf` and `iat`. There is no allowance for `exp`.
+pub const SKEW_SECONDS: f64 = 60.0;
+/// The least time between two fetches from one issuer, so that tokens with invented key ids cannot flood it.
+pub const FETCH_PAUSE: Duration = Duration::from_secs(1);
+/// Longest time for one request to an issuer.
+pub const FETCH_MAX: Duration = Duration::from_secs(10);
+/// How long an exchange waits for a key that the node lacks. It is shorter than a client's attempt, so that the client learns the cause.
+pub const WAIT_MAX: Duration = Duration::from_millis(2_500);
+/// How long an exchange waits for a refresh before it uses the cached keys.
+pub const STALE_WAIT_MAX: Duration = Duration::from_millis(1_500);
+
+const _: () = assert!(FETCH_PAUSE.as_millis() < STALE_WAIT_MAX.as_millis());

@@ -1,0 +1,172 @@
+//! Fetching and caching the keys of one issuer.
+
+use std::error::Error;
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use reqwest::{Certificate, Url};
+use serde_json::Value;
+use tokio::time::{Instant, sleep_until, timeout};
+
+use super::keys::KeySet;
+use super::limits::{DOCUMENT_BYTES_MAX, FETCH_MAX, FETCH_PAUSE, STALE_WAIT_MAX, WAIT_MAX};
+use crate::config::IssuerSource;
+
+/// An issuer's keys.
+pub struct KeySource {
+    config: IssuerSource,
+    cache: Mutex<Cache>,
+    /// When the last fetch began. The lock is held while fetching.
+    fetched: tokio::sync::Mutex<Option<Instant>>,
+}
+
+#[derive(Clone, Default)]
+struct Cache {
+    keys: Option<(Instant, Arc<KeySet>)>,
+    /// Why the last fetch failed, if it did.
+    error: Option<String>,
+}
+
+impl Cache {
+    fn younger_than(&self, seconds: u64) -> Option<Arc<KeySet>> {
+        let (at, keys) = self.keys.as_ref()?;
+        (at.elapsed() < Duration::from_secs(seconds)).then(|| keys.clone())
+    }
+}
+
+impl KeySource {
+    pub fn new(config: IssuerSource) -> Arc<KeySource> {
+        Arc::new(KeySource { config, cache: Mutex::default(), fetched: tokio::sync::Mutex::default() })
+    }
+
+    pub const fn config(&self) -> &IssuerSource {
+        &self.config
+    }
+
+    fn cache(&self) -> Cache {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The keys to verify a token with. They are fetched if the cached ones are due for a refresh, or do not `suffice`.
+    pub async fn keys(self: &Arc<Self>, suffice: impl Fn(&KeySet) -> bool) -> Result<Arc<KeySet>, String> {
+        let (cache, fresh) = (self.cache(), u64::from(self.config.refresh_seconds));
+        if let Some(keys) = cache.younger_than(fresh).filter(|keys| suffice(keys)) {
+            return Ok(keys);
+        }
+        let fallback = cache.younger_than(fresh + u64::from(self.config.stale_seconds)).filter(|keys| suffice(keys));
+        let wait = match (&fallback, &cache.error) {
+            // Nobody waits for an issuer that is failing. The caller learns the cause, and its retry finds the result.
+            (_, Some(_)) => Duration::ZERO,
+            (Some(_), None) => STALE_WAIT_MAX,
+            (None, None) => WAIT_MAX,
+        };
+        // A separate task, so that a slow fetch finishes even if its callers give up.
+        let refresh = tokio::spawn(self.clone().refresh(Instant::now()));
+        let is_done = timeout(wait, refresh).await.is_ok_and(|joined| joined.is_ok());
+        match self.cache() {
+            Cache { keys: Some((_, keys)), error: None } if is_done => Ok(keys),
+            Cache { error, .. } => fallback.ok_or_else(|| error.unwrap_or_else(|| "no response in time".to_owned())),
+        }
+    }
+
+    /// Fetches the keys, unless another fetch began after `wanted`.
+    async fn refresh(self: Arc<Self>, wanted: Instant) {
+        let mut fetched = self.fetched.lock().await;
+        match *fetched {
+            Some(last) if last >= wanted => return,
+            Some(last) => sleep_until(last + FETCH_PAUSE).await,
+            None => {}
+        }
+        *fetched = Some(Instant::now());
+        let result = self.fetch().await;
+        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        match result {
+            Ok(keys) => *cache = Cache { keys: Some((Instant::now(), Arc::new(keys))), error: None },
+            Err(error) => {
+                if cache.error.as_ref() != Some(&error) {
+                    tracing::warn!(issuer = self.config.url, error, "cannot get the issuer's keys");
+                }
+                cache.error = Some(error);
+            }
+        }
+    }
+
+    async fn fetch(&self) -> Result<KeySet, String> {
+        let document = match (&self.config.keys_file, &self.config.keys_url) {
+            (Some(file), _) => json(&read(file, "keys_file").await?)?,
+            (None, Some(address)) => self.get(url(address)?).await?,
+            (None, None) => self.get(self.discover().await?).await?,
+        };
+        KeySet::of(&document)
+    }
+
+    /// The address of the key set, which must be on the origin that the operator listed.
+    async fn discover(&self) -> Result<Url, String> {
+        let issuer = self.config.url.as_str();
+        let address = url(&format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/')))?;
+        let document = self.get(address.clone()).await?;
+        if document.get("issuer").and_then(Value::as_str) != Some(issuer) {
+            return Err("its discovery document names another issuer".to_owned());
+        }
+        let keys =
+            url(document.get("jwks_uri").and_then(Value::as_str).ok_or("its discovery document has no jwks_uri")?)?;
+        if keys.origin() != address.origin() {
+            return Err("its jwks_uri is on another origin; the operator must list it as keys_url".to_owned());
+        }
+        Ok(keys)
+    }
+
+    /// The files are read for each request, because Kubernetes rotates them.
+    async fn get(&self, address: Url) -> Result<Value, String> {
+        let mut client = reqwest::Client::builder().timeout(FETCH_MAX).redirect(reqwest::redirect::Policy::none());
+        if IssuerSource::is_loopback(&address) {
+            client = client.no_proxy();
+        }
+        if let Some(ca) = &self.config.ca {
+            client = client.tls_certs_only(Certificate::from_pem_bundle(&read(ca, "ca").await?).map_err(cause)?);
+        } else if address.scheme() == "http" {
+            // The client would not be built on a system without certificates.
+            client = client.tls_certs_only([]);
+        }
+        let mut request = client.build().map_err(cause)?.get(address);
+        if let Some(file) = &self.config.token_file {
+            request = request.bearer_auth(String::from_utf8_lossy(&read(file, "token_file").await?).trim());
+        }
+        let mut response = request.send().await.map_err(cause)?;
+        if !response.status().is_success() {
+            return Err(format!("it returned {}", response.status()));
+        }
+        let mut body = Vec::new();
+        while let Some(bytes) = response.chunk().await.map_err(cause)? {
+            body.extend_from_slice(&bytes);
+            if body.len() > DOCUMENT_BYTES_MAX {
+                return Err(format!("its response is longer than {DOCUMENT_BYTES_MAX} bytes"));
+            }
+        }
+        json(&body)
+    }
+}
+
+fn url(address: &str) -> Result<Url, String> {
+    Url::parse(address).map_err(|error| format!("the address of its keys is not a URL: {error}"))
+}
+
+fn json(bytes: &[u8]) -> Result<Value, String> {
+    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
+    serde_json::from_slice(bytes).map_err(|error| format!("its document is not JSON: {error}"))
+}
+
+/// Reads the file of a setting. Errors reach callers without a credential, so they name the setting and not the path.
+async fn read(file: &Path, setting: &str) -> Result<Vec<u8>, String> {
+    let file = file.to_owned();
+    let bytes = tokio::task::spawn_blocking(move || std::fs::read(file)).await.map_err(|error| error.to_string())?;
+    bytes.map_err(|error| format!("the node cannot read issuer.{setting}: {error}"))
+}
+
+/// The innermost cause, without the address.
+fn cause(error: reqwest::Error) -> String {
+    let error = error.without_url();
+    let causes = std::iter::successors(Some(&error as &dyn Error), |error| (*error).source());
+    causes.last().map(ToString::to_string).unwrap_or_default()
+}
