@@ -151,8 +151,7 @@ class Case(unittest.TestCase):
         self.seal(cluster, "mark-after")
         keep(cluster, "after")
         self.assertEqual(self.payloads(cluster, "load-"), calls.result())
-        for node in cluster.nodes:
-            self.assertEqual(json.loads(get(node.http, "/health/ready"))["warnings"], [])
+        all_report(cluster, '"warnings":[]')
         self.verify(cluster)
         cluster.stop()
         print(f"\n  {calls.result()} calls during the rotation, none failed", flush=True)
