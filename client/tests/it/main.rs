@@ -2,8 +2,11 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
 #[cfg(feature = "policy")]
+mod apply;
+#[cfg(feature = "policy")]
 mod attack;
 mod ceremony;
+mod cluster_init;
 mod completions;
 mod home;
 #[cfg(feature = "policy")]

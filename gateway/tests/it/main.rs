@@ -7,6 +7,7 @@ mod dare;
 mod generated;
 mod invariants;
 mod mcp;
+mod metrics;
 mod postgres;
 mod postgres_tls;
 mod reference;

@@ -88,6 +88,7 @@ fn parse(file: &Path) -> Result<Vec<Document>, String> {
     let (text, _) = decode(&bytes).map_err(|error| error.to_string())?;
     let options = serde_saphyr::options! {
         strict_booleans: true,
+        with_snippet: false,
         budget: serde_saphyr::budget! { max_nodes: NODES_MAX },
     };
     serde_saphyr::from_multiple_with_options(&text, options).map_err(|error| {

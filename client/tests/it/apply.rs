@@ -1,0 +1,57 @@
+//! `assent apply` refuses invalid files before it connects.
+
+use crate::home::{Home, saved_forms};
+
+/// The error of a run whose files are valid, because the home directory has no ledger.
+const NO_LEDGER: &str = "no cert is configured";
+
+fn error_of(home: &Home, path: &str) -> String {
+    let output = home.command().args(["apply", "--prune", "-f", path]).output().unwrap();
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    String::from_utf8(output.stderr).unwrap()
+}
+
+#[test]
+fn an_invalid_file_is_named_with_its_cause() {
+    let home = Home::new();
+    home.write("broken.yaml", "name: p\nversion: \"1\"\ntoolz: []\n");
+    let token = |name: &str| format!("{{name: {name}, role: agent, token_file: t}}");
+    let shared_token =
+        format!("tenants: {{a: {{credentials: [{}]}}, b: {{credentials: [{}]}}}}", token("x"), token("y"));
+    for (text, cause) in [
+        ("", "declare no tenant"),
+        ("tenants: {}", "declare no tenant"),
+        ("tenants: {Acme: {}}", "lower-case"),
+        ("tenants: {'-': {}}", "system tenant"),
+        ("tenants: {a: {}, a: {}}", "duplicate"),
+        ("tenants: {a: {}}\n---\ntenants: {a: {}}", "also declared in t.yaml"),
+        ("tenants: {a: {observ: true}}", "observ"),
+        ("tenants: {a: {observe: no}}", "bool"),
+        ("tenants: {a: {retention_days: 36501}}", "at most 36500"),
+        ("tenants: {a: {principals: [{subject: 'x y'}]}}", "t.yaml: tenant a: subject \"x y\""),
+        ("tenants: {a: {principals: [{subject: x}, {subject: x}]}}", "principal x is listed twice"),
+        ("tenants: {a: {policies: {prod: missing.yaml}}}", "policy prod: cannot read missing.yaml"),
+        ("tenants: {a: {policies: {prod: broken.yaml}}}", "toolz"),
+        ("tenants: {a: {credentials: [{name: x, role: operator}]}}", "role must be one of"),
+        (&shared_token, "two credentials have the token_file"),
+        ("name: p\ntools: []", "looks like a policy"),
+        (&"#".repeat((4 << 20) + 1), "larger than 4 MiB"),
+    ] {
+        home.write("t.yaml", text);
+        let error = error_of(&home, "t.yaml");
+        assert!(error.contains(cause), "{cause}: {error}");
+    }
+    home.write("empty/README.md", "");
+    assert!(error_of(&home, "empty").contains("has no .yaml"));
+}
+
+#[test]
+fn files_are_read_as_editors_save_them() {
+    let home = Home::new();
+    for (form, bytes) in saved_forms("tenants:\n  2024:\n  b:\n    principals:\n      - subject: 007\n") {
+        home.write("d/TENANTS.YML", bytes);
+        home.write("d/.hidden.yaml", "[");
+        let error = error_of(&home, "d");
+        assert!(error.contains(NO_LEDGER), "{form}: {error}");
+    }
+}
