@@ -1,5 +1,6 @@
 //! Invariant: a node exchanges only valid tokens of trusted issuers, and a credential needs its issuer only to be renewed.
 
+mod declared;
 mod provider;
 
 use std::fs;

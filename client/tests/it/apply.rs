@@ -18,6 +18,9 @@ fn an_invalid_file_is_named_with_its_cause() {
     let token = |name: &str| format!("{{name: {name}, role: agent, token_file: t}}");
     let shared_token =
         format!("tenants: {{a: {{credentials: [{}]}}, b: {{credentials: [{}]}}}}", token("x"), token("y"));
+    let issuer = |terms: &str| {
+        format!("tenants: {{a: {{issuers: {{i: {{url: 'https://i.test', audience: a, subjects: [s], {terms}}}}}}}}}")
+    };
     for (text, cause) in [
         ("", "declare no tenant"),
         ("tenants: {}", "declare no tenant"),
@@ -34,6 +37,12 @@ fn an_invalid_file_is_named_with_its_cause() {
         ("tenants: {a: {policies: {prod: broken.yaml}}}", "toolz"),
         ("tenants: {a: {credentials: [{name: x, role: operator}]}}", "role must be one of"),
         (&shared_token, "two credentials have the token_file"),
+        (&issuer("required_claims: {ref: []}"), "issuer i: required claim ref needs at least one pattern"),
+        (&issuer("required_claims: {ref: ['a*b']}"), "only at its end"),
+        (&issuer("roles: [{role: approver, claim: groups}]"), "the value of role approver"),
+        (&issuer("roles: [{role: approver, claim: '', value: ''}]"), "the claim of role approver"),
+        (&issuer("roles: []"), "roles must not be empty"),
+        (&issuer("lifetime_seconds: 0"), "lifetime_seconds must be 1 to"),
         ("name: p\ntools: []", "looks like a policy"),
         (&"#".repeat((4 << 20) + 1), "larger than 4 MiB"),
     ] {

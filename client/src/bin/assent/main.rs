@@ -101,7 +101,7 @@ enum Command {
     Cluster(cluster::Cluster),
     /// Diagnose disks, clocks, certificates, limits, connectivity and storage locks
     Doctor(doctor::DoctorArgs),
-    /// Make tenants, principals, credentials and policies match files
+    /// Make tenants, principals, credentials, issuers and policies match files
     Apply(apply::ApplyArgs),
     /// Create, configure and list tenants
     #[command(subcommand)]

@@ -15,8 +15,6 @@ use super::plan::{Action, Ledger, Plan, Scope};
 use crate::output::CliError;
 use crate::{files, lists};
 
-const ADMIN: &str = "tenant-admin";
-const ROLES: [&str; 6] = ["agent", "approver", ADMIN, "auditor", "monitor", "reporter"];
 /// The ledger publishes each token's hash, so a short token could be guessed offline.
 const TOKEN_BYTES_MIN: usize = 32;
 
@@ -38,9 +36,7 @@ pub fn resolve(declared: &mut [Credential], directory: &Path) -> Result<(), Stri
         names::name("credential", &credential.name)?;
         credential.subject.as_deref().map_or(Ok(()), |subject| names::subject("subject", subject))?;
         credential.role.make_ascii_lowercase();
-        if !ROLES.contains(&credential.role.as_str()) {
-            return Err(format!("credential {}: role must be one of {}", credential.name, ROLES.join(", ")));
-        }
+        names::role(&credential.role).map_err(|cause| format!("credential {}: {cause}", credential.name))?;
         credential.token_file = credential.token_file.take().map(|path| directory.join(path));
     }
     names::distinct("credential", declared.iter().map(|credential| credential.name.as_str()))
@@ -67,7 +63,10 @@ pub async fn plan<'a>(
             let page = ledger.client.credentials(request, ledger.context.deadline()).await?;
             Ok((page.credentials, page.next_after))
         });
-        current.extend(listed.await?.into_iter().map(|info| (info.name.clone(), info)));
+        // Exchanged credentials belong to their issuer.
+        current.extend(
+            listed.await?.into_iter().filter(|info| info.issuer.is_empty()).map(|info| (info.name.clone(), info)),
+        );
     }
     for credential in declared {
         let resource = scope.resource("credential", &credential.name);
@@ -79,6 +78,7 @@ pub async fn plan<'a>(
             }
             (_, true) => {}
             (Some(info), false) if info.revoked => plan.keep(resource, "revoked; a replacement needs a new name"),
+            (Some(info), false) if info.expired => plan.keep(resource, "expired; a replacement needs a new name"),
             (Some(info), false) if info.role != credential.role || info.subject != subject => {
                 let issued = described(&info.role, &info.subject);
                 plan.conflict(resource, format!("issued as {issued}, which cannot change; use a new name"));
@@ -86,9 +86,9 @@ pub async fn plan<'a>(
             (Some(_), false) => {}
         }
     }
-    for info in current.values().filter(|info| !info.revoked) {
+    for info in current.values().filter(|info| !info.revoked && !info.expired) {
         let resource = scope.resource("credential", &info.name);
-        if info.role == ADMIN {
+        if info.role == names::ADMIN {
             // It may be the caller's own, and a revocation is permanent.
             plan.keep(resource, "not in the files; a tenant-admin is revoked only by `revoked: true`");
         } else {

@@ -5,6 +5,7 @@
 
 mod credentials;
 mod documents;
+mod issuers;
 mod names;
 mod plan;
 mod policies;
@@ -34,7 +35,7 @@ pub struct ApplyArgs {
     /// Print the plan and change nothing; exit with 3 if the ledger differs from the files
     #[arg(long)]
     dry_run: bool,
-    /// Remove what a tenant's lists omit: disable principals, revoke credentials, and deny all calls in environments
+    /// Remove what a tenant's lists omit: disable principals, revoke credentials, remove issuers, and deny all calls in environments
     #[arg(long)]
     prune: bool,
     /// With --prune, also disable every tenant that the files omit

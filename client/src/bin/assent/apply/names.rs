@@ -5,7 +5,15 @@ use std::collections::BTreeSet;
 const NAME_BYTES_MAX: usize = 128;
 const SUBJECT_BYTES_MAX: usize = 256;
 
-/// Checks the name of a credential or an environment.
+pub const ADMIN: &str = "tenant-admin";
+const ROLES: [&str; 6] = ["agent", "approver", ADMIN, "auditor", "monitor", "reporter"];
+
+/// Checks that a tenant can give a role.
+pub fn role(text: &str) -> Result<(), String> {
+    if ROLES.contains(&text) { Ok(()) } else { Err(format!("role must be one of {}", ROLES.join(", "))) }
+}
+
+/// Checks the name of a credential, an issuer or an environment.
 pub fn name(field: &str, text: &str) -> Result<(), String> {
     check(field, text, NAME_BYTES_MAX)
 }
@@ -37,6 +45,8 @@ mod tests {
         assert_eq!(super::NAME_BYTES_MAX, assent_kernel::limits::NAME_BYTES_MAX);
         assert_eq!(super::SUBJECT_BYTES_MAX, assent_kernel::limits::SUBJECT_BYTES_MAX);
         assert_eq!(crate::apply::retention::DAYS_MAX, assent_kernel::limits::RETENTION_DAYS_MAX);
+        assert_eq!(crate::apply::issuers::ISSUERS_MAX, assent_kernel::limits::ISSUERS_MAX);
+        assert_eq!(crate::apply::issuers::ITEMS_MAX, assent_kernel::limits::ISSUER_ITEMS_MAX);
         assert_eq!(crate::apply::policies::ENVIRONMENTS_MAX, assent_kernel::limits::ENVIRONMENTS_MAX);
     }
 }

@@ -7,6 +7,7 @@ use assent_sdk::v1;
 use serde::Deserialize;
 
 use super::credentials::{self, Credential};
+use super::issuers::{self, Issuer};
 use super::plan::{Action, Plan, Scope};
 use super::policies::{self, Policy};
 use super::principals::{self, Principal};
@@ -26,6 +27,7 @@ pub struct Tenant {
     policies: Option<BTreeMap<String, Policy>>,
     principals: Option<Vec<Principal>>,
     credentials: Option<Vec<Credential>>,
+    issuers: Option<BTreeMap<String, Issuer>>,
 }
 
 impl Tenant {
@@ -34,6 +36,7 @@ impl Tenant {
         self.retention_days.map_or(Ok(()), retention::check)?;
         self.policies.as_mut().map_or(Ok(()), |declared| policies::resolve(declared, directory))?;
         self.principals.as_deref().map_or(Ok(()), principals::check)?;
+        self.issuers.as_ref().map_or(Ok(()), issuers::check)?;
         self.credentials.as_mut().map_or(Ok(()), |declared| credentials::resolve(declared, directory))
     }
 
@@ -82,7 +85,7 @@ async fn plan_tenant<'a>(
     if let Some(days) = tenant.retention_days {
         retention::plan(plan, scope, days).await?;
     }
-    // The kernel refuses every other change to a disabled tenant.
+    // The kernel refuses most other changes to a disabled tenant.
     if current.disabled && is_disabled {
         if tenant.disabled.is_none() {
             plan.keep(resource, "disabled, so only its retention is compared; `disabled: false` enables it");
@@ -103,6 +106,9 @@ async fn plan_tenant<'a>(
     let enabled = principals::plan(plan, scope, tenant.principals.as_deref()).await?;
     if let Some(declared) = &tenant.credentials {
         credentials::plan(plan, scope, declared, &enabled).await?;
+    }
+    if let Some(declared) = &tenant.issuers {
+        issuers::plan(plan, scope, declared).await?;
     }
     if is_disabled {
         set_disabled(plan, scope, true);
