@@ -5,6 +5,7 @@ use std::net::TcpListener;
 use std::path::Path;
 use std::time::Duration;
 
+use assent_sdk::Deadline;
 use assent_testkit::binaries::Binaries;
 use assent_testkit::commands::{Commands, Program};
 use assent_testkit::ports;
@@ -84,7 +85,11 @@ async fn five_commands_lead_to_a_decision_and_init_can_be_repeated() {
     nodes[0].terminate(Duration::from_secs(30)).await.unwrap();
     machine.expect(&decide, 0, "ALLOW").await;
     machine.expect("assent seal", 0, "").await;
-    machine.commands.run(Program::AssentVerify, &["worm", "--root-key", "keys/root.pub"]).await.unwrap();
+    // `seal` does not wait for the upload, and an unfinished span does not verify.
+    let deadline = Deadline::after(Duration::from_secs(60));
+    while let Err(error) = machine.commands.run(Program::AssentVerify, &["worm", "--root-key", "keys/root.pub"]).await {
+        assert!(!deadline.has_passed(), "{error}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
