@@ -71,7 +71,7 @@ fn valid_hours_still_counts_hours() {
 fn filters_that_can_match_nothing_are_usage_errors() {
     let directory = tempfile::tempdir().unwrap();
     for (line, expected) in [
-        ("credential list --status actve", "active, revoked"),
+        ("credential list --status actve", "active, expired, revoked"),
         ("signal list --status active", "this list has no statuses"),
         ("entries --since 1h --until 2h", "--until must be later than --since"),
     ] {
