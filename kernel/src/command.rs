@@ -14,6 +14,7 @@ mod memory;
 mod message;
 mod path_roots;
 mod payload_reads;
+mod retention;
 mod rows;
 mod run;
 mod signal;
@@ -42,6 +43,7 @@ pub use memory::{
 };
 pub use message::{AgentKeyRotation, AgentMessage, MessageCommand, NewAgentKey};
 pub use payload_reads::PayloadReadCount;
+pub use retention::RetentionCommand;
 pub use run::RunCommand;
 pub use signal::ReportSignal;
 pub use signing::SigningCommand;

@@ -18,6 +18,8 @@ mod evaluate;
 mod execution;
 mod genesis;
 mod grants;
+mod holds;
+mod idle_runs;
 mod issuers;
 mod keys;
 mod memory;
@@ -25,6 +27,7 @@ mod messages;
 pub mod people;
 mod policy;
 mod principals;
+mod retention;
 mod run_commands;
 mod runs;
 mod signals;
@@ -58,8 +61,11 @@ pub(crate) use effects::digest_of_effect;
 pub use effects::effect_seen;
 pub use evaluate::{fault, request_hash};
 pub use execution::is_void;
+pub use holds::{holds_on, is_held};
+pub use idle_runs::run_digest;
 pub use keys::recorded_keyring;
 pub(crate) use policy::environments;
+pub use retention::{class_ranges, expired_ranges, is_offboarded};
 pub use signals::signals_of;
 pub use spans::{SealIntent, awaiting_anchor, retention_days};
 
@@ -102,6 +108,9 @@ pub(crate) fn prepare_checked(state: &impl StateRead, command: &Command) -> Resu
     }
     caller::check(state, command, now)?;
     let row = idempotency::lookup(state, command, now)?;
+    if row.is_none() || !command.caller.tenant.is_system() {
+        retention::refuse_offboarded(state, command)?;
+    }
     let tenant = &command.caller.tenant;
     Ok(row.map(|row| approvals::current(state, tenant, with_conditions(state, tenant, row), now)))
 }
@@ -157,6 +166,7 @@ pub(crate) fn decide_read(
         CommandBody::Run(asked) => run_commands::run(&ctx, asked),
         CommandBody::Signal(asked) => signals::report(&ctx, asked),
         CommandBody::Identity(asked) => issuers::decide(&ctx, asked),
+        CommandBody::Retention(asked) => retention::decide(&ctx, asked).map(|event| vec![event]),
         CommandBody::Tick => tick::tick(&ctx),
     }?;
     Ok(Decision::Events(events))

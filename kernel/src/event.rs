@@ -20,6 +20,7 @@ mod payload;
 mod payload_reads;
 mod plain;
 mod recovery;
+mod retention;
 mod run;
 mod signal;
 mod signing;
@@ -57,6 +58,7 @@ pub use payload::{
 };
 pub use payload_reads::PayloadsRead;
 pub use recovery::{LedgerRestored, OperatorRecovered};
+pub use retention::{HoldPlaced, HoldReleased, RetentionConfigured, RetentionEnded, TenantOffboarded, TenantSwept};
 pub use run::{RunModeChanged, RunStep, TaintAttached};
 pub use signal::SignalReported;
 pub use signing::{ApproverKeyRequested, SignatureDemandSet};
@@ -195,6 +197,12 @@ event_bodies! {
         OperatorRecovered(OperatorRecovered),
         LedgerRestored(LedgerRestored),
         PayloadsRead(PayloadsRead),
+        HoldPlaced(HoldPlaced),
+        HoldReleased(HoldReleased),
+        RetentionConfigured(RetentionConfigured),
+        RetentionEnded(RetentionEnded),
+        TenantOffboarded(TenantOffboarded),
+        TenantSwept(TenantSwept),
         IssuerSet(IssuerSet),
         IssuerRemoved(IssuerRemoved),
         CredentialExchanged(CredentialExchanged),

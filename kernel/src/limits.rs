@@ -197,6 +197,17 @@ pub const CLOSED_RUN_MICROS: u64 = 30 * 24 * 3_600 * 1_000_000;
 /// How long after its end what was counted in a run is kept, and how often it is then looked whether it can go, in microseconds.
 pub const RUN_SCOPE_MICROS: u64 = 24 * 3_600 * 1_000_000;
 
+/// Shortest idle time after which a tenant can have named runs closed.
+pub const RUN_IDLE_SECONDS_MIN: u32 = 10 * 60;
+/// Longest such time.
+pub const RUN_IDLE_SECONDS_MAX: u32 = 3_650 * 86_400;
+/// Most legal holds of one tenant, and of the whole ledger.
+pub const HOLDS_MAX: usize = 256;
+/// Most separate ranges in which a tenant's retention has ended.
+pub const EXPIRED_RANGES_MAX: usize = 4_096;
+/// Most records of each kind that one step of an off-boarding removes.
+pub const SWEEP_RECORDS_MAX: usize = 256;
+
 /// An implicit run that was idle for longer is closed and a new one opened, in microseconds.
 pub const IMPLICIT_RUN_IDLE_MICROS: u64 = 30 * 60 * 1_000_000;
 
@@ -228,6 +239,8 @@ const _: () = assert!(BUNDLE_BYTES_MAX + TEXT_BYTES_MAX < BATCH_BYTES_MAX);
 const _: () = assert!(BEHAVIOUR_ID_BYTES_MAX + BEHAVIOUR_PART_BYTES_MAX <= NAME_BYTES_MAX);
 const _: () =
     assert!(TICK_EVENTS_MAX + TICK_TENANTS_MAX + TICK_TOKENS_MAX / TOKENS_PER_ENTRY_MAX < ENTRIES_PER_COMMAND_MAX);
+// An idle run has no token that can still be redeemed.
+const _: () = assert!(RUN_IDLE_SECONDS_MIN as u64 * 1_000_000 > APPROVED_TOKEN_MICROS + TOKEN_MICROS);
 // A run is remembered for longer than any lease that names it, any request and any effect.
 const _: () = assert!(CLOSED_RUN_MICROS > LEASE_SECONDS_MAX as u64 * 1_000_000);
 const _: () = assert!(CLOSED_RUN_MICROS > REQUEST_WINDOW_SECONDS * 1_000_000);

@@ -230,6 +230,27 @@ refusals! {
     NothingDue = 85, "NOTHING_DUE", "nothing has expired since the last tick; nothing was recorded";
     /// What is to be redeemed together with its evaluation was not allowed.
     NothingAllowed = 86, "NOTHING_ALLOWED", "the evaluation with this request id allowed no call; nothing was recorded";
+    /// A legal hold covers data that the command would destroy.
+    LegalHold {
+        /// The hold.
+        name: String,
+    } = 87, "LEGAL_HOLD", "the legal hold {name} covers this data until an operator releases it; nothing was recorded";
+    /// A hold with this name covers another range.
+    HoldExists = 88, "HOLD_EXISTS", "a hold with this name covers another range; choose another name; nothing was recorded";
+    /// No hold has this name.
+    HoldUnknown = 89, "HOLD_UNKNOWN", "no hold with this name exists in this scope; see `assent hold list`; nothing was recorded";
+    /// The tenant or the ledger has as many holds as it may.
+    TooManyHolds {
+        /// The limit.
+        max: usize,
+    } = 90, "TOO_MANY_HOLDS", "a tenant or the ledger can have at most {max} holds; release one first; nothing was recorded";
+    /// The leader proposed to end something that must stay.
+    StillRetained {
+        /// The cause.
+        reason: &'static str,
+    } = 91, "STILL_RETAINED", "{reason}; nothing was recorded";
+    /// The tenant was off-boarded.
+    TenantOffboarded = 92, "TENANT_OFFBOARDED", "the tenant was off-boarded permanently; nothing was recorded";
 }
 
 #[cfg(test)]

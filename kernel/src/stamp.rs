@@ -46,6 +46,8 @@ pub enum Purpose {
     Approval,
     /// 16 bytes: the alias of a salted memory key.
     MemoryAlias,
+    /// 32 bytes: the key that replaces an off-boarded tenant's key.
+    ReplacementKey,
 }
 
 impl Purpose {
@@ -57,6 +59,7 @@ impl Purpose {
             Purpose::PayloadKey => "payload-key",
             Purpose::RequestSalt => "request-salt",
             Purpose::Run => "run",
+            Purpose::ReplacementKey => "replacement-key",
             Purpose::SystemKey => "system-key",
             Purpose::Lease => "lease",
             Purpose::Approval => "approval",

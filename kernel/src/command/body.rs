@@ -14,6 +14,7 @@ use super::identity::IdentityCommand;
 use super::memory::MemoryCommand;
 use super::message::MessageCommand;
 use super::payload_reads::PayloadReadCount;
+use super::retention::RetentionCommand;
 use super::rows::commands;
 use super::run::RunCommand;
 use super::signal::ReportSignal;
@@ -113,6 +114,8 @@ commands! {
         Identity(IdentityCommand);
         /// Enrols or revokes an approver's key, or casts a signed vote.
         Signing(SigningCommand);
+        /// Places or releases a legal hold, ends retention, closes an idle run, or off-boards a tenant.
+        Retention(RetentionCommand);
     }
     where is_for_everybody;
 }
@@ -221,6 +224,12 @@ impl core::fmt::Debug for NewTenant {
 impl core::fmt::Debug for OfferedSource {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         write!(f, "OfferedSource({}, {} bytes)", self.tenant, self.source.len())
+    }
+}
+
+impl From<RetentionCommand> for CommandBody {
+    fn from(command: RetentionCommand) -> CommandBody {
+        CommandBody::Retention(Box::new(command))
     }
 }
 

@@ -6,7 +6,7 @@ use assent_ledger::signing::PolicyChange;
 
 use super::context::{Context, ledger, progress};
 use super::spans::retention_days;
-use super::{credentials, policy, signers};
+use super::{credentials, holds, policy, signers};
 use crate::command::{ControlCommand, KillTarget, PayloadReadCount, TenantSettings};
 use crate::event::{
     Event, EventBody, JUSTIFICATION_ROLE, KernelActivated, KillSwitchSet, LedgerRestored, OperatorRecovered,
@@ -163,7 +163,7 @@ fn switch(state: &impl StateRead, tenant: &TenantId, target: &KillTarget<impl As
     }
 }
 
-fn known_tenant<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId) -> Result<TenantRecord, Refusal> {
+pub(super) fn known_tenant<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId) -> Result<TenantRecord, Refusal> {
     match ctx.state.get(&StateKey::Tenant(tenant.clone())).as_deref() {
         Some(Record::Tenant(record)) => Ok(record.clone()),
         _ => Err(Refusal::TenantUnknown),
@@ -197,6 +197,7 @@ fn erase<S: StateRead>(
     if is_erased(ctx.state, tenant, &commitment) {
         return Err(Refusal::Unchanged);
     }
+    holds::require_none(ctx.state, tenant, &(entry.0..entry.0.saturating_add(1)))?;
     Ok(vec![justified(ctx, tenant, PayloadErased { commitment, entry }, justification)])
 }
 

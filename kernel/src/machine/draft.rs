@@ -12,7 +12,7 @@ use assent_ledger::payload::commit;
 use super::CommandAnswer;
 use super::decider::{BatchDecider, Chain};
 use super::read::ParsedCommand;
-use crate::command::{Command, CommandBody};
+use crate::command::{Command, CommandBody, RetentionCommand};
 use crate::decide;
 use crate::event::{Event, EventBody, PayloadIntent, Ruling};
 use crate::evolve::{EntryFacts, evolve_read};
@@ -104,6 +104,13 @@ impl BatchDecider<'_> {
             CommandBody::CreateTenant(new) => Some((new.tenant.clone(), new.tenant_key)),
             // The system's own payloads (the sources of baselines) need a key too.
             CommandBody::Genesis(_) => Some((TenantId::system(), command.stamp.derive(Purpose::SystemKey, 0))),
+            // No data key that the old key wrapped opens under the new one.
+            CommandBody::Retention(body) => match &**body {
+                RetentionCommand::Offboard { tenant, .. } => {
+                    Some((tenant.clone(), command.stamp.derive(Purpose::ReplacementKey, 0)))
+                }
+                _ => None,
+            },
             _ => None,
         });
         Ok(answer)

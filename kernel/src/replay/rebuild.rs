@@ -19,7 +19,7 @@ use super::recorded::{Payloads, Recorded};
 use crate::command::{CallContext, Caller, Command, CommandBody, Evaluate, RequestId, Role};
 use crate::event::{
     ApprovalRequested, ApprovalVoid, CONTEXT_ROLE, EventBody, ExpirySwept, INPUT_ROLE, JUSTIFICATION_ROLE,
-    PolicyDecision, RunClosed, RunOpened, TaintAttached, plain_events,
+    PolicyDecision, RunCloseReason, RunClosed, RunOpened, TaintAttached, plain_events,
 };
 use crate::stamp::Stamp;
 use crate::state::{Record, StateKey, StateRead};
@@ -191,6 +191,7 @@ fn root_of(window: &[Recorded]) -> usize {
         let same = recorded.entry.time == first.entry.time && recorded.entry.seq.0 == first.entry.seq.0 + at as u64;
         let of_call = recorded.entry.tenant == first.entry.tenant && recorded.entry.trace_id == first.entry.trace_id;
         match &recorded.body {
+            Some(EventBody::RunClosed(body)) if body.reason == RunCloseReason::Abandoned => return 0,
             Some(EventBody::RunModeChanged(body)) if same && of_call && body.decision.is_some() => {}
             Some(_) if same && of_call && BEFORE.contains(&recorded.entry.kind.as_str()) => {}
             Some(

@@ -32,6 +32,7 @@ use super::keys::pending_call::{PendingCall, PendingPayloadRecord};
 use super::keys::progress::{CosignedRecord, ProgressRecord};
 use super::keys::recovery::{OperatorsRecord, RestoredRecord};
 use super::keys::request::{RequestBucketRecord, RequestRecord, RequestSharesRecord, RequestWindowRecord};
+use super::keys::retention::{ExpiredRecord, HoldsRecord, OffboardedRecord, RetentionPolicyRecord};
 use super::keys::run::{ImplicitRunRecord, RunRecord};
 use super::keys::run_counts::RunCountsRecord;
 use super::keys::signal::{AdjustmentRecord, SignalRecord};
@@ -276,6 +277,14 @@ state! {
     55 Operators => OperatorsRecord 1;
     /// The last restore.
     56 Restored => RestoredRecord 1;
+    /// A tenant's legal holds; the system's cover the whole ledger.
+    83 Holds(tenant: TenantId) => HoldsRecord 1;
+    /// A tenant's retention opt-ins; absent if it has none.
+    84 RetentionPolicy(tenant: TenantId) => RetentionPolicyRecord 1;
+    /// The positions at which a tenant's retention has ended.
+    85 Expired(tenant: TenantId) => ExpiredRecord 1;
+    /// That a tenant was off-boarded.
+    86 Offboarded(tenant: TenantId) => OffboardedRecord 1;
     /// The issuers that a tenant trusts.
     72 Issuers(tenant: TenantId) => IssuersRecord 1;
     /// A credential's expiry and verified identity, by the hash of its token; absent if it does not expire.

@@ -45,6 +45,8 @@ words! {
         Requested, "requested";
         /// It was implicit, and nothing happened in it for too long.
         Idle, "idle";
+        /// It was named, and idle for longer than its tenant allows.
+        Abandoned, "abandoned";
     }
 }
 

@@ -1,7 +1,9 @@
 //! What was done to a run besides calling tools in it, as commands again.
 
+use assent_ledger::ids::Time;
+
 use super::payload::stand_in;
-use crate::command::{CommandBody, RunCommand, RunRequest};
+use crate::command::{CommandBody, RetentionCommand, RunCommand, RunRequest};
 use crate::event::{EventBody, JUSTIFICATION_ROLE, ModeTrigger, RunCloseReason, STEP_ROLE};
 use crate::replay::recorded::{Payloads, Recorded};
 
@@ -24,6 +26,9 @@ pub(super) fn command(
         EventBody::RunClosed(body) if body.reason == RunCloseReason::Requested => {
             let subject = Some(body.subject.clone());
             return Some(CommandBody::CloseRun(RunRequest { run_id, subject, parent_run_id: None }));
+        }
+        EventBody::RunClosed(body) if body.reason == RunCloseReason::Abandoned => {
+            return Some(RetentionCommand::CloseIdleRun { tenant, run_id, idle_since: Time(0), expected: None }.into());
         }
         EventBody::RunModeChanged(body) if body.trigger == ModeTrigger::Release => {
             RunCommand::ReleaseQuarantine { tenant, run_id, justification: justification() }
