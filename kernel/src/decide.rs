@@ -47,6 +47,7 @@ use crate::state::{Record, StateKey, StateRead};
 use crate::value::Object;
 use crate::{idempotency, rules};
 
+pub use crate::classes::signed_days;
 pub(crate) use approvals::policy_hash;
 pub use approvals::{
     DecisionState, counting_votes, decision_state, denial_after_vote, successor, successor_of_answered, with_conditions,

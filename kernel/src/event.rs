@@ -63,6 +63,7 @@ pub use run::{RunModeChanged, RunStep, TaintAttached};
 pub use signal::SignalReported;
 pub use signing::{ApproverKeyRequested, SignatureDemandSet};
 
+use assent_ledger::base::BaseMarked;
 use assent_ledger::ids::{TenantId, Time};
 use assent_ledger::json::{Borrowed, Value};
 use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated, SpanAnchored, SpanCosigned, SpanSealed};
@@ -228,6 +229,7 @@ event_bodies! {
         RuntimeRulesSet(RuntimeRulesSet),
         AgentMessage(AgentMessageChecked),
         MemoryAccess(MemoryAccess),
+        BaseMarked(BaseMarked),
         SpanSealed(SpanSealed),
         SpanCosigned(SpanCosigned),
         SpanAnchored(SpanAnchored),

@@ -101,7 +101,10 @@ pub(crate) fn evolve_read(state: &mut impl StateWrite, at: &EntryFacts, event: &
         EventBody::OrchestrationAdjusted(body) => orchestration::adjusted(state, at, event, body),
         EventBody::ExpirySwept(body) => expiry::swept(state, at, body),
         // `advance` has done what these change.
-        EventBody::SpanSealed(_) | EventBody::SpanCosigned(_) | EventBody::SpanAnchored(_) => {}
+        EventBody::BaseMarked(_)
+        | EventBody::SpanSealed(_)
+        | EventBody::SpanCosigned(_)
+        | EventBody::SpanAnchored(_) => {}
     }
     signing::consume_authorization(state, tenant, &event.body);
     if matches!(event.body, EventBody::LedgerCreated(_) | EventBody::KernelActivated(_)) {

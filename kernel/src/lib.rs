@@ -9,6 +9,7 @@
 pub mod accumulator;
 pub mod bundle;
 pub mod charge;
+mod classes;
 pub mod codec;
 pub mod command;
 pub mod counting;

@@ -11,6 +11,13 @@ pub const FIRST_VERSION: u32 = 1;
 pub const KERNEL_VERSION: u32 = 12;
 /// Longest retention class, in days: a hundred years, which is the most that S3 locks by default.
 pub const RETENTION_DAYS_MAX: u32 = 36_500;
+/// A day of a retention class, in microseconds.
+pub const DAY_MICROS: u64 = 86_400 * 1_000_000;
+/// Time between two bases, in microseconds.
+pub const BASE_EVERY_MICROS: u64 = DAY_MICROS;
+/// How much longer than the longest class a span's shared objects are retained: every unexpired entry needs them back to the previous base.
+pub const SHARED_EXTRA_DAYS: u32 = 2;
+const _: () = assert!(BASE_EVERY_MICROS < SHARED_EXTRA_DAYS as u64 * DAY_MICROS);
 /// Most nodes of a cluster.
 pub const MEMBERS_MAX: usize = 64;
 

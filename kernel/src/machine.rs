@@ -6,6 +6,7 @@
 mod applied;
 mod decider;
 mod draft;
+mod partitions;
 mod place;
 mod read;
 mod record;
@@ -109,6 +110,11 @@ impl Machine {
             assert!(inserted.is_ok(), "every known tenant has an entry and an id of its own");
         }
         map
+    }
+
+    /// Number of records in the state trie, which is in memory.
+    pub const fn resident_records(&self) -> usize {
+        self.trie.len()
     }
 
     /// Digest of the kernel's state, as seals carry it. Takes `&mut` because the trie hashes lazily.

@@ -43,6 +43,12 @@ pub struct Rules {
     pub erasure_removes_calls: bool,
     /// A store encrypts the records that hold payload text. Programs without version 12 cannot read them.
     pub records_are_encrypted: bool,
+    /// The state digest covers tenants' records through partitions. Before version 12 the trie held each record, in memory.
+    pub state_is_partitioned: bool,
+    /// The default class and the system's pack have signed durations, and spans become bases.
+    pub classes_are_signed: bool,
+    /// A store notes each payload's entry beside its key, and may leave old entries to the archive. Programs without version 12 cannot read it.
+    pub history_can_be_pruned: bool,
     /// A store may keep new requests and outstanding decisions apart from the other records. Programs without version 11 cannot open it.
     pub state_is_split: bool,
     /// A call is denied if the name of an argument differs only by letter case from a name that the policy uses for the tool.
@@ -110,6 +116,9 @@ impl Rules {
             batches_are_compact: version >= 10,
             erasure_removes_calls: version >= 12,
             records_are_encrypted: version >= 12,
+            state_is_partitioned: version >= 12,
+            classes_are_signed: version >= 12,
+            history_can_be_pruned: version >= 12,
             state_is_split: version >= 11,
             case_variants_are_denied: version >= 12,
             release_honours_writes: version >= 12,

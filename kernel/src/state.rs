@@ -5,6 +5,7 @@ mod by_kind;
 pub mod keys;
 mod memory;
 mod overlay;
+mod partition;
 mod table;
 
 use std::sync::Arc;
@@ -14,6 +15,7 @@ use assent_ledger::ids::TenantId;
 
 pub use memory::MemoryState;
 pub use overlay::Overlay;
+pub use partition::{PartitionSums, owner, partition_key};
 pub use table::{Record, StateKey};
 
 use crate::bundle::{BundleError, CompiledBundle, RuntimeRules, compile_named};
@@ -27,6 +29,9 @@ pub type NamedKey = fn(TenantId, String) -> StateKey;
 /// A compiled bundle, or all that is wrong with its source.
 pub type Compiled = Result<Arc<CompiledBundle>, Arc<Vec<BundleError>>>;
 
+/// Receives the records of a scan, and returns whether it wants more.
+pub type Visitor<'a> = dyn FnMut(&StateKey, &Arc<Record>) -> bool + 'a;
+
 /// What a decision may read. Reading cannot fail here: a storage error ends the process in the shell, for a replica that
 /// answered it in any other way would decide differently from the rest.
 pub trait StateRead {
@@ -36,6 +41,9 @@ pub trait StateRead {
     fn named(&self, key: NamedKey, tenant: &TenantId, parts: &[&str]) -> Option<Arc<Record>> {
         self.get(&key(tenant.clone(), parts.concat()))
     }
+    /// Visits the records whose encoded keys start with `prefix`, in the order of those bytes. It is slow, and only for rare commands.
+    /// The default finds nothing, so a store must implement it before it activates kernel version 12 or off-boards a tenant.
+    fn scan(&self, _prefix: &[u8], _visit: &mut Visitor<'_>) {}
     /// What compiling a source gives, which the state need not hold. `hash` names it with its meaning. Compiles; a store keeps what it compiled
     /// before the source came here, so that a decision does not wait for it.
     fn compiled(&self, hash: &Hash, source: &[u8]) -> Compiled {

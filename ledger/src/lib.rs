@@ -4,6 +4,7 @@
 
 pub mod alphabet;
 pub mod archive;
+pub mod base;
 pub mod chain;
 pub mod checkpoint;
 pub mod cosignature;
@@ -26,6 +27,7 @@ pub mod receipt;
 pub mod recovery;
 pub mod saved;
 pub mod seal;
+pub mod set_hash;
 pub mod signing;
 pub mod tlog_proof;
 pub mod token;

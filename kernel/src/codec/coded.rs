@@ -4,12 +4,14 @@
 use core::marker::PhantomData;
 use std::collections::BTreeMap;
 
+use assent_ledger::base::BaseMarked;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{NodeId, Origin, Seq, TenantId, Time, TreeSize};
 use assent_ledger::json::parse;
 use assent_ledger::keys::PublicKey;
 use assent_ledger::limits::LEAF_BYTES_MAX;
 use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated, SealReason, SpanAnchored, SpanCosigned};
+use assent_ledger::set_hash::SetHash;
 use assent_ledger::signing::{ApproverKey, PolicyChange, Signature, SignersChanged};
 
 use super::{CodecError, Reader, Writer};
@@ -192,6 +194,7 @@ coded! {
     Origin: |value, w| w.text(value.as_str()), |r, what| {
         Origin::new(r.text(what, TEXT_BYTES_MAX)?).map_err(|_| CodecError::Invalid { what })
     };
+    SetHash: |value, w| w.fixed(value.0.as_slice()), |r, what| r.fixed(what).map(|bytes| SetHash(Box::new(bytes)));
     PublicKey: |value, w| w.fixed(value.as_bytes()), |r, what| {
         PublicKey::from_bytes(&r.fixed(what)?).map_err(|_| CodecError::Invalid { what })
     };
@@ -235,7 +238,7 @@ macro_rules! recorded_bodies {
     };
 }
 
-recorded_bodies! { LedgerCreated, KeyEndorsed, KeyRetired, SpanCosigned, SpanAnchored }
+recorded_bodies! { LedgerCreated, KeyEndorsed, KeyRetired, SpanCosigned, SpanAnchored, BaseMarked }
 recorded_bodies! { ApproverKey, PolicyChange, Signature, SignersChanged }
 
 impl<const N: usize> Coded for [u8; N] {

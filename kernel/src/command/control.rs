@@ -83,6 +83,11 @@ commands! {
             /// The retention class; 0 is the nodes' default.
             days: u32 as Days,
         };
+        /// Sets the class of tenants without one, as the leader is configured.
+        61 "set-default-retention" since 12 [Node] SetDefaultRetention {
+            /// The retention class; 0 never expires.
+            days: u32 as Days,
+        };
         /// Records what a trial of the archive's storage came to.
         48 "record-storage-check" since 8 [Operator] RecordStorageCheck {
             /// The storage, without credentials.

@@ -53,11 +53,9 @@ pub(super) fn control<S: StateRead>(ctx: &Context<'_, S>, asked: &ControlCommand
                 return Err(Refusal::TenantUnknown);
             }
             known_tenant(ctx, tenant)?;
-            if retention_days(ctx.state, tenant, progress(ctx.state).span_start) == *days {
-                return Err(Refusal::Unchanged);
-            }
-            Ok(vec![ctx.event(tenant, RetentionSet { days: *days })])
+            retain(ctx, tenant, *days)
         }
+        ControlCommand::SetDefaultRetention { days } => retain(ctx, &TenantId::system(), *days),
         ControlCommand::RecordStorageCheck { storage, write_once, reason } => {
             if let Some(Record::StorageCheck(last)) = ctx.state.get(&StateKey::StorageCheck).as_deref()
                 && (&last.storage, last.write_once, &last.reason, last.checked)
@@ -79,6 +77,13 @@ pub(super) fn control<S: StateRead>(ctx: &Context<'_, S>, asked: &ControlCommand
         }
         ControlCommand::RecordPayloadReads(count) => record_reads(ctx, count),
     }
+}
+
+fn retain<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, days: u32) -> Result<Vec<Event>, Refusal> {
+    if retention_days(ctx.state, tenant, progress(ctx.state).span_start) == days {
+        return Err(Refusal::Unchanged);
+    }
+    Ok(vec![ctx.event(tenant, RetentionSet { days })])
 }
 
 fn configure<S: StateRead>(

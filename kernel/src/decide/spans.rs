@@ -6,7 +6,7 @@ use assent_ledger::seal::{SealReason, SpanAnchored, SpanCosigned};
 use super::context::{Context, progress};
 use crate::event::Event;
 use crate::refusal::Refusal;
-use crate::state::keys::{CosignedRecord, RetentionRecord};
+use crate::state::keys::CosignedRecord;
 use crate::state::{Record, StateKey, StateRead};
 
 /// A seal that is to be made.
@@ -69,12 +69,5 @@ pub fn awaiting_anchor(state: &impl StateRead, size: TreeSize) -> Option<Cosigne
 
 /// A tenant's retention class in the span that begins at `span_start`; 0 where nobody set one. It never changes once the span is sealed.
 pub fn retention_days(state: &impl StateRead, tenant: &TenantId, span_start: Seq) -> u32 {
-    let mut before = RetentionRecord::OPEN;
-    while let Some(Record::Retention(class)) = state.get(&StateKey::Retention(tenant.clone(), before)).as_deref() {
-        if class.since <= span_start {
-            return class.days;
-        }
-        before = class.since.0;
-    }
-    0
+    crate::classes::days_at(state, |before| StateKey::Retention(tenant.clone(), before), span_start)
 }

@@ -5,12 +5,12 @@ use assent_ledger::ids::{TenantId, Time};
 use super::plain::Plain;
 use crate::codec::json::body;
 use crate::command::{CommandBody, ControlCommand};
-use crate::state::keys::{RetentionRecord, StorageCheckRecord};
+use crate::state::keys::StorageCheckRecord;
 use crate::state::{Record, StateKey, StateWrite};
 use crate::terms::archive::WriteOnce;
 
 body! {
-    /// The tenant's part of this span and of later ones has this retention class.
+    /// The tenant's part of this span and of later ones has this retention class. In the system's chain it sets the default class.
     "assent.retention.set" => struct RetentionSet {
         /// The class; 0 is the nodes' default.
         days: u32,
@@ -29,18 +29,15 @@ body! {
 
 impl Plain for RetentionSet {
     fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
-        let since = crate::decide::progress(state).span_start;
-        let open = StateKey::Retention(tenant.clone(), RetentionRecord::OPEN);
-        if let Some(Record::Retention(before)) = state.get(&open).as_deref()
-            && before.since < since
-        {
-            state.put(StateKey::Retention(tenant.clone(), since.0), Record::Retention(before.clone()));
-        }
-        state.put(open, Record::Retention(RetentionRecord { days: self.days, since }));
+        crate::classes::set(state, tenant, self.days);
     }
 
     fn command(&self, tenant: TenantId, _: Time, _: Vec<u8>) -> CommandBody {
-        CommandBody::Control(Box::new(ControlCommand::SetRetention { tenant, days: self.days }))
+        let days = self.days;
+        CommandBody::Control(Box::new(match tenant.is_system() {
+            true => ControlCommand::SetDefaultRetention { days },
+            false => ControlCommand::SetRetention { tenant, days },
+        }))
     }
 }
 

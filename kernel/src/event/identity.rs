@@ -144,7 +144,12 @@ impl Plain for CredentialExchanged {
         state.put(key, Record::CredentialName(CredentialNameRecord { token_hash }));
         let record = CredentialRecord { tenant: tenant.clone(), name, role, subject: Some(subject), revoked: false };
         state.put(StateKey::Credential(token_hash), Record::Credential(record));
-        let terms = CredentialTermsRecord { expires, identity: Some(identity), issuer_entry: Some(issuer_entry) };
+        let terms = CredentialTermsRecord {
+            tenant: tenant.clone(),
+            expires,
+            identity: Some(identity),
+            issuer_entry: Some(issuer_entry),
+        };
         state.put(StateKey::CredentialTerms(token_hash), Record::CredentialTerms(terms));
         expiry::schedule(state, expires, StateKey::CredentialTerms(token_hash));
     }
@@ -170,11 +175,11 @@ impl Plain for CredentialExchanged {
 }
 
 impl Plain for CredentialExpirySet {
-    fn evolve(&self, state: &mut impl StateWrite, _: &TenantId, _: Time) {
+    fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
         let expires = self.expires;
         let terms = match CredentialTermsRecord::of(state, self.token_hash) {
             Some(known) => CredentialTermsRecord { expires, ..known },
-            None => CredentialTermsRecord { expires, identity: None, issuer_entry: None },
+            None => CredentialTermsRecord { tenant: tenant.clone(), expires, identity: None, issuer_entry: None },
         };
         state.put(StateKey::CredentialTerms(self.token_hash), Record::CredentialTerms(terms));
     }

@@ -4,6 +4,7 @@ use assent_ledger::ids::Seq;
 use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated};
 
 use super::entry::EntryFacts;
+use crate::classes;
 use crate::event::EventBody;
 use crate::rules::{Rules, version_in_force};
 use crate::state::keys::{CosignedRecord, InOrderRecord, KeyEvent, KeyringRecord, LedgerRecord, ProgressRecord};
@@ -29,6 +30,9 @@ pub(super) fn created(state: &mut impl StateWrite, at: &EntryFacts, body: &Ledge
 pub(super) fn version_began(state: &mut impl StateWrite, at: &EntryFacts) {
     if Rules::of(version_in_force(state)).decisions_lie_in_order && state.get(&StateKey::InOrder).is_none() {
         state.put(StateKey::InOrder, Record::InOrder(InOrderRecord { from: at.seq }));
+    }
+    if Rules::of(version_in_force(state)).classes_are_signed && state.get(&StateKey::Classes).is_none() {
+        classes::begin(state, at.time);
     }
 }
 
@@ -56,7 +60,9 @@ pub(super) fn advance_span(
     body: &EventBody,
 ) {
     match body {
+        EventBody::BaseMarked(_) => classes::base_marked(state, at.time),
         EventBody::SpanSealed(_) => {
+            classes::sealed(state, at.seq, at.time);
             progress.sealed = at.seq.size_after();
             progress.span_start = Seq(progress.sealed.0);
             progress.span_entries = 0;

@@ -80,7 +80,11 @@ pub(super) fn decided(state: &mut impl StateWrite, at: &EntryFacts, tenant: &Ten
         end_unredeemed(state, tenant, before);
     }
     let (Some(expires), StateKey::StandingApproval(_, call)) = (body.effects.token_expires, &key) else { return };
-    state.put(StateKey::ApprovedDecision(at.seq.0), Record::ApprovedDecision(ApprovedDecisionRecord { call: *call }));
+    let owner = Rules::of(version_in_force(state)).state_is_partitioned.then(|| tenant.clone());
+    state.put(
+        StateKey::ApprovedDecision(at.seq.0),
+        Record::ApprovedDecision(ApprovedDecisionRecord { call: *call, tenant: owner }),
+    );
     if standing.decision.is_none() && expires > standing.expires {
         // People have agreed at the last moment: their word holds as long as the decision that it led to.
         standing.expires = expires;

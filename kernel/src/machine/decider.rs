@@ -11,6 +11,7 @@ use assent_ledger::limits::SPAN_ENTRIES_MAX;
 use assent_ledger::seal::SpanSealed;
 
 use super::draft::Draft;
+use super::partitions::Summed;
 use super::read::{ParsedCommand, ReadBatch};
 use super::{CommandAnswer, LogPosition, guard};
 use crate::command::{Batch, Command, CommandBody, ControlCommand};
@@ -53,6 +54,19 @@ pub struct DecidedBatch {
     pub(super) answers: Vec<CommandAnswer>,
 }
 
+impl DecidedBatch {
+    /// For each seal of a base span: the size of its checkpoint, and the changes of this batch that its state digest covers, by key.
+    pub fn state_at_bases(&self) -> Vec<(TreeSize, Changes)> {
+        let markers =
+            self.drafts.iter().enumerate().filter(|(_, draft)| matches!(draft.event.body, EventBody::BaseMarked(_)));
+        let base = |(at, marker): (usize, &Draft)| {
+            let changes = self.drafts.iter().take(at + 2).flat_map(|draft| draft.sealed_state.iter().cloned());
+            (TreeSize(marker.facts.seq.0 + 2), changes.collect::<BTreeMap<_, _>>().into_iter().collect())
+        };
+        markers.map(base).collect()
+    }
+}
+
 impl Decider {
     /// Decides a committed batch. `base` is the state as the batch before left it, recorded or not.
     pub fn decide(&mut self, base: &dyn StateRead, read: &ReadBatch, at: &LogPosition) -> DecidedBatch {
@@ -93,7 +107,11 @@ impl<'a> BatchDecider<'a> {
     ) -> DecidedBatch {
         self.decided.drafts.reserve(batch.commands.len());
         self.decided.answers.reserve(batch.commands.len());
+        let mut summed = Summed::default();
         for (command, reading) in batch.commands.iter().zip(readings) {
+            if matches!(command.body, CommandBody::Seal { .. }) {
+                summed.update(&mut self.overlay, self.start);
+            }
             self.overlay.savepoint();
             let drafted = self.decided.drafts.len();
             let answer = self.step(command, reading, at).unwrap_or_else(|refusal| {
@@ -103,6 +121,7 @@ impl<'a> BatchDecider<'a> {
             });
             self.decided.answers.push(answer);
         }
+        summed.finish(&mut self.overlay, self.start);
         (self.decided.state, self.decided.dropped_buckets) = self.overlay.into_changes();
         self.decided
     }
@@ -141,7 +160,17 @@ impl<'a> BatchDecider<'a> {
             }
             Decision::Seal(intent) => {
                 let actor = Some(format!("credential:{}", command.caller.credential));
-                self.draft(command, reading, vec![Event::new(TenantId::system(), actor, self.seal_body(intent, at))])
+                let has_room = self.next().0 + 2 <= intent.span_start.0 + SPAN_ENTRIES_MAX;
+                let marker =
+                    crate::classes::due_base(&self.overlay, decide::now(&self.overlay, command)).filter(|_| has_room);
+                let mut seal = self.seal_body(intent, at);
+                seal.size.0 += u64::from(marker.is_some());
+                let bodies = marker.map(EventBody::from).into_iter().chain([seal.into()]);
+                self.draft(
+                    command,
+                    reading,
+                    bodies.map(|body| Event::new(TenantId::system(), actor.clone(), body)).collect(),
+                )
             }
         }
     }

@@ -6,12 +6,14 @@ use assent_ledger::hash::{Hash, leaf_hash, sha256};
 use assent_ledger::ids::TenantId;
 use assent_ledger::payload::{Encrypt, encrypt_committed};
 use assent_ledger::seal::SpanSealed;
+use assent_ledger::trie::StateTrie;
 
 use super::draft::Draft;
 use super::place::place;
 use super::{AppliedBatch, AppliedEntry, DecidedBatch, Machine, SealFacts, SealedPayload, Tenant};
 use crate::codec::Writer;
 use crate::event::{EventBody, PayloadIntent};
+use crate::rules::Rules;
 use crate::stamp::{Purpose, Stamp};
 use crate::state::{Changes, Record};
 
@@ -104,14 +106,24 @@ impl Machine {
     /// Takes changes into the state trie.
     fn hash_changes(&mut self, changes: &Changes) {
         let mut scratch = Writer::new();
+        let mut is_partitioned = Rules::of(self.version).state_is_partitioned;
         for (key, record) in changes.iter().filter(|(key, _)| key.in_trie()) {
+            if is_partitioned && !key.is_resident() {
+                continue;
+            }
             let place = place(key, self.in_order_from);
             let Some(record) = record else {
                 self.trie.remove_digest(&place);
                 continue;
             };
             match record.as_ref() {
-                Record::Ledger(ledger) => self.version = ledger.kernel_version,
+                Record::Ledger(ledger) => {
+                    self.version = ledger.kernel_version;
+                    if !is_partitioned && Rules::of(self.version).state_is_partitioned {
+                        // This record sorts first, and all other resident ones follow.
+                        (self.trie, is_partitioned) = (StateTrie::new(), true);
+                    }
+                }
                 Record::InOrder(order) => self.in_order_from = Some(order.from),
                 _ => {}
             }

@@ -12,6 +12,7 @@ use super::place::place;
 use super::{HeadRecord, Machine, Tenant};
 use crate::codec::CodecError;
 use crate::limits::FIRST_VERSION;
+use crate::rules::Rules;
 use crate::state::{Record, StateKey};
 
 /// Why stored parts do not make a machine.
@@ -38,7 +39,8 @@ pub enum RestoreError {
 
 impl Machine {
     /// Puts a machine together again from the stored head, the stored heads of all tenants, and all stored records as bytes, in
-    /// any order. Request rows may be left out: the state's digest does not cover them one by one.
+    /// any order. Request rows may be left out: the state's digest does not cover them one by one. From kernel version 12 on, only resident
+    /// records and those of kind `Tenant` are needed.
     pub fn restore(
         origin: Origin,
         head: HeadRecord,
@@ -49,7 +51,7 @@ impl Machine {
         if frontier.size() != head.size {
             return Err(RestoreError::Frontier { head: head.size, frontier: frontier.size() });
         }
-        let (mut digests, mut decisions) = (Vec::new(), Vec::new());
+        let (mut resident, mut digests, mut decisions) = (Vec::new(), Vec::new(), Vec::new());
         let (mut version, mut in_order_from) = (FIRST_VERSION, None);
         let mut opaque = BTreeMap::from([(TenantId::system(), opaque_of_system(&origin))]);
         for (key_bytes, value) in records {
@@ -57,6 +59,7 @@ impl Machine {
             match &key {
                 // Their place depends on a record that may come later.
                 StateKey::Outstanding(seq) => decisions.push((*seq, sha256(&[&value]))),
+                _ if key.is_resident() => resident.push((place(&key, None), sha256(&[&value]))),
                 _ if key.in_trie() => digests.push((place(&key, None), sha256(&[&value]))),
                 _ => {}
             }
@@ -71,6 +74,10 @@ impl Machine {
         }
         let placed = |(seq, value)| (place(&StateKey::Outstanding(seq), in_order_from), value);
         digests.extend(decisions.into_iter().map(placed));
+        if Rules::of(version).state_is_partitioned {
+            digests.clear();
+        }
+        digests.extend(resident);
         // In the order of their places, records go down paths of the trie that are in the processor's cache.
         digests.sort_by_key(|(place, _)| place.0.first_chunk().copied().map(u64::from_be_bytes));
         let mut trie = StateTrie::new();

@@ -168,6 +168,7 @@ fn body_of(
         EventBody::ApprovalRequested(_)
         | EventBody::ApprovalVoid(_)
         | EventBody::VoteSigned(_)
+        | EventBody::BaseMarked(_)
         | EventBody::SignatureDemandSet(_)
         | EventBody::OrchestrationAdjusted(_)
         | EventBody::ApprovalExpired(_)
@@ -202,6 +203,10 @@ fn root_of(window: &[Recorded]) -> usize {
                 | EventBody::CapabilityGranted(_)
                 | EventBody::CapabilityDelegated(_),
             ) if same && of_call && at > 0 => return at,
+            Some(EventBody::BaseMarked(_)) if at == 0 => {}
+            Some(EventBody::SpanSealed(_)) if same && matches!(first.body, Some(EventBody::BaseMarked(_))) => {
+                return at;
+            }
             Some(EventBody::TenantCreated(created)) if at == 0 && created.named.is_none() => {}
             Some(EventBody::TenantCreated(created)) if same && at == 1 && created.named.is_some() => return at,
             _ => return 0,

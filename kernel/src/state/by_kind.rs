@@ -41,6 +41,13 @@ impl<T> ByKind<T> {
         self.0.iter().flatten()
     }
 
+    /// Those whose encoded keys start with `prefix`, by those bytes.
+    pub(super) fn with_prefix(&self, prefix: &[u8]) -> BTreeMap<Vec<u8>, (&StateKey, &T)> {
+        let kinds = self.0.iter().zip(0..=u8::MAX).filter(|(_, kind)| prefix.first().is_none_or(|first| first == kind));
+        let encoded = kinds.flat_map(|(rows, _)| rows).map(|row| (row.0.encode(), row));
+        encoded.filter(|(bytes, _)| bytes.starts_with(prefix)).collect()
+    }
+
     /// The keys of a minute's requests.
     pub(super) fn requests(&self, bucket: u64) -> Vec<StateKey> {
         let keys = self.iter().map(|(key, _)| key);

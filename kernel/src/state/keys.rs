@@ -16,6 +16,7 @@ pub(crate) mod memory;
 pub(crate) mod message;
 pub(crate) mod nesting;
 pub(crate) mod outstanding;
+pub(crate) mod partition;
 pub(crate) mod pending_call;
 pub(crate) mod progress;
 pub(crate) mod recent_calls;
@@ -41,7 +42,7 @@ pub use approval::{
     ApprovalRecord, ApprovedDecisionRecord, ConditionPayloadsRecord, DecisionConditionsRecord, RefusedCallRecord,
     StandingApprovalRecord, Vote,
 };
-pub use archive::{RetentionRecord, StorageCheckRecord};
+pub use archive::{ClassesRecord, RetentionRecord, StorageCheckRecord};
 pub use budget::{BudgetRecord, RateRecord};
 pub use bundle::{ActiveBundleRecord, BundleRecord, EnvironmentsRecord, OfferedBundleRecord, RuntimeRulesRecord};
 pub use credential::{CredentialNameRecord, CredentialRecord};
@@ -57,6 +58,7 @@ pub use memory::{MemoryEntry, MemoryKey, MemoryQuery, MemoryRecord, SaltedKey};
 pub use message::{AgentKeyRecord, MessageNonceRecord, pair_text};
 pub use nesting::{NestingRecord, NotUnderWay, UnderWay};
 pub use outstanding::{EffectKeyRecord, InOrderRecord, OutstandingRecord, RedeemedRecord};
+pub use partition::{CensusRecord, PartitionRecord};
 pub use pending_call::{PendingCall, PendingPayloadRecord};
 pub use progress::{CosignedRecord, ProgressRecord};
 pub use recent_calls::{CallDigest, RecentCalls, call_digest};

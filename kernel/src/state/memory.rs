@@ -6,7 +6,7 @@ use std::sync::Arc;
 use assent_ledger::hash::Hash;
 
 use super::by_kind::ByKind;
-use super::{Record, StateKey, StateRead, compile_stored};
+use super::{Record, StateKey, StateRead, Visitor, compile_stored};
 use crate::bundle::CompiledBundle;
 use crate::codec::CodecError;
 
@@ -70,6 +70,10 @@ impl MemoryState {
 impl StateRead for MemoryState {
     fn get(&self, key: &StateKey) -> Option<Arc<Record>> {
         self.records.get(key).cloned()
+    }
+
+    fn scan(&self, prefix: &[u8], visit: &mut Visitor<'_>) {
+        self.records.with_prefix(prefix).into_values().all(|(key, record)| visit(key, record));
     }
 
     fn bundle(&self, hash: &Hash) -> Option<Arc<CompiledBundle>> {

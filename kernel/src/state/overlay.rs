@@ -8,7 +8,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 
 use super::by_kind::ByKind;
-use super::{Changes, Compiled, NamedKey, Record, StateKey, StateRead, StateWrite, compile_runtime};
+use super::{Changes, Compiled, NamedKey, Record, StateKey, StateRead, StateWrite, Visitor, compile_runtime};
 use crate::bundle::{CompiledBundle, RuntimeRules};
 
 /// Compiled runtime layers, by the hashes of bundle and source.
@@ -78,6 +78,16 @@ impl<'a, S: StateRead + ?Sized> Overlay<'a, S> {
         self.unhashed.drain(..).collect()
     }
 
+    /// The state without the changes.
+    pub(crate) const fn base(&self) -> &S {
+        self.base
+    }
+
+    /// The changes so far.
+    pub(crate) fn changes(&self) -> impl Iterator<Item = (&StateKey, &Option<Arc<Record>>)> {
+        self.writes.iter()
+    }
+
     /// All changes, by key, and the dropped buckets in the order in which they were dropped.
     pub fn into_changes(self) -> (Changes, Vec<u64>) {
         (self.writes.into_sorted(), self.dropped_buckets)
@@ -108,6 +118,22 @@ impl<S: StateRead + ?Sized> StateRead for Overlay<'_, S> {
         let record = self.get(&key);
         self.name.set(key.into_name().unwrap_or_default());
         record
+    }
+
+    fn scan(&self, prefix: &[u8], visit: &mut Visitor<'_>) {
+        let written = self.writes.with_prefix(prefix).into_iter();
+        let mut written = written.filter_map(|(bytes, (key, record))| Some((bytes, key, record.as_ref()?))).peekable();
+        let mut goes_on = true;
+        self.base.scan(prefix, &mut |key, record| {
+            while goes_on && let Some((_, key, record)) = written.next_if(|(bytes, ..)| *bytes <= key.encode()) {
+                goes_on = visit(key, record);
+            }
+            goes_on = goes_on && (self.writes.get(key).is_some() || visit(key, record));
+            goes_on
+        });
+        if goes_on {
+            written.all(|(_, key, record)| visit(key, record));
+        }
     }
 
     fn compiled(&self, hash: &Hash, source: &[u8]) -> Compiled {

@@ -12,7 +12,7 @@ use super::keys::approval::{
     ApprovalRecord, ApprovedDecisionRecord, ConditionPayloadsRecord, DecisionConditionsRecord, RefusedCallRecord,
     StandingApprovalRecord,
 };
-use super::keys::archive::{RetentionRecord, StorageCheckRecord};
+use super::keys::archive::{ClassesRecord, RetentionRecord, StorageCheckRecord};
 use super::keys::budget::{BudgetRecord, RateRecord};
 use super::keys::bundle::{
     ActiveBundleRecord, BundleRecord, EnvironmentsRecord, OfferedBundleRecord, RuntimeRulesRecord,
@@ -28,6 +28,7 @@ use super::keys::memory::MemoryRecord;
 use super::keys::message::{AgentKeyRecord, MessageNonceRecord};
 use super::keys::nesting::NestingRecord;
 use super::keys::outstanding::{EffectKeyRecord, InOrderRecord, OutstandingRecord};
+use super::keys::partition::{CensusRecord, PartitionRecord};
 use super::keys::pending_call::{PendingCall, PendingPayloadRecord};
 use super::keys::progress::{CosignedRecord, ProgressRecord};
 use super::keys::recovery::{OperatorsRecord, RestoredRecord};
@@ -61,6 +62,9 @@ trait KeyPart: Sized {
     fn into_name(self) -> Option<String> {
         None
     }
+    fn tenant(&self) -> Option<&TenantId> {
+        None
+    }
 }
 
 macro_rules! state {
@@ -81,6 +85,16 @@ macro_rules! state {
         }
 
         impl StateKey {
+            /// The number and name of every kind.
+            pub const KINDS: &'static [(u8, &'static str)] = &[$(($number, stringify!($name))),*];
+
+            /// The tenant among its parts, if there is one.
+            pub fn tenant(&self) -> Option<&TenantId> {
+                match self {
+                    $(StateKey::$name $(($($part),+))? => None$($(.or(KeyPart::tenant($part)))+)?,)*
+                }
+            }
+
             /// The number of the key's kind.
             pub const fn number(&self) -> u8 {
                 match self {
@@ -267,6 +281,14 @@ state! {
     45 Nesting(tenant: TenantId, run_id: String) => NestingRecord 1;
     /// A tenant's retention class for spans that begin before a position.
     50 Retention(tenant: TenantId, before: u64) => RetentionRecord 1;
+    /// The longest retention class of the ledger, for spans that begin before a position; 0 while there is no default class.
+    81 LongestClass(before: u64) => RetentionRecord;
+    /// The retention classes in use.
+    80 Classes => ClassesRecord 1;
+    /// The set hash of an owner's records, by its opaque id.
+    78 Partition(owner: Hash) => PartitionRecord 1;
+    /// The number of records of each kind.
+    79 Census => CensusRecord 1;
     /// The last trial of the archive's storage.
     51 StorageCheck => StorageCheckRecord 1;
     /// A cosigned span that waits for its anchor and is not the newest, by its size.
@@ -300,7 +322,7 @@ state! {
 }
 
 impl StateKey {
-    /// Whether the state trie holds the record itself. Requests are covered by the digest of their minute.
+    /// Whether the state trie covers the record, itself or through its partition. Requests are covered by the digest of their minute.
     pub const fn in_trie(&self) -> bool {
         !matches!(self, StateKey::Request(..))
     }
@@ -333,6 +355,10 @@ impl Record {
 }
 
 impl KeyPart for TenantId {
+    fn tenant(&self) -> Option<&TenantId> {
+        Some(self)
+    }
+
     fn write(&self, last: bool, w: &mut Writer) {
         if last { w.fixed(self.as_str().as_bytes()) } else { w.short_text(self.as_str()) }
     }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use assent_kernel::bundle::{CompiledBundle, RuntimeRules};
 use assent_kernel::machine::DecidedBatch;
-use assent_kernel::state::{Compiled, Record, StateKey, StateRead};
+use assent_kernel::state::{Compiled, Record, StateKey, StateRead, Visitor};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 use foldhash::HashSet;
@@ -155,6 +155,11 @@ impl StateRead for DeciderState {
             records.insert(key.clone(), record.clone());
             record
         })
+    }
+
+    fn scan(&self, prefix: &[u8], visit: &mut Visitor<'_>) {
+        self.backlog.wait_for_decided();
+        self.generation.scan(prefix, visit);
     }
 
     fn compiled(&self, hash: &Hash, source: &[u8]) -> Compiled {

@@ -130,6 +130,15 @@ pub fn seal_key(size: TreeSize) -> [u8; 8] {
     size.0.to_be_bytes()
 }
 
+/// The keys that start with a prefix whose first byte is not 0xff.
+pub fn prefix_range(prefix: &[u8]) -> std::ops::Range<Vec<u8>> {
+    let mut end = prefix.to_vec();
+    while end.pop_if(|last| *last == u8::MAX).is_some() {}
+    let last = end.pop().map_or(u8::MAX, |last| last + 1);
+    end.push(last);
+    prefix.to_vec()..end
+}
+
 /// A big-endian number at the end of a key or as a value.
 pub fn last_u64(bytes: &[u8]) -> Option<u64> {
     bytes.last_chunk::<8>().map(|b| u64::from_be_bytes(*b))

@@ -7,12 +7,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use assent_kernel::bundle::{self, CompiledBundle, RuntimeRules};
 use assent_kernel::state::keys::{CredentialRecord, LedgerRecord, ProgressRecord, StorageCheckRecord, TenantRecord};
-use assent_kernel::state::{Compiled, Record, StateKey, StateRead};
+use assent_kernel::state::{Compiled, Record, StateKey, StateRead, Visitor};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 use assent_ledger::map::opaque_tenant_id;
 
-use super::columns::{Column, last_u64};
+use super::columns::{Column, last_u64, prefix_range};
 use super::compiled::CompiledBundles;
 use super::db::{Db, DbError};
 use super::halves::Halves;
@@ -139,6 +139,16 @@ impl StateRead for Generation {
         }
         cache.insert(key.clone(), record.clone());
         record
+    }
+
+    fn scan(&self, prefix: &[u8], visit: &mut Visitor<'_>) {
+        aside(|| {
+            readable(self.db.range(Column::State, prefix_range(prefix))).map(readable).all(|(key, value)| {
+                let key =
+                    StateKey::decode(&key).unwrap_or_else(|error| stop(&format!("a state key is malformed: {error}")));
+                visit(&key, &decode(&key, &value))
+            })
+        });
     }
 
     fn compiled(&self, hash: &Hash, source: &[u8]) -> Compiled {

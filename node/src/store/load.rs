@@ -9,7 +9,7 @@ use assent_kernel::rules::Rules;
 use assent_kernel::state::{Record, StateKey};
 use assent_ledger::ids::{Origin, TenantId};
 
-use super::columns::{Column, meta};
+use super::columns::{Column, meta, prefix_range};
 use super::db::{Db, DbError, Row};
 use crate::raft::codec::{put_log_id, put_membership, take_log_id, take_membership};
 use crate::raft::types::{LogId, SnapshotMeta, StoredMembership};
@@ -77,25 +77,26 @@ pub fn load(db: &Db) -> Result<LoadedState, LoadError> {
     let invalid = CodecError::Invalid { what: "the origin" };
     let origin = db.get(Column::Meta, meta::ORIGIN)?.and_then(|b| String::from_utf8(b).ok());
     let origin = origin.and_then(|o| Origin::new(o).ok()).ok_or(invalid).map_err(malformed("origin"))?;
-    check_kernel(db)?;
+    let rules = Rules::of(kernel_version(db)?);
     let machine = match db.get(Column::Meta, meta::HEAD)? {
         None => Machine::new(origin),
         Some(bytes) => {
             let head = HeadRecord::decode(&bytes).map_err(malformed("head"))?;
-            restore(db, origin, head)?
+            restore(db, origin, head, rules)?
         }
     };
     Ok(LoadedState { machine, last_applied: last_applied(db)?, membership: membership(db)? })
 }
 
 /// A later kernel version may keep rows that this program would pass over without noticing.
-fn check_kernel(db: &Db) -> Result<(), LoadError> {
+fn kernel_version(db: &Db) -> Result<u32, LoadError> {
     let stored = db.get(Column::State, &StateKey::Ledger.encode())?;
     match stored.map(|bytes| Record::decode(&StateKey::Ledger, &bytes)) {
         Some(Ok(Record::Ledger(ledger))) if ledger.kernel_version > KERNEL_VERSION => {
             Err(LoadError::NewerKernel(ledger.kernel_version))
         }
-        _ => Ok(()),
+        Some(Ok(Record::Ledger(ledger))) => Ok(ledger.kernel_version),
+        _ => Ok(FIRST_VERSION),
     }
 }
 
@@ -113,9 +114,9 @@ fn tenant_heads(db: &Db) -> Result<BTreeMap<TenantId, assent_ledger::chain::Tena
 }
 
 /// Puts the machine together while the records are read: they never are in memory all at once.
-fn restore(db: &Db, origin: Origin, head: HeadRecord) -> Result<Machine, LoadError> {
+fn restore(db: &Db, origin: Origin, head: HeadRecord, rules: Rules) -> Result<Machine, LoadError> {
     let mut unreadable = None;
-    let rows = records(db)?.map_while(|row| match row {
+    let rows = records(db, rules)?.map_while(|row| match row {
         Ok((key, value)) => Some((key.into_vec(), value.into_vec())),
         Err(error) => {
             unreadable = Some(error);
@@ -130,12 +131,17 @@ fn restore(db: &Db, origin: Origin, head: HeadRecord) -> Result<Machine, LoadErr
     }
 }
 
-/// Every record of the state but the remembered requests: there may be millions, and the machine holds only their minutes' digests.
-fn records(db: &Db) -> Result<impl Iterator<Item = Result<Row, DbError>>, DbError> {
-    let requests = StateKey::request_prefix(0).first().copied().unwrap_or_default();
-    let before = db.scan(Column::State, &[], &[])?;
-    let before = before.take_while(move |row| row.as_ref().map_or(true, |(key, _)| key.first() < Some(&requests)));
-    Ok(before.chain(db.scan(Column::State, &[requests.saturating_add(1)], &[])?))
+/// The records that the machine needs. Remembered requests and partitioned records may be millions, and it holds only their digests.
+fn records(db: &Db, rules: Rules) -> Result<impl Iterator<Item = Result<Row, DbError>>, DbError> {
+    let ranges = if rules.state_is_partitioned {
+        let kinds = StateKey::RESIDENT_KINDS.into_iter().chain([StateKey::Tenant(TenantId::system()).number()]);
+        kinds.map(|kind| prefix_range(&[kind])).collect()
+    } else {
+        let requests = prefix_range(StateKey::request_prefix(0).get(..1).unwrap_or_default());
+        vec![Vec::new()..requests.start, requests.end..vec![u8::MAX]]
+    };
+    let rows = ranges.into_iter().map(|keys| db.range(Column::State, keys)).collect::<Result<Vec<_>, _>>()?;
+    Ok(rows.into_iter().flatten())
 }
 
 /// The last applied log id as stored.

@@ -99,6 +99,10 @@ impl<S: StateRead> StateRead for Shown<'_, S> {
         }
     }
 
+    fn scan(&self, prefix: &[u8], visit: &mut crate::state::Visitor<'_>) {
+        self.state.scan(prefix, visit);
+    }
+
     fn bundle(&self, hash: &Hash) -> Option<Arc<CompiledBundle>> {
         self.state.bundle(hash)
     }

@@ -1,9 +1,9 @@
 //! Calls that wait for people. An approval stays after it was answered, so that it is used once.
 
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::{Seq, Time};
+use assent_ledger::ids::{Seq, TenantId, Time};
 
-use crate::codec::{List, Plain, Text, record};
+use crate::codec::{CodecError, Form, List, Plain, Reader, Text, Writer, record};
 use crate::limits::{
     APPROVAL_ROLES_MAX, APPROVERS_MAX, CHAIN_MAX, CONDITION_BYTES_MAX, CONDITION_PAYLOADS_MAX, CONDITIONS_MAX,
     NAME_BYTES_MAX, SUBJECT_BYTES_MAX,
@@ -102,5 +102,20 @@ record! {
     pub struct ApprovedDecisionRecord {
         /// The call, as of `digest_of_approved`.
         pub call: Hash,
+        /// Whose call it is, from kernel version 12 on.
+        pub tenant: Option<TenantId> as AppendedTenant,
+    }
+}
+
+/// A tenant at the end of a record that earlier versions wrote without it.
+struct AppendedTenant;
+
+impl Form<Option<TenantId>> for AppendedTenant {
+    fn write(value: &Option<TenantId>, w: &mut Writer) {
+        value.iter().for_each(|tenant| w.text(tenant.as_str()));
+    }
+
+    fn read(r: &mut Reader<'_>, what: &'static str) -> Result<Option<TenantId>, CodecError> {
+        if r.left().is_empty() { Ok(None) } else { r.tenant(what).map(Some) }
     }
 }

@@ -29,6 +29,8 @@ record! {
     /// The terms of a credential that expires.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub struct CredentialTermsRecord {
+        /// The credential's tenant.
+        pub tenant: TenantId,
         /// The time from which it is refused.
         pub expires: Time,
         /// The identity that it was exchanged for; `None` for a static credential.

@@ -91,7 +91,7 @@ pub fn events() -> Vec<EventBody> {
 pub fn records() -> Vec<(StateKey, Record)> {
     let issuers = vec![TrustedIssuer { issuer: issuer(), entry: Seq(14) }];
     let terms = |identity, issuer_entry| {
-        let record = CredentialTermsRecord { expires: Time(13), identity, issuer_entry };
+        let record = CredentialTermsRecord { tenant: tenant(), expires: Time(13), identity, issuer_entry };
         (StateKey::CredentialTerms(hash(12)), Record::CredentialTerms(record))
     };
     let person = KnownPerson {

@@ -229,7 +229,7 @@ fn standing() -> Vec<(StateKey, Record)> {
         let record = StandingApprovalRecord { approval: "approval".into(), expires: Time(14), decision };
         (StateKey::StandingApproval(tenant(), hash(15)), Record::StandingApproval(record))
     };
-    let approved = Record::ApprovedDecision(ApprovedDecisionRecord { call: hash(17) });
+    let approved = Record::ApprovedDecision(ApprovedDecisionRecord { call: hash(17), tenant: None });
     let indexed = Record::PendingPayload(PendingPayloadRecord { approval: "approval".into() });
     let indexed = (StateKey::PendingPayload(tenant(), hash(19)), indexed);
     let refused =

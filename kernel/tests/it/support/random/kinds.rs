@@ -103,6 +103,7 @@ kinds! {
         ControlCommand::ActivateKernelVersion { .. } => "activate-kernel-version",
         ControlCommand::SetRuntimeRules { .. } => "set-runtime-rules",
         ControlCommand::EnablePrincipal { .. } => "enable-principal",
+        ControlCommand::SetDefaultRetention { .. } => "set-default-retention",
         ControlCommand::SetRetention { .. } => "set-retention",
         ControlCommand::RecordStorageCheck { .. } => "record-storage-check",
         ControlCommand::RecoverOperator { .. } => "recover-operator",
