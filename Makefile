@@ -115,10 +115,11 @@ lint: ## Run CI's linters and repository checks, and check the demo's feature se
 
 bench: bench-kernel ## Run all benches: the pure crates, a node while a bundle is activated, three nodes beside etcd and PostgreSQL
 	@scripts/setup.sh --bench
-	@$(STEP) "release" cargo build --release --workspace $(FEATURES) --bin assentd --bin assent --bin assent-verify --bin assent-load
+	@$(STEP) "release" cargo build --release --workspace $(FEATURES) --bin assentd --bin assent --bin assent-verify --bin assent-gateway --bin assent-load
 	@$(STEP) "a node under load" "$(RELEASE)/assent-load" --activation --clients 8 --seconds 4
 	@$(STEP) "beside etcd and PostgreSQL" "$(RELEASE)/assent-load" --beside $(BESIDE)
 	@$(STEP) "a lone client beside them" "$(RELEASE)/assent-load" --lone --beside $(BESIDE)
+	@$(STEP) "the governed call" "$(RELEASE)/assent-load" --governed --beside $(BESIDE)
 	@echo "Criterion keeps its results in $(CARGO_TARGET_DIR)/criterion; figures worth keeping go to docs/performance.md."
 	@echo 'Three nodes under load: "$(RELEASE)/assent-load" --help'
 

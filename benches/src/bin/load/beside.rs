@@ -1,9 +1,10 @@
 //! Assent beside other systems: the same clients and payloads, by turns, in several rounds.
 //!
-//! Each system starts empty for its turn and is gone afterwards, so that none works in another's time. Only with `--lone` do all run
-//! throughout. A ratio is of one round.
+//! Each system starts empty for its turn and is gone afterwards, so that none works in another's time. Only with `--lone` and
+//! `--governed` do all run throughout. A ratio is of one round.
 
 mod etcd;
+mod governed;
 mod lone;
 mod postgres;
 
@@ -42,6 +43,9 @@ type Figures = BTreeMap<String, f64>;
 
 /// Runs all rounds and gives the tables.
 pub async fn run(folder: &Path, binaries: Binaries, options: &Options) -> Result<String> {
+    if options.governed {
+        return governed::run(folder, binaries, options).await;
+    }
     let keys = Cluster::prepare(&ClusterSpec::new(folder.join("certificates")), binaries.clone()).await?.keys_dir();
     let mut ours = Vec::new();
     let mut theirs: Vec<(&Peer, Vec<Figures>)> = options.beside.iter().map(|peer| (peer, Vec::new())).collect();

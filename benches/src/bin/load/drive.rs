@@ -107,6 +107,13 @@ pub fn agents(cluster: &Cluster, credential: &str, phase: Phase, options: &Optio
     (0..phase.clients).map(agent).collect()
 }
 
+/// Makes all agents use the client of the first.
+pub fn share_client(agents: &mut [Agent]) {
+    if let [first, others @ ..] = agents {
+        others.iter_mut().for_each(|agent| agent.client = first.client.clone());
+    }
+}
+
 /// Runs a phase.
 pub async fn run(cluster: &mut Cluster, phase: Phase, options: &Options) -> Result<Measured> {
     let mut agents = agents(cluster, CREDENTIAL, phase, options)?;
@@ -139,7 +146,8 @@ pub async fn costs(cluster: &mut Cluster) -> Result<Vec<NodeCost>> {
     Ok(costs)
 }
 
-fn pids(cluster: &mut Cluster) -> Result<Vec<u32>> {
+/// The process ids of the nodes.
+pub fn pids(cluster: &mut Cluster) -> Result<Vec<u32>> {
     let count = cluster.nodes().len();
     (0..count)
         .map(|index| cluster.pid(index)?.ok_or_else(|| HarnessError::new(format!("node number {index} does not run"))))

@@ -16,6 +16,7 @@ mod probe;
 mod report;
 mod restore;
 mod spread;
+mod subject;
 mod usage;
 
 use std::io::Write;

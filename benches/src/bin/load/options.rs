@@ -3,7 +3,10 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::Parser;
+use assent_testkit::error::HarnessError;
+use clap::{Parser, ValueEnum};
+
+use crate::subject::{Subject, System};
 
 /// Starts three nodes on this machine and measures how many decisions per second they commit, and at what cost.
 #[derive(Debug, Parser)]
@@ -39,6 +42,18 @@ pub struct Options {
     /// With `--beside`: one client only, in turns of a tenth of a second while all systems run.
     #[arg(long, requires = "beside")]
     pub lone: bool,
+    /// With `--beside`: measure the governed call through a gateway, against a policy check with an intent row and an outcome row.
+    #[arg(long, requires = "beside", conflicts_with_all = ["lone", "rate"])]
+    pub governed: bool,
+    /// The subjects of `--governed`; by default all that `--beside` permits, except unbatched, many and etcd-many.
+    #[arg(long, value_delimiter = ',', requires = "governed")]
+    subjects: Vec<Subject>,
+    /// How long `--governed` loads all systems before the first round, in seconds.
+    #[arg(long, default_value_t = 90, requires = "governed")]
+    pub preload_seconds: u64,
+    /// More environment for the gateways of `--governed`, `NAME=VALUE`; may be given several times.
+    #[arg(long, value_parser = environment, requires = "governed")]
+    pub gateway_env: Vec<(String, String)>,
     /// Measure instead what one tenant's flood does to the queue and to a neighbour.
     #[arg(long, group = "instead")]
     pub overload: bool,
@@ -81,6 +96,27 @@ pub struct Options {
 }
 
 impl Options {
+    /// The subjects of `--governed`, in the order of their turns.
+    pub fn subjects(&self) -> Result<Vec<Subject>, HarnessError> {
+        let mut systems = vec![System::Assent];
+        for peer in &self.beside {
+            match peer {
+                Peer::Etcd => systems.push(System::Etcd),
+                Peer::Postgres => systems.push(System::Postgres),
+                Peer::Build(_) => {
+                    eprintln!("assent-load: --governed skips the other build; measure it with --binaries")
+                }
+            }
+        }
+        let is_available = |subject: &Subject| systems.contains(&subject.system());
+        if let Some(subject) = self.subjects.iter().find(|subject| !is_available(subject)) {
+            return Err(HarnessError::new(format!("the subject {} needs its system in --beside", subject.name())));
+        }
+        let is_chosen =
+            |subject: &Subject| self.subjects.contains(subject) || (self.subjects.is_empty() && subject.is_default());
+        Ok(Subject::value_variants().iter().copied().filter(is_available).filter(is_chosen).collect())
+    }
+
     /// How long each combination is measured.
     pub fn measured(&self) -> Duration {
         Duration::from_secs(self.seconds)

@@ -51,7 +51,8 @@ impl Report {
         line(&mut out, format_args!("- command: `{}`", command()));
         let verified =
             if options.verify { "verified by the clients" } else { "made and sent, not verified by the clients" };
-        line(&mut out, format_args!("- receipts: {verified}"));
+        let gateway = if options.governed { "; verified by the gateway" } else { "" };
+        line(&mut out, format_args!("- receipts: {verified}{gateway}"));
         line(
             &mut out,
             format_args!("- calls: `mail.send` of the example fleet's tenant acme, inputs of 512 bytes, all allowed"),

@@ -21,7 +21,8 @@ use crate::pace::{Count, Writer};
 /// The cluster; its members end when it is dropped.
 pub struct Etcd {
     leader: Endpoint,
-    _members: Vec<Process>,
+    /// Each with the port of its metrics.
+    members: Vec<(u16, Process)>,
 }
 
 impl Etcd {
@@ -45,7 +46,8 @@ impl Etcd {
                 }
             }
             let started = Process::start(etcd, "etcd", &folder.join(format!("m{peer}.log")), false);
-            members.push(started.map_err(|e| failed(format!("{e}; scripts/setup.sh --bench installs it")))?);
+            members
+                .push((*metrics, started.map_err(|e| failed(format!("{e}; scripts/setup.sh --bench installs it")))?));
         }
         let leader = http::wait("a leader of etcd", async || {
             for [client, _, metrics] in ports {
@@ -60,7 +62,16 @@ impl Etcd {
             .ca_certificate(Certificate::from_pem(read("ca.pem")?))
             .identity(Identity::from_pem(read("client.pem")?, read("client.key")?));
         let leader = Endpoint::from_shared(leader.await?).and_then(|leader| leader.tls_config(tls)).map_err(failed)?;
-        Ok(Etcd { leader, _members: members })
+        Ok(Etcd { leader, members })
+    }
+
+    /// Whether each member leads, and its process id.
+    pub async fn processes(&self) -> Vec<(bool, u32)> {
+        let mut all = Vec::new();
+        for (port, member) in &self.members {
+            all.push((http::metric(*port, "etcd_server_is_leader").await == Some(1.0), member.pid()));
+        }
+        all
     }
 
     /// A client with a connection of its own.
@@ -97,6 +108,12 @@ pub struct EtcdClient {
 }
 
 impl EtcdClient {
+    /// Writes a value under a new key.
+    pub async fn append(&mut self, value: Vec<u8>) -> Result<()> {
+        let key = next_number().to_be_bytes().to_vec();
+        self.send("/etcdserverpb.KV/Put", PutRequest { key, value }).await.map_err(failed)
+    }
+
     fn put(&self) -> PutRequest {
         let number = next_number();
         PutRequest { key: number.to_be_bytes().to_vec(), value: self.call.inputs(number) }
