@@ -66,12 +66,12 @@ pub async fn detached(
         Ok(slot) => slot,
         Err(overloaded) => return Err(Box::new(overloaded.response())),
     };
-    // A separate task, so that an agent that leaves does not leave its call half done.
-    let running = tokio::spawn(traced::carried(async move {
+    // A separate task, so that an agent that leaves does not leave its call half done. Boxed, because each wrapper would copy the large future.
+    let running = tokio::spawn(traced::carried(Box::pin(async move {
         let _slot = slot;
         let mut trail = Trail::default();
         (gateway.enforcer.call(&ledger, &scope, request, (&basis, &mut trail), &gateway.capacity.aborted).await, trail)
-    }));
+    })));
     let crashed = || {
         CallResult::Failed(Failure::unknown(
             "The gateway had an internal error; the ledger lists the open intents. Tell the user.",

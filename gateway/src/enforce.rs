@@ -198,7 +198,7 @@ impl Enforcer {
             trace_id: call::context().map(|context| context.trace_id()).unwrap_or_default(),
             ..v1::MemoryAct::default()
         };
-        Firewall { client: ledger.client(), act }
+        Firewall { ledger: ledger.clone(), act }
     }
 
     /// Removes secrets from a result and records it. The agent gets only what comes back from the guard.

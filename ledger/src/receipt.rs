@@ -143,13 +143,22 @@ impl Receipt {
     /// Verifies with one node's key, whatever the interval in which it is endorsed. The caller names the node, because the
     /// signature does not cover the key's name.
     pub fn verify(self, origin: &Origin, node: NodeId, key: &PublicKey) -> Result<VerifiedReceipt, ReceiptError> {
+        self.verify_by(origin, node, |text, signature| key.verify(text, signature))
+    }
+
+    fn verify_by(
+        self,
+        origin: &Origin,
+        node: NodeId,
+        check: impl FnOnce(&[u8], &[u8; SIGNATURE_BYTES]) -> Result<(), SignatureInvalid>,
+    ) -> Result<VerifiedReceipt, ReceiptError> {
         if self.origin != *origin {
             return Err(ReceiptError::OtherLedger { expected: origin.clone(), got: self.origin });
         }
         if self.check_shape()?.0 != node {
             return Err(ReceiptError::KeyName { origin: origin.clone(), key_name: self.key_name });
         }
-        key.verify(signed_text(&self.origin, self.first_seq, self.count, &self.root).as_bytes(), &self.signature)?;
+        check(signed_text(&self.origin, self.first_seq, self.count, &self.root).as_bytes(), &self.signature)?;
         let hash = leaf_hash(self.leaf.as_bytes());
         verify_inclusion(&hash, self.index, TreeSize(self.count), &self.path, &self.root)?;
         let entry = EntryView::parse(self.leaf.as_bytes())?;
@@ -163,12 +172,22 @@ impl Receipt {
 
     /// Verifies with the receipt key that the keyring holds valid at the tree size after the batch.
     pub fn verify_with(self, keyring: &Keyring) -> Result<VerifiedReceipt, ReceiptError> {
+        self.verify_cached(keyring, |key, text, signature| key.verify(text, signature))
+    }
+
+    /// [`Receipt::verify_with`] for a caller that caches signature checks, since a batch has one signature for all of its receipts.
+    /// `check` must return the result of [`PublicKey::verify`] for its arguments.
+    pub fn verify_cached(
+        self,
+        keyring: &Keyring,
+        check: impl FnOnce(&PublicKey, &[u8], &[u8; SIGNATURE_BYTES]) -> Result<(), SignatureInvalid>,
+    ) -> Result<VerifiedReceipt, ReceiptError> {
         let (node, size) = self.check_shape()?;
         if self.origin != *keyring.origin() {
             return Err(ReceiptError::OtherLedger { expected: keyring.origin().clone(), got: self.origin });
         }
         let key = *keyring.key_at(Role::Receipt, &self.key_name, size)?;
-        self.verify(keyring.origin(), node, &key)
+        self.verify_by(keyring.origin(), node, |text, signature| check(&key, text, signature))
     }
 
     /// Numbers and names fit together; gives the node and the tree size after the batch.

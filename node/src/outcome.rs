@@ -90,6 +90,12 @@ impl ApiError {
         Self::new("NOT_FOUND", Code::NotFound, WriteOutcome::Refused, message.into(), 0)
     }
 
+    /// A command of a batch has a credential that this node does not know yet, or that does not exist.
+    pub(crate) fn send_alone() -> Self {
+        let message = "this node does not know the command's token; send the command with its own method".to_owned();
+        Self::new("SEND_ALONE", Code::Unavailable, WriteOutcome::NotAccepted, message, 0)
+    }
+
     /// The queue is full.
     pub fn overloaded() -> Self {
         let message = "the node is overloaded".to_owned();

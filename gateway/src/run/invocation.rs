@@ -3,13 +3,14 @@
 use std::sync::{Mutex, PoisonError};
 
 use assent_sdk::guard::label;
-use assent_sdk::{Client, v1};
+use assent_sdk::v1;
 use serde::Serialize;
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 
 use crate::arguments::Arguments;
 use crate::error::Failure;
+use crate::ledger::TracedLedger;
 
 /// A tool's result as JSON text, so that numbers keep their digits.
 pub type RunResult = Result<Box<RawValue>, Failure>;
@@ -30,7 +31,7 @@ pub struct Invocation {
 /// The ledger's memory firewall, for one call.
 pub struct Firewall {
     /// The ledger.
-    pub client: Client,
+    pub ledger: TracedLedger,
     /// Subject, environment and run of the call.
     pub act: v1::MemoryAct,
 }

@@ -52,7 +52,7 @@ impl Search {
         let act = Some(v1::MemoryAct { namespace: self.namespace.clone(), ..firewall.act.clone() });
         let query = invocation.arguments.to_json().into_bytes().into();
         let request = v1::MemoryReadRequest { act: act.clone(), query, ..Default::default() };
-        let query = allowed(firewall.client.memory_read(request, deadline()).await.map_err(undecided)?)?;
+        let query = allowed(firewall.ledger.client().memory_read(request, deadline()).await.map_err(undecided)?)?;
 
         invocation.label("rag", &self.namespace);
         let table = self.find.search(invocation).await?;
@@ -63,7 +63,7 @@ impl Search {
             return output(&table, &[]);
         }
         let request = v1::MemoryReleaseRequest { act, query_decision: query.event_id, items, ..Default::default() };
-        let ruling = allowed(firewall.client.memory_release(request, deadline()).await.map_err(undecided)?)?;
+        let ruling = allowed(firewall.ledger.client().memory_release(request, deadline()).await.map_err(undecided)?)?;
         // The detail `released` lists the positions of the items that may be used.
         let released = ruling.details.iter().filter(|detail| detail.name == "released");
         let positions = released.flat_map(|detail| detail.value.split(',')).filter_map(|at| at.trim().parse().ok());

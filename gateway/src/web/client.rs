@@ -23,8 +23,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long an unused connection is kept. A request that meets a closing connection is never resent, so this is below the keep-alive time of common
 /// servers: gunicorn's is 2 seconds.
 const POOL_IDLE: Duration = Duration::from_millis(1_500);
-/// Unused connections that are kept for one origin.
-const POOL_IDLE_MAX: usize = 32;
+/// Unused connections that are kept for one origin. The calls of one batch start together, and each needs a connection.
+const POOL_IDLE_MAX: usize = 64;
 /// Origins after which the pools are emptied, since an argument may choose any number of hosts.
 const POOL_ORIGINS_MAX: usize = 16;
 

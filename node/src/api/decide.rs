@@ -17,14 +17,12 @@ use tonic::Status;
 use tonic::metadata::MetadataMap;
 
 use super::errors::CallError;
+use super::limits::RESULTS_BYTES_MAX;
 use super::route::Route;
-use super::server::LEDGER_MESSAGE_BYTES_MAX;
 use super::settle::QueuedCommand;
 use super::{Api, auth, convert, errors, forward, traced};
 use crate::outcome::ApiError;
 
-/// Size limit of the results of one `EvaluateMany`; the rest of the message is reserved for a thousand failures.
-const RESULTS_BYTES_MAX: usize = LEDGER_MESSAGE_BYTES_MAX - (1 << 20);
 /// Limit on concurrent evaluations per stream; further requests are held back by flow control.
 const STREAM_IN_FLIGHT_MAX: usize = 256;
 

@@ -1,7 +1,11 @@
-//! Limits of paginated and batched reads.
+//! Limits of paginated and batched requests.
 
-use super::server::MESSAGE_BYTES_MAX;
+use super::server::{LEDGER_MESSAGE_BYTES_MAX, MESSAGE_BYTES_MAX};
 
+/// Most commands in one batch.
+pub(super) const BATCH_COMMANDS_MAX: usize = 256;
+/// Size limit of the results of one batch or `EvaluateMany`; the rest of the message is reserved for a thousand failures.
+pub(super) const RESULTS_BYTES_MAX: usize = LEDGER_MESSAGE_BYTES_MAX - (1 << 20);
 /// Rows of a page whose request sets no limit.
 pub(super) const PAGE_DEFAULT: u64 = 100;
 /// Most rows of a page.

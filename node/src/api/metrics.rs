@@ -37,6 +37,8 @@ pub struct Metrics {
     refused: Family<CodeLabels, Counter>,
     pub(super) scan_slices: Counter,
     pub(super) entries_examined: Counter,
+    pub(super) batch_requests: Counter,
+    pub(super) batched_commands: Counter,
     batch_commands: Histogram,
     commit_seconds: Histogram,
     /// Size of the ledger after the newest batch that was counted: each batch is counted once, by the first of its commands that is answered.
@@ -64,6 +66,9 @@ impl Metrics {
             "Entries read for listings, whether or not they matched",
             entries_examined.clone(),
         );
+        let (batch_requests, batched_commands) = (Counter::default(), Counter::default());
+        r.register("batch_requests", "Batch requests received", batch_requests.clone());
+        r.register("batched_commands", "Commands received in batch requests", batched_commands.clone());
         r.register("batch_commands", "Commands per Raft entry", batch_commands.clone());
         r.register("commit_seconds", "Latency from queuing a command to applying it", commit_seconds.clone());
         r.register("log_sync_seconds", "Latency of making new Raft entries durable on disk", log_sync);
@@ -77,6 +82,8 @@ impl Metrics {
             refused,
             scan_slices,
             entries_examined,
+            batch_requests,
+            batched_commands,
             batch_commands,
             commit_seconds,
             counted_size: AtomicU64::new(0),

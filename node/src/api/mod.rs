@@ -9,6 +9,7 @@ mod approval_policy;
 mod archive;
 pub mod auth;
 mod authors;
+mod batch;
 pub mod bootstrap;
 pub mod check;
 pub mod cluster;

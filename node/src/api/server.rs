@@ -7,6 +7,7 @@ use std::time::Duration;
 use assent_proto::v1::admin_server::AdminServer;
 use assent_proto::v1::approvals_server::ApprovalsServer;
 use assent_proto::v1::archive_server::ArchiveServer;
+use assent_proto::v1::batch_server::BatchServer;
 use assent_proto::v1::capabilities_server::CapabilitiesServer;
 use assent_proto::v1::cluster_server::ClusterServer;
 use assent_proto::v1::control_server::ControlServer;
@@ -31,6 +32,7 @@ use tonic::service::Routes;
 
 use super::admin::AdminService;
 use super::archive::ArchiveService;
+use super::batch::BatchService;
 use super::cluster::ClusterService;
 use super::control::ControlService;
 use super::execution::ExecutionService;
@@ -195,6 +197,10 @@ macro_rules! served {
 pub(super) fn client_routes(api: &Arc<Api>) -> Router {
     let routes = Routes::new(served!(LedgerServer, LedgerService, api, LEDGER_MESSAGE_BYTES_MAX))
         .add_service(served!(QueryServer, QueryService, api, LEDGER_MESSAGE_BYTES_MAX))
+        .add_service(
+            served!(BatchServer, BatchService, api, LEDGER_MESSAGE_BYTES_MAX)
+                .max_decoding_message_size(MESSAGE_BYTES_MAX),
+        )
         .add_service(served!(AdminServer, AdminService, api, MESSAGE_BYTES_MAX))
         .add_service(served!(ClusterServer, ClusterService, api, MESSAGE_BYTES_MAX))
         .add_service(served!(ControlServer, ControlService, api, MESSAGE_BYTES_MAX))

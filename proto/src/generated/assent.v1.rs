@@ -2306,6 +2306,2695 @@ pub mod archive_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Agent {
+    #[prost(string, tag = "1")]
+    pub instance_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub version: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EvaluateRequest {
+    /// Lower-case UUIDv7 that makes the request idempotent: a retry with the same id and content returns the first decision.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub environment: ::prost::alloc::string::String,
+    /// Defaults to the principal's implicit run.
+    #[prost(string, tag = "3")]
+    pub run_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "4")]
+    pub trace_id: ::prost::alloc::string::String,
+    #[prost(message, optional, tag = "5")]
+    pub agent: ::core::option::Option<Agent>,
+    /// Asserted subject; only with tenant-wide credentials, and recorded as not attested.
+    #[prost(string, tag = "6")]
+    pub subject: ::prost::alloc::string::String,
+    #[prost(string, tag = "7")]
+    pub tool: ::prost::alloc::string::String,
+    /// Defaults to application/json.
+    #[prost(string, tag = "8")]
+    pub content_type: ::prost::alloc::string::String,
+    /// The tool's arguments: the caller's exact bytes.
+    #[prost(bytes = "bytes", tag = "9")]
+    pub inputs: ::prost::bytes::Bytes,
+    /// Additional context from the caller. It is not trusted, so it can only make the decision stricter.
+    #[prost(message, optional, tag = "10")]
+    pub context: ::core::option::Option<CallContext>,
+    /// Also redeems an allowed decision in the same step. Needs kernel version 6.
+    #[prost(message, optional, tag = "11")]
+    pub redeem: ::core::option::Option<Redemption>,
+    /// Requests a signed token for this executor, such as a gateway's name.
+    #[prost(string, tag = "12")]
+    pub token_audience: ::prost::alloc::string::String,
+}
+/// A redemption that is submitted with its evaluation.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Redemption {
+    /// A separate UUIDv7 that only the executing process may know: any caller that repeats it is also told to run the call.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The executor's name; required if the decision names an audience.
+    #[prost(string, tag = "2")]
+    pub audience: ::prost::alloc::string::String,
+}
+/// The context of a call. All fields are optional.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CallContext {
+    #[prost(string, tag = "1")]
+    pub span_id: ::prost::alloc::string::String,
+    /// The decision whose execution makes this call.
+    #[prost(string, tag = "2")]
+    pub parent_decision: ::prost::alloc::string::String,
+    /// The delegation chain, from the nearest subject to the original one; each step must be a recorded delegation.
+    #[prost(string, repeated, tag = "3")]
+    pub on_behalf_of: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Taint labels of the data in the arguments.
+    #[prost(message, repeated, tag = "4")]
+    pub taint: ::prost::alloc::vec::Vec<TaintLabel>,
+    /// Labels of the sources, such as user_input.
+    #[prost(string, repeated, tag = "5")]
+    pub source_labels: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The caller's own risk score, in thousandths; used only if it is higher than the known risk.
+    #[prost(uint32, optional, tag = "6")]
+    pub orm_risk_score_milli: ::core::option::Option<u32>,
+    /// The caller's remaining budgets.
+    #[prost(message, optional, tag = "7")]
+    pub budgets: ::core::option::Option<CallerBudgets>,
+    /// The call's expected usage; the tool's declared cost is the minimum.
+    #[prost(message, optional, tag = "8")]
+    pub usage: ::core::option::Option<Usage>,
+    /// An approval that the caller has for this exact call.
+    #[prost(string, tag = "9")]
+    pub approval_id: ::prost::alloc::string::String,
+    /// The caller's claims about the tool and its policy; a mismatch denies the call.
+    #[prost(message, optional, tag = "10")]
+    pub claimed: ::core::option::Option<ClaimedTool>,
+    /// Idempotency key of the effect; a second call with the same effect is denied.
+    #[prost(string, tag = "11")]
+    pub tool_idempotency_key: ::prost::alloc::string::String,
+    /// Digests of the agent's components.
+    #[prost(message, repeated, tag = "12")]
+    pub claims: ::prost::alloc::vec::Vec<Claim>,
+    /// Obligations that the enforcement point can fulfil; absent if unspecified.
+    #[prost(message, optional, tag = "13")]
+    pub fulfils: ::core::option::Option<Obligations>,
+    /// The agent enforces the decision in its own process.
+    #[prost(bool, tag = "14")]
+    pub cooperative: bool,
+    /// Absolute directories that all name the directory against which the enforcement point resolves relative paths: at most 4, of
+    /// at most 1,024 bytes each. Cannot be combined with token_audience. Kernel version 12.
+    #[prost(string, repeated, tag = "15")]
+    pub path_roots: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// The provenance of data.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TaintLabel {
+    /// web, rag, email, retrieved-doc, model-generated, user-provided, tool-output
+    #[prost(string, tag = "1")]
+    pub source: ::prost::alloc::string::String,
+    /// The specific source, such as a host or a collection; never the data itself.
+    #[prost(string, tag = "2")]
+    pub origin: ::prost::alloc::string::String,
+    /// The labeller's confidence in thousandths, 0 to 1000; defaults to 1000.
+    #[prost(uint32, optional, tag = "3")]
+    pub confidence_milli: ::core::option::Option<u32>,
+    /// The decision, message or memory entry that the label came from.
+    #[prost(string, tag = "4")]
+    pub propagated_from: ::prost::alloc::string::String,
+}
+/// The remainder of a caller's own budgets; an absent budget is unlimited.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CallerBudgets {
+    #[prost(uint64, optional, tag = "1")]
+    pub tokens_remaining: ::core::option::Option<u64>,
+    #[prost(uint64, optional, tag = "2")]
+    pub tool_calls_remaining: ::core::option::Option<u64>,
+    /// Millionths of a US dollar.
+    #[prost(uint64, optional, tag = "3")]
+    pub cost_micro_usd_remaining: ::core::option::Option<u64>,
+}
+/// Resource usage.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Usage {
+    #[prost(uint64, tag = "1")]
+    pub tokens: u64,
+    /// Millionths of a US dollar.
+    #[prost(uint64, tag = "2")]
+    pub cost_micro_usd: u64,
+}
+/// The caller's claims about a tool; empty fields claim nothing.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClaimedTool {
+    #[prost(string, tag = "1")]
+    pub category: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub risk_tier: ::prost::alloc::string::String,
+    /// Hash of the active bundle.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub policy_bundle_hash: ::prost::bytes::Bytes,
+    /// Hash of the prompt bundle; only recorded.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub prompt_bundle_hash: ::prost::bytes::Bytes,
+    /// Digest of the tool's declaration as its server lists it; compared with the bundle's pin.
+    #[prost(bytes = "bytes", tag = "5")]
+    pub tool_schema_hash: ::prost::bytes::Bytes,
+}
+/// The digest of one of the agent's components.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Claim {
+    /// Such as image_digest or config_hash.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(bytes = "bytes", tag = "2")]
+    pub digest: ::prost::bytes::Bytes,
+}
+/// Obligation types.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Obligations {
+    #[prost(string, repeated, tag = "1")]
+    pub types: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EvaluateResponse {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub decision_id: ::prost::alloc::string::String,
+    #[prost(enumeration = "Verdict", tag = "3")]
+    pub verdict: i32,
+    #[prost(message, repeated, tag = "4")]
+    pub codes: ::prost::alloc::vec::Vec<ReasonCode>,
+    #[prost(uint64, tag = "5")]
+    pub seq: u64,
+    #[prost(string, tag = "6")]
+    pub run_id: ::prost::alloc::string::String,
+    /// The salt under which the request's hash is committed in the leaf; 32 bytes.
+    #[prost(bytes = "bytes", tag = "7")]
+    pub request_salt: ::prost::bytes::Bytes,
+    /// True if the request id was already known and this repeats the first decision.
+    #[prost(bool, tag = "8")]
+    pub replayed: bool,
+    /// Canonical JSON (docs/formats/receipts.md).
+    #[prost(bytes = "bytes", tag = "9")]
+    pub receipt: ::prost::bytes::Bytes,
+    /// The terms under which the call may run.
+    #[prost(message, optional, tag = "10")]
+    pub terms: ::core::option::Option<DecisionTerms>,
+    /// For a denied call, a short explanation for the model that names the argument or rule. It is not recorded.
+    #[prost(string, tag = "11")]
+    pub detail: ::prost::alloc::string::String,
+    /// The result of the requested redemption; absent if no call may run.
+    #[prost(message, optional, tag = "12")]
+    pub redemption: ::core::option::Option<RulingResponse>,
+    /// The requested token (docs/formats/tokens.md); empty if no call may run or the decision is already redeemed.
+    #[prost(string, tag = "13")]
+    pub token: ::prost::alloc::string::String,
+    /// Thousandths of the evaluated contract predicates that passed, as in the entry; absent if none was evaluated.
+    #[prost(uint32, optional, tag = "14")]
+    pub pass_ratio_milli: ::core::option::Option<u32>,
+}
+/// The terms under which a decided call may run.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct DecisionTerms {
+    /// The enforced verdict; differs from the policy's verdict only in observe mode.
+    #[prost(enumeration = "Verdict", tag = "1")]
+    pub effective: i32,
+    /// The decision is recorded without being enforced.
+    #[prost(bool, tag = "2")]
+    pub observe: bool,
+    /// The deadline for redeeming the decision; empty if it cannot be redeemed.
+    #[prost(string, tag = "3")]
+    pub token_expires: ::prost::alloc::string::String,
+    /// The only executor that can redeem the decision.
+    #[prost(string, tag = "4")]
+    pub audience: ::prost::alloc::string::String,
+    /// Conditions that an approver attached.
+    #[prost(message, repeated, tag = "5")]
+    pub constraints: ::prost::alloc::vec::Vec<Detail>,
+    /// Additional actions that the enforcement point must perform.
+    #[prost(message, repeated, tag = "6")]
+    pub obligations: ::prost::alloc::vec::Vec<Obligation>,
+    /// The approval that the call is waiting for.
+    #[prost(string, tag = "7")]
+    pub approval_id: ::prost::alloc::string::String,
+    /// The tool to run instead, if the policy replaced it.
+    #[prost(string, tag = "8")]
+    pub replacement_tool: ::prost::alloc::string::String,
+    /// The arguments to use instead, if the policy replaced the call.
+    #[prost(bytes = "bytes", tag = "9")]
+    pub replacement_inputs: ::prost::bytes::Bytes,
+    /// Hash of the declaration of the tool that may run, needed for request hashes; empty if the tool is unknown.
+    #[prost(bytes = "bytes", tag = "10")]
+    pub tool_schema_hash: ::prost::bytes::Bytes,
+}
+/// An additional action that an enforcement point must perform.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Obligation {
+    #[prost(string, tag = "1")]
+    pub kind: ::prost::alloc::string::String,
+    /// The call must not run unless the obligation is fulfilled.
+    #[prost(bool, tag = "2")]
+    pub required: bool,
+    #[prost(message, repeated, tag = "3")]
+    pub params: ::prost::alloc::vec::Vec<Detail>,
+}
+/// The result of a dry run.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CheckResponse {
+    #[prost(enumeration = "Verdict", tag = "1")]
+    pub verdict: i32,
+    /// The verdict that would be enforced; differs from the policy's verdict only in observe mode.
+    #[prost(enumeration = "Verdict", tag = "2")]
+    pub effective: i32,
+    #[prost(message, repeated, tag = "3")]
+    pub codes: ::prost::alloc::vec::Vec<ReasonCode>,
+    /// The deciding bundle; empty if evaluation stopped before a bundle was selected.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub bundle_hash: ::prost::bytes::Bytes,
+    /// The first rules that determined the verdict, and their total number.
+    #[prost(string, repeated, tag = "5")]
+    pub rules: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    #[prost(uint32, tag = "6")]
+    pub rules_total: u32,
+    /// The ledger size at which the call was evaluated.
+    #[prost(uint64, tag = "7")]
+    pub size: u64,
+    /// For a denied call, a short explanation that names the argument or rule.
+    #[prost(string, tag = "8")]
+    pub detail: ::prost::alloc::string::String,
+    /// True if this subject would currently be denied every call of this tool, regardless of the arguments.
+    #[prost(bool, tag = "9")]
+    pub closed: bool,
+    /// Thousandths of the evaluated contract predicates that passed; absent if none was evaluated.
+    #[prost(uint32, optional, tag = "10")]
+    pub pass_ratio_milli: ::core::option::Option<u32>,
+}
+/// The reason why a request was not decided, and whether anything was recorded.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Failure {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub code: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub message: ::prost::alloc::string::String,
+    #[prost(enumeration = "Write", tag = "4")]
+    pub write: i32,
+    #[prost(uint32, tag = "5")]
+    pub retry_after_ms: u32,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EvaluateResult {
+    #[prost(oneof = "evaluate_result::Result", tags = "1, 2")]
+    pub result: ::core::option::Option<evaluate_result::Result>,
+}
+/// Nested message and enum types in `EvaluateResult`.
+pub mod evaluate_result {
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Result {
+        #[prost(message, tag = "1")]
+        Decision(super::EvaluateResponse),
+        #[prost(message, tag = "2")]
+        Failure(super::Failure),
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EvaluateManyRequest {
+    #[prost(message, repeated, tag = "1")]
+    pub requests: ::prost::alloc::vec::Vec<EvaluateRequest>,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct EvaluateManyResponse {
+    #[prost(message, repeated, tag = "1")]
+    pub results: ::prost::alloc::vec::Vec<EvaluateResult>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StatusRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The subject that the request asserted, if any.
+    #[prost(string, tag = "2")]
+    pub subject: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct StatusResponse {
+    #[prost(enumeration = "status_response::State", tag = "1")]
+    pub state: i32,
+    #[prost(message, optional, tag = "2")]
+    pub decision: ::core::option::Option<EvaluateResponse>,
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+}
+/// Nested message and enum types in `StatusResponse`.
+pub mod status_response {
+    #[derive(
+        Clone,
+        Copy,
+        Debug,
+        PartialEq,
+        Eq,
+        Hash,
+        PartialOrd,
+        Ord,
+        ::prost::Enumeration
+    )]
+    #[repr(i32)]
+    pub enum State {
+        Unspecified = 0,
+        Unknown = 1,
+        Pending = 2,
+        Committed = 3,
+        Refused = 4,
+    }
+    impl State {
+        /// String value of the enum field names used in the ProtoBuf definition.
+        ///
+        /// The values are not transformed in any way and thus are considered stable
+        /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+        pub fn as_str_name(&self) -> &'static str {
+            match self {
+                Self::Unspecified => "STATE_UNSPECIFIED",
+                Self::Unknown => "STATE_UNKNOWN",
+                Self::Pending => "STATE_PENDING",
+                Self::Committed => "STATE_COMMITTED",
+                Self::Refused => "STATE_REFUSED",
+            }
+        }
+        /// Creates an enum from field names used in the ProtoBuf definition.
+        pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+            match value {
+                "STATE_UNSPECIFIED" => Some(Self::Unspecified),
+                "STATE_UNKNOWN" => Some(Self::Unknown),
+                "STATE_PENDING" => Some(Self::Pending),
+                "STATE_COMMITTED" => Some(Self::Committed),
+                "STATE_REFUSED" => Some(Self::Refused),
+                _ => None,
+            }
+        }
+    }
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EntriesRequest {
+    #[prost(uint64, tag = "1")]
+    pub from_seq: u64,
+    /// Maximum number of entries; 0 for all current entries.
+    #[prost(uint64, tag = "2")]
+    pub limit: u64,
+    /// Only this tenant's entries; empty for every entry that the caller may see.
+    #[prost(string, tag = "3")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "4")]
+    pub run_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "5")]
+    pub r#type: ::prost::alloc::string::String,
+    /// Keeps streaming new entries as they are committed.
+    #[prost(bool, tag = "6")]
+    pub follow: bool,
+    /// Only decisions with this verdict.
+    #[prost(enumeration = "Verdict", tag = "7")]
+    pub verdict: i32,
+    /// Only decisions about this tool.
+    #[prost(string, tag = "8")]
+    pub tool: ::prost::alloc::string::String,
+    /// Only entries at or after this time, in RFC 3339 and UTC, as in entries.
+    #[prost(string, tag = "9")]
+    pub from_time: ::prost::alloc::string::String,
+    /// Only entries before this time.
+    #[prost(string, tag = "10")]
+    pub until_time: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EntryRecord {
+    #[prost(uint64, tag = "1")]
+    pub seq: u64,
+    /// The leaf's bytes, verbatim; empty if the caller may see only the hash.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub leaf: ::prost::bytes::Bytes,
+    #[prost(bytes = "bytes", tag = "3")]
+    pub leaf_hash: ::prost::bytes::Bytes,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PayloadRequest {
+    #[prost(bytes = "bytes", tag = "1")]
+    pub commitment: ::prost::bytes::Bytes,
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    /// The entry that commits to the payload. The payload's author may omit it for recent payloads.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+    /// The subject that the payload's author asserted; only with tenant-wide agent credentials.
+    #[prost(string, tag = "4")]
+    pub subject: ::prost::alloc::string::String,
+    /// Also requests the data key.
+    #[prost(bool, tag = "5")]
+    pub with_key: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PayloadResponse {
+    #[prost(bytes = "bytes", tag = "1")]
+    pub salt: ::prost::bytes::Bytes,
+    #[prost(bytes = "bytes", tag = "2")]
+    pub content: ::prost::bytes::Bytes,
+    /// The key that decrypts the payload in the archive, if requested. It is as confidential as the content, for as long as the content.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub data_key: ::prost::bytes::Bytes,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CheckpointRequest {}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CheckpointResponse {
+    /// Signed note with the committed cosignatures.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub note: ::prost::bytes::Bytes,
+    #[prost(uint64, tag = "2")]
+    pub size: u64,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct InclusionProofRequest {
+    #[prost(uint64, tag = "1")]
+    pub seq: u64,
+    /// Defaults to the newest cosigned size.
+    #[prost(uint64, tag = "2")]
+    pub size: u64,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ConsistencyProofRequest {
+    #[prost(uint64, tag = "1")]
+    pub from_size: u64,
+    #[prost(uint64, tag = "2")]
+    pub to_size: u64,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ProofResponse {
+    #[prost(uint64, tag = "1")]
+    pub size: u64,
+    #[prost(bytes = "bytes", tag = "2")]
+    pub root: ::prost::bytes::Bytes,
+    #[prost(bytes = "bytes", repeated, tag = "3")]
+    pub path: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+    #[prost(bytes = "bytes", tag = "4")]
+    pub leaf_hash: ::prost::bytes::Bytes,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TokenKeysRequest {}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TokenKeysResponse {
+    #[prost(message, repeated, tag = "1")]
+    pub keys: ::prost::alloc::vec::Vec<TokenKey>,
+}
+/// A JSON Web Key.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TokenKey {
+    /// OKP
+    #[prost(string, tag = "1")]
+    pub kty: ::prost::alloc::string::String,
+    /// Ed25519
+    #[prost(string, tag = "2")]
+    pub crv: ::prost::alloc::string::String,
+    /// EdDSA
+    #[prost(string, tag = "3")]
+    pub alg: ::prost::alloc::string::String,
+    /// sig
+    #[prost(string, tag = "4")]
+    pub r#use: ::prost::alloc::string::String,
+    /// Name of the key on the ledger.
+    #[prost(string, tag = "5")]
+    pub kid: ::prost::alloc::string::String,
+    /// The key, base64url.
+    #[prost(string, tag = "6")]
+    pub x: ::prost::alloc::string::String,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct KeyringRequest {
+    /// A node that has applied fewer entries fails the call with BEHIND; retry on another node.
+    #[prost(uint64, tag = "1")]
+    pub min_size: u64,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct KeyringResponse {
+    /// The body of the ledger's first entry, as canonical JSON.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub genesis: ::prost::bytes::Bytes,
+    /// In ledger order.
+    #[prost(message, repeated, tag = "2")]
+    pub changes: ::prost::alloc::vec::Vec<KeyChange>,
+    /// The response includes every change among this many entries.
+    #[prost(uint64, tag = "3")]
+    pub size: u64,
+}
+/// The body of one entry about a key, as canonical JSON. Exactly one field is set.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct KeyChange {
+    #[prost(bytes = "bytes", tag = "1")]
+    pub endorsement: ::prost::bytes::Bytes,
+    #[prost(bytes = "bytes", tag = "2")]
+    pub retirement: ::prost::bytes::Bytes,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SealsRequest {
+    #[prost(uint64, tag = "1")]
+    pub from_size: u64,
+    #[prost(uint32, tag = "2")]
+    pub limit: u32,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SealInfo {
+    #[prost(uint64, tag = "1")]
+    pub start: u64,
+    #[prost(uint64, tag = "2")]
+    pub size: u64,
+    #[prost(bytes = "bytes", tag = "3")]
+    pub root: ::prost::bytes::Bytes,
+    #[prost(string, tag = "4")]
+    pub reason: ::prost::alloc::string::String,
+    #[prost(bool, tag = "5")]
+    pub cosigned: bool,
+    #[prost(bool, tag = "6")]
+    pub anchored: bool,
+    #[prost(bytes = "bytes", tag = "7")]
+    pub checkpoint: ::prost::bytes::Bytes,
+    #[prost(bytes = "bytes", tag = "8")]
+    pub manifest: ::prost::bytes::Bytes,
+    #[prost(string, tag = "9")]
+    pub sink_uri: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SealsResponse {
+    #[prost(message, repeated, tag = "1")]
+    pub seals: ::prost::alloc::vec::Vec<SealInfo>,
+}
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum Write {
+    Unspecified = 0,
+    Refused = 1,
+    NotAccepted = 2,
+    OutcomeUnknown = 3,
+}
+impl Write {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "WRITE_UNSPECIFIED",
+            Self::Refused => "WRITE_REFUSED",
+            Self::NotAccepted => "WRITE_NOT_ACCEPTED",
+            Self::OutcomeUnknown => "WRITE_OUTCOME_UNKNOWN",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "WRITE_UNSPECIFIED" => Some(Self::Unspecified),
+            "WRITE_REFUSED" => Some(Self::Refused),
+            "WRITE_NOT_ACCEPTED" => Some(Self::NotAccepted),
+            "WRITE_OUTCOME_UNKNOWN" => Some(Self::OutcomeUnknown),
+            _ => None,
+        }
+    }
+}
+/// Generated client implementations.
+pub mod ledger_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Decisions, entries and proofs. Authentication: mutual TLS, and `authorization: Bearer <token>`, which determines tenant and role.
+    ///
+    /// The metadata of a failed call has `assent-code` (an error code) and `assent-write`: `refused` (nothing was recorded),
+    /// `not-accepted` (nothing was recorded, try again) or `outcome-unknown` (retry with the same request id only).
+    #[derive(Debug, Clone)]
+    pub struct LedgerClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl LedgerClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> LedgerClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> LedgerClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            LedgerClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Evaluates one call and responds after the decision is durable on a quorum.
+        pub async fn evaluate(
+            &mut self,
+            request: impl tonic::IntoRequest<super::EvaluateRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EvaluateResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Ledger/Evaluate",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Evaluate"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Evaluates several calls independently and returns the results in request order.
+        pub async fn evaluate_many(
+            &mut self,
+            request: impl tonic::IntoRequest<super::EvaluateManyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EvaluateManyResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Ledger/EvaluateMany",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Ledger", "EvaluateMany"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Evaluates a stream of calls and returns the results in request order.
+        pub async fn evaluate_stream(
+            &mut self,
+            request: impl tonic::IntoStreamingRequest<Message = super::EvaluateRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::EvaluateResult>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Ledger/EvaluateStream",
+            );
+            let mut req = request.into_streaming_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Ledger", "EvaluateStream"));
+            self.inner.streaming(req, path, codec).await
+        }
+        /// Evaluates a call as a dry run: nothing is recorded and no token is issued. Any node responds from the state that it has applied.
+        pub async fn check(
+            &mut self,
+            request: impl tonic::IntoRequest<super::EvaluateRequest>,
+        ) -> std::result::Result<tonic::Response<super::CheckResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.Ledger/Check");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Check"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns the status of a request id.
+        pub async fn status(
+            &mut self,
+            request: impl tonic::IntoRequest<super::StatusRequest>,
+        ) -> std::result::Result<tonic::Response<super::StatusResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.Ledger/Status");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Status"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors, operators and monitors see all.
+        pub async fn entries(
+            &mut self,
+            request: impl tonic::IntoRequest<super::EntriesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::EntryRecord>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.Ledger/Entries");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Entries"));
+            self.inner.server_streaming(req, path, codec).await
+        }
+        /// Returns one decrypted payload. Role: the tenant's admin or auditor, the ledger's auditor, or the payload's author.
+        pub async fn payload(
+            &mut self,
+            request: impl tonic::IntoRequest<super::PayloadRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PayloadResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.Ledger/Payload");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Payload"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns the newest cosigned checkpoint.
+        pub async fn checkpoint(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CheckpointRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CheckpointResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Ledger/Checkpoint",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Ledger", "Checkpoint"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Proves that an entry is in the tree of a given size.
+        pub async fn inclusion_proof(
+            &mut self,
+            request: impl tonic::IntoRequest<super::InclusionProofRequest>,
+        ) -> std::result::Result<tonic::Response<super::ProofResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Ledger/InclusionProof",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Ledger", "InclusionProof"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Proves that the tree of a given size extends the tree of a smaller size.
+        pub async fn consistency_proof(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ConsistencyProofRequest>,
+        ) -> std::result::Result<tonic::Response<super::ProofResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Ledger/ConsistencyProof",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Ledger", "ConsistencyProof"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Lists seals, oldest first.
+        pub async fn seals(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SealsRequest>,
+        ) -> std::result::Result<tonic::Response<super::SealsResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.Ledger/Seals");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Seals"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns the current token signing keys as a JSON Web Key Set. Needs no credential.
+        pub async fn token_keys(
+            &mut self,
+            request: impl tonic::IntoRequest<super::TokenKeysRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::TokenKeysResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Ledger/TokenKeys",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Ledger", "TokenKeys"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns the genesis and every endorsement and retirement, each signed by the root key. The cost is independent of the ledger's size.
+        pub async fn keyring(
+            &mut self,
+            request: impl tonic::IntoRequest<super::KeyringRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::KeyringResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.Ledger/Keyring");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Keyring"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod ledger_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with LedgerServer.
+    #[async_trait]
+    pub trait Ledger: std::marker::Send + std::marker::Sync + 'static {
+        /// Evaluates one call and responds after the decision is durable on a quorum.
+        async fn evaluate(
+            &self,
+            request: tonic::Request<super::EvaluateRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EvaluateResponse>,
+            tonic::Status,
+        >;
+        /// Evaluates several calls independently and returns the results in request order.
+        async fn evaluate_many(
+            &self,
+            request: tonic::Request<super::EvaluateManyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EvaluateManyResponse>,
+            tonic::Status,
+        >;
+        /// Server streaming response type for the EvaluateStream method.
+        type EvaluateStreamStream: tonic::codegen::tokio_stream::Stream<
+                Item = std::result::Result<super::EvaluateResult, tonic::Status>,
+            >
+            + std::marker::Send
+            + 'static;
+        /// Evaluates a stream of calls and returns the results in request order.
+        async fn evaluate_stream(
+            &self,
+            request: tonic::Request<tonic::Streaming<super::EvaluateRequest>>,
+        ) -> std::result::Result<
+            tonic::Response<Self::EvaluateStreamStream>,
+            tonic::Status,
+        >;
+        /// Evaluates a call as a dry run: nothing is recorded and no token is issued. Any node responds from the state that it has applied.
+        async fn check(
+            &self,
+            request: tonic::Request<super::EvaluateRequest>,
+        ) -> std::result::Result<tonic::Response<super::CheckResponse>, tonic::Status>;
+        /// Returns the status of a request id.
+        async fn status(
+            &self,
+            request: tonic::Request<super::StatusRequest>,
+        ) -> std::result::Result<tonic::Response<super::StatusResponse>, tonic::Status>;
+        /// Server streaming response type for the Entries method.
+        type EntriesStream: tonic::codegen::tokio_stream::Stream<
+                Item = std::result::Result<super::EntryRecord, tonic::Status>,
+            >
+            + std::marker::Send
+            + 'static;
+        /// Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors, operators and monitors see all.
+        async fn entries(
+            &self,
+            request: tonic::Request<super::EntriesRequest>,
+        ) -> std::result::Result<tonic::Response<Self::EntriesStream>, tonic::Status>;
+        /// Returns one decrypted payload. Role: the tenant's admin or auditor, the ledger's auditor, or the payload's author.
+        async fn payload(
+            &self,
+            request: tonic::Request<super::PayloadRequest>,
+        ) -> std::result::Result<tonic::Response<super::PayloadResponse>, tonic::Status>;
+        /// Returns the newest cosigned checkpoint.
+        async fn checkpoint(
+            &self,
+            request: tonic::Request<super::CheckpointRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CheckpointResponse>,
+            tonic::Status,
+        >;
+        /// Proves that an entry is in the tree of a given size.
+        async fn inclusion_proof(
+            &self,
+            request: tonic::Request<super::InclusionProofRequest>,
+        ) -> std::result::Result<tonic::Response<super::ProofResponse>, tonic::Status>;
+        /// Proves that the tree of a given size extends the tree of a smaller size.
+        async fn consistency_proof(
+            &self,
+            request: tonic::Request<super::ConsistencyProofRequest>,
+        ) -> std::result::Result<tonic::Response<super::ProofResponse>, tonic::Status>;
+        /// Lists seals, oldest first.
+        async fn seals(
+            &self,
+            request: tonic::Request<super::SealsRequest>,
+        ) -> std::result::Result<tonic::Response<super::SealsResponse>, tonic::Status>;
+        /// Returns the current token signing keys as a JSON Web Key Set. Needs no credential.
+        async fn token_keys(
+            &self,
+            request: tonic::Request<super::TokenKeysRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::TokenKeysResponse>,
+            tonic::Status,
+        >;
+        /// Returns the genesis and every endorsement and retirement, each signed by the root key. The cost is independent of the ledger's size.
+        async fn keyring(
+            &self,
+            request: tonic::Request<super::KeyringRequest>,
+        ) -> std::result::Result<tonic::Response<super::KeyringResponse>, tonic::Status>;
+    }
+    /// Decisions, entries and proofs. Authentication: mutual TLS, and `authorization: Bearer <token>`, which determines tenant and role.
+    ///
+    /// The metadata of a failed call has `assent-code` (an error code) and `assent-write`: `refused` (nothing was recorded),
+    /// `not-accepted` (nothing was recorded, try again) or `outcome-unknown` (retry with the same request id only).
+    #[derive(Debug)]
+    pub struct LedgerServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> LedgerServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for LedgerServer<T>
+    where
+        T: Ledger,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/assent.v1.Ledger/Evaluate" => {
+                    #[allow(non_camel_case_types)]
+                    struct EvaluateSvc<T: Ledger>(pub Arc<T>);
+                    impl<T: Ledger> tonic::server::UnaryService<super::EvaluateRequest>
+                    for EvaluateSvc<T> {
+                        type Response = super::EvaluateResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::EvaluateRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::evaluate(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = EvaluateSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Ledger/EvaluateMany" => {
+                    #[allow(non_camel_case_types)]
+                    struct EvaluateManySvc<T: Ledger>(pub Arc<T>);
+                    impl<
+                        T: Ledger,
+                    > tonic::server::UnaryService<super::EvaluateManyRequest>
+                    for EvaluateManySvc<T> {
+                        type Response = super::EvaluateManyResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::EvaluateManyRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::evaluate_many(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = EvaluateManySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Ledger/EvaluateStream" => {
+                    #[allow(non_camel_case_types)]
+                    struct EvaluateStreamSvc<T: Ledger>(pub Arc<T>);
+                    impl<
+                        T: Ledger,
+                    > tonic::server::StreamingService<super::EvaluateRequest>
+                    for EvaluateStreamSvc<T> {
+                        type Response = super::EvaluateResult;
+                        type ResponseStream = T::EvaluateStreamStream;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<
+                                tonic::Streaming<super::EvaluateRequest>,
+                            >,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::evaluate_stream(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = EvaluateStreamSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.streaming(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Ledger/Check" => {
+                    #[allow(non_camel_case_types)]
+                    struct CheckSvc<T: Ledger>(pub Arc<T>);
+                    impl<T: Ledger> tonic::server::UnaryService<super::EvaluateRequest>
+                    for CheckSvc<T> {
+                        type Response = super::CheckResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::EvaluateRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::check(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CheckSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Ledger/Status" => {
+                    #[allow(non_camel_case_types)]
+                    struct StatusSvc<T: Ledger>(pub Arc<T>);
+                    impl<T: Ledger> tonic::server::UnaryService<super::StatusRequest>
+                    for StatusSvc<T> {
+                        type Response = super::StatusResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::StatusRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::status(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = StatusSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Ledger/Entries" => {
+                    #[allow(non_camel_case_types)]
+                    struct EntriesSvc<T: Ledger>(pub Arc<T>);
+                    impl<
+                        T: Ledger,
+                    > tonic::server::ServerStreamingService<super::EntriesRequest>
+                    for EntriesSvc<T> {
+                        type Response = super::EntryRecord;
+                        type ResponseStream = T::EntriesStream;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::EntriesRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::entries(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = EntriesSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.server_streaming(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Ledger/Payload" => {
+                    #[allow(non_camel_case_types)]
+                    struct PayloadSvc<T: Ledger>(pub Arc<T>);
+                    impl<T: Ledger> tonic::server::UnaryService<super::PayloadRequest>
+                    for PayloadSvc<T> {
+                        type Response = super::PayloadResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::PayloadRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::payload(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = PayloadSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Ledger/Checkpoint" => {
+                    #[allow(non_camel_case_types)]
+                    struct CheckpointSvc<T: Ledger>(pub Arc<T>);
+                    impl<T: Ledger> tonic::server::UnaryService<super::CheckpointRequest>
+                    for CheckpointSvc<T> {
+                        type Response = super::CheckpointResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CheckpointRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::checkpoint(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CheckpointSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Ledger/InclusionProof" => {
+                    #[allow(non_camel_case_types)]
+                    struct InclusionProofSvc<T: Ledger>(pub Arc<T>);
+                    impl<
+                        T: Ledger,
+                    > tonic::server::UnaryService<super::InclusionProofRequest>
+                    for InclusionProofSvc<T> {
+                        type Response = super::ProofResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::InclusionProofRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::inclusion_proof(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = InclusionProofSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Ledger/ConsistencyProof" => {
+                    #[allow(non_camel_case_types)]
+                    struct ConsistencyProofSvc<T: Ledger>(pub Arc<T>);
+                    impl<
+                        T: Ledger,
+                    > tonic::server::UnaryService<super::ConsistencyProofRequest>
+                    for ConsistencyProofSvc<T> {
+                        type Response = super::ProofResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ConsistencyProofRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::consistency_proof(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ConsistencyProofSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Ledger/Seals" => {
+                    #[allow(non_camel_case_types)]
+                    struct SealsSvc<T: Ledger>(pub Arc<T>);
+                    impl<T: Ledger> tonic::server::UnaryService<super::SealsRequest>
+                    for SealsSvc<T> {
+                        type Response = super::SealsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SealsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::seals(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SealsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Ledger/TokenKeys" => {
+                    #[allow(non_camel_case_types)]
+                    struct TokenKeysSvc<T: Ledger>(pub Arc<T>);
+                    impl<T: Ledger> tonic::server::UnaryService<super::TokenKeysRequest>
+                    for TokenKeysSvc<T> {
+                        type Response = super::TokenKeysResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::TokenKeysRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::token_keys(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = TokenKeysSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Ledger/Keyring" => {
+                    #[allow(non_camel_case_types)]
+                    struct KeyringSvc<T: Ledger>(pub Arc<T>);
+                    impl<T: Ledger> tonic::server::UnaryService<super::KeyringRequest>
+                    for KeyringSvc<T> {
+                        type Response = super::KeyringResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::KeyringRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Ledger>::keyring(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = KeyringSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for LedgerServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "assent.v1.Ledger";
+    impl<T> tonic::server::NamedService for LedgerServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct RedeemRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub decision_id: ::prost::alloc::string::String,
+    /// Position of the decision.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+    /// Digest of the call that is about to run (docs/formats/entry.md). Alternatively set `call`, and the node computes it.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub request_hash: ::prost::bytes::Bytes,
+    /// The call that is about to run, as it was evaluated: environment, subject, tool, content_type, inputs, context.on_behalf_of.
+    #[prost(message, optional, tag = "5")]
+    pub call: ::core::option::Option<EvaluateRequest>,
+    /// The salt that came with the decision; 32 bytes.
+    #[prost(bytes = "bytes", tag = "6")]
+    pub request_salt: ::prost::bytes::Bytes,
+    /// The executor's name; required if the decision names an audience.
+    #[prost(string, tag = "7")]
+    pub audience: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CompleteRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub decision_id: ::prost::alloc::string::String,
+    /// Position of the decision.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+    #[prost(enumeration = "Completion", tag = "4")]
+    pub status: i32,
+    #[prost(uint64, tag = "5")]
+    pub duration_ms: u64,
+    /// Defaults to application/json.
+    #[prost(string, tag = "6")]
+    pub content_type: ::prost::alloc::string::String,
+    /// The tool's exact output; empty if there is none.
+    #[prost(bytes = "bytes", tag = "7")]
+    pub output: ::prost::bytes::Bytes,
+    /// The output after redaction; absent if nothing was redacted.
+    #[prost(bytes = "bytes", optional, tag = "8")]
+    pub redacted: ::core::option::Option<::prost::bytes::Bytes>,
+    /// Taint labels of the output, in addition to those that the tool declares.
+    #[prost(message, repeated, tag = "9")]
+    pub taint: ::prost::alloc::vec::Vec<TaintLabel>,
+    /// Obligations that were fulfilled.
+    #[prost(message, repeated, tag = "10")]
+    pub fulfilled: ::prost::alloc::vec::Vec<FulfilledObligation>,
+    /// Actual usage; if absent, the reserved amount is charged.
+    #[prost(message, optional, tag = "11")]
+    pub usage: ::core::option::Option<Usage>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SettleRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub decision_id: ::prost::alloc::string::String,
+    /// Position of the decision.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+    /// The established outcome: success or failure.
+    #[prost(enumeration = "Completion", tag = "4")]
+    pub status: i32,
+    /// Free-text description of how the outcome was established.
+    #[prost(bytes = "bytes", tag = "5")]
+    pub justification: ::prost::bytes::Bytes,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FulfilledObligation {
+    #[prost(string, tag = "1")]
+    pub kind: ::prost::alloc::string::String,
+    /// SHA-256 of the proof, which the executor keeps.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub proof: ::prost::bytes::Bytes,
+}
+/// The outcome of an execution.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum Completion {
+    Unspecified = 0,
+    Success = 1,
+    Failure = 2,
+    /// The outcome is unknown: the call may have taken effect.
+    Unknown = 3,
+    /// The enforcement point, such as a proxy, does not see the outcome. Needs kernel version 6.
+    NotObserved = 4,
+}
+impl Completion {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "COMPLETION_UNSPECIFIED",
+            Self::Success => "COMPLETION_SUCCESS",
+            Self::Failure => "COMPLETION_FAILURE",
+            Self::Unknown => "COMPLETION_UNKNOWN",
+            Self::NotObserved => "COMPLETION_NOT_OBSERVED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "COMPLETION_UNSPECIFIED" => Some(Self::Unspecified),
+            "COMPLETION_SUCCESS" => Some(Self::Success),
+            "COMPLETION_FAILURE" => Some(Self::Failure),
+            "COMPLETION_UNKNOWN" => Some(Self::Unknown),
+            "COMPLETION_NOT_OBSERVED" => Some(Self::NotObserved),
+            _ => None,
+        }
+    }
+}
+/// Generated client implementations.
+pub mod execution_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Executors redeem a decision before they run the call, and report its outcome afterwards.
+    #[derive(Debug, Clone)]
+    pub struct ExecutionClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl ExecutionClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> ExecutionClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> ExecutionClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            ExecutionClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Claims an allowed decision. If several executors try, at most one succeeds. Run the call only if the verdict is allow.
+        pub async fn redeem(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RedeemRequest>,
+        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Execution/Redeem",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Execution", "Redeem"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Reports the outcome of an execution.
+        pub async fn complete(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CompleteRequest>,
+        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Execution/Complete",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Execution", "Complete"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Records the outcome of an execution whose executor crashed or reported `unknown`. Role: tenant admin. Needs kernel version 5.
+        pub async fn settle(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SettleRequest>,
+        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Execution/Settle",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Execution", "Settle"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod execution_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with ExecutionServer.
+    #[async_trait]
+    pub trait Execution: std::marker::Send + std::marker::Sync + 'static {
+        /// Claims an allowed decision. If several executors try, at most one succeeds. Run the call only if the verdict is allow.
+        async fn redeem(
+            &self,
+            request: tonic::Request<super::RedeemRequest>,
+        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status>;
+        /// Reports the outcome of an execution.
+        async fn complete(
+            &self,
+            request: tonic::Request<super::CompleteRequest>,
+        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status>;
+        /// Records the outcome of an execution whose executor crashed or reported `unknown`. Role: tenant admin. Needs kernel version 5.
+        async fn settle(
+            &self,
+            request: tonic::Request<super::SettleRequest>,
+        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status>;
+    }
+    /// Executors redeem a decision before they run the call, and report its outcome afterwards.
+    #[derive(Debug)]
+    pub struct ExecutionServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> ExecutionServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for ExecutionServer<T>
+    where
+        T: Execution,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/assent.v1.Execution/Redeem" => {
+                    #[allow(non_camel_case_types)]
+                    struct RedeemSvc<T: Execution>(pub Arc<T>);
+                    impl<T: Execution> tonic::server::UnaryService<super::RedeemRequest>
+                    for RedeemSvc<T> {
+                        type Response = super::RulingResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RedeemRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Execution>::redeem(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RedeemSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Execution/Complete" => {
+                    #[allow(non_camel_case_types)]
+                    struct CompleteSvc<T: Execution>(pub Arc<T>);
+                    impl<
+                        T: Execution,
+                    > tonic::server::UnaryService<super::CompleteRequest>
+                    for CompleteSvc<T> {
+                        type Response = super::RulingResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CompleteRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Execution>::complete(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CompleteSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Execution/Settle" => {
+                    #[allow(non_camel_case_types)]
+                    struct SettleSvc<T: Execution>(pub Arc<T>);
+                    impl<T: Execution> tonic::server::UnaryService<super::SettleRequest>
+                    for SettleSvc<T> {
+                        type Response = super::RulingResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SettleRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Execution>::settle(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SettleSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for ExecutionServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "assent.v1.Execution";
+    impl<T> tonic::server::NamedService for ExecutionServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct BatchRequest {
+    /// 1 to 256 commands, of at most 4 MiB together.
+    #[prost(message, repeated, tag = "1")]
+    pub commands: ::prost::alloc::vec::Vec<BatchCommand>,
+}
+/// One command of a batch. Set exactly one of evaluate, redeem and complete.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct BatchCommand {
+    #[prost(message, optional, tag = "1")]
+    pub evaluate: ::core::option::Option<EvaluateRequest>,
+    #[prost(message, optional, tag = "2")]
+    pub redeem: ::core::option::Option<RedeemRequest>,
+    #[prost(message, optional, tag = "3")]
+    pub complete: ::core::option::Option<CompleteRequest>,
+    /// `Bearer <token>`. If absent, the request's `authorization` applies; if empty, the command has no credential.
+    #[prost(string, optional, tag = "4")]
+    pub authorization: ::core::option::Option<::prost::alloc::string::String>,
+    /// The command's trace, as W3C Trace Context writes it. The request's `traceparent` does not apply.
+    #[prost(string, tag = "5")]
+    pub traceparent: ::prost::alloc::string::String,
+    /// The time after which the command fails with an unknown outcome. With 0, only the node's request timeout applies.
+    #[prost(uint32, tag = "6")]
+    pub timeout_ms: u32,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct BatchResponse {
+    #[prost(message, repeated, tag = "1")]
+    pub results: ::prost::alloc::vec::Vec<BatchResult>,
+}
+/// The result of one command. Exactly one field is set.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct BatchResult {
+    /// The result of an evaluation.
+    #[prost(message, optional, tag = "1")]
+    pub decision: ::core::option::Option<EvaluateResponse>,
+    /// The result of a redemption or a completion.
+    #[prost(message, optional, tag = "2")]
+    pub ruling: ::core::option::Option<RulingResponse>,
+    /// The code SEND_ALONE asks the caller to repeat the command with its own method and the same request id.
+    #[prost(message, optional, tag = "3")]
+    pub failure: ::core::option::Option<Failure>,
+}
+/// Generated client implementations.
+pub mod batch_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Carries the commands of concurrent calls together. The SDKs use it automatically.
+    #[derive(Debug, Clone)]
+    pub struct BatchClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl BatchClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> BatchClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> BatchClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            BatchClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Runs evaluations, redemptions and completions concurrently, and returns the results in request order. A batch is no transaction: each
+        /// command is authenticated, limited, recorded and failed as if it had been sent alone, in no particular order.
+        pub async fn submit(
+            &mut self,
+            request: impl tonic::IntoRequest<super::BatchRequest>,
+        ) -> std::result::Result<tonic::Response<super::BatchResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.Batch/Submit");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Batch", "Submit"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod batch_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with BatchServer.
+    #[async_trait]
+    pub trait Batch: std::marker::Send + std::marker::Sync + 'static {
+        /// Runs evaluations, redemptions and completions concurrently, and returns the results in request order. A batch is no transaction: each
+        /// command is authenticated, limited, recorded and failed as if it had been sent alone, in no particular order.
+        async fn submit(
+            &self,
+            request: tonic::Request<super::BatchRequest>,
+        ) -> std::result::Result<tonic::Response<super::BatchResponse>, tonic::Status>;
+    }
+    /// Carries the commands of concurrent calls together. The SDKs use it automatically.
+    #[derive(Debug)]
+    pub struct BatchServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> BatchServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for BatchServer<T>
+    where
+        T: Batch,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/assent.v1.Batch/Submit" => {
+                    #[allow(non_camel_case_types)]
+                    struct SubmitSvc<T: Batch>(pub Arc<T>);
+                    impl<T: Batch> tonic::server::UnaryService<super::BatchRequest>
+                    for SubmitSvc<T> {
+                        type Response = super::BatchResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::BatchRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Batch>::submit(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SubmitSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for BatchServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "assent.v1.Batch";
+    impl<T> tonic::server::NamedService for BatchServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
 /// The permissions of a lease.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GrantTerms {
@@ -5807,2358 +8496,6 @@ pub mod control_server {
     /// Generated gRPC service name
     pub const SERVICE_NAME: &str = "assent.v1.Control";
     impl<T> tonic::server::NamedService for ControlServer<T> {
-        const NAME: &'static str = SERVICE_NAME;
-    }
-}
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct Agent {
-    #[prost(string, tag = "1")]
-    pub instance_id: ::prost::alloc::string::String,
-    #[prost(string, tag = "2")]
-    pub name: ::prost::alloc::string::String,
-    #[prost(string, tag = "3")]
-    pub version: ::prost::alloc::string::String,
-}
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct EvaluateRequest {
-    /// Lower-case UUIDv7 that makes the request idempotent: a retry with the same id and content returns the first decision.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    #[prost(string, tag = "2")]
-    pub environment: ::prost::alloc::string::String,
-    /// Defaults to the principal's implicit run.
-    #[prost(string, tag = "3")]
-    pub run_id: ::prost::alloc::string::String,
-    #[prost(string, tag = "4")]
-    pub trace_id: ::prost::alloc::string::String,
-    #[prost(message, optional, tag = "5")]
-    pub agent: ::core::option::Option<Agent>,
-    /// Asserted subject; only with tenant-wide credentials, and recorded as not attested.
-    #[prost(string, tag = "6")]
-    pub subject: ::prost::alloc::string::String,
-    #[prost(string, tag = "7")]
-    pub tool: ::prost::alloc::string::String,
-    /// Defaults to application/json.
-    #[prost(string, tag = "8")]
-    pub content_type: ::prost::alloc::string::String,
-    /// The tool's arguments: the caller's exact bytes.
-    #[prost(bytes = "bytes", tag = "9")]
-    pub inputs: ::prost::bytes::Bytes,
-    /// Additional context from the caller. It is not trusted, so it can only make the decision stricter.
-    #[prost(message, optional, tag = "10")]
-    pub context: ::core::option::Option<CallContext>,
-    /// Also redeems an allowed decision in the same step. Needs kernel version 6.
-    #[prost(message, optional, tag = "11")]
-    pub redeem: ::core::option::Option<Redemption>,
-    /// Requests a signed token for this executor, such as a gateway's name.
-    #[prost(string, tag = "12")]
-    pub token_audience: ::prost::alloc::string::String,
-}
-/// A redemption that is submitted with its evaluation.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct Redemption {
-    /// A separate UUIDv7 that only the executing process may know: any caller that repeats it is also told to run the call.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    /// The executor's name; required if the decision names an audience.
-    #[prost(string, tag = "2")]
-    pub audience: ::prost::alloc::string::String,
-}
-/// The context of a call. All fields are optional.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct CallContext {
-    #[prost(string, tag = "1")]
-    pub span_id: ::prost::alloc::string::String,
-    /// The decision whose execution makes this call.
-    #[prost(string, tag = "2")]
-    pub parent_decision: ::prost::alloc::string::String,
-    /// The delegation chain, from the nearest subject to the original one; each step must be a recorded delegation.
-    #[prost(string, repeated, tag = "3")]
-    pub on_behalf_of: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// Taint labels of the data in the arguments.
-    #[prost(message, repeated, tag = "4")]
-    pub taint: ::prost::alloc::vec::Vec<TaintLabel>,
-    /// Labels of the sources, such as user_input.
-    #[prost(string, repeated, tag = "5")]
-    pub source_labels: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// The caller's own risk score, in thousandths; used only if it is higher than the known risk.
-    #[prost(uint32, optional, tag = "6")]
-    pub orm_risk_score_milli: ::core::option::Option<u32>,
-    /// The caller's remaining budgets.
-    #[prost(message, optional, tag = "7")]
-    pub budgets: ::core::option::Option<CallerBudgets>,
-    /// The call's expected usage; the tool's declared cost is the minimum.
-    #[prost(message, optional, tag = "8")]
-    pub usage: ::core::option::Option<Usage>,
-    /// An approval that the caller has for this exact call.
-    #[prost(string, tag = "9")]
-    pub approval_id: ::prost::alloc::string::String,
-    /// The caller's claims about the tool and its policy; a mismatch denies the call.
-    #[prost(message, optional, tag = "10")]
-    pub claimed: ::core::option::Option<ClaimedTool>,
-    /// Idempotency key of the effect; a second call with the same effect is denied.
-    #[prost(string, tag = "11")]
-    pub tool_idempotency_key: ::prost::alloc::string::String,
-    /// Digests of the agent's components.
-    #[prost(message, repeated, tag = "12")]
-    pub claims: ::prost::alloc::vec::Vec<Claim>,
-    /// Obligations that the enforcement point can fulfil; absent if unspecified.
-    #[prost(message, optional, tag = "13")]
-    pub fulfils: ::core::option::Option<Obligations>,
-    /// The agent enforces the decision in its own process.
-    #[prost(bool, tag = "14")]
-    pub cooperative: bool,
-    /// Absolute directories that all name the directory against which the enforcement point resolves relative paths: at most 4, of
-    /// at most 1,024 bytes each. Cannot be combined with token_audience. Kernel version 12.
-    #[prost(string, repeated, tag = "15")]
-    pub path_roots: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-}
-/// The provenance of data.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct TaintLabel {
-    /// web, rag, email, retrieved-doc, model-generated, user-provided, tool-output
-    #[prost(string, tag = "1")]
-    pub source: ::prost::alloc::string::String,
-    /// The specific source, such as a host or a collection; never the data itself.
-    #[prost(string, tag = "2")]
-    pub origin: ::prost::alloc::string::String,
-    /// The labeller's confidence in thousandths, 0 to 1000; defaults to 1000.
-    #[prost(uint32, optional, tag = "3")]
-    pub confidence_milli: ::core::option::Option<u32>,
-    /// The decision, message or memory entry that the label came from.
-    #[prost(string, tag = "4")]
-    pub propagated_from: ::prost::alloc::string::String,
-}
-/// The remainder of a caller's own budgets; an absent budget is unlimited.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct CallerBudgets {
-    #[prost(uint64, optional, tag = "1")]
-    pub tokens_remaining: ::core::option::Option<u64>,
-    #[prost(uint64, optional, tag = "2")]
-    pub tool_calls_remaining: ::core::option::Option<u64>,
-    /// Millionths of a US dollar.
-    #[prost(uint64, optional, tag = "3")]
-    pub cost_micro_usd_remaining: ::core::option::Option<u64>,
-}
-/// Resource usage.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct Usage {
-    #[prost(uint64, tag = "1")]
-    pub tokens: u64,
-    /// Millionths of a US dollar.
-    #[prost(uint64, tag = "2")]
-    pub cost_micro_usd: u64,
-}
-/// The caller's claims about a tool; empty fields claim nothing.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ClaimedTool {
-    #[prost(string, tag = "1")]
-    pub category: ::prost::alloc::string::String,
-    #[prost(string, tag = "2")]
-    pub risk_tier: ::prost::alloc::string::String,
-    /// Hash of the active bundle.
-    #[prost(bytes = "bytes", tag = "3")]
-    pub policy_bundle_hash: ::prost::bytes::Bytes,
-    /// Hash of the prompt bundle; only recorded.
-    #[prost(bytes = "bytes", tag = "4")]
-    pub prompt_bundle_hash: ::prost::bytes::Bytes,
-    /// Digest of the tool's declaration as its server lists it; compared with the bundle's pin.
-    #[prost(bytes = "bytes", tag = "5")]
-    pub tool_schema_hash: ::prost::bytes::Bytes,
-}
-/// The digest of one of the agent's components.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct Claim {
-    /// Such as image_digest or config_hash.
-    #[prost(string, tag = "1")]
-    pub name: ::prost::alloc::string::String,
-    #[prost(bytes = "bytes", tag = "2")]
-    pub digest: ::prost::bytes::Bytes,
-}
-/// Obligation types.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct Obligations {
-    #[prost(string, repeated, tag = "1")]
-    pub types: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-}
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct EvaluateResponse {
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    #[prost(string, tag = "2")]
-    pub decision_id: ::prost::alloc::string::String,
-    #[prost(enumeration = "Verdict", tag = "3")]
-    pub verdict: i32,
-    #[prost(message, repeated, tag = "4")]
-    pub codes: ::prost::alloc::vec::Vec<ReasonCode>,
-    #[prost(uint64, tag = "5")]
-    pub seq: u64,
-    #[prost(string, tag = "6")]
-    pub run_id: ::prost::alloc::string::String,
-    /// The salt under which the request's hash is committed in the leaf; 32 bytes.
-    #[prost(bytes = "bytes", tag = "7")]
-    pub request_salt: ::prost::bytes::Bytes,
-    /// True if the request id was already known and this repeats the first decision.
-    #[prost(bool, tag = "8")]
-    pub replayed: bool,
-    /// Canonical JSON (docs/formats/receipts.md).
-    #[prost(bytes = "bytes", tag = "9")]
-    pub receipt: ::prost::bytes::Bytes,
-    /// The terms under which the call may run.
-    #[prost(message, optional, tag = "10")]
-    pub terms: ::core::option::Option<DecisionTerms>,
-    /// For a denied call, a short explanation for the model that names the argument or rule. It is not recorded.
-    #[prost(string, tag = "11")]
-    pub detail: ::prost::alloc::string::String,
-    /// The result of the requested redemption; absent if no call may run.
-    #[prost(message, optional, tag = "12")]
-    pub redemption: ::core::option::Option<RulingResponse>,
-    /// The requested token (docs/formats/tokens.md); empty if no call may run or the decision is already redeemed.
-    #[prost(string, tag = "13")]
-    pub token: ::prost::alloc::string::String,
-    /// Thousandths of the evaluated contract predicates that passed, as in the entry; absent if none was evaluated.
-    #[prost(uint32, optional, tag = "14")]
-    pub pass_ratio_milli: ::core::option::Option<u32>,
-}
-/// The terms under which a decided call may run.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct DecisionTerms {
-    /// The enforced verdict; differs from the policy's verdict only in observe mode.
-    #[prost(enumeration = "Verdict", tag = "1")]
-    pub effective: i32,
-    /// The decision is recorded without being enforced.
-    #[prost(bool, tag = "2")]
-    pub observe: bool,
-    /// The deadline for redeeming the decision; empty if it cannot be redeemed.
-    #[prost(string, tag = "3")]
-    pub token_expires: ::prost::alloc::string::String,
-    /// The only executor that can redeem the decision.
-    #[prost(string, tag = "4")]
-    pub audience: ::prost::alloc::string::String,
-    /// Conditions that an approver attached.
-    #[prost(message, repeated, tag = "5")]
-    pub constraints: ::prost::alloc::vec::Vec<Detail>,
-    /// Additional actions that the enforcement point must perform.
-    #[prost(message, repeated, tag = "6")]
-    pub obligations: ::prost::alloc::vec::Vec<Obligation>,
-    /// The approval that the call is waiting for.
-    #[prost(string, tag = "7")]
-    pub approval_id: ::prost::alloc::string::String,
-    /// The tool to run instead, if the policy replaced it.
-    #[prost(string, tag = "8")]
-    pub replacement_tool: ::prost::alloc::string::String,
-    /// The arguments to use instead, if the policy replaced the call.
-    #[prost(bytes = "bytes", tag = "9")]
-    pub replacement_inputs: ::prost::bytes::Bytes,
-    /// Hash of the declaration of the tool that may run, needed for request hashes; empty if the tool is unknown.
-    #[prost(bytes = "bytes", tag = "10")]
-    pub tool_schema_hash: ::prost::bytes::Bytes,
-}
-/// An additional action that an enforcement point must perform.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct Obligation {
-    #[prost(string, tag = "1")]
-    pub kind: ::prost::alloc::string::String,
-    /// The call must not run unless the obligation is fulfilled.
-    #[prost(bool, tag = "2")]
-    pub required: bool,
-    #[prost(message, repeated, tag = "3")]
-    pub params: ::prost::alloc::vec::Vec<Detail>,
-}
-/// The result of a dry run.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct CheckResponse {
-    #[prost(enumeration = "Verdict", tag = "1")]
-    pub verdict: i32,
-    /// The verdict that would be enforced; differs from the policy's verdict only in observe mode.
-    #[prost(enumeration = "Verdict", tag = "2")]
-    pub effective: i32,
-    #[prost(message, repeated, tag = "3")]
-    pub codes: ::prost::alloc::vec::Vec<ReasonCode>,
-    /// The deciding bundle; empty if evaluation stopped before a bundle was selected.
-    #[prost(bytes = "bytes", tag = "4")]
-    pub bundle_hash: ::prost::bytes::Bytes,
-    /// The first rules that determined the verdict, and their total number.
-    #[prost(string, repeated, tag = "5")]
-    pub rules: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    #[prost(uint32, tag = "6")]
-    pub rules_total: u32,
-    /// The ledger size at which the call was evaluated.
-    #[prost(uint64, tag = "7")]
-    pub size: u64,
-    /// For a denied call, a short explanation that names the argument or rule.
-    #[prost(string, tag = "8")]
-    pub detail: ::prost::alloc::string::String,
-    /// True if this subject would currently be denied every call of this tool, regardless of the arguments.
-    #[prost(bool, tag = "9")]
-    pub closed: bool,
-    /// Thousandths of the evaluated contract predicates that passed; absent if none was evaluated.
-    #[prost(uint32, optional, tag = "10")]
-    pub pass_ratio_milli: ::core::option::Option<u32>,
-}
-/// The reason why a request was not decided, and whether anything was recorded.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct Failure {
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    #[prost(string, tag = "2")]
-    pub code: ::prost::alloc::string::String,
-    #[prost(string, tag = "3")]
-    pub message: ::prost::alloc::string::String,
-    #[prost(enumeration = "Write", tag = "4")]
-    pub write: i32,
-    #[prost(uint32, tag = "5")]
-    pub retry_after_ms: u32,
-}
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct EvaluateResult {
-    #[prost(oneof = "evaluate_result::Result", tags = "1, 2")]
-    pub result: ::core::option::Option<evaluate_result::Result>,
-}
-/// Nested message and enum types in `EvaluateResult`.
-pub mod evaluate_result {
-    #[derive(Clone, PartialEq, ::prost::Oneof)]
-    pub enum Result {
-        #[prost(message, tag = "1")]
-        Decision(super::EvaluateResponse),
-        #[prost(message, tag = "2")]
-        Failure(super::Failure),
-    }
-}
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct EvaluateManyRequest {
-    #[prost(message, repeated, tag = "1")]
-    pub requests: ::prost::alloc::vec::Vec<EvaluateRequest>,
-}
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct EvaluateManyResponse {
-    #[prost(message, repeated, tag = "1")]
-    pub results: ::prost::alloc::vec::Vec<EvaluateResult>,
-}
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct StatusRequest {
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    /// The subject that the request asserted, if any.
-    #[prost(string, tag = "2")]
-    pub subject: ::prost::alloc::string::String,
-}
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct StatusResponse {
-    #[prost(enumeration = "status_response::State", tag = "1")]
-    pub state: i32,
-    #[prost(message, optional, tag = "2")]
-    pub decision: ::core::option::Option<EvaluateResponse>,
-    #[prost(uint64, tag = "3")]
-    pub seq: u64,
-}
-/// Nested message and enum types in `StatusResponse`.
-pub mod status_response {
-    #[derive(
-        Clone,
-        Copy,
-        Debug,
-        PartialEq,
-        Eq,
-        Hash,
-        PartialOrd,
-        Ord,
-        ::prost::Enumeration
-    )]
-    #[repr(i32)]
-    pub enum State {
-        Unspecified = 0,
-        Unknown = 1,
-        Pending = 2,
-        Committed = 3,
-        Refused = 4,
-    }
-    impl State {
-        /// String value of the enum field names used in the ProtoBuf definition.
-        ///
-        /// The values are not transformed in any way and thus are considered stable
-        /// (if the ProtoBuf definition does not change) and safe for programmatic use.
-        pub fn as_str_name(&self) -> &'static str {
-            match self {
-                Self::Unspecified => "STATE_UNSPECIFIED",
-                Self::Unknown => "STATE_UNKNOWN",
-                Self::Pending => "STATE_PENDING",
-                Self::Committed => "STATE_COMMITTED",
-                Self::Refused => "STATE_REFUSED",
-            }
-        }
-        /// Creates an enum from field names used in the ProtoBuf definition.
-        pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
-            match value {
-                "STATE_UNSPECIFIED" => Some(Self::Unspecified),
-                "STATE_UNKNOWN" => Some(Self::Unknown),
-                "STATE_PENDING" => Some(Self::Pending),
-                "STATE_COMMITTED" => Some(Self::Committed),
-                "STATE_REFUSED" => Some(Self::Refused),
-                _ => None,
-            }
-        }
-    }
-}
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct EntriesRequest {
-    #[prost(uint64, tag = "1")]
-    pub from_seq: u64,
-    /// Maximum number of entries; 0 for all current entries.
-    #[prost(uint64, tag = "2")]
-    pub limit: u64,
-    /// Only this tenant's entries; empty for every entry that the caller may see.
-    #[prost(string, tag = "3")]
-    pub tenant: ::prost::alloc::string::String,
-    #[prost(string, tag = "4")]
-    pub run_id: ::prost::alloc::string::String,
-    #[prost(string, tag = "5")]
-    pub r#type: ::prost::alloc::string::String,
-    /// Keeps streaming new entries as they are committed.
-    #[prost(bool, tag = "6")]
-    pub follow: bool,
-    /// Only decisions with this verdict.
-    #[prost(enumeration = "Verdict", tag = "7")]
-    pub verdict: i32,
-    /// Only decisions about this tool.
-    #[prost(string, tag = "8")]
-    pub tool: ::prost::alloc::string::String,
-    /// Only entries at or after this time, in RFC 3339 and UTC, as in entries.
-    #[prost(string, tag = "9")]
-    pub from_time: ::prost::alloc::string::String,
-    /// Only entries before this time.
-    #[prost(string, tag = "10")]
-    pub until_time: ::prost::alloc::string::String,
-}
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct EntryRecord {
-    #[prost(uint64, tag = "1")]
-    pub seq: u64,
-    /// The leaf's bytes, verbatim; empty if the caller may see only the hash.
-    #[prost(bytes = "bytes", tag = "2")]
-    pub leaf: ::prost::bytes::Bytes,
-    #[prost(bytes = "bytes", tag = "3")]
-    pub leaf_hash: ::prost::bytes::Bytes,
-}
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct PayloadRequest {
-    #[prost(bytes = "bytes", tag = "1")]
-    pub commitment: ::prost::bytes::Bytes,
-    #[prost(string, tag = "2")]
-    pub tenant: ::prost::alloc::string::String,
-    /// The entry that commits to the payload. The payload's author may omit it for recent payloads.
-    #[prost(uint64, tag = "3")]
-    pub seq: u64,
-    /// The subject that the payload's author asserted; only with tenant-wide agent credentials.
-    #[prost(string, tag = "4")]
-    pub subject: ::prost::alloc::string::String,
-    /// Also requests the data key.
-    #[prost(bool, tag = "5")]
-    pub with_key: bool,
-}
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct PayloadResponse {
-    #[prost(bytes = "bytes", tag = "1")]
-    pub salt: ::prost::bytes::Bytes,
-    #[prost(bytes = "bytes", tag = "2")]
-    pub content: ::prost::bytes::Bytes,
-    /// The key that decrypts the payload in the archive, if requested. It is as confidential as the content, for as long as the content.
-    #[prost(bytes = "bytes", tag = "3")]
-    pub data_key: ::prost::bytes::Bytes,
-}
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct CheckpointRequest {}
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct CheckpointResponse {
-    /// Signed note with the committed cosignatures.
-    #[prost(bytes = "bytes", tag = "1")]
-    pub note: ::prost::bytes::Bytes,
-    #[prost(uint64, tag = "2")]
-    pub size: u64,
-}
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct InclusionProofRequest {
-    #[prost(uint64, tag = "1")]
-    pub seq: u64,
-    /// Defaults to the newest cosigned size.
-    #[prost(uint64, tag = "2")]
-    pub size: u64,
-}
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ConsistencyProofRequest {
-    #[prost(uint64, tag = "1")]
-    pub from_size: u64,
-    #[prost(uint64, tag = "2")]
-    pub to_size: u64,
-}
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ProofResponse {
-    #[prost(uint64, tag = "1")]
-    pub size: u64,
-    #[prost(bytes = "bytes", tag = "2")]
-    pub root: ::prost::bytes::Bytes,
-    #[prost(bytes = "bytes", repeated, tag = "3")]
-    pub path: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    #[prost(bytes = "bytes", tag = "4")]
-    pub leaf_hash: ::prost::bytes::Bytes,
-}
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct TokenKeysRequest {}
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct TokenKeysResponse {
-    #[prost(message, repeated, tag = "1")]
-    pub keys: ::prost::alloc::vec::Vec<TokenKey>,
-}
-/// A JSON Web Key.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct TokenKey {
-    /// OKP
-    #[prost(string, tag = "1")]
-    pub kty: ::prost::alloc::string::String,
-    /// Ed25519
-    #[prost(string, tag = "2")]
-    pub crv: ::prost::alloc::string::String,
-    /// EdDSA
-    #[prost(string, tag = "3")]
-    pub alg: ::prost::alloc::string::String,
-    /// sig
-    #[prost(string, tag = "4")]
-    pub r#use: ::prost::alloc::string::String,
-    /// Name of the key on the ledger.
-    #[prost(string, tag = "5")]
-    pub kid: ::prost::alloc::string::String,
-    /// The key, base64url.
-    #[prost(string, tag = "6")]
-    pub x: ::prost::alloc::string::String,
-}
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct KeyringRequest {
-    /// A node that has applied fewer entries fails the call with BEHIND; retry on another node.
-    #[prost(uint64, tag = "1")]
-    pub min_size: u64,
-}
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct KeyringResponse {
-    /// The body of the ledger's first entry, as canonical JSON.
-    #[prost(bytes = "bytes", tag = "1")]
-    pub genesis: ::prost::bytes::Bytes,
-    /// In ledger order.
-    #[prost(message, repeated, tag = "2")]
-    pub changes: ::prost::alloc::vec::Vec<KeyChange>,
-    /// The response includes every change among this many entries.
-    #[prost(uint64, tag = "3")]
-    pub size: u64,
-}
-/// The body of one entry about a key, as canonical JSON. Exactly one field is set.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct KeyChange {
-    #[prost(bytes = "bytes", tag = "1")]
-    pub endorsement: ::prost::bytes::Bytes,
-    #[prost(bytes = "bytes", tag = "2")]
-    pub retirement: ::prost::bytes::Bytes,
-}
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct SealsRequest {
-    #[prost(uint64, tag = "1")]
-    pub from_size: u64,
-    #[prost(uint32, tag = "2")]
-    pub limit: u32,
-}
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct SealInfo {
-    #[prost(uint64, tag = "1")]
-    pub start: u64,
-    #[prost(uint64, tag = "2")]
-    pub size: u64,
-    #[prost(bytes = "bytes", tag = "3")]
-    pub root: ::prost::bytes::Bytes,
-    #[prost(string, tag = "4")]
-    pub reason: ::prost::alloc::string::String,
-    #[prost(bool, tag = "5")]
-    pub cosigned: bool,
-    #[prost(bool, tag = "6")]
-    pub anchored: bool,
-    #[prost(bytes = "bytes", tag = "7")]
-    pub checkpoint: ::prost::bytes::Bytes,
-    #[prost(bytes = "bytes", tag = "8")]
-    pub manifest: ::prost::bytes::Bytes,
-    #[prost(string, tag = "9")]
-    pub sink_uri: ::prost::alloc::string::String,
-}
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct SealsResponse {
-    #[prost(message, repeated, tag = "1")]
-    pub seals: ::prost::alloc::vec::Vec<SealInfo>,
-}
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
-#[repr(i32)]
-pub enum Write {
-    Unspecified = 0,
-    Refused = 1,
-    NotAccepted = 2,
-    OutcomeUnknown = 3,
-}
-impl Write {
-    /// String value of the enum field names used in the ProtoBuf definition.
-    ///
-    /// The values are not transformed in any way and thus are considered stable
-    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
-    pub fn as_str_name(&self) -> &'static str {
-        match self {
-            Self::Unspecified => "WRITE_UNSPECIFIED",
-            Self::Refused => "WRITE_REFUSED",
-            Self::NotAccepted => "WRITE_NOT_ACCEPTED",
-            Self::OutcomeUnknown => "WRITE_OUTCOME_UNKNOWN",
-        }
-    }
-    /// Creates an enum from field names used in the ProtoBuf definition.
-    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
-        match value {
-            "WRITE_UNSPECIFIED" => Some(Self::Unspecified),
-            "WRITE_REFUSED" => Some(Self::Refused),
-            "WRITE_NOT_ACCEPTED" => Some(Self::NotAccepted),
-            "WRITE_OUTCOME_UNKNOWN" => Some(Self::OutcomeUnknown),
-            _ => None,
-        }
-    }
-}
-/// Generated client implementations.
-pub mod ledger_client {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
-    use tonic::codegen::http::Uri;
-    /// Decisions, entries and proofs. Authentication: mutual TLS, and `authorization: Bearer <token>`, which determines tenant and role.
-    ///
-    /// The metadata of a failed call has `assent-code` (an error code) and `assent-write`: `refused` (nothing was recorded),
-    /// `not-accepted` (nothing was recorded, try again) or `outcome-unknown` (retry with the same request id only).
-    #[derive(Debug, Clone)]
-    pub struct LedgerClient<T> {
-        inner: tonic::client::Grpc<T>,
-    }
-    impl LedgerClient<tonic::transport::Channel> {
-        /// Attempt to create a new client by connecting to a given endpoint.
-        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
-        where
-            D: TryInto<tonic::transport::Endpoint>,
-            D::Error: Into<StdError>,
-        {
-            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
-            Ok(Self::new(conn))
-        }
-    }
-    impl<T> LedgerClient<T>
-    where
-        T: tonic::client::GrpcService<tonic::body::Body>,
-        T::Error: Into<StdError>,
-        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
-        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
-    {
-        pub fn new(inner: T) -> Self {
-            let inner = tonic::client::Grpc::new(inner);
-            Self { inner }
-        }
-        pub fn with_origin(inner: T, origin: Uri) -> Self {
-            let inner = tonic::client::Grpc::with_origin(inner, origin);
-            Self { inner }
-        }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> LedgerClient<InterceptedService<T, F>>
-        where
-            F: tonic::service::Interceptor,
-            T::ResponseBody: Default,
-            T: tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-                Response = http::Response<
-                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                >,
-            >,
-            <T as tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
-        {
-            LedgerClient::new(InterceptedService::new(inner, interceptor))
-        }
-        /// Compress requests with the given encoding.
-        ///
-        /// This requires the server to support it otherwise it might respond with an
-        /// error.
-        #[must_use]
-        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.send_compressed(encoding);
-            self
-        }
-        /// Enable decompressing responses.
-        #[must_use]
-        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.accept_compressed(encoding);
-            self
-        }
-        /// Limits the maximum size of a decoded message.
-        ///
-        /// Default: `4MB`
-        #[must_use]
-        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_decoding_message_size(limit);
-            self
-        }
-        /// Limits the maximum size of an encoded message.
-        ///
-        /// Default: `usize::MAX`
-        #[must_use]
-        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_encoding_message_size(limit);
-            self
-        }
-        /// Evaluates one call and responds after the decision is durable on a quorum.
-        pub async fn evaluate(
-            &mut self,
-            request: impl tonic::IntoRequest<super::EvaluateRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::EvaluateResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/assent.v1.Ledger/Evaluate",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Evaluate"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Evaluates several calls independently and returns the results in request order.
-        pub async fn evaluate_many(
-            &mut self,
-            request: impl tonic::IntoRequest<super::EvaluateManyRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::EvaluateManyResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/assent.v1.Ledger/EvaluateMany",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("assent.v1.Ledger", "EvaluateMany"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Evaluates a stream of calls and returns the results in request order.
-        pub async fn evaluate_stream(
-            &mut self,
-            request: impl tonic::IntoStreamingRequest<Message = super::EvaluateRequest>,
-        ) -> std::result::Result<
-            tonic::Response<tonic::codec::Streaming<super::EvaluateResult>>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/assent.v1.Ledger/EvaluateStream",
-            );
-            let mut req = request.into_streaming_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("assent.v1.Ledger", "EvaluateStream"));
-            self.inner.streaming(req, path, codec).await
-        }
-        /// Evaluates a call as a dry run: nothing is recorded and no token is issued. Any node responds from the state that it has applied.
-        pub async fn check(
-            &mut self,
-            request: impl tonic::IntoRequest<super::EvaluateRequest>,
-        ) -> std::result::Result<tonic::Response<super::CheckResponse>, tonic::Status> {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/assent.v1.Ledger/Check");
-            let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Check"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Returns the status of a request id.
-        pub async fn status(
-            &mut self,
-            request: impl tonic::IntoRequest<super::StatusRequest>,
-        ) -> std::result::Result<tonic::Response<super::StatusResponse>, tonic::Status> {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/assent.v1.Ledger/Status");
-            let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Status"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors, operators and monitors see all.
-        pub async fn entries(
-            &mut self,
-            request: impl tonic::IntoRequest<super::EntriesRequest>,
-        ) -> std::result::Result<
-            tonic::Response<tonic::codec::Streaming<super::EntryRecord>>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/assent.v1.Ledger/Entries");
-            let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Entries"));
-            self.inner.server_streaming(req, path, codec).await
-        }
-        /// Returns one decrypted payload. Role: the tenant's admin or auditor, the ledger's auditor, or the payload's author.
-        pub async fn payload(
-            &mut self,
-            request: impl tonic::IntoRequest<super::PayloadRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::PayloadResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/assent.v1.Ledger/Payload");
-            let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Payload"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Returns the newest cosigned checkpoint.
-        pub async fn checkpoint(
-            &mut self,
-            request: impl tonic::IntoRequest<super::CheckpointRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::CheckpointResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/assent.v1.Ledger/Checkpoint",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("assent.v1.Ledger", "Checkpoint"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Proves that an entry is in the tree of a given size.
-        pub async fn inclusion_proof(
-            &mut self,
-            request: impl tonic::IntoRequest<super::InclusionProofRequest>,
-        ) -> std::result::Result<tonic::Response<super::ProofResponse>, tonic::Status> {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/assent.v1.Ledger/InclusionProof",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("assent.v1.Ledger", "InclusionProof"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Proves that the tree of a given size extends the tree of a smaller size.
-        pub async fn consistency_proof(
-            &mut self,
-            request: impl tonic::IntoRequest<super::ConsistencyProofRequest>,
-        ) -> std::result::Result<tonic::Response<super::ProofResponse>, tonic::Status> {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/assent.v1.Ledger/ConsistencyProof",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("assent.v1.Ledger", "ConsistencyProof"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Lists seals, oldest first.
-        pub async fn seals(
-            &mut self,
-            request: impl tonic::IntoRequest<super::SealsRequest>,
-        ) -> std::result::Result<tonic::Response<super::SealsResponse>, tonic::Status> {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/assent.v1.Ledger/Seals");
-            let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Seals"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Returns the current token signing keys as a JSON Web Key Set. Needs no credential.
-        pub async fn token_keys(
-            &mut self,
-            request: impl tonic::IntoRequest<super::TokenKeysRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::TokenKeysResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/assent.v1.Ledger/TokenKeys",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("assent.v1.Ledger", "TokenKeys"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Returns the genesis and every endorsement and retirement, each signed by the root key. The cost is independent of the ledger's size.
-        pub async fn keyring(
-            &mut self,
-            request: impl tonic::IntoRequest<super::KeyringRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::KeyringResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/assent.v1.Ledger/Keyring");
-            let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Ledger", "Keyring"));
-            self.inner.unary(req, path, codec).await
-        }
-    }
-}
-/// Generated server implementations.
-pub mod ledger_server {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
-    /// Generated trait containing gRPC methods that should be implemented for use with LedgerServer.
-    #[async_trait]
-    pub trait Ledger: std::marker::Send + std::marker::Sync + 'static {
-        /// Evaluates one call and responds after the decision is durable on a quorum.
-        async fn evaluate(
-            &self,
-            request: tonic::Request<super::EvaluateRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::EvaluateResponse>,
-            tonic::Status,
-        >;
-        /// Evaluates several calls independently and returns the results in request order.
-        async fn evaluate_many(
-            &self,
-            request: tonic::Request<super::EvaluateManyRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::EvaluateManyResponse>,
-            tonic::Status,
-        >;
-        /// Server streaming response type for the EvaluateStream method.
-        type EvaluateStreamStream: tonic::codegen::tokio_stream::Stream<
-                Item = std::result::Result<super::EvaluateResult, tonic::Status>,
-            >
-            + std::marker::Send
-            + 'static;
-        /// Evaluates a stream of calls and returns the results in request order.
-        async fn evaluate_stream(
-            &self,
-            request: tonic::Request<tonic::Streaming<super::EvaluateRequest>>,
-        ) -> std::result::Result<
-            tonic::Response<Self::EvaluateStreamStream>,
-            tonic::Status,
-        >;
-        /// Evaluates a call as a dry run: nothing is recorded and no token is issued. Any node responds from the state that it has applied.
-        async fn check(
-            &self,
-            request: tonic::Request<super::EvaluateRequest>,
-        ) -> std::result::Result<tonic::Response<super::CheckResponse>, tonic::Status>;
-        /// Returns the status of a request id.
-        async fn status(
-            &self,
-            request: tonic::Request<super::StatusRequest>,
-        ) -> std::result::Result<tonic::Response<super::StatusResponse>, tonic::Status>;
-        /// Server streaming response type for the Entries method.
-        type EntriesStream: tonic::codegen::tokio_stream::Stream<
-                Item = std::result::Result<super::EntryRecord, tonic::Status>,
-            >
-            + std::marker::Send
-            + 'static;
-        /// Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors, operators and monitors see all.
-        async fn entries(
-            &self,
-            request: tonic::Request<super::EntriesRequest>,
-        ) -> std::result::Result<tonic::Response<Self::EntriesStream>, tonic::Status>;
-        /// Returns one decrypted payload. Role: the tenant's admin or auditor, the ledger's auditor, or the payload's author.
-        async fn payload(
-            &self,
-            request: tonic::Request<super::PayloadRequest>,
-        ) -> std::result::Result<tonic::Response<super::PayloadResponse>, tonic::Status>;
-        /// Returns the newest cosigned checkpoint.
-        async fn checkpoint(
-            &self,
-            request: tonic::Request<super::CheckpointRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::CheckpointResponse>,
-            tonic::Status,
-        >;
-        /// Proves that an entry is in the tree of a given size.
-        async fn inclusion_proof(
-            &self,
-            request: tonic::Request<super::InclusionProofRequest>,
-        ) -> std::result::Result<tonic::Response<super::ProofResponse>, tonic::Status>;
-        /// Proves that the tree of a given size extends the tree of a smaller size.
-        async fn consistency_proof(
-            &self,
-            request: tonic::Request<super::ConsistencyProofRequest>,
-        ) -> std::result::Result<tonic::Response<super::ProofResponse>, tonic::Status>;
-        /// Lists seals, oldest first.
-        async fn seals(
-            &self,
-            request: tonic::Request<super::SealsRequest>,
-        ) -> std::result::Result<tonic::Response<super::SealsResponse>, tonic::Status>;
-        /// Returns the current token signing keys as a JSON Web Key Set. Needs no credential.
-        async fn token_keys(
-            &self,
-            request: tonic::Request<super::TokenKeysRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::TokenKeysResponse>,
-            tonic::Status,
-        >;
-        /// Returns the genesis and every endorsement and retirement, each signed by the root key. The cost is independent of the ledger's size.
-        async fn keyring(
-            &self,
-            request: tonic::Request<super::KeyringRequest>,
-        ) -> std::result::Result<tonic::Response<super::KeyringResponse>, tonic::Status>;
-    }
-    /// Decisions, entries and proofs. Authentication: mutual TLS, and `authorization: Bearer <token>`, which determines tenant and role.
-    ///
-    /// The metadata of a failed call has `assent-code` (an error code) and `assent-write`: `refused` (nothing was recorded),
-    /// `not-accepted` (nothing was recorded, try again) or `outcome-unknown` (retry with the same request id only).
-    #[derive(Debug)]
-    pub struct LedgerServer<T> {
-        inner: Arc<T>,
-        accept_compression_encodings: EnabledCompressionEncodings,
-        send_compression_encodings: EnabledCompressionEncodings,
-        max_decoding_message_size: Option<usize>,
-        max_encoding_message_size: Option<usize>,
-    }
-    impl<T> LedgerServer<T> {
-        pub fn new(inner: T) -> Self {
-            Self::from_arc(Arc::new(inner))
-        }
-        pub fn from_arc(inner: Arc<T>) -> Self {
-            Self {
-                inner,
-                accept_compression_encodings: Default::default(),
-                send_compression_encodings: Default::default(),
-                max_decoding_message_size: None,
-                max_encoding_message_size: None,
-            }
-        }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> InterceptedService<Self, F>
-        where
-            F: tonic::service::Interceptor,
-        {
-            InterceptedService::new(Self::new(inner), interceptor)
-        }
-        /// Enable decompressing requests with the given encoding.
-        #[must_use]
-        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.accept_compression_encodings.enable(encoding);
-            self
-        }
-        /// Compress responses with the given encoding, if the client supports it.
-        #[must_use]
-        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.send_compression_encodings.enable(encoding);
-            self
-        }
-        /// Limits the maximum size of a decoded message.
-        ///
-        /// Default: `4MB`
-        #[must_use]
-        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
-            self.max_decoding_message_size = Some(limit);
-            self
-        }
-        /// Limits the maximum size of an encoded message.
-        ///
-        /// Default: `usize::MAX`
-        #[must_use]
-        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
-            self.max_encoding_message_size = Some(limit);
-            self
-        }
-    }
-    impl<T, B> tonic::codegen::Service<http::Request<B>> for LedgerServer<T>
-    where
-        T: Ledger,
-        B: Body + std::marker::Send + 'static,
-        B::Error: Into<StdError> + std::marker::Send + 'static,
-    {
-        type Response = http::Response<tonic::body::Body>;
-        type Error = std::convert::Infallible;
-        type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(
-            &mut self,
-            _cx: &mut Context<'_>,
-        ) -> Poll<std::result::Result<(), Self::Error>> {
-            Poll::Ready(Ok(()))
-        }
-        fn call(&mut self, req: http::Request<B>) -> Self::Future {
-            match req.uri().path() {
-                "/assent.v1.Ledger/Evaluate" => {
-                    #[allow(non_camel_case_types)]
-                    struct EvaluateSvc<T: Ledger>(pub Arc<T>);
-                    impl<T: Ledger> tonic::server::UnaryService<super::EvaluateRequest>
-                    for EvaluateSvc<T> {
-                        type Response = super::EvaluateResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::EvaluateRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Ledger>::evaluate(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = EvaluateSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Ledger/EvaluateMany" => {
-                    #[allow(non_camel_case_types)]
-                    struct EvaluateManySvc<T: Ledger>(pub Arc<T>);
-                    impl<
-                        T: Ledger,
-                    > tonic::server::UnaryService<super::EvaluateManyRequest>
-                    for EvaluateManySvc<T> {
-                        type Response = super::EvaluateManyResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::EvaluateManyRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Ledger>::evaluate_many(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = EvaluateManySvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Ledger/EvaluateStream" => {
-                    #[allow(non_camel_case_types)]
-                    struct EvaluateStreamSvc<T: Ledger>(pub Arc<T>);
-                    impl<
-                        T: Ledger,
-                    > tonic::server::StreamingService<super::EvaluateRequest>
-                    for EvaluateStreamSvc<T> {
-                        type Response = super::EvaluateResult;
-                        type ResponseStream = T::EvaluateStreamStream;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::ResponseStream>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<
-                                tonic::Streaming<super::EvaluateRequest>,
-                            >,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Ledger>::evaluate_stream(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = EvaluateStreamSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.streaming(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Ledger/Check" => {
-                    #[allow(non_camel_case_types)]
-                    struct CheckSvc<T: Ledger>(pub Arc<T>);
-                    impl<T: Ledger> tonic::server::UnaryService<super::EvaluateRequest>
-                    for CheckSvc<T> {
-                        type Response = super::CheckResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::EvaluateRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Ledger>::check(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = CheckSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Ledger/Status" => {
-                    #[allow(non_camel_case_types)]
-                    struct StatusSvc<T: Ledger>(pub Arc<T>);
-                    impl<T: Ledger> tonic::server::UnaryService<super::StatusRequest>
-                    for StatusSvc<T> {
-                        type Response = super::StatusResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::StatusRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Ledger>::status(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = StatusSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Ledger/Entries" => {
-                    #[allow(non_camel_case_types)]
-                    struct EntriesSvc<T: Ledger>(pub Arc<T>);
-                    impl<
-                        T: Ledger,
-                    > tonic::server::ServerStreamingService<super::EntriesRequest>
-                    for EntriesSvc<T> {
-                        type Response = super::EntryRecord;
-                        type ResponseStream = T::EntriesStream;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::ResponseStream>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::EntriesRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Ledger>::entries(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = EntriesSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.server_streaming(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Ledger/Payload" => {
-                    #[allow(non_camel_case_types)]
-                    struct PayloadSvc<T: Ledger>(pub Arc<T>);
-                    impl<T: Ledger> tonic::server::UnaryService<super::PayloadRequest>
-                    for PayloadSvc<T> {
-                        type Response = super::PayloadResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::PayloadRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Ledger>::payload(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = PayloadSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Ledger/Checkpoint" => {
-                    #[allow(non_camel_case_types)]
-                    struct CheckpointSvc<T: Ledger>(pub Arc<T>);
-                    impl<T: Ledger> tonic::server::UnaryService<super::CheckpointRequest>
-                    for CheckpointSvc<T> {
-                        type Response = super::CheckpointResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::CheckpointRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Ledger>::checkpoint(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = CheckpointSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Ledger/InclusionProof" => {
-                    #[allow(non_camel_case_types)]
-                    struct InclusionProofSvc<T: Ledger>(pub Arc<T>);
-                    impl<
-                        T: Ledger,
-                    > tonic::server::UnaryService<super::InclusionProofRequest>
-                    for InclusionProofSvc<T> {
-                        type Response = super::ProofResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::InclusionProofRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Ledger>::inclusion_proof(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = InclusionProofSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Ledger/ConsistencyProof" => {
-                    #[allow(non_camel_case_types)]
-                    struct ConsistencyProofSvc<T: Ledger>(pub Arc<T>);
-                    impl<
-                        T: Ledger,
-                    > tonic::server::UnaryService<super::ConsistencyProofRequest>
-                    for ConsistencyProofSvc<T> {
-                        type Response = super::ProofResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::ConsistencyProofRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Ledger>::consistency_proof(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = ConsistencyProofSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Ledger/Seals" => {
-                    #[allow(non_camel_case_types)]
-                    struct SealsSvc<T: Ledger>(pub Arc<T>);
-                    impl<T: Ledger> tonic::server::UnaryService<super::SealsRequest>
-                    for SealsSvc<T> {
-                        type Response = super::SealsResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::SealsRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Ledger>::seals(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = SealsSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Ledger/TokenKeys" => {
-                    #[allow(non_camel_case_types)]
-                    struct TokenKeysSvc<T: Ledger>(pub Arc<T>);
-                    impl<T: Ledger> tonic::server::UnaryService<super::TokenKeysRequest>
-                    for TokenKeysSvc<T> {
-                        type Response = super::TokenKeysResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::TokenKeysRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Ledger>::token_keys(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = TokenKeysSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Ledger/Keyring" => {
-                    #[allow(non_camel_case_types)]
-                    struct KeyringSvc<T: Ledger>(pub Arc<T>);
-                    impl<T: Ledger> tonic::server::UnaryService<super::KeyringRequest>
-                    for KeyringSvc<T> {
-                        type Response = super::KeyringResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::KeyringRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Ledger>::keyring(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = KeyringSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                _ => {
-                    Box::pin(async move {
-                        let mut response = http::Response::new(
-                            tonic::body::Body::default(),
-                        );
-                        let headers = response.headers_mut();
-                        headers
-                            .insert(
-                                tonic::Status::GRPC_STATUS,
-                                (tonic::Code::Unimplemented as i32).into(),
-                            );
-                        headers
-                            .insert(
-                                http::header::CONTENT_TYPE,
-                                tonic::metadata::GRPC_CONTENT_TYPE,
-                            );
-                        Ok(response)
-                    })
-                }
-            }
-        }
-    }
-    impl<T> Clone for LedgerServer<T> {
-        fn clone(&self) -> Self {
-            let inner = self.inner.clone();
-            Self {
-                inner,
-                accept_compression_encodings: self.accept_compression_encodings,
-                send_compression_encodings: self.send_compression_encodings,
-                max_decoding_message_size: self.max_decoding_message_size,
-                max_encoding_message_size: self.max_encoding_message_size,
-            }
-        }
-    }
-    /// Generated gRPC service name
-    pub const SERVICE_NAME: &str = "assent.v1.Ledger";
-    impl<T> tonic::server::NamedService for LedgerServer<T> {
-        const NAME: &'static str = SERVICE_NAME;
-    }
-}
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct RedeemRequest {
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    #[prost(string, tag = "2")]
-    pub decision_id: ::prost::alloc::string::String,
-    /// Position of the decision.
-    #[prost(uint64, tag = "3")]
-    pub seq: u64,
-    /// Digest of the call that is about to run (docs/formats/entry.md). Alternatively set `call`, and the node computes it.
-    #[prost(bytes = "bytes", tag = "4")]
-    pub request_hash: ::prost::bytes::Bytes,
-    /// The call that is about to run, as it was evaluated: environment, subject, tool, content_type, inputs, context.on_behalf_of.
-    #[prost(message, optional, tag = "5")]
-    pub call: ::core::option::Option<EvaluateRequest>,
-    /// The salt that came with the decision; 32 bytes.
-    #[prost(bytes = "bytes", tag = "6")]
-    pub request_salt: ::prost::bytes::Bytes,
-    /// The executor's name; required if the decision names an audience.
-    #[prost(string, tag = "7")]
-    pub audience: ::prost::alloc::string::String,
-}
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct CompleteRequest {
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    #[prost(string, tag = "2")]
-    pub decision_id: ::prost::alloc::string::String,
-    /// Position of the decision.
-    #[prost(uint64, tag = "3")]
-    pub seq: u64,
-    #[prost(enumeration = "Completion", tag = "4")]
-    pub status: i32,
-    #[prost(uint64, tag = "5")]
-    pub duration_ms: u64,
-    /// Defaults to application/json.
-    #[prost(string, tag = "6")]
-    pub content_type: ::prost::alloc::string::String,
-    /// The tool's exact output; empty if there is none.
-    #[prost(bytes = "bytes", tag = "7")]
-    pub output: ::prost::bytes::Bytes,
-    /// The output after redaction; absent if nothing was redacted.
-    #[prost(bytes = "bytes", optional, tag = "8")]
-    pub redacted: ::core::option::Option<::prost::bytes::Bytes>,
-    /// Taint labels of the output, in addition to those that the tool declares.
-    #[prost(message, repeated, tag = "9")]
-    pub taint: ::prost::alloc::vec::Vec<TaintLabel>,
-    /// Obligations that were fulfilled.
-    #[prost(message, repeated, tag = "10")]
-    pub fulfilled: ::prost::alloc::vec::Vec<FulfilledObligation>,
-    /// Actual usage; if absent, the reserved amount is charged.
-    #[prost(message, optional, tag = "11")]
-    pub usage: ::core::option::Option<Usage>,
-}
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct SettleRequest {
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    #[prost(string, tag = "2")]
-    pub decision_id: ::prost::alloc::string::String,
-    /// Position of the decision.
-    #[prost(uint64, tag = "3")]
-    pub seq: u64,
-    /// The established outcome: success or failure.
-    #[prost(enumeration = "Completion", tag = "4")]
-    pub status: i32,
-    /// Free-text description of how the outcome was established.
-    #[prost(bytes = "bytes", tag = "5")]
-    pub justification: ::prost::bytes::Bytes,
-}
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct FulfilledObligation {
-    #[prost(string, tag = "1")]
-    pub kind: ::prost::alloc::string::String,
-    /// SHA-256 of the proof, which the executor keeps.
-    #[prost(bytes = "bytes", tag = "2")]
-    pub proof: ::prost::bytes::Bytes,
-}
-/// The outcome of an execution.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
-#[repr(i32)]
-pub enum Completion {
-    Unspecified = 0,
-    Success = 1,
-    Failure = 2,
-    /// The outcome is unknown: the call may have taken effect.
-    Unknown = 3,
-    /// The enforcement point, such as a proxy, does not see the outcome. Needs kernel version 6.
-    NotObserved = 4,
-}
-impl Completion {
-    /// String value of the enum field names used in the ProtoBuf definition.
-    ///
-    /// The values are not transformed in any way and thus are considered stable
-    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
-    pub fn as_str_name(&self) -> &'static str {
-        match self {
-            Self::Unspecified => "COMPLETION_UNSPECIFIED",
-            Self::Success => "COMPLETION_SUCCESS",
-            Self::Failure => "COMPLETION_FAILURE",
-            Self::Unknown => "COMPLETION_UNKNOWN",
-            Self::NotObserved => "COMPLETION_NOT_OBSERVED",
-        }
-    }
-    /// Creates an enum from field names used in the ProtoBuf definition.
-    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
-        match value {
-            "COMPLETION_UNSPECIFIED" => Some(Self::Unspecified),
-            "COMPLETION_SUCCESS" => Some(Self::Success),
-            "COMPLETION_FAILURE" => Some(Self::Failure),
-            "COMPLETION_UNKNOWN" => Some(Self::Unknown),
-            "COMPLETION_NOT_OBSERVED" => Some(Self::NotObserved),
-            _ => None,
-        }
-    }
-}
-/// Generated client implementations.
-pub mod execution_client {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
-    use tonic::codegen::http::Uri;
-    /// Executors redeem a decision before they run the call, and report its outcome afterwards.
-    #[derive(Debug, Clone)]
-    pub struct ExecutionClient<T> {
-        inner: tonic::client::Grpc<T>,
-    }
-    impl ExecutionClient<tonic::transport::Channel> {
-        /// Attempt to create a new client by connecting to a given endpoint.
-        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
-        where
-            D: TryInto<tonic::transport::Endpoint>,
-            D::Error: Into<StdError>,
-        {
-            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
-            Ok(Self::new(conn))
-        }
-    }
-    impl<T> ExecutionClient<T>
-    where
-        T: tonic::client::GrpcService<tonic::body::Body>,
-        T::Error: Into<StdError>,
-        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
-        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
-    {
-        pub fn new(inner: T) -> Self {
-            let inner = tonic::client::Grpc::new(inner);
-            Self { inner }
-        }
-        pub fn with_origin(inner: T, origin: Uri) -> Self {
-            let inner = tonic::client::Grpc::with_origin(inner, origin);
-            Self { inner }
-        }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> ExecutionClient<InterceptedService<T, F>>
-        where
-            F: tonic::service::Interceptor,
-            T::ResponseBody: Default,
-            T: tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-                Response = http::Response<
-                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                >,
-            >,
-            <T as tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
-        {
-            ExecutionClient::new(InterceptedService::new(inner, interceptor))
-        }
-        /// Compress requests with the given encoding.
-        ///
-        /// This requires the server to support it otherwise it might respond with an
-        /// error.
-        #[must_use]
-        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.send_compressed(encoding);
-            self
-        }
-        /// Enable decompressing responses.
-        #[must_use]
-        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.accept_compressed(encoding);
-            self
-        }
-        /// Limits the maximum size of a decoded message.
-        ///
-        /// Default: `4MB`
-        #[must_use]
-        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_decoding_message_size(limit);
-            self
-        }
-        /// Limits the maximum size of an encoded message.
-        ///
-        /// Default: `usize::MAX`
-        #[must_use]
-        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_encoding_message_size(limit);
-            self
-        }
-        /// Claims an allowed decision. If several executors try, at most one succeeds. Run the call only if the verdict is allow.
-        pub async fn redeem(
-            &mut self,
-            request: impl tonic::IntoRequest<super::RedeemRequest>,
-        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status> {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/assent.v1.Execution/Redeem",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("assent.v1.Execution", "Redeem"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Reports the outcome of an execution.
-        pub async fn complete(
-            &mut self,
-            request: impl tonic::IntoRequest<super::CompleteRequest>,
-        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status> {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/assent.v1.Execution/Complete",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("assent.v1.Execution", "Complete"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Records the outcome of an execution whose executor crashed or reported `unknown`. Role: tenant admin. Needs kernel version 5.
-        pub async fn settle(
-            &mut self,
-            request: impl tonic::IntoRequest<super::SettleRequest>,
-        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status> {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/assent.v1.Execution/Settle",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("assent.v1.Execution", "Settle"));
-            self.inner.unary(req, path, codec).await
-        }
-    }
-}
-/// Generated server implementations.
-pub mod execution_server {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
-    /// Generated trait containing gRPC methods that should be implemented for use with ExecutionServer.
-    #[async_trait]
-    pub trait Execution: std::marker::Send + std::marker::Sync + 'static {
-        /// Claims an allowed decision. If several executors try, at most one succeeds. Run the call only if the verdict is allow.
-        async fn redeem(
-            &self,
-            request: tonic::Request<super::RedeemRequest>,
-        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status>;
-        /// Reports the outcome of an execution.
-        async fn complete(
-            &self,
-            request: tonic::Request<super::CompleteRequest>,
-        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status>;
-        /// Records the outcome of an execution whose executor crashed or reported `unknown`. Role: tenant admin. Needs kernel version 5.
-        async fn settle(
-            &self,
-            request: tonic::Request<super::SettleRequest>,
-        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status>;
-    }
-    /// Executors redeem a decision before they run the call, and report its outcome afterwards.
-    #[derive(Debug)]
-    pub struct ExecutionServer<T> {
-        inner: Arc<T>,
-        accept_compression_encodings: EnabledCompressionEncodings,
-        send_compression_encodings: EnabledCompressionEncodings,
-        max_decoding_message_size: Option<usize>,
-        max_encoding_message_size: Option<usize>,
-    }
-    impl<T> ExecutionServer<T> {
-        pub fn new(inner: T) -> Self {
-            Self::from_arc(Arc::new(inner))
-        }
-        pub fn from_arc(inner: Arc<T>) -> Self {
-            Self {
-                inner,
-                accept_compression_encodings: Default::default(),
-                send_compression_encodings: Default::default(),
-                max_decoding_message_size: None,
-                max_encoding_message_size: None,
-            }
-        }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> InterceptedService<Self, F>
-        where
-            F: tonic::service::Interceptor,
-        {
-            InterceptedService::new(Self::new(inner), interceptor)
-        }
-        /// Enable decompressing requests with the given encoding.
-        #[must_use]
-        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.accept_compression_encodings.enable(encoding);
-            self
-        }
-        /// Compress responses with the given encoding, if the client supports it.
-        #[must_use]
-        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.send_compression_encodings.enable(encoding);
-            self
-        }
-        /// Limits the maximum size of a decoded message.
-        ///
-        /// Default: `4MB`
-        #[must_use]
-        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
-            self.max_decoding_message_size = Some(limit);
-            self
-        }
-        /// Limits the maximum size of an encoded message.
-        ///
-        /// Default: `usize::MAX`
-        #[must_use]
-        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
-            self.max_encoding_message_size = Some(limit);
-            self
-        }
-    }
-    impl<T, B> tonic::codegen::Service<http::Request<B>> for ExecutionServer<T>
-    where
-        T: Execution,
-        B: Body + std::marker::Send + 'static,
-        B::Error: Into<StdError> + std::marker::Send + 'static,
-    {
-        type Response = http::Response<tonic::body::Body>;
-        type Error = std::convert::Infallible;
-        type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(
-            &mut self,
-            _cx: &mut Context<'_>,
-        ) -> Poll<std::result::Result<(), Self::Error>> {
-            Poll::Ready(Ok(()))
-        }
-        fn call(&mut self, req: http::Request<B>) -> Self::Future {
-            match req.uri().path() {
-                "/assent.v1.Execution/Redeem" => {
-                    #[allow(non_camel_case_types)]
-                    struct RedeemSvc<T: Execution>(pub Arc<T>);
-                    impl<T: Execution> tonic::server::UnaryService<super::RedeemRequest>
-                    for RedeemSvc<T> {
-                        type Response = super::RulingResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::RedeemRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Execution>::redeem(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = RedeemSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Execution/Complete" => {
-                    #[allow(non_camel_case_types)]
-                    struct CompleteSvc<T: Execution>(pub Arc<T>);
-                    impl<
-                        T: Execution,
-                    > tonic::server::UnaryService<super::CompleteRequest>
-                    for CompleteSvc<T> {
-                        type Response = super::RulingResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::CompleteRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Execution>::complete(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = CompleteSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/assent.v1.Execution/Settle" => {
-                    #[allow(non_camel_case_types)]
-                    struct SettleSvc<T: Execution>(pub Arc<T>);
-                    impl<T: Execution> tonic::server::UnaryService<super::SettleRequest>
-                    for SettleSvc<T> {
-                        type Response = super::RulingResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::SettleRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Execution>::settle(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = SettleSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                _ => {
-                    Box::pin(async move {
-                        let mut response = http::Response::new(
-                            tonic::body::Body::default(),
-                        );
-                        let headers = response.headers_mut();
-                        headers
-                            .insert(
-                                tonic::Status::GRPC_STATUS,
-                                (tonic::Code::Unimplemented as i32).into(),
-                            );
-                        headers
-                            .insert(
-                                http::header::CONTENT_TYPE,
-                                tonic::metadata::GRPC_CONTENT_TYPE,
-                            );
-                        Ok(response)
-                    })
-                }
-            }
-        }
-    }
-    impl<T> Clone for ExecutionServer<T> {
-        fn clone(&self) -> Self {
-            let inner = self.inner.clone();
-            Self {
-                inner,
-                accept_compression_encodings: self.accept_compression_encodings,
-                send_compression_encodings: self.send_compression_encodings,
-                max_decoding_message_size: self.max_decoding_message_size,
-                max_encoding_message_size: self.max_encoding_message_size,
-            }
-        }
-    }
-    /// Generated gRPC service name
-    pub const SERVICE_NAME: &str = "assent.v1.Execution";
-    impl<T> tonic::server::NamedService for ExecutionServer<T> {
         const NAME: &'static str = SERVICE_NAME;
     }
 }

@@ -299,6 +299,485 @@ input: &ATTESTATIONS_REQUEST, output: &ATTESTATIONS_RESPONSE, streams_in: false,
 /// `Archive`.
 pub static ARCHIVE: Service = Service {
 name: "Archive", doc: "Archive status and access for auditors. Served by any node.", methods: &[&ARCHIVE_STATUS, &ARCHIVE_LINKS, &ARCHIVE_ATTESTATIONS] };
+/// `Agent`.
+pub static AGENT: Message = Message {
+name: "Agent", doc: "", fields: &[
+Field { name: "instance_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "name", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "version", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+] };
+/// `EvaluateRequest`.
+pub static EVALUATE_REQUEST: Message = Message {
+name: "EvaluateRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Lower-case UUIDv7 that makes the request idempotent: a retry with the same id and content returns the first decision." },
+Field { name: "environment", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "run_id", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the principal's implicit run." },
+Field { name: "trace_id", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "agent", number: 5, kind: Kind::Message(&AGENT), label: Label::Single, choice: None, doc: "" },
+Field { name: "subject", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted subject; only with tenant-wide credentials, and recorded as not attested." },
+Field { name: "tool", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "content_type", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to application/json." },
+Field { name: "inputs", number: 9, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The tool's arguments: the caller's exact bytes." },
+Field { name: "context", number: 10, kind: Kind::Message(&CALL_CONTEXT), label: Label::Single, choice: None, doc: "Additional context from the caller. It is not trusted, so it can only make the decision stricter." },
+Field { name: "redeem", number: 11, kind: Kind::Message(&REDEMPTION), label: Label::Single, choice: None, doc: "Also redeems an allowed decision in the same step. Needs kernel version 6." },
+Field { name: "token_audience", number: 12, kind: Kind::String, label: Label::Single, choice: None, doc: "Requests a signed token for this executor, such as a gateway's name." },
+] };
+/// `Redemption`.
+pub static REDEMPTION: Message = Message {
+name: "Redemption", doc: "A redemption that is submitted with its evaluation.", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "A separate UUIDv7 that only the executing process may know: any caller that repeats it is also told to run the call." },
+Field { name: "audience", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The executor's name; required if the decision names an audience." },
+] };
+/// `CallContext`.
+pub static CALL_CONTEXT: Message = Message {
+name: "CallContext", doc: "The context of a call. All fields are optional.", fields: &[
+Field { name: "span_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "parent_decision", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The decision whose execution makes this call." },
+Field { name: "on_behalf_of", number: 3, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The delegation chain, from the nearest subject to the original one; each step must be a recorded delegation." },
+Field { name: "taint", number: 4, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Taint labels of the data in the arguments." },
+Field { name: "source_labels", number: 5, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Labels of the sources, such as user_input." },
+Field { name: "orm_risk_score_milli", number: 6, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "The caller's own risk score, in thousandths; used only if it is higher than the known risk." },
+Field { name: "budgets", number: 7, kind: Kind::Message(&CALLER_BUDGETS), label: Label::Single, choice: None, doc: "The caller's remaining budgets." },
+Field { name: "usage", number: 8, kind: Kind::Message(&USAGE), label: Label::Single, choice: None, doc: "The call's expected usage; the tool's declared cost is the minimum." },
+Field { name: "approval_id", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "An approval that the caller has for this exact call." },
+Field { name: "claimed", number: 10, kind: Kind::Message(&CLAIMED_TOOL), label: Label::Single, choice: None, doc: "The caller's claims about the tool and its policy; a mismatch denies the call." },
+Field { name: "tool_idempotency_key", number: 11, kind: Kind::String, label: Label::Single, choice: None, doc: "Idempotency key of the effect; a second call with the same effect is denied." },
+Field { name: "claims", number: 12, kind: Kind::Message(&CLAIM), label: Label::Repeated, choice: None, doc: "Digests of the agent's components." },
+Field { name: "fulfils", number: 13, kind: Kind::Message(&OBLIGATIONS), label: Label::Single, choice: None, doc: "Obligations that the enforcement point can fulfil; absent if unspecified." },
+Field { name: "cooperative", number: 14, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The agent enforces the decision in its own process." },
+Field { name: "path_roots", number: 15, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Absolute directories that all name the directory against which the enforcement point resolves relative paths: at most 4, of at most 1,024 bytes each. Cannot be combined with token_audience. Kernel version 12." },
+] };
+/// `TaintLabel`.
+pub static TAINT_LABEL: Message = Message {
+name: "TaintLabel", doc: "The provenance of data.", fields: &[
+Field { name: "source", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "web, rag, email, retrieved-doc, model-generated, user-provided, tool-output" },
+Field { name: "origin", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The specific source, such as a host or a collection; never the data itself." },
+Field { name: "confidence_milli", number: 3, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "The labeller's confidence in thousandths, 0 to 1000; defaults to 1000." },
+Field { name: "propagated_from", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The decision, message or memory entry that the label came from." },
+] };
+/// `CallerBudgets`.
+pub static CALLER_BUDGETS: Message = Message {
+name: "CallerBudgets", doc: "The remainder of a caller's own budgets; an absent budget is unlimited.", fields: &[
+Field { name: "tokens_remaining", number: 1, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "" },
+Field { name: "tool_calls_remaining", number: 2, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "" },
+Field { name: "cost_micro_usd_remaining", number: 3, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "Millionths of a US dollar." },
+] };
+/// `Usage`.
+pub static USAGE: Message = Message {
+name: "Usage", doc: "Resource usage.", fields: &[
+Field { name: "tokens", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "cost_micro_usd", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Millionths of a US dollar." },
+] };
+/// `ClaimedTool`.
+pub static CLAIMED_TOOL: Message = Message {
+name: "ClaimedTool", doc: "The caller's claims about a tool; empty fields claim nothing.", fields: &[
+Field { name: "category", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "risk_tier", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "policy_bundle_hash", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Hash of the active bundle." },
+Field { name: "prompt_bundle_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Hash of the prompt bundle; only recorded." },
+Field { name: "tool_schema_hash", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Digest of the tool's declaration as its server lists it; compared with the bundle's pin." },
+] };
+/// `Claim`.
+pub static CLAIM: Message = Message {
+name: "Claim", doc: "The digest of one of the agent's components.", fields: &[
+Field { name: "name", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Such as image_digest or config_hash." },
+Field { name: "digest", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+] };
+/// `Obligations`.
+pub static OBLIGATIONS: Message = Message {
+name: "Obligations", doc: "Obligation types.", fields: &[
+Field { name: "types", number: 1, kind: Kind::String, label: Label::Repeated, choice: None, doc: "" },
+] };
+/// `EvaluateResponse`.
+pub static EVALUATE_RESPONSE: Message = Message {
+name: "EvaluateResponse", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "decision_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "verdict", number: 3, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "" },
+Field { name: "codes", number: 4, kind: Kind::Message(&REASON_CODE), label: Label::Repeated, choice: None, doc: "" },
+Field { name: "seq", number: 5, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "run_id", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "request_salt", number: 7, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The salt under which the request's hash is committed in the leaf; 32 bytes." },
+Field { name: "replayed", number: 8, kind: Kind::Bool, label: Label::Single, choice: None, doc: "True if the request id was already known and this repeats the first decision." },
+Field { name: "receipt", number: 9, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Canonical JSON (docs/formats/receipts.md)." },
+Field { name: "terms", number: 10, kind: Kind::Message(&DECISION_TERMS), label: Label::Single, choice: None, doc: "The terms under which the call may run." },
+Field { name: "detail", number: 11, kind: Kind::String, label: Label::Single, choice: None, doc: "For a denied call, a short explanation for the model that names the argument or rule. It is not recorded." },
+Field { name: "redemption", number: 12, kind: Kind::Message(&RULING_RESPONSE), label: Label::Single, choice: None, doc: "The result of the requested redemption; absent if no call may run." },
+Field { name: "token", number: 13, kind: Kind::String, label: Label::Single, choice: None, doc: "The requested token (docs/formats/tokens.md); empty if no call may run or the decision is already redeemed." },
+Field { name: "pass_ratio_milli", number: 14, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "Thousandths of the evaluated contract predicates that passed, as in the entry; absent if none was evaluated." },
+] };
+/// `DecisionTerms`.
+pub static DECISION_TERMS: Message = Message {
+name: "DecisionTerms", doc: "The terms under which a decided call may run.", fields: &[
+Field { name: "effective", number: 1, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "The enforced verdict; differs from the policy's verdict only in observe mode." },
+Field { name: "observe", number: 2, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The decision is recorded without being enforced." },
+Field { name: "token_expires", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The deadline for redeeming the decision; empty if it cannot be redeemed." },
+Field { name: "audience", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The only executor that can redeem the decision." },
+Field { name: "constraints", number: 5, kind: Kind::Message(&DETAIL), label: Label::Repeated, choice: None, doc: "Conditions that an approver attached." },
+Field { name: "obligations", number: 6, kind: Kind::Message(&OBLIGATION), label: Label::Repeated, choice: None, doc: "Additional actions that the enforcement point must perform." },
+Field { name: "approval_id", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "The approval that the call is waiting for." },
+Field { name: "replacement_tool", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "The tool to run instead, if the policy replaced it." },
+Field { name: "replacement_inputs", number: 9, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The arguments to use instead, if the policy replaced the call." },
+Field { name: "tool_schema_hash", number: 10, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Hash of the declaration of the tool that may run, needed for request hashes; empty if the tool is unknown." },
+] };
+/// `Obligation`.
+pub static OBLIGATION: Message = Message {
+name: "Obligation", doc: "An additional action that an enforcement point must perform.", fields: &[
+Field { name: "kind", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "required", number: 2, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The call must not run unless the obligation is fulfilled." },
+Field { name: "params", number: 3, kind: Kind::Message(&DETAIL), label: Label::Repeated, choice: None, doc: "" },
+] };
+/// `CheckResponse`.
+pub static CHECK_RESPONSE: Message = Message {
+name: "CheckResponse", doc: "The result of a dry run.", fields: &[
+Field { name: "verdict", number: 1, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "" },
+Field { name: "effective", number: 2, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "The verdict that would be enforced; differs from the policy's verdict only in observe mode." },
+Field { name: "codes", number: 3, kind: Kind::Message(&REASON_CODE), label: Label::Repeated, choice: None, doc: "" },
+Field { name: "bundle_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The deciding bundle; empty if evaluation stopped before a bundle was selected." },
+Field { name: "rules", number: 5, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The first rules that determined the verdict, and their total number." },
+Field { name: "rules_total", number: 6, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
+Field { name: "size", number: 7, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The ledger size at which the call was evaluated." },
+Field { name: "detail", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "For a denied call, a short explanation that names the argument or rule." },
+Field { name: "closed", number: 9, kind: Kind::Bool, label: Label::Single, choice: None, doc: "True if this subject would currently be denied every call of this tool, regardless of the arguments." },
+Field { name: "pass_ratio_milli", number: 10, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "Thousandths of the evaluated contract predicates that passed; absent if none was evaluated." },
+] };
+/// `Failure`.
+pub static FAILURE: Message = Message {
+name: "Failure", doc: "The reason why a request was not decided, and whether anything was recorded.", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "code", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "message", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "write", number: 4, kind: Kind::Enumeration(&WRITE), label: Label::Single, choice: None, doc: "" },
+Field { name: "retry_after_ms", number: 5, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
+] };
+/// `EvaluateResult`.
+pub static EVALUATE_RESULT: Message = Message {
+name: "EvaluateResult", doc: "", fields: &[
+Field { name: "decision", number: 1, kind: Kind::Message(&EVALUATE_RESPONSE), label: Label::Single, choice: Some("result"), doc: "" },
+Field { name: "failure", number: 2, kind: Kind::Message(&FAILURE), label: Label::Single, choice: Some("result"), doc: "" },
+] };
+/// `EvaluateManyRequest`.
+pub static EVALUATE_MANY_REQUEST: Message = Message {
+name: "EvaluateManyRequest", doc: "", fields: &[
+Field { name: "requests", number: 1, kind: Kind::Message(&EVALUATE_REQUEST), label: Label::Repeated, choice: None, doc: "" },
+] };
+/// `EvaluateManyResponse`.
+pub static EVALUATE_MANY_RESPONSE: Message = Message {
+name: "EvaluateManyResponse", doc: "", fields: &[
+Field { name: "results", number: 1, kind: Kind::Message(&EVALUATE_RESULT), label: Label::Repeated, choice: None, doc: "" },
+] };
+/// `StatusRequest`.
+pub static STATUS_REQUEST: Message = Message {
+name: "StatusRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "subject", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The subject that the request asserted, if any." },
+] };
+/// `StatusResponseState`.
+pub static STATUS_RESPONSE_STATE: Enumeration = Enumeration {
+name: "StatusResponseState", doc: "", values: &[
+Value { name: "unspecified", number: 0 },
+Value { name: "unknown", number: 1 },
+Value { name: "pending", number: 2 },
+Value { name: "committed", number: 3 },
+Value { name: "refused", number: 4 },
+] };
+/// `StatusResponse`.
+pub static STATUS_RESPONSE: Message = Message {
+name: "StatusResponse", doc: "", fields: &[
+Field { name: "state", number: 1, kind: Kind::Enumeration(&STATUS_RESPONSE_STATE), label: Label::Single, choice: None, doc: "" },
+Field { name: "decision", number: 2, kind: Kind::Message(&EVALUATE_RESPONSE), label: Label::Single, choice: None, doc: "" },
+Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+] };
+/// `EntriesRequest`.
+pub static ENTRIES_REQUEST: Message = Message {
+name: "EntriesRequest", doc: "", fields: &[
+Field { name: "from_seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "limit", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Maximum number of entries; 0 for all current entries." },
+Field { name: "tenant", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Only this tenant's entries; empty for every entry that the caller may see." },
+Field { name: "run_id", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "type", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "follow", number: 6, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Keeps streaming new entries as they are committed." },
+Field { name: "verdict", number: 7, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "Only decisions with this verdict." },
+Field { name: "tool", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Only decisions about this tool." },
+Field { name: "from_time", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "Only entries at or after this time, in RFC 3339 and UTC, as in entries." },
+Field { name: "until_time", number: 10, kind: Kind::String, label: Label::Single, choice: None, doc: "Only entries before this time." },
+] };
+/// `EntryRecord`.
+pub static ENTRY_RECORD: Message = Message {
+name: "EntryRecord", doc: "", fields: &[
+Field { name: "seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "leaf", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The leaf's bytes, verbatim; empty if the caller may see only the hash." },
+Field { name: "leaf_hash", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+] };
+/// `PayloadRequest`.
+pub static PAYLOAD_REQUEST: Message = Message {
+name: "PayloadRequest", doc: "", fields: &[
+Field { name: "commitment", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The entry that commits to the payload. The payload's author may omit it for recent payloads." },
+Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The subject that the payload's author asserted; only with tenant-wide agent credentials." },
+Field { name: "with_key", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Also requests the data key." },
+] };
+/// `PayloadResponse`.
+pub static PAYLOAD_RESPONSE: Message = Message {
+name: "PayloadResponse", doc: "", fields: &[
+Field { name: "salt", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+Field { name: "content", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+Field { name: "data_key", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The key that decrypts the payload in the archive, if requested. It is as confidential as the content, for as long as the content." },
+] };
+/// `CheckpointRequest`.
+pub static CHECKPOINT_REQUEST: Message = Message {
+name: "CheckpointRequest", doc: "", fields: &[
+] };
+/// `CheckpointResponse`.
+pub static CHECKPOINT_RESPONSE: Message = Message {
+name: "CheckpointResponse", doc: "", fields: &[
+Field { name: "note", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Signed note with the committed cosignatures." },
+Field { name: "size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+] };
+/// `InclusionProofRequest`.
+pub static INCLUSION_PROOF_REQUEST: Message = Message {
+name: "InclusionProofRequest", doc: "", fields: &[
+Field { name: "seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Defaults to the newest cosigned size." },
+] };
+/// `ConsistencyProofRequest`.
+pub static CONSISTENCY_PROOF_REQUEST: Message = Message {
+name: "ConsistencyProofRequest", doc: "", fields: &[
+Field { name: "from_size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "to_size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+] };
+/// `ProofResponse`.
+pub static PROOF_RESPONSE: Message = Message {
+name: "ProofResponse", doc: "", fields: &[
+Field { name: "size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "root", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+Field { name: "path", number: 3, kind: Kind::Bytes, label: Label::Repeated, choice: None, doc: "" },
+Field { name: "leaf_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+] };
+/// `TokenKeysRequest`.
+pub static TOKEN_KEYS_REQUEST: Message = Message {
+name: "TokenKeysRequest", doc: "", fields: &[
+] };
+/// `TokenKeysResponse`.
+pub static TOKEN_KEYS_RESPONSE: Message = Message {
+name: "TokenKeysResponse", doc: "", fields: &[
+Field { name: "keys", number: 1, kind: Kind::Message(&TOKEN_KEY), label: Label::Repeated, choice: None, doc: "" },
+] };
+/// `TokenKey`.
+pub static TOKEN_KEY: Message = Message {
+name: "TokenKey", doc: "A JSON Web Key.", fields: &[
+Field { name: "kty", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "OKP" },
+Field { name: "crv", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Ed25519" },
+Field { name: "alg", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "EdDSA" },
+Field { name: "use", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "sig" },
+Field { name: "kid", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "Name of the key on the ledger." },
+Field { name: "x", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "The key, base64url." },
+] };
+/// `KeyringRequest`.
+pub static KEYRING_REQUEST: Message = Message {
+name: "KeyringRequest", doc: "", fields: &[
+Field { name: "min_size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "A node that has applied fewer entries fails the call with BEHIND; retry on another node." },
+] };
+/// `KeyringResponse`.
+pub static KEYRING_RESPONSE: Message = Message {
+name: "KeyringResponse", doc: "", fields: &[
+Field { name: "genesis", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The body of the ledger's first entry, as canonical JSON." },
+Field { name: "changes", number: 2, kind: Kind::Message(&KEY_CHANGE), label: Label::Repeated, choice: None, doc: "In ledger order." },
+Field { name: "size", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The response includes every change among this many entries." },
+] };
+/// `KeyChange`.
+pub static KEY_CHANGE: Message = Message {
+name: "KeyChange", doc: "The body of one entry about a key, as canonical JSON. Exactly one field is set.", fields: &[
+Field { name: "endorsement", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+Field { name: "retirement", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+] };
+/// `SealsRequest`.
+pub static SEALS_REQUEST: Message = Message {
+name: "SealsRequest", doc: "", fields: &[
+Field { name: "from_size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "limit", number: 2, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
+] };
+/// `SealInfo`.
+pub static SEAL_INFO: Message = Message {
+name: "SealInfo", doc: "", fields: &[
+Field { name: "start", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "root", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+Field { name: "reason", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "cosigned", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
+Field { name: "anchored", number: 6, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
+Field { name: "checkpoint", number: 7, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+Field { name: "manifest", number: 8, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+Field { name: "sink_uri", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+] };
+/// `SealsResponse`.
+pub static SEALS_RESPONSE: Message = Message {
+name: "SealsResponse", doc: "", fields: &[
+Field { name: "seals", number: 1, kind: Kind::Message(&SEAL_INFO), label: Label::Repeated, choice: None, doc: "" },
+] };
+/// `Write`.
+pub static WRITE: Enumeration = Enumeration {
+name: "Write", doc: "", values: &[
+Value { name: "unspecified", number: 0 },
+Value { name: "refused", number: 1 },
+Value { name: "not-accepted", number: 2 },
+Value { name: "outcome-unknown", number: 3 },
+] };
+/// `Ledger.Evaluate`.
+pub static LEDGER_EVALUATE: Method = Method {
+service: "Ledger", name: "Evaluate", path: "/assent.v1.Ledger/Evaluate", doc: "Evaluates one call and responds after the decision is durable on a quorum.",
+input: &EVALUATE_REQUEST, output: &EVALUATE_RESPONSE, streams_in: false, streams_out: false };
+/// `Ledger.EvaluateMany`.
+pub static LEDGER_EVALUATE_MANY: Method = Method {
+service: "Ledger", name: "EvaluateMany", path: "/assent.v1.Ledger/EvaluateMany", doc: "Evaluates several calls independently and returns the results in request order.",
+input: &EVALUATE_MANY_REQUEST, output: &EVALUATE_MANY_RESPONSE, streams_in: false, streams_out: false };
+/// `Ledger.EvaluateStream`.
+pub static LEDGER_EVALUATE_STREAM: Method = Method {
+service: "Ledger", name: "EvaluateStream", path: "/assent.v1.Ledger/EvaluateStream", doc: "Evaluates a stream of calls and returns the results in request order.",
+input: &EVALUATE_REQUEST, output: &EVALUATE_RESULT, streams_in: true, streams_out: true };
+/// `Ledger.Check`.
+pub static LEDGER_CHECK: Method = Method {
+service: "Ledger", name: "Check", path: "/assent.v1.Ledger/Check", doc: "Evaluates a call as a dry run: nothing is recorded and no token is issued. Any node responds from the state that it has applied.",
+input: &EVALUATE_REQUEST, output: &CHECK_RESPONSE, streams_in: false, streams_out: false };
+/// `Ledger.Status`.
+pub static LEDGER_STATUS: Method = Method {
+service: "Ledger", name: "Status", path: "/assent.v1.Ledger/Status", doc: "Returns the status of a request id.",
+input: &STATUS_REQUEST, output: &STATUS_RESPONSE, streams_in: false, streams_out: false };
+/// `Ledger.Entries`.
+pub static LEDGER_ENTRIES: Method = Method {
+service: "Ledger", name: "Entries", path: "/assent.v1.Ledger/Entries", doc: "Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors, operators and monitors see all.",
+input: &ENTRIES_REQUEST, output: &ENTRY_RECORD, streams_in: false, streams_out: true };
+/// `Ledger.Payload`.
+pub static LEDGER_PAYLOAD: Method = Method {
+service: "Ledger", name: "Payload", path: "/assent.v1.Ledger/Payload", doc: "Returns one decrypted payload. Role: the tenant's admin or auditor, the ledger's auditor, or the payload's author.",
+input: &PAYLOAD_REQUEST, output: &PAYLOAD_RESPONSE, streams_in: false, streams_out: false };
+/// `Ledger.Checkpoint`.
+pub static LEDGER_CHECKPOINT: Method = Method {
+service: "Ledger", name: "Checkpoint", path: "/assent.v1.Ledger/Checkpoint", doc: "Returns the newest cosigned checkpoint.",
+input: &CHECKPOINT_REQUEST, output: &CHECKPOINT_RESPONSE, streams_in: false, streams_out: false };
+/// `Ledger.InclusionProof`.
+pub static LEDGER_INCLUSION_PROOF: Method = Method {
+service: "Ledger", name: "InclusionProof", path: "/assent.v1.Ledger/InclusionProof", doc: "Proves that an entry is in the tree of a given size.",
+input: &INCLUSION_PROOF_REQUEST, output: &PROOF_RESPONSE, streams_in: false, streams_out: false };
+/// `Ledger.ConsistencyProof`.
+pub static LEDGER_CONSISTENCY_PROOF: Method = Method {
+service: "Ledger", name: "ConsistencyProof", path: "/assent.v1.Ledger/ConsistencyProof", doc: "Proves that the tree of a given size extends the tree of a smaller size.",
+input: &CONSISTENCY_PROOF_REQUEST, output: &PROOF_RESPONSE, streams_in: false, streams_out: false };
+/// `Ledger.Seals`.
+pub static LEDGER_SEALS: Method = Method {
+service: "Ledger", name: "Seals", path: "/assent.v1.Ledger/Seals", doc: "Lists seals, oldest first.",
+input: &SEALS_REQUEST, output: &SEALS_RESPONSE, streams_in: false, streams_out: false };
+/// `Ledger.TokenKeys`.
+pub static LEDGER_TOKEN_KEYS: Method = Method {
+service: "Ledger", name: "TokenKeys", path: "/assent.v1.Ledger/TokenKeys", doc: "Returns the current token signing keys as a JSON Web Key Set. Needs no credential.",
+input: &TOKEN_KEYS_REQUEST, output: &TOKEN_KEYS_RESPONSE, streams_in: false, streams_out: false };
+/// `Ledger.Keyring`.
+pub static LEDGER_KEYRING: Method = Method {
+service: "Ledger", name: "Keyring", path: "/assent.v1.Ledger/Keyring", doc: "Returns the genesis and every endorsement and retirement, each signed by the root key. The cost is independent of the ledger's size.",
+input: &KEYRING_REQUEST, output: &KEYRING_RESPONSE, streams_in: false, streams_out: false };
+/// `Ledger`.
+pub static LEDGER: Service = Service {
+name: "Ledger", doc: "Decisions, entries and proofs. Authentication: mutual TLS, and `authorization: Bearer <token>`, which determines tenant and role.\nThe metadata of a failed call has `assent-code` (an error code) and `assent-write`: `refused` (nothing was recorded), `not-accepted` (nothing was recorded, try again) or `outcome-unknown` (retry with the same request id only).", methods: &[&LEDGER_EVALUATE, &LEDGER_EVALUATE_MANY, &LEDGER_EVALUATE_STREAM, &LEDGER_CHECK, &LEDGER_STATUS, &LEDGER_ENTRIES, &LEDGER_PAYLOAD, &LEDGER_CHECKPOINT, &LEDGER_INCLUSION_PROOF, &LEDGER_CONSISTENCY_PROOF, &LEDGER_SEALS, &LEDGER_TOKEN_KEYS, &LEDGER_KEYRING] };
+/// `RedeemRequest`.
+pub static REDEEM_REQUEST: Message = Message {
+name: "RedeemRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "decision_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Position of the decision." },
+Field { name: "request_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Digest of the call that is about to run (docs/formats/entry.md). Alternatively set `call`, and the node computes it." },
+Field { name: "call", number: 5, kind: Kind::Message(&EVALUATE_REQUEST), label: Label::Single, choice: None, doc: "The call that is about to run, as it was evaluated: environment, subject, tool, content_type, inputs, context.on_behalf_of." },
+Field { name: "request_salt", number: 6, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The salt that came with the decision; 32 bytes." },
+Field { name: "audience", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "The executor's name; required if the decision names an audience." },
+] };
+/// `CompleteRequest`.
+pub static COMPLETE_REQUEST: Message = Message {
+name: "CompleteRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "decision_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Position of the decision." },
+Field { name: "status", number: 4, kind: Kind::Enumeration(&COMPLETION), label: Label::Single, choice: None, doc: "" },
+Field { name: "duration_ms", number: 5, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "content_type", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to application/json." },
+Field { name: "output", number: 7, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The tool's exact output; empty if there is none." },
+Field { name: "redacted", number: 8, kind: Kind::Bytes, label: Label::Optional, choice: None, doc: "The output after redaction; absent if nothing was redacted." },
+Field { name: "taint", number: 9, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Taint labels of the output, in addition to those that the tool declares." },
+Field { name: "fulfilled", number: 10, kind: Kind::Message(&FULFILLED_OBLIGATION), label: Label::Repeated, choice: None, doc: "Obligations that were fulfilled." },
+Field { name: "usage", number: 11, kind: Kind::Message(&USAGE), label: Label::Single, choice: None, doc: "Actual usage; if absent, the reserved amount is charged." },
+] };
+/// `SettleRequest`.
+pub static SETTLE_REQUEST: Message = Message {
+name: "SettleRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "decision_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Position of the decision." },
+Field { name: "status", number: 4, kind: Kind::Enumeration(&COMPLETION), label: Label::Single, choice: None, doc: "The established outcome: success or failure." },
+Field { name: "justification", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text description of how the outcome was established." },
+] };
+/// `FulfilledObligation`.
+pub static FULFILLED_OBLIGATION: Message = Message {
+name: "FulfilledObligation", doc: "", fields: &[
+Field { name: "kind", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "proof", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "SHA-256 of the proof, which the executor keeps." },
+] };
+/// `Completion`.
+pub static COMPLETION: Enumeration = Enumeration {
+name: "Completion", doc: "The outcome of an execution.", values: &[
+Value { name: "unspecified", number: 0 },
+Value { name: "success", number: 1 },
+Value { name: "failure", number: 2 },
+Value { name: "unknown", number: 3 },
+Value { name: "not-observed", number: 4 },
+] };
+/// `Execution.Redeem`.
+pub static EXECUTION_REDEEM: Method = Method {
+service: "Execution", name: "Redeem", path: "/assent.v1.Execution/Redeem", doc: "Claims an allowed decision. If several executors try, at most one succeeds. Run the call only if the verdict is allow.",
+input: &REDEEM_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
+/// `Execution.Complete`.
+pub static EXECUTION_COMPLETE: Method = Method {
+service: "Execution", name: "Complete", path: "/assent.v1.Execution/Complete", doc: "Reports the outcome of an execution.",
+input: &COMPLETE_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
+/// `Execution.Settle`.
+pub static EXECUTION_SETTLE: Method = Method {
+service: "Execution", name: "Settle", path: "/assent.v1.Execution/Settle", doc: "Records the outcome of an execution whose executor crashed or reported `unknown`. Role: tenant admin. Needs kernel version 5.",
+input: &SETTLE_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
+/// `Execution`.
+pub static EXECUTION: Service = Service {
+name: "Execution", doc: "Executors redeem a decision before they run the call, and report its outcome afterwards.", methods: &[&EXECUTION_REDEEM, &EXECUTION_COMPLETE, &EXECUTION_SETTLE] };
+/// `BatchRequest`.
+pub static BATCH_REQUEST: Message = Message {
+name: "BatchRequest", doc: "", fields: &[
+Field { name: "commands", number: 1, kind: Kind::Message(&BATCH_COMMAND), label: Label::Repeated, choice: None, doc: "1 to 256 commands, of at most 4 MiB together." },
+] };
+/// `BatchCommand`.
+pub static BATCH_COMMAND: Message = Message {
+name: "BatchCommand", doc: "One command of a batch. Set exactly one of evaluate, redeem and complete.", fields: &[
+Field { name: "evaluate", number: 1, kind: Kind::Message(&EVALUATE_REQUEST), label: Label::Single, choice: None, doc: "" },
+Field { name: "redeem", number: 2, kind: Kind::Message(&REDEEM_REQUEST), label: Label::Single, choice: None, doc: "" },
+Field { name: "complete", number: 3, kind: Kind::Message(&COMPLETE_REQUEST), label: Label::Single, choice: None, doc: "" },
+Field { name: "authorization", number: 4, kind: Kind::String, label: Label::Optional, choice: None, doc: "`Bearer <token>`. If absent, the request's `authorization` applies; if empty, the command has no credential." },
+Field { name: "traceparent", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "The command's trace, as W3C Trace Context writes it. The request's `traceparent` does not apply." },
+Field { name: "timeout_ms", number: 6, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "The time after which the command fails with an unknown outcome. With 0, only the node's request timeout applies." },
+] };
+/// `BatchResponse`.
+pub static BATCH_RESPONSE: Message = Message {
+name: "BatchResponse", doc: "", fields: &[
+Field { name: "results", number: 1, kind: Kind::Message(&BATCH_RESULT), label: Label::Repeated, choice: None, doc: "" },
+] };
+/// `BatchResult`.
+pub static BATCH_RESULT: Message = Message {
+name: "BatchResult", doc: "The result of one command. Exactly one field is set.", fields: &[
+Field { name: "decision", number: 1, kind: Kind::Message(&EVALUATE_RESPONSE), label: Label::Single, choice: None, doc: "The result of an evaluation." },
+Field { name: "ruling", number: 2, kind: Kind::Message(&RULING_RESPONSE), label: Label::Single, choice: None, doc: "The result of a redemption or a completion." },
+Field { name: "failure", number: 3, kind: Kind::Message(&FAILURE), label: Label::Single, choice: None, doc: "The code SEND_ALONE asks the caller to repeat the command with its own method and the same request id." },
+] };
+/// `Batch.Submit`.
+pub static BATCH_SUBMIT: Method = Method {
+service: "Batch", name: "Submit", path: "/assent.v1.Batch/Submit", doc: "Runs evaluations, redemptions and completions concurrently, and returns the results in request order. A batch is no transaction: each command is authenticated, limited, recorded and failed as if it had been sent alone, in no particular order.",
+input: &BATCH_REQUEST, output: &BATCH_RESPONSE, streams_in: false, streams_out: false };
+/// `Batch`.
+pub static BATCH: Service = Service {
+name: "Batch", doc: "Carries the commands of concurrent calls together. The SDKs use it automatically.", methods: &[&BATCH_SUBMIT] };
 /// `GrantTerms`.
 pub static GRANT_TERMS: Message = Message {
 name: "GrantTerms", doc: "The permissions of a lease.", fields: &[
@@ -820,451 +1299,6 @@ input: &EXPIRE_CREDENTIAL_REQUEST, output: &COMMAND_RESPONSE, streams_in: false,
 /// `Control`.
 pub static CONTROL: Service = Service {
 name: "Control", doc: "Operational commands for operators and tenant admins. Each is recorded as a ledger entry.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK, &CONTROL_REQUEST_APPROVER_KEY, &CONTROL_CHANGE_SIGNERS, &CONTROL_RECOVER_OPERATOR, &CONTROL_SET_ISSUER, &CONTROL_REMOVE_ISSUER, &CONTROL_EXCHANGE_TOKEN, &CONTROL_REGISTER_EXPIRING_CREDENTIAL, &CONTROL_EXPIRE_CREDENTIAL] };
-/// `Agent`.
-pub static AGENT: Message = Message {
-name: "Agent", doc: "", fields: &[
-Field { name: "instance_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "name", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "version", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-] };
-/// `EvaluateRequest`.
-pub static EVALUATE_REQUEST: Message = Message {
-name: "EvaluateRequest", doc: "", fields: &[
-Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Lower-case UUIDv7 that makes the request idempotent: a retry with the same id and content returns the first decision." },
-Field { name: "environment", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "run_id", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the principal's implicit run." },
-Field { name: "trace_id", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "agent", number: 5, kind: Kind::Message(&AGENT), label: Label::Single, choice: None, doc: "" },
-Field { name: "subject", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted subject; only with tenant-wide credentials, and recorded as not attested." },
-Field { name: "tool", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "content_type", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to application/json." },
-Field { name: "inputs", number: 9, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The tool's arguments: the caller's exact bytes." },
-Field { name: "context", number: 10, kind: Kind::Message(&CALL_CONTEXT), label: Label::Single, choice: None, doc: "Additional context from the caller. It is not trusted, so it can only make the decision stricter." },
-Field { name: "redeem", number: 11, kind: Kind::Message(&REDEMPTION), label: Label::Single, choice: None, doc: "Also redeems an allowed decision in the same step. Needs kernel version 6." },
-Field { name: "token_audience", number: 12, kind: Kind::String, label: Label::Single, choice: None, doc: "Requests a signed token for this executor, such as a gateway's name." },
-] };
-/// `Redemption`.
-pub static REDEMPTION: Message = Message {
-name: "Redemption", doc: "A redemption that is submitted with its evaluation.", fields: &[
-Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "A separate UUIDv7 that only the executing process may know: any caller that repeats it is also told to run the call." },
-Field { name: "audience", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The executor's name; required if the decision names an audience." },
-] };
-/// `CallContext`.
-pub static CALL_CONTEXT: Message = Message {
-name: "CallContext", doc: "The context of a call. All fields are optional.", fields: &[
-Field { name: "span_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "parent_decision", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The decision whose execution makes this call." },
-Field { name: "on_behalf_of", number: 3, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The delegation chain, from the nearest subject to the original one; each step must be a recorded delegation." },
-Field { name: "taint", number: 4, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Taint labels of the data in the arguments." },
-Field { name: "source_labels", number: 5, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Labels of the sources, such as user_input." },
-Field { name: "orm_risk_score_milli", number: 6, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "The caller's own risk score, in thousandths; used only if it is higher than the known risk." },
-Field { name: "budgets", number: 7, kind: Kind::Message(&CALLER_BUDGETS), label: Label::Single, choice: None, doc: "The caller's remaining budgets." },
-Field { name: "usage", number: 8, kind: Kind::Message(&USAGE), label: Label::Single, choice: None, doc: "The call's expected usage; the tool's declared cost is the minimum." },
-Field { name: "approval_id", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "An approval that the caller has for this exact call." },
-Field { name: "claimed", number: 10, kind: Kind::Message(&CLAIMED_TOOL), label: Label::Single, choice: None, doc: "The caller's claims about the tool and its policy; a mismatch denies the call." },
-Field { name: "tool_idempotency_key", number: 11, kind: Kind::String, label: Label::Single, choice: None, doc: "Idempotency key of the effect; a second call with the same effect is denied." },
-Field { name: "claims", number: 12, kind: Kind::Message(&CLAIM), label: Label::Repeated, choice: None, doc: "Digests of the agent's components." },
-Field { name: "fulfils", number: 13, kind: Kind::Message(&OBLIGATIONS), label: Label::Single, choice: None, doc: "Obligations that the enforcement point can fulfil; absent if unspecified." },
-Field { name: "cooperative", number: 14, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The agent enforces the decision in its own process." },
-Field { name: "path_roots", number: 15, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Absolute directories that all name the directory against which the enforcement point resolves relative paths: at most 4, of at most 1,024 bytes each. Cannot be combined with token_audience. Kernel version 12." },
-] };
-/// `TaintLabel`.
-pub static TAINT_LABEL: Message = Message {
-name: "TaintLabel", doc: "The provenance of data.", fields: &[
-Field { name: "source", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "web, rag, email, retrieved-doc, model-generated, user-provided, tool-output" },
-Field { name: "origin", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The specific source, such as a host or a collection; never the data itself." },
-Field { name: "confidence_milli", number: 3, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "The labeller's confidence in thousandths, 0 to 1000; defaults to 1000." },
-Field { name: "propagated_from", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The decision, message or memory entry that the label came from." },
-] };
-/// `CallerBudgets`.
-pub static CALLER_BUDGETS: Message = Message {
-name: "CallerBudgets", doc: "The remainder of a caller's own budgets; an absent budget is unlimited.", fields: &[
-Field { name: "tokens_remaining", number: 1, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "" },
-Field { name: "tool_calls_remaining", number: 2, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "" },
-Field { name: "cost_micro_usd_remaining", number: 3, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "Millionths of a US dollar." },
-] };
-/// `Usage`.
-pub static USAGE: Message = Message {
-name: "Usage", doc: "Resource usage.", fields: &[
-Field { name: "tokens", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "cost_micro_usd", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Millionths of a US dollar." },
-] };
-/// `ClaimedTool`.
-pub static CLAIMED_TOOL: Message = Message {
-name: "ClaimedTool", doc: "The caller's claims about a tool; empty fields claim nothing.", fields: &[
-Field { name: "category", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "risk_tier", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "policy_bundle_hash", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Hash of the active bundle." },
-Field { name: "prompt_bundle_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Hash of the prompt bundle; only recorded." },
-Field { name: "tool_schema_hash", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Digest of the tool's declaration as its server lists it; compared with the bundle's pin." },
-] };
-/// `Claim`.
-pub static CLAIM: Message = Message {
-name: "Claim", doc: "The digest of one of the agent's components.", fields: &[
-Field { name: "name", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Such as image_digest or config_hash." },
-Field { name: "digest", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-] };
-/// `Obligations`.
-pub static OBLIGATIONS: Message = Message {
-name: "Obligations", doc: "Obligation types.", fields: &[
-Field { name: "types", number: 1, kind: Kind::String, label: Label::Repeated, choice: None, doc: "" },
-] };
-/// `EvaluateResponse`.
-pub static EVALUATE_RESPONSE: Message = Message {
-name: "EvaluateResponse", doc: "", fields: &[
-Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "decision_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "verdict", number: 3, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "" },
-Field { name: "codes", number: 4, kind: Kind::Message(&REASON_CODE), label: Label::Repeated, choice: None, doc: "" },
-Field { name: "seq", number: 5, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "run_id", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "request_salt", number: 7, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The salt under which the request's hash is committed in the leaf; 32 bytes." },
-Field { name: "replayed", number: 8, kind: Kind::Bool, label: Label::Single, choice: None, doc: "True if the request id was already known and this repeats the first decision." },
-Field { name: "receipt", number: 9, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Canonical JSON (docs/formats/receipts.md)." },
-Field { name: "terms", number: 10, kind: Kind::Message(&DECISION_TERMS), label: Label::Single, choice: None, doc: "The terms under which the call may run." },
-Field { name: "detail", number: 11, kind: Kind::String, label: Label::Single, choice: None, doc: "For a denied call, a short explanation for the model that names the argument or rule. It is not recorded." },
-Field { name: "redemption", number: 12, kind: Kind::Message(&RULING_RESPONSE), label: Label::Single, choice: None, doc: "The result of the requested redemption; absent if no call may run." },
-Field { name: "token", number: 13, kind: Kind::String, label: Label::Single, choice: None, doc: "The requested token (docs/formats/tokens.md); empty if no call may run or the decision is already redeemed." },
-Field { name: "pass_ratio_milli", number: 14, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "Thousandths of the evaluated contract predicates that passed, as in the entry; absent if none was evaluated." },
-] };
-/// `DecisionTerms`.
-pub static DECISION_TERMS: Message = Message {
-name: "DecisionTerms", doc: "The terms under which a decided call may run.", fields: &[
-Field { name: "effective", number: 1, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "The enforced verdict; differs from the policy's verdict only in observe mode." },
-Field { name: "observe", number: 2, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The decision is recorded without being enforced." },
-Field { name: "token_expires", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The deadline for redeeming the decision; empty if it cannot be redeemed." },
-Field { name: "audience", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The only executor that can redeem the decision." },
-Field { name: "constraints", number: 5, kind: Kind::Message(&DETAIL), label: Label::Repeated, choice: None, doc: "Conditions that an approver attached." },
-Field { name: "obligations", number: 6, kind: Kind::Message(&OBLIGATION), label: Label::Repeated, choice: None, doc: "Additional actions that the enforcement point must perform." },
-Field { name: "approval_id", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "The approval that the call is waiting for." },
-Field { name: "replacement_tool", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "The tool to run instead, if the policy replaced it." },
-Field { name: "replacement_inputs", number: 9, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The arguments to use instead, if the policy replaced the call." },
-Field { name: "tool_schema_hash", number: 10, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Hash of the declaration of the tool that may run, needed for request hashes; empty if the tool is unknown." },
-] };
-/// `Obligation`.
-pub static OBLIGATION: Message = Message {
-name: "Obligation", doc: "An additional action that an enforcement point must perform.", fields: &[
-Field { name: "kind", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "required", number: 2, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The call must not run unless the obligation is fulfilled." },
-Field { name: "params", number: 3, kind: Kind::Message(&DETAIL), label: Label::Repeated, choice: None, doc: "" },
-] };
-/// `CheckResponse`.
-pub static CHECK_RESPONSE: Message = Message {
-name: "CheckResponse", doc: "The result of a dry run.", fields: &[
-Field { name: "verdict", number: 1, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "" },
-Field { name: "effective", number: 2, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "The verdict that would be enforced; differs from the policy's verdict only in observe mode." },
-Field { name: "codes", number: 3, kind: Kind::Message(&REASON_CODE), label: Label::Repeated, choice: None, doc: "" },
-Field { name: "bundle_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The deciding bundle; empty if evaluation stopped before a bundle was selected." },
-Field { name: "rules", number: 5, kind: Kind::String, label: Label::Repeated, choice: None, doc: "The first rules that determined the verdict, and their total number." },
-Field { name: "rules_total", number: 6, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
-Field { name: "size", number: 7, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The ledger size at which the call was evaluated." },
-Field { name: "detail", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "For a denied call, a short explanation that names the argument or rule." },
-Field { name: "closed", number: 9, kind: Kind::Bool, label: Label::Single, choice: None, doc: "True if this subject would currently be denied every call of this tool, regardless of the arguments." },
-Field { name: "pass_ratio_milli", number: 10, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "Thousandths of the evaluated contract predicates that passed; absent if none was evaluated." },
-] };
-/// `Failure`.
-pub static FAILURE: Message = Message {
-name: "Failure", doc: "The reason why a request was not decided, and whether anything was recorded.", fields: &[
-Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "code", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "message", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "write", number: 4, kind: Kind::Enumeration(&WRITE), label: Label::Single, choice: None, doc: "" },
-Field { name: "retry_after_ms", number: 5, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
-] };
-/// `EvaluateResult`.
-pub static EVALUATE_RESULT: Message = Message {
-name: "EvaluateResult", doc: "", fields: &[
-Field { name: "decision", number: 1, kind: Kind::Message(&EVALUATE_RESPONSE), label: Label::Single, choice: Some("result"), doc: "" },
-Field { name: "failure", number: 2, kind: Kind::Message(&FAILURE), label: Label::Single, choice: Some("result"), doc: "" },
-] };
-/// `EvaluateManyRequest`.
-pub static EVALUATE_MANY_REQUEST: Message = Message {
-name: "EvaluateManyRequest", doc: "", fields: &[
-Field { name: "requests", number: 1, kind: Kind::Message(&EVALUATE_REQUEST), label: Label::Repeated, choice: None, doc: "" },
-] };
-/// `EvaluateManyResponse`.
-pub static EVALUATE_MANY_RESPONSE: Message = Message {
-name: "EvaluateManyResponse", doc: "", fields: &[
-Field { name: "results", number: 1, kind: Kind::Message(&EVALUATE_RESULT), label: Label::Repeated, choice: None, doc: "" },
-] };
-/// `StatusRequest`.
-pub static STATUS_REQUEST: Message = Message {
-name: "StatusRequest", doc: "", fields: &[
-Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "subject", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The subject that the request asserted, if any." },
-] };
-/// `StatusResponseState`.
-pub static STATUS_RESPONSE_STATE: Enumeration = Enumeration {
-name: "StatusResponseState", doc: "", values: &[
-Value { name: "unspecified", number: 0 },
-Value { name: "unknown", number: 1 },
-Value { name: "pending", number: 2 },
-Value { name: "committed", number: 3 },
-Value { name: "refused", number: 4 },
-] };
-/// `StatusResponse`.
-pub static STATUS_RESPONSE: Message = Message {
-name: "StatusResponse", doc: "", fields: &[
-Field { name: "state", number: 1, kind: Kind::Enumeration(&STATUS_RESPONSE_STATE), label: Label::Single, choice: None, doc: "" },
-Field { name: "decision", number: 2, kind: Kind::Message(&EVALUATE_RESPONSE), label: Label::Single, choice: None, doc: "" },
-Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-] };
-/// `EntriesRequest`.
-pub static ENTRIES_REQUEST: Message = Message {
-name: "EntriesRequest", doc: "", fields: &[
-Field { name: "from_seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "limit", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Maximum number of entries; 0 for all current entries." },
-Field { name: "tenant", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Only this tenant's entries; empty for every entry that the caller may see." },
-Field { name: "run_id", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "type", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "follow", number: 6, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Keeps streaming new entries as they are committed." },
-Field { name: "verdict", number: 7, kind: Kind::Enumeration(&VERDICT), label: Label::Single, choice: None, doc: "Only decisions with this verdict." },
-Field { name: "tool", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "Only decisions about this tool." },
-Field { name: "from_time", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "Only entries at or after this time, in RFC 3339 and UTC, as in entries." },
-Field { name: "until_time", number: 10, kind: Kind::String, label: Label::Single, choice: None, doc: "Only entries before this time." },
-] };
-/// `EntryRecord`.
-pub static ENTRY_RECORD: Message = Message {
-name: "EntryRecord", doc: "", fields: &[
-Field { name: "seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "leaf", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The leaf's bytes, verbatim; empty if the caller may see only the hash." },
-Field { name: "leaf_hash", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-] };
-/// `PayloadRequest`.
-pub static PAYLOAD_REQUEST: Message = Message {
-name: "PayloadRequest", doc: "", fields: &[
-Field { name: "commitment", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The entry that commits to the payload. The payload's author may omit it for recent payloads." },
-Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The subject that the payload's author asserted; only with tenant-wide agent credentials." },
-Field { name: "with_key", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Also requests the data key." },
-] };
-/// `PayloadResponse`.
-pub static PAYLOAD_RESPONSE: Message = Message {
-name: "PayloadResponse", doc: "", fields: &[
-Field { name: "salt", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-Field { name: "content", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-Field { name: "data_key", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The key that decrypts the payload in the archive, if requested. It is as confidential as the content, for as long as the content." },
-] };
-/// `CheckpointRequest`.
-pub static CHECKPOINT_REQUEST: Message = Message {
-name: "CheckpointRequest", doc: "", fields: &[
-] };
-/// `CheckpointResponse`.
-pub static CHECKPOINT_RESPONSE: Message = Message {
-name: "CheckpointResponse", doc: "", fields: &[
-Field { name: "note", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Signed note with the committed cosignatures." },
-Field { name: "size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-] };
-/// `InclusionProofRequest`.
-pub static INCLUSION_PROOF_REQUEST: Message = Message {
-name: "InclusionProofRequest", doc: "", fields: &[
-Field { name: "seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Defaults to the newest cosigned size." },
-] };
-/// `ConsistencyProofRequest`.
-pub static CONSISTENCY_PROOF_REQUEST: Message = Message {
-name: "ConsistencyProofRequest", doc: "", fields: &[
-Field { name: "from_size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "to_size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-] };
-/// `ProofResponse`.
-pub static PROOF_RESPONSE: Message = Message {
-name: "ProofResponse", doc: "", fields: &[
-Field { name: "size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "root", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-Field { name: "path", number: 3, kind: Kind::Bytes, label: Label::Repeated, choice: None, doc: "" },
-Field { name: "leaf_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-] };
-/// `TokenKeysRequest`.
-pub static TOKEN_KEYS_REQUEST: Message = Message {
-name: "TokenKeysRequest", doc: "", fields: &[
-] };
-/// `TokenKeysResponse`.
-pub static TOKEN_KEYS_RESPONSE: Message = Message {
-name: "TokenKeysResponse", doc: "", fields: &[
-Field { name: "keys", number: 1, kind: Kind::Message(&TOKEN_KEY), label: Label::Repeated, choice: None, doc: "" },
-] };
-/// `TokenKey`.
-pub static TOKEN_KEY: Message = Message {
-name: "TokenKey", doc: "A JSON Web Key.", fields: &[
-Field { name: "kty", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "OKP" },
-Field { name: "crv", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Ed25519" },
-Field { name: "alg", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "EdDSA" },
-Field { name: "use", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "sig" },
-Field { name: "kid", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "Name of the key on the ledger." },
-Field { name: "x", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "The key, base64url." },
-] };
-/// `KeyringRequest`.
-pub static KEYRING_REQUEST: Message = Message {
-name: "KeyringRequest", doc: "", fields: &[
-Field { name: "min_size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "A node that has applied fewer entries fails the call with BEHIND; retry on another node." },
-] };
-/// `KeyringResponse`.
-pub static KEYRING_RESPONSE: Message = Message {
-name: "KeyringResponse", doc: "", fields: &[
-Field { name: "genesis", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The body of the ledger's first entry, as canonical JSON." },
-Field { name: "changes", number: 2, kind: Kind::Message(&KEY_CHANGE), label: Label::Repeated, choice: None, doc: "In ledger order." },
-Field { name: "size", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The response includes every change among this many entries." },
-] };
-/// `KeyChange`.
-pub static KEY_CHANGE: Message = Message {
-name: "KeyChange", doc: "The body of one entry about a key, as canonical JSON. Exactly one field is set.", fields: &[
-Field { name: "endorsement", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-Field { name: "retirement", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-] };
-/// `SealsRequest`.
-pub static SEALS_REQUEST: Message = Message {
-name: "SealsRequest", doc: "", fields: &[
-Field { name: "from_size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "limit", number: 2, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
-] };
-/// `SealInfo`.
-pub static SEAL_INFO: Message = Message {
-name: "SealInfo", doc: "", fields: &[
-Field { name: "start", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "root", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-Field { name: "reason", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "cosigned", number: 5, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
-Field { name: "anchored", number: 6, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
-Field { name: "checkpoint", number: 7, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-Field { name: "manifest", number: 8, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
-Field { name: "sink_uri", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-] };
-/// `SealsResponse`.
-pub static SEALS_RESPONSE: Message = Message {
-name: "SealsResponse", doc: "", fields: &[
-Field { name: "seals", number: 1, kind: Kind::Message(&SEAL_INFO), label: Label::Repeated, choice: None, doc: "" },
-] };
-/// `Write`.
-pub static WRITE: Enumeration = Enumeration {
-name: "Write", doc: "", values: &[
-Value { name: "unspecified", number: 0 },
-Value { name: "refused", number: 1 },
-Value { name: "not-accepted", number: 2 },
-Value { name: "outcome-unknown", number: 3 },
-] };
-/// `Ledger.Evaluate`.
-pub static LEDGER_EVALUATE: Method = Method {
-service: "Ledger", name: "Evaluate", path: "/assent.v1.Ledger/Evaluate", doc: "Evaluates one call and responds after the decision is durable on a quorum.",
-input: &EVALUATE_REQUEST, output: &EVALUATE_RESPONSE, streams_in: false, streams_out: false };
-/// `Ledger.EvaluateMany`.
-pub static LEDGER_EVALUATE_MANY: Method = Method {
-service: "Ledger", name: "EvaluateMany", path: "/assent.v1.Ledger/EvaluateMany", doc: "Evaluates several calls independently and returns the results in request order.",
-input: &EVALUATE_MANY_REQUEST, output: &EVALUATE_MANY_RESPONSE, streams_in: false, streams_out: false };
-/// `Ledger.EvaluateStream`.
-pub static LEDGER_EVALUATE_STREAM: Method = Method {
-service: "Ledger", name: "EvaluateStream", path: "/assent.v1.Ledger/EvaluateStream", doc: "Evaluates a stream of calls and returns the results in request order.",
-input: &EVALUATE_REQUEST, output: &EVALUATE_RESULT, streams_in: true, streams_out: true };
-/// `Ledger.Check`.
-pub static LEDGER_CHECK: Method = Method {
-service: "Ledger", name: "Check", path: "/assent.v1.Ledger/Check", doc: "Evaluates a call as a dry run: nothing is recorded and no token is issued. Any node responds from the state that it has applied.",
-input: &EVALUATE_REQUEST, output: &CHECK_RESPONSE, streams_in: false, streams_out: false };
-/// `Ledger.Status`.
-pub static LEDGER_STATUS: Method = Method {
-service: "Ledger", name: "Status", path: "/assent.v1.Ledger/Status", doc: "Returns the status of a request id.",
-input: &STATUS_REQUEST, output: &STATUS_RESPONSE, streams_in: false, streams_out: false };
-/// `Ledger.Entries`.
-pub static LEDGER_ENTRIES: Method = Method {
-service: "Ledger", name: "Entries", path: "/assent.v1.Ledger/Entries", doc: "Lists entries in order. A tenant's callers see their tenant's and the system's entries; the ledger's auditors, operators and monitors see all.",
-input: &ENTRIES_REQUEST, output: &ENTRY_RECORD, streams_in: false, streams_out: true };
-/// `Ledger.Payload`.
-pub static LEDGER_PAYLOAD: Method = Method {
-service: "Ledger", name: "Payload", path: "/assent.v1.Ledger/Payload", doc: "Returns one decrypted payload. Role: the tenant's admin or auditor, the ledger's auditor, or the payload's author.",
-input: &PAYLOAD_REQUEST, output: &PAYLOAD_RESPONSE, streams_in: false, streams_out: false };
-/// `Ledger.Checkpoint`.
-pub static LEDGER_CHECKPOINT: Method = Method {
-service: "Ledger", name: "Checkpoint", path: "/assent.v1.Ledger/Checkpoint", doc: "Returns the newest cosigned checkpoint.",
-input: &CHECKPOINT_REQUEST, output: &CHECKPOINT_RESPONSE, streams_in: false, streams_out: false };
-/// `Ledger.InclusionProof`.
-pub static LEDGER_INCLUSION_PROOF: Method = Method {
-service: "Ledger", name: "InclusionProof", path: "/assent.v1.Ledger/InclusionProof", doc: "Proves that an entry is in the tree of a given size.",
-input: &INCLUSION_PROOF_REQUEST, output: &PROOF_RESPONSE, streams_in: false, streams_out: false };
-/// `Ledger.ConsistencyProof`.
-pub static LEDGER_CONSISTENCY_PROOF: Method = Method {
-service: "Ledger", name: "ConsistencyProof", path: "/assent.v1.Ledger/ConsistencyProof", doc: "Proves that the tree of a given size extends the tree of a smaller size.",
-input: &CONSISTENCY_PROOF_REQUEST, output: &PROOF_RESPONSE, streams_in: false, streams_out: false };
-/// `Ledger.Seals`.
-pub static LEDGER_SEALS: Method = Method {
-service: "Ledger", name: "Seals", path: "/assent.v1.Ledger/Seals", doc: "Lists seals, oldest first.",
-input: &SEALS_REQUEST, output: &SEALS_RESPONSE, streams_in: false, streams_out: false };
-/// `Ledger.TokenKeys`.
-pub static LEDGER_TOKEN_KEYS: Method = Method {
-service: "Ledger", name: "TokenKeys", path: "/assent.v1.Ledger/TokenKeys", doc: "Returns the current token signing keys as a JSON Web Key Set. Needs no credential.",
-input: &TOKEN_KEYS_REQUEST, output: &TOKEN_KEYS_RESPONSE, streams_in: false, streams_out: false };
-/// `Ledger.Keyring`.
-pub static LEDGER_KEYRING: Method = Method {
-service: "Ledger", name: "Keyring", path: "/assent.v1.Ledger/Keyring", doc: "Returns the genesis and every endorsement and retirement, each signed by the root key. The cost is independent of the ledger's size.",
-input: &KEYRING_REQUEST, output: &KEYRING_RESPONSE, streams_in: false, streams_out: false };
-/// `Ledger`.
-pub static LEDGER: Service = Service {
-name: "Ledger", doc: "Decisions, entries and proofs. Authentication: mutual TLS, and `authorization: Bearer <token>`, which determines tenant and role.\nThe metadata of a failed call has `assent-code` (an error code) and `assent-write`: `refused` (nothing was recorded), `not-accepted` (nothing was recorded, try again) or `outcome-unknown` (retry with the same request id only).", methods: &[&LEDGER_EVALUATE, &LEDGER_EVALUATE_MANY, &LEDGER_EVALUATE_STREAM, &LEDGER_CHECK, &LEDGER_STATUS, &LEDGER_ENTRIES, &LEDGER_PAYLOAD, &LEDGER_CHECKPOINT, &LEDGER_INCLUSION_PROOF, &LEDGER_CONSISTENCY_PROOF, &LEDGER_SEALS, &LEDGER_TOKEN_KEYS, &LEDGER_KEYRING] };
-/// `RedeemRequest`.
-pub static REDEEM_REQUEST: Message = Message {
-name: "RedeemRequest", doc: "", fields: &[
-Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "decision_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Position of the decision." },
-Field { name: "request_hash", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Digest of the call that is about to run (docs/formats/entry.md). Alternatively set `call`, and the node computes it." },
-Field { name: "call", number: 5, kind: Kind::Message(&EVALUATE_REQUEST), label: Label::Single, choice: None, doc: "The call that is about to run, as it was evaluated: environment, subject, tool, content_type, inputs, context.on_behalf_of." },
-Field { name: "request_salt", number: 6, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The salt that came with the decision; 32 bytes." },
-Field { name: "audience", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "The executor's name; required if the decision names an audience." },
-] };
-/// `CompleteRequest`.
-pub static COMPLETE_REQUEST: Message = Message {
-name: "CompleteRequest", doc: "", fields: &[
-Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "decision_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Position of the decision." },
-Field { name: "status", number: 4, kind: Kind::Enumeration(&COMPLETION), label: Label::Single, choice: None, doc: "" },
-Field { name: "duration_ms", number: 5, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
-Field { name: "content_type", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to application/json." },
-Field { name: "output", number: 7, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The tool's exact output; empty if there is none." },
-Field { name: "redacted", number: 8, kind: Kind::Bytes, label: Label::Optional, choice: None, doc: "The output after redaction; absent if nothing was redacted." },
-Field { name: "taint", number: 9, kind: Kind::Message(&TAINT_LABEL), label: Label::Repeated, choice: None, doc: "Taint labels of the output, in addition to those that the tool declares." },
-Field { name: "fulfilled", number: 10, kind: Kind::Message(&FULFILLED_OBLIGATION), label: Label::Repeated, choice: None, doc: "Obligations that were fulfilled." },
-Field { name: "usage", number: 11, kind: Kind::Message(&USAGE), label: Label::Single, choice: None, doc: "Actual usage; if absent, the reserved amount is charged." },
-] };
-/// `SettleRequest`.
-pub static SETTLE_REQUEST: Message = Message {
-name: "SettleRequest", doc: "", fields: &[
-Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "decision_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Position of the decision." },
-Field { name: "status", number: 4, kind: Kind::Enumeration(&COMPLETION), label: Label::Single, choice: None, doc: "The established outcome: success or failure." },
-Field { name: "justification", number: 5, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text description of how the outcome was established." },
-] };
-/// `FulfilledObligation`.
-pub static FULFILLED_OBLIGATION: Message = Message {
-name: "FulfilledObligation", doc: "", fields: &[
-Field { name: "kind", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "proof", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "SHA-256 of the proof, which the executor keeps." },
-] };
-/// `Completion`.
-pub static COMPLETION: Enumeration = Enumeration {
-name: "Completion", doc: "The outcome of an execution.", values: &[
-Value { name: "unspecified", number: 0 },
-Value { name: "success", number: 1 },
-Value { name: "failure", number: 2 },
-Value { name: "unknown", number: 3 },
-Value { name: "not-observed", number: 4 },
-] };
-/// `Execution.Redeem`.
-pub static EXECUTION_REDEEM: Method = Method {
-service: "Execution", name: "Redeem", path: "/assent.v1.Execution/Redeem", doc: "Claims an allowed decision. If several executors try, at most one succeeds. Run the call only if the verdict is allow.",
-input: &REDEEM_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
-/// `Execution.Complete`.
-pub static EXECUTION_COMPLETE: Method = Method {
-service: "Execution", name: "Complete", path: "/assent.v1.Execution/Complete", doc: "Reports the outcome of an execution.",
-input: &COMPLETE_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
-/// `Execution.Settle`.
-pub static EXECUTION_SETTLE: Method = Method {
-service: "Execution", name: "Settle", path: "/assent.v1.Execution/Settle", doc: "Records the outcome of an execution whose executor crashed or reported `unknown`. Role: tenant admin. Needs kernel version 5.",
-input: &SETTLE_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
-/// `Execution`.
-pub static EXECUTION: Service = Service {
-name: "Execution", doc: "Executors redeem a decision before they run the call, and report its outcome afterwards.", methods: &[&EXECUTION_REDEEM, &EXECUTION_COMPLETE, &EXECUTION_SETTLE] };
 /// `MemoryAct`.
 pub static MEMORY_ACT: Message = Message {
 name: "MemoryAct", doc: "The subject and namespace of a memory access.", fields: &[
@@ -2067,4 +2101,4 @@ input: &LIST_REQUEST, output: &ISSUERS_RESPONSE, streams_in: false, streams_out:
 pub static STATE: Service = Service {
 name: "State", doc: "Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors, operators and monitors see any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS, &STATE_TENANTS, &STATE_CREDENTIALS, &STATE_ISSUERS] };
 /// Every service.
-pub static SERVICES: &[&Service] = &[&ADMIN, &APPROVALS, &ARCHIVE, &CAPABILITIES, &CLUSTER, &CONTROL, &LEDGER, &EXECUTION, &MEMORY, &MESSAGES, &PEER, &QUERY, &RUNS, &SIGNALS, &STATE];
+pub static SERVICES: &[&Service] = &[&ADMIN, &APPROVALS, &ARCHIVE, &LEDGER, &EXECUTION, &BATCH, &CAPABILITIES, &CLUSTER, &CONTROL, &MEMORY, &MESSAGES, &PEER, &QUERY, &RUNS, &SIGNALS, &STATE];

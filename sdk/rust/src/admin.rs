@@ -17,7 +17,7 @@ use assent_proto::v1::signals_client::SignalsClient;
 use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
-use crate::call::{authorized, call};
+use crate::call::{authorized, call, call_batched};
 use crate::client::{Client, fill_id};
 use crate::deadline::Deadline;
 use crate::error::{ClientError, Failure, History, Kind};
@@ -29,6 +29,21 @@ macro_rules! called {
     };
     ($service:ident, $channel:ident, $message:ident, $method:ident, $call:ident) => {
         $service::new($channel).$call($message)
+    };
+}
+
+/// Sends a command. Redemptions and completions may join a batch.
+macro_rules! sent {
+    ($client:ident, $request:ident, $deadline:ident, ExecutionClient, redeem) => {
+        call_batched(&$client.endpoints, $deadline, &$request)
+    };
+    ($client:ident, $request:ident, $deadline:ident, ExecutionClient, complete) => {
+        call_batched(&$client.endpoints, $deadline, &$request)
+    };
+    ($client:ident, $request:ident, $deadline:ident, $service:ident, $($method:ident),+) => {
+        $client.command($request.request_id.clone(), $request, $deadline, |channel, message| async move {
+            called!($service, channel, message, $($method),+).await
+        })
     };
 }
 
@@ -74,11 +89,7 @@ macro_rules! commands {
                     deadline: Deadline,
                 ) -> Result<v1::$response, ClientError> {
                     fill_id(&mut request.request_id)?;
-                    let id = request.request_id.clone();
-                    self.command(id, request, deadline, |channel, message| async move {
-                        called!($service, channel, message, $method $(, $call)?).await
-                    })
-                    .await
+                    sent!(self, request, deadline, $service, $method $(, $call)?).await
                 }
             )*
         }

@@ -3,17 +3,17 @@
 use core::future::Future;
 use std::time::Duration;
 
+use futures::FutureExt;
 use tonic::metadata::AsciiMetadataValue;
 use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
+pub(crate) use crate::batch::ANSWER_BYTES_MAX;
+use crate::batch::{self, Batchable};
 use crate::deadline::{Backoff, Deadline};
-use crate::endpoints::Endpoints;
+use crate::endpoints::{Connection, Endpoints};
 use crate::error::{ClientError, Effect, Failure, History, Kind};
 use crate::traced::name_trace;
-
-/// Largest answer that the client takes, in bytes: a thousand decisions with long receipts.
-pub(crate) const ANSWER_BYTES_MAX: usize = 128 << 20;
 
 /// The code of a node that has too much to do: another node would only pass the request on to it.
 const OVERLOADED: &str = "OVERLOADED";
@@ -36,7 +36,42 @@ pub(crate) fn authorized<Q>(message: Q, token: Option<&AsciiMetadataValue>, time
 ///
 /// An attempt whose connection never came up, or that the node says it did not accept, left nothing. Any other failed
 /// attempt may have been recorded: the next one carries the same bytes and therefore the same request id.
-pub(crate) async fn call<Q, A, F, Fut>(
+pub(crate) fn call<Q, A, F, Fut>(
+    endpoints: &Endpoints,
+    kind: Kind,
+    deadline: Deadline,
+    message: Q,
+    send: F,
+) -> impl Future<Output = Result<A, ClientError>>
+where
+    Q: Clone,
+    F: Fn(Channel, Request<Q>) -> Fut,
+    Fut: Future<Output = Result<Response<A>, Status>>,
+{
+    retry(endpoints, kind, deadline, message, move |connection: Connection, request, _| {
+        send(connection.channel, request).map(outcome)
+    })
+}
+
+/// [`call`] for a command whose attempts may share a request with those of other callers.
+pub(crate) fn call_batched<Q: Batchable>(
+    endpoints: &Endpoints,
+    deadline: Deadline,
+    message: &Q,
+) -> impl Future<Output = Result<Q::Response, ClientError>> {
+    let (kind, batches) = (Kind::Write(message.request_id().to_owned()), endpoints.batches());
+    // Boxed, because callers nest this future deeply and move it at each level.
+    Box::pin(retry(endpoints, kind, deadline, message.clone(), move |connection: Connection, request, time| {
+        batch::send(connection.batcher.filter(|_| batches), connection.channel, request, time)
+    }))
+}
+
+/// The response or the failure of one request.
+pub(crate) fn outcome<A>(result: Result<Response<A>, Status>) -> Result<A, Failure> {
+    result.map(Response::into_inner).map_err(|status| Failure::from_status(&status))
+}
+
+async fn retry<Q, A, F, Fut>(
     endpoints: &Endpoints,
     kind: Kind,
     deadline: Deadline,
@@ -45,8 +80,8 @@ pub(crate) async fn call<Q, A, F, Fut>(
 ) -> Result<A, ClientError>
 where
     Q: Clone,
-    F: Fn(Channel, Request<Q>) -> Fut,
-    Fut: Future<Output = Result<Response<A>, Status>>,
+    F: Fn(Connection, Request<Q>, Duration) -> Fut,
+    Fut: Future<Output = Result<A, Failure>>,
 {
     let mut history = History::default();
     let mut backoff = Backoff::new(endpoints.policy());
@@ -71,8 +106,8 @@ where
 
 async fn attempt<Q, A, F, Fut>(endpoints: &Endpoints, deadline: Deadline, message: Q, send: &F) -> Result<A, Failure>
 where
-    F: Fn(Channel, Request<Q>) -> Fut,
-    Fut: Future<Output = Result<Response<A>, Status>>,
+    F: Fn(Connection, Request<Q>, Duration) -> Fut,
+    Fut: Future<Output = Result<A, Failure>>,
 {
     let token = endpoints.authorization(deadline).await?;
     let result = attempt_with(endpoints, token.as_ref(), deadline, message, send).await;
@@ -93,15 +128,15 @@ pub(crate) async fn attempt_with<Q, A, F, Fut>(
     send: &F,
 ) -> Result<A, Failure>
 where
-    F: Fn(Channel, Request<Q>) -> Fut,
-    Fut: Future<Output = Result<Response<A>, Status>>,
+    F: Fn(Connection, Request<Q>, Duration) -> Fut,
+    Fut: Future<Output = Result<A, Failure>>,
 {
     let connection = endpoints.connection(deadline).await?;
     let time = deadline.attempt(endpoints.policy().attempt_max);
-    let request = authorized(message, token, time);
-    let failure = match tokio::time::timeout(time, send(connection.channel, request)).await {
-        Ok(Ok(response)) => return Ok(response.into_inner()),
-        Ok(Err(status)) => Failure::from_status(&status),
+    let (address, request) = (connection.address.clone(), authorized(message, token, time));
+    let failure = match tokio::time::timeout(time, send(connection, request, time)).await {
+        Ok(Ok(response)) => return Ok(response),
+        Ok(Err(failure)) => failure,
         Err(_) => Failure::timeout(),
     };
     if failure.effect != Effect::Refused && failure.code != ISSUER_UNAVAILABLE {
@@ -109,7 +144,7 @@ where
             endpoints.not_accepted().await;
         } else {
             // Broken, silent, fenced, stopping, or cut off from its leader: another node may do better.
-            endpoints.lost(&connection.address).await;
+            endpoints.lost(&address).await;
         }
     }
     Err(failure)

@@ -7,7 +7,7 @@ use assent_ledger::receipt::VerifiedReceipt;
 use assent_proto::v1;
 use assent_proto::v1::ledger_client::LedgerClient;
 
-use crate::call::{ANSWER_BYTES_MAX, call};
+use crate::call::{ANSWER_BYTES_MAX, call, call_batched};
 use crate::config::ClientConfig;
 use crate::deadline::Deadline;
 use crate::endpoints::Endpoints;
@@ -118,6 +118,15 @@ impl Client {
         self
     }
 
+    /// Turns automatic batching on or off. It is on unless the environment has `ASSENT_BATCHING=off`.
+    ///
+    /// While two requests are in flight, further evaluations, redemptions and completions wait for one to return, for at most 50 ms, and
+    /// then share a request. Each keeps its own credential, deadline, trace and result. An embedded ledger's client does not batch.
+    #[must_use]
+    pub fn with_batching(self, is_enabled: bool) -> Self {
+        Client { endpoints: Arc::new(self.endpoints.with_batching(is_enabled)), ..self }
+    }
+
     /// Names the file that the client's certificate was read from: errors about it then say so.
     #[must_use]
     pub fn with_certificate_file(self, file: impl Into<String>) -> Self {
@@ -146,11 +155,7 @@ impl Client {
         deadline: Deadline,
     ) -> Result<Decision, ClientError> {
         fill_id(&mut request.request_id)?;
-        let kind = Kind::Write(request.request_id.clone());
-        let response = call(&self.endpoints, kind, deadline, request.clone(), |channel, message| async move {
-            ledger(channel).evaluate(message).await
-        })
-        .await?;
+        let response = call_batched(&self.endpoints, deadline, &request).await?;
         self.believe(&request, response).await
     }
 
@@ -174,7 +179,7 @@ impl Client {
                 if decision.request_id != request_id {
                     return Err(ClientError::Protocol("the decision belongs to a different request id".to_owned()));
                 }
-                let receipt = self.prove_decision(&decision).await?;
+                let receipt = self.prove_decision(None, &decision).await?;
                 Some(Decision { response: decision, receipt })
             }
             None => None,
@@ -203,17 +208,18 @@ impl Client {
         if response.verdict() == v1::Verdict::Unspecified {
             return Err(ClientError::Protocol("the decision has no verdict".to_owned()));
         }
-        let receipt = self.prove_decision(&response).await?;
-        if let Some(receipt) = &receipt {
-            crate::trust::check_request(receipt, request)?;
-        }
+        let receipt = self.prove_decision(Some(request), &response).await?;
         Ok(Decision { response, receipt })
     }
 
-    async fn prove_decision(&self, response: &v1::EvaluateResponse) -> Result<Option<VerifiedReceipt>, ClientError> {
+    async fn prove_decision(
+        &self,
+        request: Option<&v1::EvaluateRequest>,
+        response: &v1::EvaluateResponse,
+    ) -> Result<Option<VerifiedReceipt>, ClientError> {
         let Some(trust) = &self.trust else { return Ok(None) };
         let receipt = trust.receipt(self, &response.receipt).await?;
-        crate::trust::check_response(&receipt, response, self.tenant.as_deref())?;
+        crate::trust::check_decision(&receipt, request, response, self.tenant.as_deref())?;
         Ok(Some(receipt))
     }
 

@@ -12,6 +12,7 @@ use tokio::sync::Mutex;
 use tonic::metadata::AsciiMetadataValue;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
 
+use crate::batch::{self, Batcher};
 use crate::call::authorized;
 use crate::certificate::{OwnCertificate, fault};
 use crate::config::{ClientConfig, RetryPolicy};
@@ -37,6 +38,7 @@ pub(crate) struct Endpoints {
     token: Option<AsciiMetadataValue>,
     /// Replaces `token`.
     exchanger: Option<Arc<Exchanger>>,
+    batches: bool,
 }
 
 /// What clients with different credentials can share.
@@ -59,7 +61,7 @@ struct State {
 
 struct Target {
     address: String,
-    channel: Option<Channel>,
+    connection: Option<Connection>,
 }
 
 /// A connection and where it leads.
@@ -67,6 +69,14 @@ struct Target {
 pub(crate) struct Connection {
     pub(crate) address: String,
     pub(crate) channel: Channel,
+    /// `None` for an embedded ledger.
+    pub(crate) batcher: Option<Arc<Batcher>>,
+}
+
+impl Connection {
+    fn new(address: String, channel: Channel) -> Self {
+        Connection { address, channel, batcher: Some(Arc::default()) }
+    }
 }
 
 impl Endpoints {
@@ -86,13 +96,13 @@ impl Endpoints {
         for endpoint in &config.endpoints {
             let address = address_of(endpoint)?;
             if targets.len() < TARGETS_MAX && targets.iter().all(|t| t.address != address) {
-                targets.push(Target { address, channel: None });
+                targets.push(Target { address, connection: None });
             }
         }
         let state = State { targets, current: 0, find_leader_at: Some(Instant::now()), avoid: None };
         let certificate = OwnCertificate::of(&config.cert_pem);
         let nodes = Arc::new(Nodes { embedded: None, tls, certificate, state: Mutex::new(state) });
-        Ok(Endpoints { nodes, policy: config.retry, token, exchanger: None })
+        Ok(Endpoints { nodes, policy: config.retry, token, exchanger: None, batches: batch::is_enabled()? })
     }
 
     /// A ledger in this process, without a credential.
@@ -100,22 +110,34 @@ impl Endpoints {
         let state = Mutex::new(State { targets: Vec::new(), current: 0, find_leader_at: None, avoid: None });
         let (tls, certificate) = (ClientTlsConfig::new(), OwnCertificate::of(&[]));
         let nodes = Arc::new(Nodes { embedded: Some(connector), tls, certificate, state });
-        Endpoints { nodes, policy: RetryPolicy::default(), token: None, exchanger: None }
+        Endpoints { nodes, policy: RetryPolicy::default(), token: None, exchanger: None, batches: false }
     }
 
     fn embedded_connection(&self) -> Option<Result<Connection, Failure>> {
         let channel = self.nodes.embedded.as_ref()?();
-        Some(channel.map(|channel| Connection { address: String::new(), channel }).ok_or_else(Failure::closed))
+        Some(
+            channel
+                .map(|channel| Connection { address: String::new(), channel, batcher: None })
+                .ok_or_else(Failure::closed),
+        )
     }
 
     /// The same nodes over the same connections with another credential.
     pub(crate) fn with_token(&self, token: &str) -> Result<Self, ClientError> {
-        Ok(Endpoints { nodes: self.nodes.clone(), policy: self.policy, token: Some(bearer(token)?), exchanger: None })
+        Ok(Endpoints { token: Some(bearer(token)?), exchanger: None, ..self.clone() })
     }
 
     /// The same nodes over the same connections with credentials from an identity token.
     pub(crate) fn with_exchanger(&self, exchanger: Arc<Exchanger>) -> Self {
         Endpoints { token: None, exchanger: Some(exchanger), ..self.clone() }
+    }
+
+    pub(crate) fn with_batching(&self, batches: bool) -> Self {
+        Endpoints { batches, ..self.clone() }
+    }
+
+    pub(crate) const fn batches(&self) -> bool {
+        self.batches
     }
 
     /// Whether a refused credential can be replaced by an exchange.
@@ -173,7 +195,7 @@ impl Endpoints {
         }
         let address = address_of(endpoint).map_err(|e| Failure::unreachable(e.to_string()))?;
         let channel = self.connect(&address, deadline).await?;
-        Ok(Connection { address, channel })
+        Ok(Connection::new(address, channel))
     }
 
     /// The connection broke or went silent: drop it, ask another node next, and look for the leader again.
@@ -181,7 +203,7 @@ impl Endpoints {
         let mut state = self.nodes.state.lock().await;
         let Some(position) = state.targets.iter().position(|t| t.address == address) else { return };
         if let Some(target) = state.targets.get_mut(position) {
-            target.channel = None;
+            target.connection = None;
         }
         if state.current == position {
             state.current = (position + 1) % state.targets.len().max(1);
@@ -202,15 +224,12 @@ impl Endpoints {
         for _ in 0..state.targets.len() {
             let current = state.current;
             let Some(target) = state.targets.get_mut(current) else { break };
-            let address = target.address.clone();
-            if let Some(channel) = &target.channel {
-                return Ok(Connection { address, channel: channel.clone() });
+            if let Some(connection) = &target.connection {
+                return Ok(connection.clone());
             }
+            let address = target.address.clone();
             match self.connect(&address, deadline).await {
-                Ok(channel) => {
-                    target.channel = Some(channel.clone());
-                    return Ok(Connection { address, channel });
-                }
+                Ok(channel) => return Ok(target.connection.insert(Connection::new(address, channel)).clone()),
                 Err(failure) => last = failure,
             }
             state.current = (current + 1) % state.targets.len();
@@ -262,25 +281,25 @@ impl Endpoints {
         let position = match state.targets.iter().position(|t| t.address == leader) {
             Some(position) => position,
             None if state.targets.len() < TARGETS_MAX => {
-                state.targets.push(Target { address: leader.clone(), channel: None });
+                state.targets.push(Target { address: leader.clone(), connection: None });
                 state.targets.len() - 1
             }
             None => return from,
         };
-        let existing = state.targets.get(position).and_then(|t| t.channel.clone());
-        let channel = match existing {
-            Some(channel) => channel,
+        let existing = state.targets.get(position).and_then(|t| t.connection.clone());
+        let connection = match existing {
+            Some(connection) => connection,
             None => match self.connect(&leader, deadline).await {
-                Ok(channel) => channel,
+                Ok(channel) => Connection::new(leader, channel),
                 Err(_) => return from,
             },
         };
         if let Some(target) = state.targets.get_mut(position) {
-            target.channel = Some(channel.clone());
+            target.connection = Some(connection.clone());
         }
         state.current = position;
         state.find_leader_at = None;
-        Connection { address: leader, channel }
+        connection
     }
 
     async fn connect(&self, address: &str, deadline: Deadline) -> Result<Channel, Failure> {

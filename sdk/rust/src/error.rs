@@ -140,6 +140,12 @@ impl Failure {
         matches!(self.code.as_str(), "UNAUTHENTICATED" | "CREDENTIAL_NOT_VALID")
     }
 
+    /// A batch ended without a result for this command.
+    pub(crate) fn missing_result() -> Self {
+        let message = "the batch has no result for this request id".to_owned();
+        Failure { code: "OUTCOME_UNKNOWN".to_owned(), message, ..Failure::timeout() }
+    }
+
     /// No answer came in time.
     pub(crate) fn timeout() -> Self {
         let message = "no response in time".to_owned();

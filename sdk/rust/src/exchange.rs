@@ -9,12 +9,11 @@ use assent_proto::v1;
 use assent_proto::v1::control_client::ControlClient;
 use tonic::Request;
 use tonic::metadata::AsciiMetadataValue;
-use tonic::transport::Channel;
 use zeroize::Zeroizing;
 
-use crate::call::attempt_with;
+use crate::call::{attempt_with, outcome};
 use crate::deadline::Deadline;
-use crate::endpoints::{Endpoints, bearer};
+use crate::endpoints::{Connection, Endpoints, bearer};
 use crate::error::{ClientError, Effect, Failure};
 use crate::request_id::RequestId;
 use crate::svid::X509Svid;
@@ -190,8 +189,8 @@ impl Exchanger {
     async fn exchange(&self, endpoints: &Endpoints, deadline: Deadline) -> Result<AsciiMetadataValue, Failure> {
         let (request, secret) = self.identity.request()?;
         let (header, sent) = (bearer(&secret).map_err(unusable)?, Instant::now());
-        let send = |channel: Channel, message: Request<v1::ExchangeTokenRequest>| async move {
-            ControlClient::new(channel).exchange_token(message).await
+        let send = |connection: Connection, message: Request<v1::ExchangeTokenRequest>, _| async move {
+            outcome(ControlClient::new(connection.channel).exchange_token(message).await)
         };
         let response = attempt_with(endpoints, None, deadline, request, &send).await.map_err(unsent)?;
         let lifetime = Duration::from_millis(response.expires_in_ms.into());

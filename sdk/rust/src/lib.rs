@@ -1,5 +1,5 @@
 //! Rust client for an Assent cluster. It requests decisions, follows the leader, retries idempotently under one request id, and verifies
-//! receipts. [`guard`] wraps a tool call in evaluate, redeem and complete.
+//! receipts. [`guard`] wraps a tool call in evaluate, redeem and complete. Concurrent calls [share requests](Client::with_batching).
 //!
 //! A write can fail in three ways, which [`ClientError`] distinguishes: refused (nothing was recorded), not accepted (nothing was recorded;
 //! retry) and outcome unknown (retry only with the same request id). With a [`Trust`], a response whose receipt does not verify is an
@@ -9,6 +9,7 @@
 
 mod admin;
 mod archive;
+mod batch;
 mod call;
 pub mod certificate;
 mod client;

@@ -236,6 +236,9 @@ impl<'a> Play<'a> {
         let many = self.ok("Ledger.EvaluateMany", "agents", many).await;
         let verdicts = [0, 1].map(|i| many["results"][i]["decision"]["verdict"].clone());
         assert_eq!(verdicts, ["allow", "deny"]);
+        let batch = self.ok("Batch.Submit", "agents", json!({"commands": [{"evaluate": asked}, {}]})).await;
+        assert_eq!(batch["results"][0]["decision"]["seq"], decision["seq"]);
+        assert_eq!(batch["results"][1]["failure"]["code"], "MALFORMED");
         let redeem = |call: Value| {
             let of = json!({"decision_id": decision["decision_id"], "seq": decision["seq"], "call": call});
             let mut fields = of;

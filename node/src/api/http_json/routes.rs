@@ -77,6 +77,7 @@ pub static ROUTES: &[Route] = &[
         method: &describe::LEDGER_EVALUATE_STREAM,
         answer: AnswerShape::Lines,
     },
+    post("/v1/batch", &describe::BATCH_SUBMIT),
     post("/v1/check", &describe::LEDGER_CHECK),
     get("/v1/requests/{request_id}", &describe::LEDGER_STATUS),
     Route { verb: Verb::Get, path: "/v1/entries", method: &describe::LEDGER_ENTRIES, answer: AnswerShape::Entries },

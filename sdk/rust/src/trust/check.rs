@@ -16,14 +16,26 @@ const SUBJECT_MISMATCH: u64 = 120;
 /// Entry types that end a call's wait for people without deciding it anew. They deny it, and name its decision.
 const ENDED_KINDS: [&str; 3] = ["dare.hitl.decision", "assent.approval.expired", "assent.approval.void"];
 
-/// The answer's fields against the leaf: position, decision id, request id, verdict, what is enforced, codes, run and tenant.
-pub(crate) fn check_response(
+/// Checks a response, and its request if that is known, against the leaf of a verified receipt.
+pub(crate) fn check_decision(
     receipt: &VerifiedReceipt,
+    request: Option<&v1::EvaluateRequest>,
     response: &v1::EvaluateResponse,
     tenant: Option<&str>,
 ) -> Result<(), TrustError> {
     let view = EntryView::parse(receipt.leaf())?;
     let body = view.body_value()?;
+    check_response(&view, &body, response, tenant)?;
+    request.map_or(Ok(()), |request| check_request(&view, &body, request))
+}
+
+/// The answer's fields against the leaf: position, decision id, request id, verdict, what is enforced, codes, run and tenant.
+fn check_response(
+    view: &EntryView<'_>,
+    body: &Value,
+    response: &v1::EvaluateResponse,
+    tenant: Option<&str>,
+) -> Result<(), TrustError> {
     same("seq", &view.seq.to_string(), &response.seq.to_string())?;
     // A node of an earlier release omits the ratio.
     if let Some(stated) = response.pass_ratio_milli {
@@ -31,17 +43,17 @@ pub(crate) fn check_response(
         same("pass ratio", &recorded.unwrap_or_default(), &stated.to_string())?;
     }
     if ENDED_KINDS.contains(&view.kind) {
-        return check_ended(&view, &body, response, tenant);
+        return check_ended(view, body, response, tenant);
     }
     same("type", view.kind, DECISION_KIND)?;
     same("decision id", &view.event_id, &response.decision_id)?;
-    same("request id", text(&body, "request_id"), &response.request_id)?;
-    if !has_run_out(&body, response) {
-        same("verdict", text(&body, "verdict"), verdict_name(response.verdict()))?;
+    same("request id", text(body, "request_id"), &response.request_id)?;
+    if !has_run_out(body, response) {
+        same("verdict", text(body, "verdict"), verdict_name(response.verdict()))?;
         if let Some(terms) = &response.terms {
-            same("effective verdict", text(&body, "effective"), verdict_name(terms.effective()))?;
+            same("effective verdict", text(body, "effective"), verdict_name(terms.effective()))?;
         }
-        same("codes", &recorded_codes(&body), &stated_codes(response))?;
+        same("codes", &recorded_codes(body), &stated_codes(response))?;
     }
     if !response.run_id.is_empty() {
         same("run id", view.run_id.as_deref().unwrap_or_default(), &response.run_id)?;
@@ -89,22 +101,20 @@ fn check_ended(
 
 /// The request's fields against the leaf: tool, environment, and, where the request names them, run, trace and subject;
 /// for the inputs their length and content type (their bytes are committed under a salt).
-pub(crate) fn check_request(receipt: &VerifiedReceipt, request: &v1::EvaluateRequest) -> Result<(), TrustError> {
-    let view = EntryView::parse(receipt.leaf())?;
-    let body = view.body_value()?;
+fn check_request(view: &EntryView<'_>, body: &Value, request: &v1::EvaluateRequest) -> Result<(), TrustError> {
     if ENDED_KINDS.contains(&view.kind) {
         // It names the call's decision and not its request, and no bytes of the call.
         if !request.run_id.is_empty() {
             same("run id", view.run_id.as_deref().unwrap_or_default(), &request.run_id)?;
         }
         let stated = request.subject.as_str();
-        return if stated.is_empty() { Ok(()) } else { same("subject", text(&body, "subject"), stated) };
+        return if stated.is_empty() { Ok(()) } else { same("subject", text(body, "subject"), stated) };
     }
-    same("request id", text(&body, "request_id"), &request.request_id)?;
-    same("tool", text(&body, "tool"), &request.tool)?;
-    same("environment", text(&body, "environment"), &request.environment)?;
+    same("request id", text(body, "request_id"), &request.request_id)?;
+    same("tool", text(body, "tool"), &request.tool)?;
+    same("environment", text(body, "environment"), &request.environment)?;
     // A call that is denied before its run is looked at, such as a stranger's, has no run on the record.
-    let stopped_early = view.run_id.is_none() && text(&body, "verdict") == "deny";
+    let stopped_early = view.run_id.is_none() && text(body, "verdict") == "deny";
     if !request.run_id.is_empty() && !stopped_early {
         same("run id", view.run_id.as_deref().unwrap_or_default(), &request.run_id)?;
     }
@@ -112,9 +122,9 @@ pub(crate) fn check_request(receipt: &VerifiedReceipt, request: &v1::EvaluateReq
         same("trace id", view.trace_id.as_deref().unwrap_or_default(), &request.trace_id)?;
     }
     // A call that asserts another subject than its credential's is on the record as that of the credential's, and denied for it.
-    let assertion_denied = stopped_early && codes(&body).any(|code| code == SUBJECT_MISMATCH);
+    let assertion_denied = stopped_early && codes(body).any(|code| code == SUBJECT_MISMATCH);
     if !request.subject.is_empty() && !assertion_denied {
-        same("subject", text(&body, "subject"), &request.subject)?;
+        same("subject", text(body, "subject"), &request.subject)?;
     }
     Ok(())
 }

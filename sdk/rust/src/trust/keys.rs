@@ -18,6 +18,7 @@ use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated};
 use assent_proto::v1;
 use tokio::sync::{Mutex, RwLock};
 
+use super::signatures::SignatureCache;
 use super::{CheckedCheckpoint, TrustError, hashes};
 use crate::client::Client;
 use crate::error::ClientError;
@@ -29,6 +30,7 @@ pub struct Trust {
     keyring: RwLock<Arc<Keyring>>,
     /// Held while keys are fetched, so that one update does not overwrite another.
     progress: Mutex<Progress>,
+    signatures: SignatureCache,
 }
 
 #[derive(Debug, Clone)]
@@ -48,6 +50,7 @@ impl Trust {
             keyring: RwLock::new(Arc::new(Keyring::new(origin.clone(), root_key))),
             progress: Mutex::new(Progress { applied: BTreeSet::new(), next_seq: 0, head }),
             origin,
+            signatures: SignatureCache::default(),
         }
     }
 
@@ -98,13 +101,14 @@ impl Trust {
             return Err(TrustError::NoReceipt.into());
         }
         let receipt = Receipt::parse(document).map_err(TrustError::from)?;
-        let mut verified = receipt.clone().verify_with(&*self.keyring().await);
+        let check = |key: &PublicKey, text: &[u8], signature: &_| self.signatures.verify(key, text, signature);
+        let mut verified = receipt.clone().verify_cached(&*self.keyring().await, check);
         // Any node is asked first. If it lacks the key it may be lagging, so the second request needs a node that has
         // the receipt's entries.
         for min_size in [0, receipt.first_seq.0.saturating_add(receipt.count)] {
             if matches!(verified, Err(ReceiptError::Keyring(_))) {
                 let keyring = self.extend_to(client, min_size).await?;
-                verified = receipt.clone().verify_with(&keyring);
+                verified = receipt.clone().verify_cached(&keyring, check);
             }
         }
         Ok(verified.map_err(TrustError::from)?)

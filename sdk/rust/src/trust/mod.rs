@@ -8,11 +8,12 @@
 mod check;
 pub(crate) mod error;
 mod keys;
+mod signatures;
 
 pub use error::TrustError;
 pub use keys::Trust;
 
-pub(crate) use check::{check_request, check_response};
+pub(crate) use check::check_decision;
 
 use assent_ledger::checkpoint::VerifiedCheckpoint;
 use assent_ledger::cosignature::Cosigned;

@@ -1,0 +1,196 @@
+//! Automatic batching on one connection. A command is sent immediately, with its own method, unless two requests are in flight. The
+//! commands that arrive meanwhile go out together when one of those returns.
+//!
+//! A batch carries single attempts: credentials, deadlines and retries stay with each caller. It runs in its own task, so a cancelled
+//! caller takes nothing with it.
+
+mod command;
+mod limits;
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use assent_proto::v1::batch_client::BatchClient;
+use assent_proto::v1::{BatchCommand, BatchRequest, BatchResult};
+use prost::Message;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::time::timeout;
+use tonic::transport::Channel;
+use tonic::{Request, Response};
+
+pub(crate) use command::Batchable;
+
+use crate::deadline::Deadline;
+use crate::error::{ClientError, Effect, Failure};
+use limits::{BATCH_BYTES_MAX, COMMAND_BYTES_MAX, COMMANDS_MAX, FALLBACK, IN_FLIGHT_MAX, WAIT_MAX};
+
+/// Largest response that the client accepts, in bytes: a thousand decisions with long receipts.
+pub(crate) const ANSWER_BYTES_MAX: usize = 128 << 20;
+
+/// Whether the environment leaves batching on.
+pub(crate) fn is_enabled() -> Result<bool, ClientError> {
+    let value = std::env::var_os("ASSENT_BATCHING").unwrap_or_default();
+    match value.to_string_lossy().trim().to_ascii_lowercase().as_str() {
+        "" | "on" | "true" | "1" => Ok(true),
+        "off" | "false" | "0" => Ok(false),
+        other => Err(ClientError::Config(format!("ASSENT_BATCHING is {other:?}; set it to on or off"))),
+    }
+}
+
+/// The batches of one connection, shared by all credentials that use it.
+pub(crate) struct Batcher {
+    slots: Arc<Semaphore>,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    newest: Option<OpenBatch>,
+    refused_at: Option<Instant>,
+}
+
+/// A batch that accepts commands until its task closes the queue.
+struct OpenBatch {
+    queue: mpsc::UnboundedSender<Box<Member>>,
+    commands: usize,
+    bytes: usize,
+}
+
+struct Member {
+    command: BatchCommand,
+    deadline: Deadline,
+    reply: oneshot::Sender<Reply>,
+}
+
+enum Reply {
+    Result(Box<BatchResult>),
+    Failure(Failure),
+    /// Nothing was recorded, and the caller sends its command itself, in this slot if there is one.
+    SendAlone(Option<OwnedSemaphorePermit>),
+}
+
+impl Default for Batcher {
+    fn default() -> Self {
+        Batcher { slots: Arc::new(Semaphore::new(IN_FLIGHT_MAX)), state: Mutex::default() }
+    }
+}
+
+/// Makes one attempt, which the caller abandons after `time`.
+pub(crate) async fn send<Q: Batchable>(
+    batcher: Option<Arc<Batcher>>,
+    channel: Channel,
+    request: Request<Q>,
+    time: Duration,
+) -> Result<Q::Response, Failure> {
+    let reply = match batcher {
+        Some(batcher) => batcher.submit(&channel, &request, time).await,
+        None => Reply::SendAlone(None),
+    };
+    match reply {
+        Reply::SendAlone(_slot) => {
+            let response = Q::send_alone(channel, request).await;
+            response.map(Response::into_inner).map_err(|status| Failure::from_status(&status))
+        }
+        Reply::Result(result) => request.get_ref().response(*result).ok_or_else(Failure::missing_result),
+        Reply::Failure(failure) => Err(failure),
+    }
+}
+
+impl Batcher {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn submit<Q: Batchable>(self: Arc<Self>, channel: &Channel, request: &Request<Q>, time: Duration) -> Reply {
+        let is_refused = self.state().refused_at.is_some_and(|at| at.elapsed() < FALLBACK);
+        // A command whose deadline is near could spend all of its time waiting.
+        if is_refused || time <= 2 * WAIT_MAX || request.get_ref().encoded_len() > COMMAND_BYTES_MAX {
+            return Reply::SendAlone(None);
+        }
+        if let Ok(slot) = self.slots.clone().try_acquire_owned() {
+            return Reply::SendAlone(Some(slot));
+        }
+        let reply = self.join(channel, command_of(request), Deadline::after(time));
+        reply.await.unwrap_or_else(|_| Reply::Failure(Failure::missing_result()))
+    }
+
+    /// Adds a command to the newest batch, or starts one if that is full or has left.
+    fn join(
+        self: &Arc<Self>,
+        channel: &Channel,
+        command: BatchCommand,
+        deadline: Deadline,
+    ) -> oneshot::Receiver<Reply> {
+        let ((reply, receiver), bytes) = (oneshot::channel(), command.encoded_len());
+        let mut member = Box::new(Member { command, deadline, reply });
+        let mut state = self.state();
+        if let Some(open) = &mut state.newest
+            && open.commands < COMMANDS_MAX
+            && open.bytes + bytes <= BATCH_BYTES_MAX
+        {
+            (open.commands, open.bytes) = (open.commands + 1, open.bytes + bytes);
+            match open.queue.send(member) {
+                Ok(()) => return receiver,
+                Err(closed) => member = closed.0,
+            }
+        }
+        let (queue, members) = mpsc::unbounded_channel();
+        let _ = queue.send(member);
+        state.newest = Some(OpenBatch { queue, commands: 1, bytes });
+        tokio::spawn(self.clone().dispatch(channel.clone(), members));
+        receiver
+    }
+
+    /// Waits for a slot, sends the commands whose callers still wait, and distributes the results.
+    async fn dispatch(self: Arc<Self>, channel: Channel, mut queue: mpsc::UnboundedReceiver<Box<Member>>) {
+        let mut slot = timeout(WAIT_MAX, self.slots.clone().acquire_owned()).await.ok().and_then(Result::ok);
+        queue.close();
+        let (mut commands, mut callers, mut longest) = (Vec::new(), Vec::new(), Duration::ZERO);
+        while let Some(member) = queue.recv().await {
+            if !member.reply.is_closed() {
+                let time = member.deadline.remaining();
+                let timeout_ms = u32::try_from(time.as_millis() + 1).unwrap_or(u32::MAX);
+                commands.push(BatchCommand { timeout_ms, ..member.command });
+                callers.push(member.reply);
+                longest = longest.max(time);
+            }
+        }
+        let replies = match commands.len() {
+            0 | 1 => vec![Reply::SendAlone(slot.take())],
+            _ => self.exchange(channel, commands, longest).await,
+        };
+        for (caller, reply) in callers.into_iter().zip(replies) {
+            let _ = caller.send(reply);
+        }
+    }
+
+    async fn exchange(&self, channel: Channel, commands: Vec<BatchCommand>, time: Duration) -> Vec<Reply> {
+        let each = 0..commands.len();
+        let mut client = BatchClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX);
+        let failure = match timeout(time, client.submit(BatchRequest { commands })).await {
+            Ok(Ok(response)) => return response.into_inner().results.into_iter().map(reply_of).collect(),
+            Ok(Err(status)) => Failure::from_status(&status),
+            Err(_) => Failure::timeout(),
+        };
+        if failure.effect != Effect::Refused {
+            return each.map(|_| Reply::Failure(failure.clone())).collect();
+        }
+        // An older node, or a proxy that permits only the methods it knows.
+        self.state().refused_at = Some(Instant::now());
+        each.map(|_| Reply::SendAlone(None)).collect()
+    }
+}
+
+fn command_of<Q: Batchable>(request: &Request<Q>) -> BatchCommand {
+    let text = |key| request.metadata().get(key).and_then(|value| value.to_str().ok()).unwrap_or_default().to_owned();
+    let (authorization, traceparent) = (Some(text("authorization")), text("traceparent"));
+    BatchCommand { authorization, traceparent, ..request.get_ref().clone().into_command() }
+}
+
+fn reply_of(result: BatchResult) -> Reply {
+    match &result.failure {
+        Some(failure) if failure.code == "SEND_ALONE" => Reply::SendAlone(None),
+        Some(failure) => Reply::Failure(Failure::from_item(failure)),
+        None => Reply::Result(Box::new(result)),
+    }
+}
