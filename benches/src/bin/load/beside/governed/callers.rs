@@ -56,7 +56,8 @@ pub struct LocalPolicy {
 
 impl LocalPolicy {
     pub fn new() -> Result<LocalPolicy> {
-        Ok(LocalPolicy { bundle: compile(&acme().source).map_err(failed)?, call: acme_call() })
+        let bundle = compile(&acme().source).map_err(|errors| failed(format!("{errors:?}")))?;
+        Ok(LocalPolicy { bundle, call: acme_call() })
     }
 
     /// The arguments of a new call, after the policy has allowed them.
