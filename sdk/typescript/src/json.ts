@@ -100,3 +100,15 @@ export function memberText(object: string, name: string): string | undefined {
   }
   return undefined;
 }
+
+/** The exact texts of the objects in `{"name": [{...}, {...}]}`. */
+export function itemTexts(object: string): string[] {
+  const token = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/g;
+  const items: string[] = [];
+  let [depth, from] = [0, 0];
+  for (let found = token.exec(object); found; found = token.exec(object)) {
+    if (found[0] === "{" && ++depth === 2) from = found.index;
+    if (found[0] === "}" && --depth === 1) items.push(object.slice(from, token.lastIndex));
+  }
+  return items;
+}

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Agent, fetch } from "undici";
+import { Batcher, BatchPolicy, COMMANDS_MAX, IN_FLIGHT_MAX, type Reply } from "./batching.js";
 import { NotDecided } from "./errors.js";
 import { type DecisionEvent, Hooks, type OutcomeEvent } from "./hooks.js";
 import { Exchanger, type Identity, UnreadableToken, UnsettledFile } from "./identity.js";
@@ -48,9 +49,15 @@ export interface Answer<A> {
 
 type Request = { method: "GET" } | { method: "POST"; body: string };
 
+interface Deadline {
+  until: number;
+  signal: AbortSignal;
+}
+
 interface Connection {
   place: Place;
   agent: Agent;
+  batcher: Batcher;
 }
 
 const CONNECT_MAX_MS = 2_000;
@@ -73,6 +80,9 @@ export class Ledger {
   #trust: Trust | undefined;
   readonly #exchanger = new Exchanger();
   readonly #turns = new Turns(CONNECTIONS_MAX);
+  readonly #batching = new BatchPolicy();
+  /** Commands in batches need no connection each: these turns fill the requests in flight and the next one. */
+  readonly #batchTurns = new Turns((IN_FLIGHT_MAX + 1) * COMMANDS_MAX);
   /** Which of the addresses is asked. */
   #turn = 0;
 
@@ -190,10 +200,12 @@ export class Ledger {
     let until = Date.now() + patience * this.#deadlineMs;
     let [inDoubt, waits, behind] = [false, 0, 0];
     for (let pause = PAUSE_FIRST_MS; ; pause = Math.min(2 * pause, PAUSE_LONGEST_MS)) {
-      until += await this.#turns.take();
+      const isBatched = request.method === "POST" && this.#batching.accepts(path, request.body);
+      const turns = isBatched ? this.#batchTurns : this.#turns;
+      until += await turns.take();
       try {
         const text = await this.#attempt(path, request, Math.max(until - Date.now(), 1));
-        this.#turns.answered();
+        turns.answered();
         return { answer: JSON.parse(text) as A, text };
       } catch (error) {
         const failure = Failure.of(error);
@@ -208,7 +220,7 @@ export class Ledger {
         }
         waits = wait;
       } finally {
-        this.#turns.leave();
+        turns.leave();
       }
       await sleep(waits);
     }
@@ -226,13 +238,13 @@ export class Ledger {
     const connecting = this.#connected();
     try {
       const connection = await connecting;
-      const signal = AbortSignal.timeout(timeMs);
+      const deadline = after(timeMs);
       const { identity, token } = connection.place;
-      if (!identity) return await this.#send(connection, path, request, token, signal);
+      if (!identity) return await this.#send(connection, path, request, token, deadline);
       for (let mayRepeat = true; ; mayRepeat = false) {
         const exchanged = await this.#exchanged(connection, identity, timeMs);
         try {
-          return await this.#send(connection, path, request, exchanged, signal);
+          return await this.#send(connection, path, request, exchanged, deadline);
         } catch (error) {
           if (!(error instanceof Failure && STALE_CREDENTIAL.includes(error.code))) throw error;
           this.#exchanger.discard(exchanged);
@@ -251,9 +263,22 @@ export class Ledger {
     path: string,
     request: Request,
     token: string,
-    signal: AbortSignal,
+    deadline: Deadline,
   ): Promise<string> {
-    const { place, agent } = connection;
+    const { status, text } = await (request.method === "POST"
+      ? connection.batcher.send({ path, body: request.body, token, ...deadline })
+      : this.#request(connection, path, request, token, deadline.signal));
+    if (status >= 200 && status < 300) return text;
+    throw Failure.answered(status, text);
+  }
+
+  async #request(
+    { place, agent }: Connection,
+    path: string,
+    request: Request,
+    token: string,
+    signal: AbortSignal,
+  ): Promise<Reply> {
     const response = await fetch(`https://${place.addresses[this.#turn % place.addresses.length]}${path}`, {
       ...request,
       headers: { ...(token && { authorization: `Bearer ${token}` }), "content-type": "application/json", ...trace() },
@@ -261,15 +286,13 @@ export class Ledger {
       redirect: "error",
       signal,
     });
-    const text = await response.text();
-    if (response.ok) return text;
-    throw Failure.answered(response.status, text);
+    return { status: response.status, text: await response.text() };
   }
 
   /** A bearer token from an exchange. If that fails, the call that needed it was not sent. */
   #exchanged(connection: Connection, identity: Identity, timeMs: number): Promise<string> {
     const send = (path: string, body: string) =>
-      this.#send(connection, path, { method: "POST", body }, "", AbortSignal.timeout(timeMs));
+      this.#send(connection, path, { method: "POST", body }, "", after(timeMs));
     return this.#exchanger.token(identity, send).catch((error: unknown) => {
       if (error instanceof UnreadableToken) throw new Failure("IDENTITY_TOKEN", "refused", error.message);
       if (error instanceof UnsettledFile) throw new Failure("IDENTITY_TOKEN", "not-accepted", error.message);
@@ -287,7 +310,14 @@ export class Ledger {
     const own = cert && key ? { cert, key } : {};
     const connect = { ca, ...own, timeout: CONNECT_MAX_MS, ...(domain ? { servername: domain } : {}) };
     const times = { headersTimeout: ANSWER_MAX_MS, bodyTimeout: ANSWER_MAX_MS };
-    return { place, agent: new Agent({ connect, connections: CONNECTIONS_MAX, ...times }) };
+    const connection: Connection = {
+      place,
+      agent: new Agent({ connect, connections: CONNECTIONS_MAX, ...times }),
+      batcher: new Batcher(this.#batching, ({ path, body, token, signal }) =>
+        this.#request(connection, path, { method: "POST", body }, token, signal),
+      ),
+    };
+    return connection;
   }
 
   /** Has the next attempt look anew where the ledger is, and ask another node. */
@@ -320,7 +350,8 @@ class Failure extends Error {
     const given = typeof cause === "object" && cause !== null && "code" in cause ? cause.code : undefined;
     const code = typeof given === "string" ? given : "";
     if (/CERT|ERR_TLS|ERR_SSL|UNABLE_TO_/.test(code)) return new Failure(code, "refused", said(cause), error);
-    const neverSent = /^(ECONNREFUSED|ENOTFOUND|EHOSTUNREACH|UND_ERR_CONNECT_TIMEOUT|UND_ERR_CLOSED)$/.test(code);
+    const neverSent =
+      /^(ECONNREFUSED|ENOTFOUND|EHOSTUNREACH|UND_ERR_CONNECT_TIMEOUT|UND_ERR_CLOSED|UND_ERR_DESTROYED)$/.test(code);
     return new Failure(code || "NO_ANSWER", neverSent ? "not-accepted" : "outcome-unknown", said(cause), error);
   }
 
@@ -335,6 +366,10 @@ class Failure extends Error {
     }
     return new Failure(`HTTP_${status}`, "outcome-unknown", "the response did not come from an Assent node");
   }
+}
+
+function after(timeMs: number): Deadline {
+  return { until: Date.now() + timeMs, signal: AbortSignal.timeout(timeMs) };
 }
 
 function said(error: unknown): string {

@@ -48,10 +48,14 @@ export interface KeyChanges {
 /** An answer that the ledger has not signed. */
 export class NotProven extends Error {}
 
+const VERIFIED_MAX = 64;
+
 export class Trust {
   readonly #pinned: Pinned;
   readonly #changes: (minSize: number) => Promise<KeyChanges>;
   readonly #keys: ReceiptKey[] = [];
+  /** The batch signatures that were verified last, with their texts and keys. */
+  readonly #verified = new Map<string, KeyObject>();
   /** The request for any node's keys that is in flight; concurrent first calls share it. */
   #reading: Promise<void> | undefined;
 
@@ -82,7 +86,7 @@ export class Trust {
     const { origin, first_seq, count, index, root, path, signature } = receipt;
     const key = await this.#key(receipt.key_name, Number(first_seq) + Number(count));
     const signed = `assent/receipt/1\n${origin}\n${first_seq}\n${count}\n${root}\n`;
-    if (origin !== this.#pinned.origin || !isSigned(signed, key, signature)) {
+    if (origin !== this.#pinned.origin || !this.#isSigned(signed, key, signature)) {
       throw new NotProven("the receipt's signature does not verify");
     }
     if (rootOf(hash(0, Buffer.from(receipt.leaf)), Number(index), Number(count), path) !== root) {
@@ -93,6 +97,16 @@ export class Trust {
       throw new NotProven("the receipt belongs to a different entry");
     }
     return leaf;
+  }
+
+  /** All receipts of a batch have the same signature, so it is verified once. */
+  #isSigned(text: string, key: KeyObject, signature: string): boolean {
+    const id = JSON.stringify([text, signature]);
+    if (this.#verified.get(id) === key) return true;
+    if (!isSigned(text, key, signature)) return false;
+    if (this.#verified.size >= VERIFIED_MAX) this.#verified.clear();
+    this.#verified.set(id, key);
+    return true;
   }
 
   /** The key of a name that counts at a size. The ledger is asked again when there is none yet: nodes join. */

@@ -21,6 +21,7 @@ from .errors import Undecided
 PAUSE_FIRST_SECONDS = 0.02
 PAUSE_LONGEST_SECONDS = 0.5
 SEPARATOR = re.compile(r"\s*[{:,]\s*")
+ENCODER = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), sort_keys=True)
 
 T = TypeVar("T")
 
@@ -43,6 +44,8 @@ class Reply:
 
     status: int
     body: bytes
+    parsed: dict[str, Any] | None = None
+    """Replaces `body` for a result from a batch."""
 
 
 Steps = Generator[Attempt, Reply, T]
@@ -94,13 +97,13 @@ def ask(
 
 def text(value: object) -> str:
     """JSON as the ledger itself writes it: a call whose tool alone is replaced keeps its bytes. What JSON cannot say is an error."""
-    return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), sort_keys=True)
+    return ENCODER.encode(value)
 
 
 def answer(path: str, reply: Reply, exact: Sequence[str] = ()) -> dict[str, Any] | Failure:
     """Reads what a node sent back. Whatever is not in order is a failure."""
     try:
-        read = json.loads(reply.body)
+        read = reply.parsed or json.loads(reply.body)
     except ValueError:
         read = None
     if not isinstance(read, dict):

@@ -17,6 +17,7 @@ from typing import Any, Generic, Protocol, TypeVar
 import httpx
 
 from .asking import Attempt, Reply, Steps
+from .batching import Batcher, Member, is_enabled
 from .identity import Identity
 from .trust import Pinned
 
@@ -83,6 +84,7 @@ class Connection:
         self._source = source
         self._lock = threading.Lock()
         self._answered = 0.0
+        self._batcher = Batcher(is_enabled())
         self._threads: tuple[tuple[int, ssl.SSLContext], Clients[httpx.Client, threading.Semaphore]] | None = None
         self._loops: dict[
             asyncio.AbstractEventLoop, tuple[ssl.SSLContext, Clients[httpx.AsyncClient, asyncio.Semaphore]]
@@ -170,7 +172,8 @@ class Connection:
         return reply
 
     def _send_once(self, attempt: Attempt, progress: Progress) -> Reply:
-        time.sleep(attempt.pause)
+        if attempt.pause:
+            time.sleep(attempt.pause)
         begun = time.monotonic()
         target = self._source.now or self._source.find()
         # A node that has to be started takes its own time.
@@ -178,13 +181,18 @@ class Connection:
         token = self._token(target) or self._obtain(target, until)
         if isinstance(token, Reply):
             return token
+        attempt, since = Attempt(attempt.path, attempt.body, until), time.monotonic()
+        with self._turn(target, token, attempt, since, progress) as member:
+            reply = (member.wait() if member else None) or self._request(target, token, since, progress, attempt)
+        return self._heard(target, token, reply)
+
+    def _request(self, target: Target, token: str, since: float, progress: Progress, attempt: Attempt) -> Reply:
         clients = self._of_process(target)
-        turn = time.monotonic()
         with clients.free, clients.one() as client:
-            sent = request(target, token, attempt, until + self._queued(turn))
+            sent = request(target, token, attempt, attempt.until + self._queued(since))
             progress.has_sent = True
             try:
-                return self._heard(target, token, client.request(**sent))
+                return self._received(client.request(**sent))
             except httpx.RequestError:
                 self._source.lost(target)
                 raise
@@ -199,17 +207,43 @@ class Connection:
             token = await asyncio.to_thread(self._obtain, target, until)
         if isinstance(token, Reply):
             return token
+        attempt, since = Attempt(attempt.path, attempt.body, until), time.monotonic()
+        with self._turn(target, token, attempt, since, progress) as member:
+            reply = await member.wait_async() if member else None
+            reply = reply or await self._request_async(target, token, since, progress, attempt)
+        return self._heard(target, token, reply)
+
+    async def _request_async(
+        self, target: Target, token: str, since: float, progress: Progress, attempt: Attempt
+    ) -> Reply:
         clients = self._of_loop(target)
-        turn = time.monotonic()
         async with clients.free:
             with clients.one() as client:
-                sent = request(target, token, attempt, until + self._queued(turn))
+                sent = request(target, token, attempt, attempt.until + self._queued(since))
                 progress.has_sent = True
                 try:
-                    return self._heard(target, token, await client.request(**sent))
+                    return self._received(await client.request(**sent))
                 except httpx.RequestError:
                     self._source.lost(target)
                     raise
+
+    @contextmanager
+    def _turn(
+        self, target: Target, token: str, attempt: Attempt, since: float, progress: Progress
+    ) -> Iterator[Member | None]:
+        """The attempt's place in a batch, if it has to wait for one."""
+        if self._batcher.pid != os.getpid():
+            # The threads of batches do not survive a fork.
+            self._batcher = Batcher(self._batcher.is_on)
+        # Only attempts with the same timeout share a request, so that none waits beyond its own.
+        key = (id(target), token, round(min(attempt.until - since, ATTEMPT_SECONDS), 1))
+        send = partial(self._request, target, token, since, Progress())
+        with self._batcher.turn(key, attempt, trace().get("traceparent", ""), send) as member:
+            try:
+                yield member
+            finally:
+                if member and not member.withdraw():
+                    progress.has_sent = True
 
     def _token(self, target: Target) -> str | None:
         """The bearer token, unless an exchange has to come first."""
@@ -222,7 +256,8 @@ class Connection:
         """Sends a request without a bearer token."""
         with self._of_process(target).one() as client:
             try:
-                return self._heard(target, "", client.request(**request(target, "", attempt, attempt.until)))
+                response = client.request(**request(target, "", attempt, attempt.until))
+                return self._heard(target, "", self._received(response))
             except httpx.RequestError:
                 self._source.lost(target)
                 raise
@@ -231,15 +266,18 @@ class Connection:
         """How long a call has waited for its turn while others got answers: that is no sign of a ledger that gives none."""
         return time.monotonic() - since if self._answered > since else 0.0
 
-    def _heard(self, target: Target, token: str, response: httpx.Response) -> Reply:
+    def _received(self, response: httpx.Response) -> Reply:
         self._answered = time.monotonic()
-        if response.status_code >= 500:
+        return Reply(response.status_code, response.content)
+
+    def _heard(self, target: Target, token: str, reply: Reply) -> Reply:
+        if reply.status >= 500:
             # Stopping, fenced, or cut off from its leader: another node may do better.
             self._source.lost(target)
-        if response.status_code == httpx.codes.UNAUTHORIZED and target.identity and token:
+        if reply.status == httpx.codes.UNAUTHORIZED and target.identity and token:
             target.identity.discard(token)
-            return StaleCredential(response.status_code, response.content)
-        return Reply(response.status_code, response.content)
+            return StaleCredential(reply.status, reply.body, reply.parsed)
+        return reply
 
     def _of_process(self, target: Target) -> Clients[httpx.Client, threading.Semaphore]:
         """Those of this process: connections do not survive a fork."""

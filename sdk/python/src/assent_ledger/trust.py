@@ -8,6 +8,7 @@ import math
 import threading
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import Any
 from urllib.parse import urlencode
 
@@ -19,6 +20,7 @@ from .errors import Undecided
 
 FIELDS = ["@v", "count", "first_seq", "index", "key_name", "leaf", "origin", "path", "root", "signature"]
 PAGE = 1000
+COMPACT = json.JSONEncoder(ensure_ascii=False, check_circular=False, separators=(",", ":"))
 
 Body = dict[str, str]
 """An endorsement or a retirement."""
@@ -127,7 +129,7 @@ class Trust:
 def exact(text: str) -> dict[str, Any]:
     """Reads an object whose text is the only one for its value: what names a field twice, for instance, is refused."""
     value = json.loads(text)
-    if not isinstance(value, dict) or json.dumps(value, ensure_ascii=False, separators=(",", ":")) != text:
+    if not isinstance(value, dict) or COMPACT.encode(value) != text:
         raise NotProven("the record is not canonical JSON")
     return value
 
@@ -194,8 +196,9 @@ def find(keys: list[ReceiptKey], name: str, size: int) -> ReceiptKey | None:
     return next((key for key in keys if key.name == name and key.since <= size <= key.until), None)
 
 
+@lru_cache(maxsize=64)
 def is_signed(text: str, public_key: str, signature: str) -> bool:
-    """Whether an Ed25519 key has signed a text."""
+    """Whether an Ed25519 key has signed a text. All receipts of a batch have the same signature."""
     try:
         Ed25519PublicKey.from_public_bytes(bytes.fromhex(public_key)).verify(bytes.fromhex(signature), text.encode())
     except InvalidSignature:

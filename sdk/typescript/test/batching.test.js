@@ -1,0 +1,95 @@
+// Concurrent calls share requests, and each has the result that it would have had alone.
+
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { Batcher, BatchPolicy } from "../dist/batching.js";
+import { TestNode } from "./support/node.js";
+
+let node;
+before(async () => {
+  node = await TestNode.start();
+});
+after(() => node.remove());
+
+async function batched() {
+  const metrics = await (await fetch(`http://127.0.0.1:${node.port + 2}/metrics`)).text();
+  return Number(/^assent_batched_commands_total (\d+)/m.exec(metrics)[1]);
+}
+
+async function crowd(assent, run, count) {
+  const [read, ids] = [assent.tool("read_notes", ({ id }) => id), [...Array(count).keys()]];
+  assert.deepEqual(await assent.run(run, () => Promise.all(ids.map(id => read({ id })))), ids);
+}
+
+test("concurrent calls are batched, unless that is turned off", async () => {
+  process.env.ASSENT_BATCHING = "sometimes";
+  assert.throws(() => node.client(), /set it to on or off/);
+  process.env.ASSENT_BATCHING = "Off";
+  await crowd(node.client(), "off", 5);
+  delete process.env.ASSENT_BATCHING;
+  await crowd(node.client(), "lone", 1);
+  assert.equal(await batched(), 0);
+  await crowd(node.client(), "crowd", 300);
+  assert.ok((await batched()) >= 298);
+  assert.deepEqual(await node.statuses("crowd"), Array(300).fill("success"));
+});
+
+test("denied, replaced, refused and oversized calls have their own results", async () => {
+  const assent = node.client();
+  const call = (tool, input) =>
+    assent
+      .tool(
+        tool,
+        given => given,
+      )(input)
+      .catch(error => error.message);
+  const calls = [
+    () => call("pay_invoice", { invoiceId: "I", amount: 20000 }),
+    () => call("send_mail", { to: "a@desk.example", body: "}]" }),
+    () => call("send_mail", { to: "a@count.example", body: "" }),
+    () => call("no such name", {}),
+    () => call("read_notes", { text: "x".repeat(5 << 20) }),
+  ];
+  const [, ...together] = await Promise.all([
+    crowd(assent, "good", 6),
+    ...calls.map(each => assent.run("mixed", each)),
+  ]);
+  for (const [index, each] of calls.entries()) assert.deepEqual(together[index], await assent.run("alone", each));
+});
+
+test("calls outlive a restart of the node", async () => {
+  const assent = node.client();
+  await node.sleep();
+  await Promise.all([crowd(assent, "restart", 20), node.wake()]);
+  assert.equal((await node.statuses("restart")).length, 20);
+});
+
+/** A batcher whose two slots are held by requests that never return. */
+function stalled(post) {
+  const batcher = new Batcher(new BatchPolicy(), command => (command.body ? post(command) : new Promise(() => {})));
+  const send = (body, signal = new AbortController().signal) =>
+    batcher.send({ path: "/v1/evaluate", body, token: "t", until: Date.now() + 10_000, signal });
+  ["", ""].forEach(body => send(body));
+  return send;
+}
+
+test("neither stalled requests nor an expired call hold up a batch", async () => {
+  const send = stalled(async ({ body }) => {
+    const results = JSON.parse(body).commands.map(({ evaluate }) => ({ decision: evaluate }));
+    assert.equal(results.length, 1);
+    return { status: 200, text: JSON.stringify({ results }) };
+  });
+  const [expired, patient] = await Promise.allSettled([send("1", AbortSignal.timeout(1)), send("2")]);
+  assert.deepEqual([expired.reason.name, patient.value.text], ["TimeoutError", "2"]);
+});
+
+test("a node without batches gets each command alone, and no second batch", async () => {
+  let batches = 0;
+  const send = stalled(async ({ path, body }) => {
+    if (path !== "/v1/batch") return { status: 200, text: body };
+    batches += 1;
+    return { status: 404, text: "" };
+  });
+  const replies = [...(await Promise.all([send("1"), send("2")])), await send("3")];
+  assert.deepEqual([replies.map(({ text }) => text).join(), batches], ["1,2,3", 1]);
+});
