@@ -47,7 +47,7 @@ test("denied, replaced, refused and oversized calls have their own results", asy
     () => call("pay_invoice", { invoiceId: "I", amount: 20000 }),
     () => call("send_mail", { to: "a@desk.example", body: "}]" }),
     () => call("send_mail", { to: "a@count.example", body: "" }),
-    () => call("no such name", {}),
+    () => assent.run("r".repeat(500), () => call("read_notes", {})),
     () => call("read_notes", { text: "x".repeat(5 << 20) }),
   ];
   const [, ...together] = await Promise.all([
