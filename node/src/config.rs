@@ -4,11 +4,13 @@ mod anchor;
 mod check;
 mod environment;
 mod erasure;
+mod history;
 mod issuer;
 
 pub use anchor::{Anchor, LockMode, LockSettings, TimeAuthority, Witness};
 pub use check::Checked;
 pub use erasure::Erasure;
+pub use history::History;
 pub use issuer::IssuerSource;
 
 use std::path::{Path, PathBuf};
@@ -49,6 +51,9 @@ pub struct Config {
     /// How soon erased data leaves the files.
     #[serde(default)]
     pub erasure: Erasure,
+    /// How much history stays on this node. Default: all.
+    #[serde(default)]
+    pub history: History,
     /// How the node finds its cluster by itself. Default: an operator forms the cluster.
     #[serde(default)]
     pub cluster: Option<Cluster>,
@@ -339,6 +344,7 @@ impl Config {
         if self.backup.as_ref().is_some_and(|backup| backup.copy_hours == 0) {
             return wrong("backup.copy_hours", "must be at least 1".to_owned());
         }
+        self.history.check().or_else(|(key, why)| wrong(key, why))?;
         if self.erasure.within_minutes == 0 {
             return wrong("erasure.within_minutes", "must be at least 1".to_owned());
         }

@@ -16,6 +16,7 @@ pub mod erasure;
 pub mod fence;
 pub mod files;
 pub mod handles;
+pub mod history;
 pub mod identity;
 mod issuers;
 pub mod key_files;

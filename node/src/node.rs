@@ -26,6 +26,7 @@ use crate::config::Config;
 use crate::erasure::{self, ErasureStatus};
 use crate::fence::Fence;
 use crate::files;
+use crate::history::{self, HistoryStatus};
 use crate::identity::{IdentityError, NodeIdentity};
 use crate::key_files;
 use crate::key_rotation::{self, RotationStatus};
@@ -47,6 +48,7 @@ use crate::seal::uploader::{self, ArchiveAccess};
 use crate::seal::{attester, sealer, start};
 use crate::sickness::{self, Sickness};
 use crate::store::Store;
+use crate::store::cold::ColdReader;
 use crate::store::secrets::StorageKey;
 use crate::store::state_machine::StateMachine;
 use crate::tls::TlsMaterial;
@@ -85,6 +87,7 @@ pub struct Node {
     backup: BackupStatus,
     storage_key: StorageKey,
     erasure: ErasureStatus,
+    pub(crate) history: HistoryStatus,
     pub(crate) rotation: RotationStatus,
     payload_reads: PayloadReads,
     pub(crate) last_uses: LastUses,
@@ -145,6 +148,8 @@ async fn open_data(
     });
     let store = store.map_err(failed)?;
     let mut log = log.unwrap_or_else(|panic| std::panic::resume_unwind(panic)).map_err(failed)?;
+    store
+        .attach_archive(ColdReader::new(AnchorTarget::new(&config.anchor, &config.origin), config.history.cache_bytes));
     compile_active(store.clone());
     raft::reconcile::reconcile(&mut log, &store).await.map_err(failed)?;
     Ok((store, log))
@@ -201,6 +206,7 @@ impl Node {
             id: identity.id,
             store,
             storage_key,
+            history: HistoryStatus::default(),
             rotation: RotationStatus::default(),
             raft_log,
             raft,
@@ -238,6 +244,7 @@ impl Node {
         tokio::spawn(attester::run(self.clone()));
         tokio::spawn(ticker::run(self.clone()));
         tokio::spawn(erasure::run(self.clone()));
+        tokio::spawn(history::run(self.clone()));
         tokio::spawn(key_rotation::run(self.clone()));
         tokio::spawn(payload_reads::run(self.clone()));
         tokio::spawn(last_use::run(self.clone()));

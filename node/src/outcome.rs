@@ -8,6 +8,8 @@ use assent_kernel::refusal::{Refusal, beginning};
 use assent_proto::v1::{Failure, Write};
 use tonic::{Code, Status};
 
+use crate::store::cold::ColdError;
+
 /// Longest text of an error, in bytes: it travels in a header, where others have to fit, too.
 const TEXT_BYTES_MAX: usize = 3 << 10;
 
@@ -158,6 +160,18 @@ impl ApiError {
     pub fn issuer_unavailable(cause: &str) -> Self {
         let message = format!("cannot get the issuer's keys: {cause}");
         Self::new("ISSUER_UNAVAILABLE", Code::Unavailable, WriteOutcome::NotAccepted, message, 1000)
+    }
+
+    /// Pruned data cannot be read from the archive. Another node may still have it.
+    pub fn cold(error: &ColdError) -> Self {
+        let pruned = format!("this node has pruned the requested data, and {error}");
+        match error {
+            ColdError::Unavailable(_) => {
+                Self::new("ARCHIVE_UNAVAILABLE", Code::Unavailable, WriteOutcome::NotAccepted, pruned, 1000)
+            }
+            ColdError::Damaged { .. } => ApiError { code: "ARCHIVE_DAMAGED", ..Self::internal(pruned) },
+            ColdError::Expired(_) => Self::not_found(error.to_string()),
+        }
     }
 
     /// The node is stopping.

@@ -68,7 +68,12 @@ plain_commands_of!(Admin, command_service, {
         async fn seal_now(&self, request: Request<v1::SealNowRequest>) -> ServiceResult<CommandResponse> {
             let make = |api: &Api, asked: v1::SealNowRequest, caller: &Caller| api.seal_now(&asked, caller);
             let at_leader = |channel, asked| async move { admin(channel).seal_now(asked).await };
-            let done = self.api.command_as(request, make, Api::recorded, at_leader).await;
+            // Callers take `first_seq` for the seal's position, so a base marker before it is left out.
+            let answer = |api: &Api, settled: &CommandResult| {
+                let all = api.recorded(settled)?;
+                Ok(CommandResponse { first_seq: all.first_seq + u64::from(all.entries.saturating_sub(1)), entries: 1, ..all })
+            };
+            let done = self.api.command_as(request, make, answer, at_leader).await;
             done.map(Response::new).map_err(|e| self.api.failed(e))
         }
     }

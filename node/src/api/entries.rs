@@ -34,7 +34,8 @@ const AHEAD_ENTRIES: usize = 64;
 /// Response metadata with the ledger's size when the stream was opened. A client that resumes a listing uses it to avoid a node that is behind.
 const SIZE_KEY: &str = "assent-size";
 
-type Leaf = (Seq, Vec<u8>);
+/// A position that was examined, and its leaf unless the listing leaves it out.
+type Leaf = (Seq, Option<Vec<u8>>);
 /// A stream of entries. It ends without an error only when it is complete.
 pub type Records = BoxStream<'static, Result<EntryRecord, Status>>;
 
@@ -47,6 +48,17 @@ enum Source {
     Tenants(Vec<TenantId>),
     /// One run's entries.
     Run(TenantId, String),
+}
+
+impl Source {
+    /// The tenant of the source's pruned entries, if they have only one. The system's are never pruned.
+    fn tenant(&self) -> Option<&TenantId> {
+        match self {
+            Source::All => None,
+            Source::Tenants(tenants) => tenants.last(),
+            Source::Run(tenant, _) => Some(tenant),
+        }
+    }
 }
 
 /// What an entry must be to be given.
@@ -154,22 +166,21 @@ impl Query {
             return Ok(all);
         }
         let bisect = move |api: &Api| {
-            let start = since.map_or(Ok(all.start), |time| first_at(api, time, all.clone()))?;
-            let end = until.map_or(Ok(end), |time| first_at(api, time, start..end))?;
+            let start = since.map_or(Ok(all.start), |time| first_at(api, all.clone(), |(_, latest)| latest >= time))?;
+            let end = until.map_or(Ok(end), |time| first_at(api, start..end, |(earliest, _)| earliest >= time))?;
             Ok(start..end)
         };
         scan.slice(bisect).await
     }
 }
 
-/// The first of some positions whose entry is not older than `time`; the end of the range if there is none.
-fn first_at(api: &Api, time: Time, mut within: Range<u64>) -> Result<u64, ApiError> {
+/// The first of some positions whose bounds in time are late enough; the end of the range if there is none.
+fn first_at(api: &Api, mut within: Range<u64>, is_late: impl Fn((Time, Time)) -> bool) -> Result<u64, ApiError> {
+    let lister = api.node.store().lister(None).map_err(errors::storage)?;
     while !within.is_empty() {
         let middle = within.start + (within.end - within.start) / 2;
-        let leaf = api.node.store().entry(Seq(middle)).map_err(errors::storage)?;
-        let entry = leaf.as_deref().and_then(|leaf| EntryView::parse(leaf).ok());
         api.metrics.entries_examined.inc();
-        if entry.ok_or_else(|| errors::storage(StoreError::Malformed("entry")))?.time < time {
+        if !is_late(lister.time_bounds(Seq(middle)).map_err(errors::storage)?) {
             within.start = middle + 1;
         } else {
             within.end = middle;
@@ -201,41 +212,43 @@ fn text(field: &str, text: String, max: usize) -> Result<String, ApiError> {
     Ok(text)
 }
 
-/// Up to a page of a source's entries from `from` on and below `end`, in order, and where the next page begins.
-fn page(store: &Store, source: &Source, from: Seq, end: u64) -> Result<(Vec<Leaf>, Seq), StoreError> {
-    // Entries that are applied during this read are left for the next page.
-    let below_end = |mut seqs: Vec<Seq>| {
-        seqs.retain(|seq| seq.0 < end);
-        leaves(store, seqs)
-    };
-    let entries = match source {
-        Source::All => store.entries(from, end.saturating_sub(from.0).min(PAGE_ENTRIES as u64) as usize)?,
+/// Up to a page of a query's entries below `end`, in order, and where the next page begins.
+fn page(store: &Store, query: &Query, end: u64) -> Result<(Vec<Leaf>, Seq), StoreError> {
+    let lister = store.lister(query.wanted.kind.as_deref())?;
+    let from = lister.skip(query.from, query.source.tenant())?.min(Seq(end));
+    let mut seqs = Vec::new();
+    match &query.source {
+        Source::All => seqs.extend((from.0..end).take(PAGE_ENTRIES).map(Seq)),
         Source::Tenants(tenants) => {
-            let mut seqs = Vec::new();
             for tenant in tenants {
                 seqs.extend(store.tenant_entries(tenant, from, PAGE_ENTRIES)?);
             }
-            below_end(first_of(seqs))?
+            seqs = first_of(seqs);
         }
-        Source::Run(tenant, run) => below_end(store.run_entries(tenant, run, from, PAGE_ENTRIES)?)?,
-    };
+        Source::Run(tenant, run) => seqs = store.run_entries(tenant, run, from, PAGE_ENTRIES)?,
+    }
+    // Entries that are applied during this read are left for the next page.
+    seqs.retain(|seq| seq.0 < end);
+    let entries = lister.leaves(&seqs, query.source.tenant())?;
     let next = match entries.last() {
-        Some((last, _)) if entries.len() == PAGE_ENTRIES => Seq(last.0.saturating_add(1)),
-        _ => Seq(end.max(from.0)),
+        Some((last, _)) if entries.len() < seqs.len() || seqs.len() == PAGE_ENTRIES => Seq(last.0.saturating_add(1)),
+        _ => Seq(end.max(query.from.0)),
     };
     Ok((entries, next))
 }
 
 /// The entries of the query's next page that pass its filters, and where the page after it begins.
 fn matching(api: &Api, query: &Query, end: u64) -> Result<(Vec<EntryRecord>, Seq), ApiError> {
-    let (entries, next) = page(api.node.store(), &query.source, query.from, end).map_err(errors::storage)?;
+    let (entries, next) = page(api.node.store(), query, end).map_err(errors::storage)?;
     api.metrics.entries_examined.inc_by(entries.len() as u64);
     let mut records = Vec::new();
     for (seq, leaf) in entries {
         if query.left == Some(records.len() as u64) {
             break;
         }
-        if query.wanted.admits(&leaf)? {
+        if let Some(leaf) = leaf
+            && query.wanted.admits(&leaf)?
+        {
             records.push(record(seq, leaf));
         }
     }
@@ -251,11 +264,6 @@ fn first_of(mut seqs: Vec<Seq>) -> Vec<Seq> {
     seqs.sort_unstable();
     seqs.truncate(PAGE_ENTRIES);
     seqs
-}
-
-fn leaves(store: &Store, seqs: Vec<Seq>) -> Result<Vec<Leaf>, StoreError> {
-    let leaf = |seq| store.entry(seq)?.map(|leaf| (seq, leaf)).ok_or(StoreError::Malformed("entry index"));
-    seqs.into_iter().map(leaf).collect()
 }
 
 impl Api {

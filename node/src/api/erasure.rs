@@ -14,7 +14,7 @@ impl Api {
         let ControlCommand::ErasePayload { tenant, seq, commitment, .. } = control.as_ref() else { return Ok(()) };
         let store = self.node.store();
         // A caller who may not erase gets the kernel's refusal, and learns nothing about the entry.
-        if decide(store.view().as_ref(), command).is_err() {
+        if decide(store.view().as_ref(), command).is_err() || store.entry_of_payload(tenant, commitment) == Some(*seq) {
             return Ok(());
         }
         let leaf = store.entry(*seq).map_err(errors::storage)?.unwrap_or_default();

@@ -44,8 +44,11 @@ pub fn leader_unreachable() -> ApiError {
 }
 
 /// The store cannot give what was asked for.
-pub fn storage(error: impl std::fmt::Display) -> ApiError {
-    ApiError::internal(format!("store: {error}"))
+pub fn storage(error: impl std::fmt::Display + std::any::Any) -> ApiError {
+    match (&error as &dyn std::any::Any).downcast_ref() {
+        Some(crate::store::StoreError::Cold(cold)) => ApiError::cold(cold),
+        _ => ApiError::internal(format!("store: {error}")),
+    }
 }
 
 /// The same error in other words.

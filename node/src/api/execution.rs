@@ -79,7 +79,7 @@ impl Api {
         let Some(found) = found else { return Ok(None) };
         let Some(run) = &found.entry.run_id else { return Ok(None) };
         let later = store.run_entries(&caller.tenant, run, Seq(seq.0 + 1), LOOKED_AT_MAX).map_err(errors::storage)?;
-        let leaves = later.into_iter().filter_map(|later| store.entry(later).transpose());
+        let leaves = later.into_iter().filter_map(|later| store.local_entry(later).transpose());
         found.ended(leaves, self.node.stamp().time).map_err(errors::storage)
     }
 
@@ -120,9 +120,9 @@ impl Api {
         Ok(recorded.filter(|recorded| says_the_same(&recorded.bytes)).map(|recorded| recorded.bytes.to_vec()))
     }
 
-    /// The decision of the caller's tenant at a position.
+    /// The decision of the caller's tenant at a position. One that can still be redeemed is never pruned.
     fn decision_at(&self, seq: Seq, caller: &Caller) -> Result<Option<Recorded>, ApiError> {
-        let Some(leaf) = self.node.store().entry(seq).map_err(errors::storage)? else { return Ok(None) };
+        let Some(leaf) = self.node.store().local_entry(seq).map_err(errors::storage)? else { return Ok(None) };
         let recorded = Recorded::read(&leaf).map_err(|e| ApiError::internal(e.to_string()))?;
         let is_decision = matches!(recorded.body, Some(EventBody::Decision(_)));
         Ok(Some(recorded).filter(|found| is_decision && found.entry.tenant == caller.tenant))

@@ -26,6 +26,7 @@ mod exchange;
 pub mod execution;
 pub mod forward;
 pub mod grants;
+mod history_metrics;
 pub mod http;
 pub mod http_json;
 pub(crate) mod in_process;

@@ -10,6 +10,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::{Metric, Registry};
 
 use super::archive::storage_check;
+use super::history_metrics::HistoryMetrics;
 use super::under_way::InFlightRequests;
 use crate::node::Node;
 use crate::sickness::Cause;
@@ -54,6 +55,7 @@ pub struct Observed {
     storage_failed: Number,
     unattested: Number,
     held: Number,
+    history: HistoryMetrics,
     erasure_pending: Number,
     erasure_overdue: Number,
     clock_ahead: Seconds,
@@ -103,6 +105,7 @@ impl Observed {
                 "1 if the last storage check found that the archive is not write-once",
             ),
             unattested: add(r, "attesters_failing", "Witnesses and timestamp authorities whose last request failed"),
+            history: HistoryMetrics::new(r),
             held: add(r, "held", "1 while writes are held until the ledger is compared with its archive"),
             erasure_pending: add(r, "erasure_pending", "1 while erased data may remain in files"),
             erasure_overdue: add(r, "erasure_overdue", "1 while erased data remains in files past its deadline"),
@@ -164,6 +167,7 @@ impl Observed {
         self.storage_failed.set(u64::from(write_once == Some(WriteOnce::Failed)));
         self.unattested.set(node.archive().unattested().len() as u64);
         self.held.set(u64::from(!node.gate().is_open()));
+        self.history.read(node);
         self.erasure_pending.set(u64::from(node.is_erasure_pending()));
         self.erasure_overdue.set(u64::from(node.erasure().overdue(node.is_leader()).is_some()));
         self.clock_ahead.set(node.clock().ahead_micros(node.is_leader()) as f64 / 1e6);
@@ -197,7 +201,7 @@ fn sealed_at(node: &Node, size: TreeSize) -> f64 {
     row.map_or(Time(0), |row| row.time).0 as f64 / 1e6
 }
 
-fn add<M: Metric + Clone + Default>(registry: &mut Registry, name: &str, help: &str) -> M {
+pub(super) fn add<M: Metric + Clone + Default>(registry: &mut Registry, name: &str, help: &str) -> M {
     let metric = M::default();
     registry.register(name, help, metric.clone());
     metric

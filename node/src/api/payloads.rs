@@ -25,7 +25,9 @@ pub(super) async fn read(scan: &Scan, request: &PayloadRequest) -> Result<Payloa
     }
     let result = disclose(scan, &tenant, vec![commitment], request.with_key).await?.pop();
     result.and_then(|result| result.payload).ok_or_else(|| {
-        ApiError::not_found(format!("tenant {tenant} has no payload {commitment}; it may have been erased"))
+        ApiError::not_found(format!(
+            "tenant {tenant} has no payload {commitment}; it may have been erased or have expired"
+        ))
     })
 }
 
@@ -110,7 +112,12 @@ async fn must_have_written(
         0 => {
             let tenant = tenant.clone();
             let newest = move |api: &Api| {
-                api.node.store().newest_tenant_entries(&tenant, AUTHOR_SEARCH_MAX).map_err(errors::storage)
+                let (store, floor) = (api.node.store(), api.node.store().floor());
+                let mut seqs = store.newest_tenant_entries(&tenant, AUTHOR_SEARCH_MAX).map_err(errors::storage)?;
+                // Searching the archive could read a span for each entry.
+                let known = store.entry_of_payload(&tenant, &commitment);
+                seqs.retain(|seq| *seq >= floor || Some(*seq) == known);
+                Ok(seqs)
             };
             scan.slice(newest).await?
         }

@@ -2,9 +2,9 @@
 
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::TreeSize;
+use assent_ledger::ids::{Seq, TreeSize};
 use assent_ledger::note::Note;
-use assent_ledger::tree::{NodeAddress, NodeRead, consistency_path, inclusion_path};
+use assent_ledger::tree::{NodeAddress, NodeRead, consistency_path, inclusion_path, root_at};
 use assent_proto::v1::{
     CheckpointResponse, ConsistencyProofRequest, InclusionProofRequest, ProofResponse, SealInfo, SealsRequest,
     SealsResponse,
@@ -14,6 +14,7 @@ use super::scans::Scan;
 use super::{Api, convert, errors};
 use crate::outcome::ApiError;
 use crate::seal::span;
+use crate::store::Store;
 use crate::store::seals::SealRow;
 
 /// Seals in one answer.
@@ -60,11 +61,11 @@ impl Api {
                 format_args!("below the size, {size}; newer entries can be proven once the next seal is cosigned"),
             ));
         }
-        let tree = self.node.store().nodes();
+        let tree = self.tree_at([request.seq + 1, size.0])?;
         let leaf = tree.node(NodeAddress { level: 0, index: request.seq }).map_err(errors::storage)?;
         let leaf = leaf.ok_or_else(|| ApiError::internal(format!("the hash of entry {} is missing", request.seq)))?;
-        let path = inclusion_path(tree.as_ref(), request.seq, size).map_err(errors::storage)?;
-        let root = tree.root_at(size).map_err(errors::storage)?;
+        let path = inclusion_path(tree, request.seq, size).map_err(errors::storage)?;
+        let root = root_at(tree, size).map_err(errors::storage)?;
         Ok(ProofResponse { leaf_hash: leaf.0.to_vec().into(), ..proof(size, root, path) })
     }
 
@@ -76,9 +77,17 @@ impl Api {
             let right = format_args!("between 1 and to_size, {to}");
             return Err(convert::wrong("from_size", format_args!("is {from}"), right));
         }
-        let tree = self.node.store().nodes();
-        let path = consistency_path(tree.as_ref(), from, to).map_err(errors::storage)?;
-        Ok(proof(to, tree.root_at(to).map_err(errors::storage)?, path))
+        let tree = self.tree_at([from.0, to.0])?;
+        let path = consistency_path(tree, from, to).map_err(errors::storage)?;
+        Ok(proof(to, root_at(tree, to).map_err(errors::storage)?, path))
+    }
+
+    /// The tree, once the last leaf hashes of these sizes are at hand: a failure of the archive then keeps its own error code.
+    fn tree_at(&self, sizes: [u64; 2]) -> Result<&Store, ApiError> {
+        for size in sizes {
+            self.node.store().leaf_hash_at(Seq(size - 1)).map_err(errors::storage)?;
+        }
+        Ok(self.node.store())
     }
 
     /// The size that a proof is for; 0 asks for the newest co-signed one.
@@ -124,6 +133,9 @@ impl Api {
     /// The manifest of a co-signed seal, which must come out as it was committed.
     fn manifest_of(&self, seal: &SealRow) -> Result<Vec<u8>, ApiError> {
         let Some(cosigned) = &seal.cosigned else { return Ok(Vec::new()) };
+        if !self.node.store().can_rebuild(seal).map_err(errors::storage)? {
+            return self.node.store().archived_manifest(seal).map_err(errors::storage);
+        }
         let key = self.node.log_key_at(seal.size).map_err(ApiError::internal)?;
         let objects = span::build(self.node.store(), self.node.origin(), &key, seal);
         let manifest = objects.map_err(|e| ApiError::internal(e.to_string()))?.manifest;

@@ -134,6 +134,10 @@ async fn leaf_hashes(scan: &Scan, request: v1::LeafHashesRequest) -> Result<v1::
     for from in (from_seq..end).step_by(SLICE_ROWS) {
         let rows = SLICE_ROWS.min((end - from) as usize);
         let hash = move |api: &Api| -> Result<Vec<bytes::Bytes>, ApiError> {
+            if from < api.node.store().floor().0 {
+                let hashes = (from..).take(rows).filter_map(|seq| api.node.store().leaf_hash_at(Seq(seq)).transpose());
+                return hashes.map(|hash| Ok(hash.map_err(errors::storage)?.0.to_vec().into())).collect();
+            }
             let leaves = api.node.store().entries(Seq(from), rows).map_err(errors::storage)?;
             Ok(leaves.iter().map(|(_, leaf)| leaf_hash(leaf).0.to_vec().into()).collect())
         };

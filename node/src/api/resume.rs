@@ -2,7 +2,8 @@
 
 use assent_kernel::command::{Caller, Command, CommandBody, OfferedSource, RequestId};
 use assent_kernel::limits::JUSTIFICATION_BYTES_MAX;
-use assent_ledger::ids::TenantId;
+use assent_ledger::archive::SpanName;
+use assent_ledger::ids::{TenantId, TreeSize};
 use assent_proto::v1::{CommandResponse, ResumeRequest};
 use assent_requests::field;
 use tonic::metadata::MetadataMap;
@@ -11,6 +12,7 @@ use super::errors::{self, CallError};
 use super::route::Route;
 use super::under_way::RequestKey;
 use super::{Api, auth, convert, forward, must_be_operator};
+use crate::cluster::lineage;
 use crate::outcome::ApiError;
 
 impl Api {
@@ -44,15 +46,37 @@ impl Api {
         if !waits && self.remembered(RequestKey::of(&command)).is_none() {
             return Err(ApiError::conflict("the ledger is not waiting for its archive; there is nothing to resume"));
         }
+        let may_lack = self.may_lack_spans().await?;
         let recording = self.node.batcher().past_gate();
         let settled = match tokio::time::timeout(self.request_timeout(), recording.submit(command)).await {
             Ok(settled) => settled?,
             Err(_) => return Err(errors::timed_out()),
         };
         let answer = self.recorded(&settled)?;
-        self.node.archive().accept_lack();
+        if may_lack {
+            self.node.archive().accept_lack();
+        }
         self.node.gate().open("an operator resumed it");
         Ok(answer)
+    }
+
+    /// After pruning, the archive holds the only copy. An outage may be overridden, but an archive without that history must not be continued.
+    async fn may_lack_spans(&self) -> Result<bool, ApiError> {
+        let (store, floor) = (self.node.store().clone(), self.node.store().floor());
+        if floor.0 == 0 || self.node.config().history.allow_lost {
+            return Ok(true);
+        }
+        let Some(seal) = store.seal(TreeSize(floor.0)).map_err(errors::storage)? else { return Ok(false) };
+        let (span, manifest) =
+            (SpanName { start: seal.start, end: seal.size }, seal.cosigned.map(|row| row.manifest).unwrap_or_default());
+        let holds = async { lineage::archive(&self.node).await?.holds(span, &manifest).await };
+        match tokio::time::timeout(self.request_timeout() / 2, holds).await {
+            Ok(Ok(false)) => Err(ApiError::conflict(format!(
+                "entries before {floor} were pruned and exist only in the archive, but this archive lacks span {span}; mount or copy the \
+                 ledger's archive, or if it is lost for good, set history.allow_lost = true on the nodes and resume again"
+            ))),
+            found => Ok(matches!(found, Ok(Ok(true)))),
+        }
     }
 
     /// Made from the request alone, so that a repeated request is the same command.

@@ -21,6 +21,8 @@ pub struct Anchor {
     pub url: Option<Location>,
     /// How S3 locks. It has no default, since nobody can take a lock back.
     pub lock: Option<LockSettings>,
+    /// The signed retention class of tenants without one; 0 never expires. Default: `lock.days`, or else 0.
+    pub retain_days: Option<u32>,
     /// Who cosigns checkpoints from outside. Default: nobody.
     pub witness: Vec<Witness>,
     /// Who stamps checkpoints with the time. Default: nobody.
@@ -32,7 +34,7 @@ pub struct Anchor {
 impl Default for Anchor {
     fn default() -> Self {
         let (directory, witness, time_authority) = Default::default();
-        Anchor { directory, url: None, lock: None, witness, time_authority, attest_seconds: 60 }
+        Anchor { directory, url: None, lock: None, retain_days: None, witness, time_authority, attest_seconds: 60 }
     }
 }
 
@@ -73,7 +75,9 @@ impl LockSettings {
     /// The lock of a retention class from a time on.
     pub fn of_class(&self, class: u32, from: Time) -> Option<Lock> {
         let (mode, days) = (self.mode.0?, if class == 0 { self.days } else { class });
-        let mode = if self.governance_classes.contains(&class) { Mode::Governance } else { mode };
+        // The pack of the default duration also holds the tenants without a class, whose lock must not get weaker.
+        let is_listed = |class| self.governance_classes.contains(&class);
+        let mode = if is_listed(if class == self.days { 0 } else { class }) { Mode::Governance } else { mode };
         Some(Lock { legal_hold: self.legal_hold, ..Lock::new(mode, from, u64::from(days) * 86_400) })
     }
 
@@ -133,6 +137,15 @@ impl Anchor {
         self.url.clone().unwrap_or_else(|| Location::Folder(self.directory.clone()))
     }
 
+    /// The default retention class, which the leader records.
+    pub fn default_days(&self) -> u32 {
+        self.retain_days.unwrap_or_else(|| self.locked_days())
+    }
+
+    fn locked_days(&self) -> u32 {
+        self.lock.as_ref().filter(|lock| lock.mode.0.is_some()).map_or(0, |lock| lock.days)
+    }
+
     /// Whether anybody is asked to attest.
     pub fn is_attested(&self) -> bool {
         !self.witness.is_empty() || !self.time_authority.is_empty()
@@ -162,6 +175,15 @@ impl Anchor {
         }
         if self.attest_seconds == 0 {
             return wrong("anchor.attest_seconds", "must be at least 1");
+        }
+        if self.retain_days.is_some_and(|days| days > RETENTION_DAYS_MAX) {
+            return wrong("anchor.retain_days", &format!("must be at most {RETENTION_DAYS_MAX}"));
+        }
+        if self.retain_days.is_some_and(|days| days > 0 && ![0, days].contains(&self.locked_days())) {
+            return wrong(
+                "anchor.retain_days",
+                "differs from anchor.lock.days; remove it, or set 0 so that entries never expire",
+            );
         }
         let is_s3 = self.location().bucket().is_some_and(|bucket| bucket.service == Service::S3);
         match &self.lock {

@@ -119,6 +119,7 @@ impl DevFiles {
             keys: Keys { log: self.path("log.key"), log_earlier: Vec::new(), storage: self.path("storage.key") },
             anchor: Anchor { directory: self.anchors(), ..Anchor::default() },
             backup: None,
+            history: Default::default(),
             erasure: crate::config::Erasure::default(),
             cluster: None,
             raft: RaftTiming::default(),

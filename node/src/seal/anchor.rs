@@ -75,6 +75,8 @@ pub struct SpanUpload<'a> {
     folder: SpanFolder,
     sealed: Time,
     shared: Option<Lock>,
+    /// The class of the pack with the seal and the keys.
+    system_class: Option<u32>,
     /// What an earlier attempt has written.
     there: BTreeMap<SpanObject, StoredObject>,
 }
@@ -83,8 +85,9 @@ impl SpanUpload<'_> {
     /// Writes one object, or makes sure that the same bytes are there, under its lock.
     pub async fn put(&mut self, object: SpanObject, bytes: Bytes) -> Result<WriteConfirmation, AnchorError> {
         let lock = match (object, &self.target.locks) {
-            // Pack 0 holds the seal and the keys.
-            (SpanObject::Pack(class @ 1..), Some(locks)) => locks.of_class(class, self.sealed),
+            (SpanObject::Pack(class @ 1..), Some(locks)) if Some(class) != self.system_class => {
+                locks.of_class(class, self.sealed)
+            }
             _ => self.shared,
         };
         let path = self.target.path(self.folder, object);
@@ -159,7 +162,7 @@ impl AnchorTarget {
         sealed: Time,
     ) -> Result<SpanUpload<'_>, AnchorError> {
         let (shared, there) = (self.shared_lock(objects, sealed), self.objects(folder).await?);
-        Ok(SpanUpload { target: self, folder, sealed, shared, there })
+        Ok(SpanUpload { target: self, folder, sealed, shared, system_class: system_class(objects), there })
     }
 
     /// Writes one object of a span by itself.
@@ -211,6 +214,19 @@ impl AnchorTarget {
         self.read(&self.path(folder, object), bytes_max).await
     }
 
+    /// What an object has of a range of bytes; `None` where there is no object.
+    pub(crate) async fn range(
+        &self,
+        folder: SpanFolder,
+        object: SpanObject,
+        range: std::ops::Range<u64>,
+    ) -> Result<Option<Bytes>, AnchorError> {
+        let storage = self.storage().await?;
+        let Some(found) = storage.find(&self.path(folder, object)).await? else { return Ok(None) };
+        let range = range.start..range.end.min(found.length);
+        Ok(Some(if range.is_empty() { Bytes::new() } else { storage.read(&found, Some(range)).await? }))
+    }
+
     /// The map of a packed span, if it has one that can be read.
     pub async fn map(&self, span: SpanName) -> Result<Option<SpanMap>, AnchorError> {
         let bytes = self.object(SpanFolder { span, layout: Layout::Packed }, SpanObject::Map, MAP_BYTES_MAX).await?;
@@ -253,8 +269,10 @@ impl AnchorTarget {
     }
 
     fn shared_lock(&self, objects: &[SpanObject], from: Time) -> Option<Lock> {
-        let class = |object: &SpanObject| if let SpanObject::Pack(class) = object { Some(*class) } else { None };
-        self.locks.as_ref()?.shared(objects.iter().filter_map(class), from)
+        let locks = self.locks.as_ref()?;
+        // The system's class sets the duration, and the tenants' classes the mode.
+        let tenants = classes(objects).filter(|class| Some(*class) != system_class(objects));
+        Some(Lock { mode: locks.shared(tenants, from)?.mode, ..locks.shared(classes(objects), from)? })
     }
 
     /// The objects below a folder whose names are those of a `T`.
@@ -276,6 +294,15 @@ impl AnchorTarget {
         storage.put(path, storage.find(path).await?, bytes, lock).await?;
         Ok(())
     }
+}
+
+fn classes(objects: &[SpanObject]) -> impl Iterator<Item = u32> {
+    objects.iter().filter_map(|object| if let SpanObject::Pack(class) = object { Some(*class) } else { None })
+}
+
+/// The system's entries are in pack 0 if there is one, and otherwise in the longest.
+fn system_class(objects: &[SpanObject]) -> Option<u32> {
+    classes(objects).max_by_key(|class| (*class == 0, *class))
 }
 
 /// The path of a listed object within the folder that was listed.

@@ -8,6 +8,7 @@ pub mod attester;
 mod collected;
 pub mod compare;
 pub mod cosigner;
+mod default_class;
 pub mod gate;
 pub mod recent;
 pub mod sealer;

@@ -129,6 +129,7 @@ async fn step(node: &Arc<Node>, position: &mut Position) -> Result<bool, SealErr
         position.has_cosigned = true;
         return Ok(true);
     }
+    super::default_class::record(node, &view).await?;
     // Without a seal there is no silence that was attested: the first one is due at once.
     let sealed = node.store().seal(progress.sealed).map_err(other)?.map_or(Time(0), |row| row.time);
     let now = node.now();

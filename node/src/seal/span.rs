@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use assent_kernel::decide::retention_days;
+use assent_kernel::decide::signed_days;
 use assent_ledger::archive::{
     Layout, MapPathFile, SpanFolder, SpanMap, SpanName, SpanObject, Unpacked, append_leaf_hash,
 };
@@ -90,7 +90,7 @@ fn lay_out(
     let view = store.view();
     let mut shares = Shares::new();
     for (tenant, share) in collected.tenants {
-        shares.insert(opaque_id(store, &tenant)?, (retention_days(view.as_ref(), &tenant, seal.start), share));
+        shares.insert(opaque_id(store, &tenant)?, (signed_days(view.as_ref(), &tenant, seal.start), share));
     }
     let objects = match layout {
         Layout::PerTenant => per_tenant(leaves, shares, &map)?,

@@ -80,6 +80,29 @@ pub mod meta {
     pub const ERASURE: &[u8] = b"erasure";
     /// Id of the storage key that all encrypted rows are under; empty while they are being re-encrypted, absent before the first rotation.
     pub const STORAGE_KEY: &[u8] = b"storage_key";
+    /// The position below which entries are pruned.
+    pub const FLOOR: &[u8] = b"floor";
+    /// The key of the oldest shared row of ciphertexts that is not pruned.
+    pub const FIRST_PAYLOAD_ROW: &[u8] = b"first_payload_row";
+    /// The floor at the last compaction of pruned rows.
+    pub const COMPACTED: &[u8] = b"compacted";
+    /// The position up to which older key rows were given their entries; `u64::MAX` when all have them.
+    pub const LOCATED: &[u8] = b"located";
+    /// The Raft index of the last end of a tenant's retention.
+    pub const RETENTION_ENDED: &[u8] = b"retention_ended";
+    /// The same as of the last complete pass over the payload keys.
+    pub const SWEPT: &[u8] = b"swept";
+    /// When the keys that this pass spared are looked at again.
+    pub const SWEEP_AGAIN: &[u8] = b"sweep_again";
+    /// The Raft index at which expired keys were destroyed, until a purge is scheduled.
+    pub const UNPURGED: &[u8] = b"unpurged";
+    /// Followed by a position: an entry below the floor that stays while it is needed.
+    pub const KEPT_ENTRY: &[u8] = b"~entry/";
+}
+
+/// `Column::Meta`: a ciphertext below the floor. In a blob file it would keep the whole file alive.
+pub fn kept_payload_key(commitment: &assent_ledger::hash::Hash) -> Vec<u8> {
+    [b"~payload/".as_slice(), commitment.as_bytes()].concat()
 }
 
 /// `Column::Entries`.

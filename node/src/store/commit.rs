@@ -70,7 +70,10 @@ pub fn commit(
         batch.put(Column::Entries, &entry_key(entry.seq), &entry.leaf)?;
     }
     let keyring = TenantKeyring { generation, storage_key, new: &applied.tenant_keys };
-    payloads::put(&mut batch, &keyring, applied, rules.payloads_share_rows)?;
+    payloads::put(&mut batch, &keyring, applied, rules)?;
+    if applied.bodies.iter().any(|body| matches!(body, EventBody::RetentionEnded(_))) {
+        batch.put(Column::Meta, meta::RETENTION_ENDED, &log_id.index.to_be_bytes())?;
+    }
     if rules.entries_share_rows {
         indexes::put(&mut batch, &applied.entries)?;
         tree::put(&mut batch, &applied.nodes, tree::READ_FROM_LEVEL)?;

@@ -288,6 +288,19 @@ impl Db {
         }
     }
 
+    /// Drops the deleted rows between two positions, or in the whole column, and the blob files that only they referred to.
+    pub(super) fn compact_between(&self, column: Column, keys: Option<[[u8; 8]; 2]>) -> Result<(), DbError> {
+        if let Some(damage) = self.damage() {
+            return Err(self.error(format!("a corrupt database is not compacted: {damage}")));
+        }
+        let mut options = CompactOptions::default();
+        options.set_bottommost_level_compaction(BottommostLevelCompaction::ForceOptimized);
+        let (from, to) = keys.map(|[from, to]| (from, to)).unzip();
+        self.flush()?;
+        self.inner.compact_range_cf_opt(&self.handle(Family::Of(column))?, from, to, &options);
+        Ok(())
+    }
+
     fn tables(&self, column: Column) -> Result<BTreeSet<PathBuf>, DbError> {
         let split_off = Family::SPLIT_OFF.into_iter().filter(|_| column == Column::State);
         let families: Vec<_> = split_off.chain([Family::Of(column)]).map(Family::name).collect();

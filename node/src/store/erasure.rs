@@ -59,7 +59,11 @@ pub(super) fn is_in(applied: &AppliedBatch, before: &Generation) -> bool {
 /// Notes an erasure in the batch that makes it, so that it reaches snapshots and backups with it.
 pub(super) fn note(batch: &mut Batch<'_>, applied: &AppliedBatch, index: u64) -> Result<(), DbError> {
     let time = applied.entries.last().map(|entry| entry.time).unwrap_or_default();
-    batch.put(Column::Meta, meta::ERASURE, &Erasure { index, time }.encode())
+    put(batch, Erasure { index, time })
+}
+
+pub(super) fn put(batch: &mut Batch<'_>, erasure: Erasure) -> Result<(), DbError> {
+    batch.put(Column::Meta, meta::ERASURE, &erasure.encode())
 }
 
 impl Store {

@@ -3,6 +3,7 @@
 mod ahead;
 mod apply;
 mod backlog;
+pub mod cold;
 pub mod columns;
 pub mod commit;
 pub mod compiled;
@@ -12,7 +13,9 @@ mod families;
 pub mod flushing;
 pub mod generation;
 mod halves;
+pub mod history;
 mod indexes;
+mod key_row;
 pub mod load;
 mod outstanding;
 mod payloads;
@@ -33,7 +36,7 @@ mod tuning;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock, Weak};
 use std::time::{Duration, Instant};
 
 use assent_kernel::rules::version_in_force;
@@ -113,6 +116,8 @@ pub struct Store {
     backlog: Arc<Backlog>,
     bytes_since_snapshot: AtomicU64,
     erased_index: AtomicU64,
+    resident_records: AtomicU64,
+    cold: OnceLock<cold::ColdReader>,
     /// What recording owns: the machine as of the last written entry.
     applier: Mutex<LoadedState>,
     progress: watch::Sender<Progress>,
@@ -166,6 +171,8 @@ impl Store {
             backlog,
             bytes_since_snapshot: AtomicU64::new(0),
             erased_index: AtomicU64::new(0),
+            resident_records: AtomicU64::new(0),
+            cold: OnceLock::new(),
             current: RwLock::new(generation),
             replaced: Mutex::default(),
             applier: Mutex::new(loaded),
@@ -235,6 +242,11 @@ impl Store {
         self.bytes_since_snapshot.load(Ordering::Relaxed)
     }
 
+    /// The number of records in the state trie. Caches of a fixed size hold some of the others.
+    pub fn resident_records(&self) -> u64 {
+        self.resident_records.load(Ordering::Relaxed)
+    }
+
     fn serial_stage(&self) -> MutexGuard<'_, SerialStage> {
         self.serial_stage.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -249,6 +261,7 @@ impl Store {
     fn announce(&self, loaded: &LoadedState) {
         let view = self.view();
         self.bundles.set_version(version_in_force(view.as_ref()));
+        self.resident_records.store(loaded.machine.resident_records() as u64, Ordering::Relaxed);
         let ledger = view.progress().unwrap_or_default();
         self.progress.send_replace(Progress {
             size: loaded.machine.size(),
@@ -325,6 +338,7 @@ impl Store {
         let db = rekey::open(&path, &self.storage_key)?;
         let generation = Generation::new(name.to_owned(), db, self.bundles.clone());
         let loaded = snapshot::check(&folder.header, &generation.db)?;
+        snapshot::check_partitions(&generation)?;
         generation.compile_active()?;
         Ok((generation, loaded))
     }

@@ -4,75 +4,33 @@
 //! says where its ciphertext lies, and still does when the key is gone. An older ciphertext has a row of its own, under its commitment.
 
 use assent_kernel::machine::{AppliedBatch, AppliedEntry};
+use assent_kernel::rules::Rules;
+use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId};
-use assent_ledger::payload::{WRAPPED_KEY_BYTES, unwrap_key, wrap_key_with};
+use assent_ledger::payload::{unwrap_key, wrap_key_with};
 
-use super::StoreError;
-use super::columns::{Column, entry_key};
+use super::columns::{Column, entry_key, kept_payload_key, meta};
 use super::commit::{CommitError, inconsistent};
-use super::db::{Batch, Db};
+use super::db::{Batch, Db, DbError};
+use super::key_row::{KeyRow, Place, Source, tag_of};
 use super::tenant_keys::TenantKeyring;
+use super::{Store, StoreError};
 use crate::cipher;
 
 /// A row takes further entries while it is shorter. Whoever asks for one payload reads all of its row.
 const ROW_BYTES: usize = 16 << 10;
-/// The row's position in eight bytes; start and length within the row in four each.
-const PLACE_BYTES: usize = 16;
-
-/// Where a ciphertext lies.
-#[derive(Clone, Copy)]
-struct Place {
-    row: Seq,
-    start: u32,
-    length: u32,
-}
-
-impl Place {
-    fn encode(self) -> [u8; PLACE_BYTES] {
-        (u128::from(self.row.0) << 64 | u128::from(self.start) << 32 | u128::from(self.length)).to_be_bytes()
-    }
-
-    fn decode(bytes: [u8; PLACE_BYTES]) -> Place {
-        let number = u128::from_be_bytes(bytes);
-        Place { row: Seq((number >> 64) as u64), start: (number >> 32) as u32, length: number as u32 }
-    }
-
-    fn within(self, row: &[u8]) -> Option<&[u8]> {
-        row.get(self.start as usize..)?.get(..self.length as usize)
-    }
-}
-
-/// A row of `Column::PayloadKeys`: the wrapped key unless it was erased, then the place unless the ciphertext has a row of its own.
-struct KeyRow<'a> {
-    wrapped: Option<&'a [u8; WRAPPED_KEY_BYTES]>,
-    place: Option<Place>,
-}
-
-impl<'a> KeyRow<'a> {
-    fn decode(bytes: &'a [u8]) -> Self {
-        let (wrapped, rest) = bytes.split_first_chunk().map_or((None, bytes), |(wrapped, rest)| (Some(wrapped), rest));
-        KeyRow { wrapped, place: rest.try_into().ok().map(Place::decode) }
-    }
-
-    fn put(&self, batch: &mut Batch<'_>, commitment: &Hash) -> Result<(), CommitError> {
-        let place = self.place.map(Place::encode);
-        let parts = [self.wrapped.map(|key| key.as_slice()), place.as_ref().map(|place| place.as_slice())];
-        match parts.map(Option::unwrap_or_default).concat().as_slice() {
-            [] => Ok(batch.delete(Column::PayloadKeys, commitment.as_bytes())?),
-            row => Ok(batch.put(Column::PayloadKeys, commitment.as_bytes(), row)?),
-        }
-    }
-}
+/// Entries whose key rows are migrated while applying waits.
+const LOCATE_ENTRIES: usize = 256;
 
 /// Writes a batch's payloads, and destroys the keys of those that it erases.
 pub(super) fn put(
     batch: &mut Batch<'_>,
     keys: &TenantKeyring<'_>,
     applied: &AppliedBatch,
-    share_rows: bool,
+    rules: Rules,
 ) -> Result<(), CommitError> {
-    let mut row = share_rows.then(SharedRow::default);
+    let mut row = rules.payloads_share_rows.then(SharedRow::default);
     for entry in &applied.entries {
         for payload in &entry.payloads {
             let commitment = &payload.commitment;
@@ -85,7 +43,9 @@ pub(super) fn put(
                     .map_err(inconsistent)?;
             let is_erased =
                 applied.erased.iter().any(|(tenant, erased)| erased == commitment && *tenant == entry.tenant);
-            KeyRow { wrapped: Some(&wrapped).filter(|_| !is_erased), place }.put(batch, commitment)?;
+            let source =
+                rules.history_can_be_pruned.then(|| Source { entry: entry.seq, tenant: tag_of(entry.tenant.as_str()) });
+            KeyRow { wrapped: Some(wrapped).filter(|_| !is_erased), place, source }.put(batch, commitment)?;
         }
         row.iter_mut().filter(|row| row.bytes.len() >= ROW_BYTES).try_for_each(|row| row.put(batch))?;
     }
@@ -100,10 +60,10 @@ fn erase(
     tenant: &TenantId,
     commitment: &Hash,
 ) -> Result<(), CommitError> {
-    let stored = keys.generation.db.get(Column::PayloadKeys, commitment.as_bytes())?.unwrap_or_default();
-    let KeyRow { wrapped: Some(wrapped), place } = KeyRow::decode(&stored) else { return Ok(()) };
+    let row = key_row(&keys.generation.db, commitment)?;
+    let Some(wrapped) = &row.wrapped else { return Ok(()) };
     if unwrap_key(keys.get(tenant)?.as_ref(), commitment, wrapped).is_ok() {
-        KeyRow { wrapped: None, place }.put(batch, commitment)?;
+        KeyRow { wrapped: None, ..row }.put(batch, commitment)?;
     }
     Ok(())
 }
@@ -132,24 +92,78 @@ impl SharedRow {
     }
 }
 
-/// A payload's wrapped key; `None` when it was erased or never was.
-pub(super) fn wrapped_key(db: &Db, commitment: &Hash) -> Result<Option<[u8; WRAPPED_KEY_BYTES]>, StoreError> {
-    let stored = db.get(Column::PayloadKeys, commitment.as_bytes())?.unwrap_or_default();
-    Ok(KeyRow::decode(&stored).wrapped.copied())
+/// A payload's row; empty if there is none.
+pub(super) fn key_row(db: &Db, commitment: &Hash) -> Result<KeyRow, DbError> {
+    Ok(KeyRow::decode(&db.get(Column::PayloadKeys, commitment.as_bytes())?.unwrap_or_default()))
 }
 
-/// Ciphertexts in the order of their commitments. Neighbours read their row once.
-pub(super) fn ciphertexts(db: &Db, commitments: &[Hash]) -> Result<Vec<Option<Vec<u8>>>, StoreError> {
-    let keys: Vec<&[u8]> = commitments.iter().map(|commitment| commitment.as_bytes().as_slice()).collect();
-    let (mut read, mut row) = (None, Vec::new());
-    let ciphertext = |(key, stored): (&&[u8], Option<Vec<u8>>)| {
-        let Some(place) = KeyRow::decode(&stored.unwrap_or_default()).place else {
-            return Ok(db.get(Column::Payloads, key)?);
+/// Reads the ciphertexts that this node has. Neighbours read their shared row once.
+pub(super) struct LocalCiphertexts<'a> {
+    db: &'a Db,
+    position: Option<Seq>,
+    row: Vec<u8>,
+}
+
+impl<'a> LocalCiphertexts<'a> {
+    pub(super) const fn new(db: &'a Db) -> Self {
+        LocalCiphertexts { db, position: None, row: Vec::new() }
+    }
+
+    pub(super) fn get(&mut self, commitment: &Hash, key: &KeyRow) -> Result<Option<Vec<u8>>, DbError> {
+        let found = match key.place {
+            None => self.db.get(Column::Payloads, commitment.as_bytes())?,
+            Some(Place { row, start, length }) => {
+                if self.position.replace(row) != Some(row) {
+                    self.row = self.db.get(Column::Payloads, &entry_key(row))?.unwrap_or_default();
+                }
+                self.row.get(start as usize..start as usize + length as usize).map(<[u8]>::to_vec)
+            }
         };
-        if read.replace(place.row) != Some(place.row) {
-            row = db.get(Column::Payloads, &entry_key(place.row))?.unwrap_or_default();
+        if found.is_some() { Ok(found) } else { self.db.get(Column::Meta, &kept_payload_key(commitment)) }
+    }
+}
+
+/// Deletes the shared rows that begin before a position, except the last, which may also hold later entries' ciphertexts.
+pub(super) fn delete_rows(batch: &mut Batch<'_>, db: &Db, before: Seq) -> Result<(), DbError> {
+    // Starting at zero would step over every earlier deletion of this round.
+    let (from, mut last) = (db.get(Column::Meta, meta::FIRST_PAYLOAD_ROW)?.unwrap_or_default(), None);
+    for row in db.range(Column::Payloads, from..entry_key(before).to_vec())? {
+        let key = row?.0;
+        if key.len() == size_of::<Seq>()
+            && let Some(earlier) = last.replace(key)
+        {
+            batch.delete(Column::Payloads, &earlier)?;
         }
-        Ok(Some(place.within(&row).ok_or(StoreError::Malformed("payload"))?.to_vec()))
-    };
-    keys.iter().zip(db.get_many(Column::PayloadKeys, &keys)?).map(ciphertext).collect()
+    }
+    last.map_or(Ok(()), |last| batch.put(Column::Meta, meta::FIRST_PAYLOAD_ROW, &last))
+}
+
+impl Store {
+    /// Gives some key rows from before kernel version 12 their entries; returns whether all have them. That version must be in force.
+    ///
+    /// The position is written with the rows, so a crash only repeats work.
+    pub fn locate_payloads(&self) -> Result<bool, StoreError> {
+        let view = self.view();
+        let from = view.meta_number(meta::LOCATED)?;
+        if from == u64::MAX {
+            return Ok(true);
+        }
+        let leaves = self.entries(Seq(from), LOCATE_ENTRIES)?;
+        // Otherwise this could write back a key that an erasure has just destroyed.
+        let _between_batches = self.applier();
+        let (mut batch, mut is_done) = (view.db.batch(), leaves.is_empty());
+        for (seq, leaf) in &leaves {
+            let entry = EntryView::parse(leaf).map_err(|_| StoreError::Malformed("entry"))?;
+            for payload in entry.payloads() {
+                let row = key_row(&view.db, &payload.commitment)?;
+                is_done |= row.source.is_some();
+                let source = Some(Source { entry: *seq, tenant: tag_of(entry.tenant) });
+                KeyRow { source, ..row }.put(&mut batch, &payload.commitment)?;
+            }
+        }
+        let next = if is_done { u64::MAX } else { from + leaves.len() as u64 };
+        batch.put(Column::Meta, meta::LOCATED, &next.to_be_bytes())?;
+        batch.write()?;
+        Ok(is_done)
+    }
 }

@@ -6,14 +6,18 @@ use assent_kernel::machine::decode_tenant_head;
 use assent_kernel::state::keys::OutstandingRecord;
 use assent_kernel::state::{Record, StateKey};
 use assent_ledger::chain::TenantHead;
+use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId, TenantSeq, TreeSize};
 use assent_ledger::payload::{self, DataKey, OpenedPayload};
 use assent_ledger::tree::{NodeAddress, NodeRead};
 
+use super::cold::ColdError;
 use super::columns::{Column, entry_key, last_u64, seal_key};
 use super::db::DbError;
 use super::generation::Generation;
+use super::key_row::KeyRow;
+use super::payloads::LocalCiphertexts;
 use super::seals::SealRow;
 use super::secrets::UnwrapError;
 use super::{Store, indexes, payloads};
@@ -30,6 +34,9 @@ pub enum StoreError {
     /// The tree's nodes do not give what was asked for.
     #[error("{0}")]
     Tree(String),
+    /// Pruned data cannot be read from the archive.
+    #[error(transparent)]
+    Cold(#[from] ColdError),
     /// A tenant's key does not open.
     #[error(transparent)]
     Key(#[from] UnwrapError),
@@ -41,22 +48,35 @@ pub enum StoreError {
 type Result<T> = core::result::Result<T, StoreError>;
 
 impl Store {
-    /// A leaf's bytes, verbatim.
+    /// A leaf's bytes, verbatim; from the archive if it was pruned.
     pub fn entry(&self, seq: Seq) -> Result<Option<Vec<u8>>> {
+        let view = self.view();
+        match view.db.get(Column::Entries, &entry_key(seq))? {
+            None if seq < view.floor()? => self.cold()?.leaf(&view, seq, None).map(Some),
+            local => Ok(local),
+        }
+    }
+
+    /// The same for a caller that must not depend on the archive.
+    pub fn local_entry(&self, seq: Seq) -> Result<Option<Vec<u8>>> {
         Ok(self.view().db.get(Column::Entries, &entry_key(seq))?)
     }
 
     /// Leaves from `from` on, at most `limit`.
     pub fn entries(&self, from: Seq, limit: usize) -> Result<Vec<(Seq, Vec<u8>)>> {
-        let view = self.view();
-        let rows = view.db.scan(Column::Entries, &entry_key(from), &[])?;
-        rows.take(limit)
-            .map(|row| {
-                let (key, leaf) = row?;
-                let seq = last_u64(&key).ok_or(StoreError::Malformed("entry key"))?;
-                Ok((Seq(seq), leaf.into_vec()))
-            })
-            .collect()
+        let (view, mut leaves) = (self.view(), Vec::new());
+        let mut rows = view.db.scan(Column::Entries, &entry_key(from), &[])?;
+        while leaves.len() < limit
+            && let Some((key, leaf)) = rows.next().transpose()?
+        {
+            let seq = last_u64(&key).ok_or(StoreError::Malformed("entry key"))?;
+            for pruned in (from.0 + leaves.len() as u64..seq).take(limit - leaves.len()).map(Seq) {
+                leaves.push((pruned, self.entry(pruned)?.ok_or(StoreError::Malformed("entry"))?));
+            }
+            leaves.push((Seq(seq), leaf.into_vec()));
+        }
+        leaves.truncate(limit);
+        Ok(leaves)
     }
 
     /// Positions of one tenant's entries from `from` on, at most `limit`.
@@ -91,7 +111,11 @@ impl Store {
 
     /// A leaf's hash.
     pub fn leaf_hash_at(&self, seq: Seq) -> Result<Option<Hash>> {
-        Ok(self.view().node(NodeAddress { level: 0, index: seq.0 })?)
+        let view = self.view();
+        match view.node(NodeAddress { level: 0, index: seq.0 })? {
+            None if seq < view.floor()? => self.cold()?.leaf_hash(&view, seq).map(Some),
+            local => Ok(local),
+        }
     }
 
     /// The tree's nodes.
@@ -111,7 +135,36 @@ impl Store {
 
     /// The same for several payloads, in the order of the commitments.
     pub fn ciphertexts(&self, commitments: &[Hash]) -> Result<Vec<Option<Vec<u8>>>> {
-        payloads::ciphertexts(&self.view().db, commitments)
+        let (view, keys): (_, Vec<&[u8]>) =
+            (self.view(), commitments.iter().map(|one| one.as_bytes().as_slice()).collect());
+        let mut local = LocalCiphertexts::new(&view.db);
+        let read = |(commitment, stored): (&Hash, Option<Vec<u8>>)| {
+            let row = KeyRow::decode(&stored.unwrap_or_default());
+            local
+                .get(commitment, &row)?
+                .map_or_else(|| self.cold_ciphertext(&view, None, commitment, &row), |own| Ok(Some(own)))
+        };
+        commitments.iter().zip(view.db.get_many(Column::PayloadKeys, &keys)?).map(read).collect()
+    }
+
+    /// A ciphertext that the node lacks; `None` if it never existed, or has expired.
+    fn cold_ciphertext(
+        &self,
+        view: &Generation,
+        tenant: Option<&TenantId>,
+        commitment: &Hash,
+        row: &KeyRow,
+    ) -> Result<Option<Vec<u8>>> {
+        match row.source {
+            Some(source) if source.entry < view.floor()? => {
+                match self.cold()?.ciphertext(view, source.entry, tenant, commitment) {
+                    Err(StoreError::Cold(ColdError::Expired(_))) => Ok(None),
+                    read => read.map(Some),
+                }
+            }
+            _ if row.has_own_row() => Ok(None),
+            _ => Err(StoreError::Malformed("payload")),
+        }
     }
 
     /// A payload's content, for its tenant.
@@ -122,16 +175,27 @@ impl Store {
     /// The same with the payload's data key, for whoever is to open it in the archive.
     pub fn payload_and_key(&self, tenant: &TenantId, commitment: &Hash) -> Result<Option<(OpenedPayload, DataKey)>> {
         let view = self.view();
-        let (Some(ciphertext), Some(wrapped), Some(tenant_key)) = (
-            self.ciphertext(commitment)?,
-            payloads::wrapped_key(&view.db, commitment)?,
-            view.db.get(Column::TenantKeys, tenant.as_str().as_bytes())?,
-        ) else {
-            return Ok(None);
+        // The key comes first, so that only the owner of a payload causes a read of the archive.
+        let Some((row, data_key)) = self.data_key(&view, tenant, commitment)? else { return Ok(None) };
+        let ciphertext = match LocalCiphertexts::new(&view.db).get(commitment, &row)? {
+            None => self.cold_ciphertext(&view, Some(tenant), commitment, &row)?,
+            local => local,
         };
-        let tenant_key = self.storage_key.unwrap(tenant, &tenant_key)?;
-        let data_key = payload::unwrap_key(&tenant_key, commitment, &wrapped)?;
+        let Some(ciphertext) = ciphertext else { return Ok(None) };
         Ok(Some((payload::decrypt(&data_key, commitment, &ciphertext)?, data_key)))
+    }
+
+    /// The entry that commits to a tenant's payload, if the payload has a key whose row names it. It needs no archive.
+    pub fn entry_of_payload(&self, tenant: &TenantId, commitment: &Hash) -> Option<Seq> {
+        Some(self.data_key(&self.view(), tenant, commitment).ok()??.0.source?.entry)
+    }
+
+    fn data_key(&self, view: &Generation, tenant: &TenantId, commitment: &Hash) -> Result<Option<(KeyRow, DataKey)>> {
+        let row = payloads::key_row(&view.db, commitment)?;
+        let tenant_key = view.db.get(Column::TenantKeys, tenant.as_str().as_bytes())?;
+        let Some((wrapped, tenant_key)) = row.wrapped.zip(tenant_key) else { return Ok(None) };
+        let tenant_key = self.storage_key.unwrap(tenant, &tenant_key)?;
+        Ok(Some((row, payload::unwrap_key(&tenant_key, commitment, &wrapped)?)))
     }
 
     /// Records of the state whose keys differ in their last text only, from behind `after` on, in the order of that text; at most `limit`.
@@ -216,12 +280,13 @@ impl Store {
             let head = decode_tenant_head(&value).map_err(|_| StoreError::Malformed("tenant head"))?;
             let count = entries_before(&view, &tenant, head.count, before)?;
             // Most chains have not grown since: their last hash is at hand.
-            let last = match count.checked_sub(1) {
-                None => continue,
-                Some(_) if count == head.count => head.last,
-                Some(last) => {
-                    let seq = tenant_entry(&view, &tenant, last)?;
-                    self.leaf_hash_at(seq)?.ok_or(StoreError::Malformed("leaf hash"))?
+            let last = match count {
+                0 => continue,
+                _ if count == head.count => head.last,
+                // From the next entry's link: the last one of a tenant that was quiet for long is pruned, and may have expired.
+                _ => {
+                    let next = self.entry(tenant_entry(&view, &tenant, count)?)?.unwrap_or_default();
+                    EntryView::parse(&next).map_err(|_| StoreError::Malformed("entry"))?.tprev
                 }
             };
             heads.push((tenant, TenantHead { count, last }));
@@ -231,6 +296,12 @@ impl Store {
 }
 
 impl Generation {
+    /// The seal of the span that contains a sealed entry.
+    pub(super) fn seal_of(&self, seq: Seq) -> Result<SealRow> {
+        let row = self.db.scan(Column::Seals, &seal_key(seq.size_after()), &[])?.next().transpose()?;
+        row.and_then(|(_, bytes)| SealRow::decode(&bytes).ok()).ok_or(StoreError::Malformed("seal"))
+    }
+
     /// One seal, by the size of its checkpoint.
     pub fn seal(&self, size: TreeSize) -> Result<Option<SealRow>> {
         let bytes = self.db.get(Column::Seals, &seal_key(size))?;

@@ -14,9 +14,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use assent_kernel::rules::{Rules, version_in_force};
+use assent_kernel::state::PartitionSums;
 use assent_ledger::hash::Hash;
 
 use super::db::Db;
+use super::generation::Generation;
 use super::load;
 use crate::raft::wire::SnapshotHeader;
 
@@ -127,6 +130,19 @@ pub fn check(header: &SnapshotHeader, db: &Db) -> Result<load::LoadedState, Snap
     }
     requests::check(db)?;
     Ok(loaded)
+}
+
+/// Compares the records that the state digest covers through partitions with those partitions.
+pub fn check_partitions(state: &Generation) -> Result<(), SnapshotError> {
+    if !Rules::of(version_in_force(state)).state_is_partitioned {
+        return Ok(());
+    }
+    let computed = PartitionSums::recomputed(state).finish();
+    // A partition that is missing as a whole shows in the census.
+    if computed.is_empty() || computed.iter().any(|(key, record)| state.read(key).as_deref() != record.as_ref()) {
+        return Err(contradiction("state records", "with other set hashes", "those of its state digest"));
+    }
+    Ok(())
 }
 
 #[cfg(test)]

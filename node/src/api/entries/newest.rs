@@ -5,12 +5,15 @@ use std::ops::Range;
 use assent_ledger::ids::Seq;
 use assent_proto::v1::{EntriesRequest, EntryRecord, NewestEntriesRequest, NewestEntriesResponse};
 
-use super::{Leaf, PAGE_ENTRIES, Query, Source, leaves, record};
+use super::{PAGE_ENTRIES, Query, Source, record};
 use crate::api::limits::{EXAMINED_MAX, PAGE_BYTES_MAX};
 use crate::api::scans::Scan;
 use crate::api::{Api, errors, state};
 use crate::outcome::ApiError;
 use crate::store::{Store, StoreError};
+
+/// Pruned spans that one page reads, so that it ends within the caller's deadline.
+const COLD_SLICES_MAX: usize = 32;
 
 /// A page that is being filled, slice by slice.
 struct Page {
@@ -21,6 +24,8 @@ struct Page {
     entries: Vec<EntryRecord>,
     bytes: usize,
     examined: usize,
+    /// Slices that ended at the edge of a pruned span.
+    cold_slices: usize,
 }
 
 /// One page of the entries that the caller may see.
@@ -47,8 +52,8 @@ pub(in crate::api) async fn read(
     // A node that is behind would skip the entries that it lacks.
     let size = scan.api.reach(before_seq).await?;
     let rest = query.positions(scan, if before_seq == 0 { size } else { before_seq }).await?;
-    let mut page = Page { query, limit, rest, entries: Vec::new(), bytes: 0, examined: 0 };
-    while !page.rest.is_empty() && !page.is_full() {
+    let mut page = Page { query, limit, rest, entries: Vec::new(), bytes: 0, examined: 0, cold_slices: 0 };
+    while !page.rest.is_empty() && !page.is_full() && page.cold_slices < COLD_SLICES_MAX {
         page = scan.slice(move |api| page.step(api).map(|()| page)).await?;
     }
     let next_before_seq = if page.rest.is_empty() { 0 } else { page.rest.end };
@@ -63,16 +68,21 @@ impl Page {
     fn step(&mut self, api: &Api) -> Result<(), ApiError> {
         // A small page reads little unless its filters reject entries.
         let rows = (self.limit + self.examined - self.entries.len()).min(PAGE_ENTRIES);
-        let slice = last_of(api.node.store(), &self.query.source, &self.rest, rows).map_err(errors::storage)?;
+        let seqs = last_of(api.node.store(), &self.query.source, &self.rest, rows).map_err(errors::storage)?;
+        let lister = api.node.store().lister(self.query.wanted.kind.as_deref()).map_err(errors::storage)?;
+        let slice = lister.leaves(&seqs, self.query.source.tenant()).map_err(errors::storage)?;
         api.metrics.entries_examined.inc_by(slice.len() as u64);
-        let is_last = slice.len() < rows;
-        for (seq, leaf) in slice.into_iter().rev() {
+        let is_last = seqs.len() < rows && slice.len() == seqs.len();
+        self.cold_slices += usize::from(slice.len() < seqs.len());
+        for (seq, leaf) in slice {
             if self.is_full() {
                 return Ok(());
             }
             self.examined += 1;
             self.rest.end = seq.0;
-            if self.query.wanted.admits(&leaf)? {
+            if let Some(leaf) = leaf
+                && self.query.wanted.admits(&leaf)?
+            {
                 self.bytes += leaf.len();
                 self.entries.push(record(seq, leaf));
             }
@@ -84,14 +94,14 @@ impl Page {
     }
 }
 
-/// A source's last `rows` entries within some positions, in ascending order.
-fn last_of(store: &Store, source: &Source, within: &Range<u64>, rows: usize) -> Result<Vec<Leaf>, StoreError> {
+/// The positions of a source's last `rows` entries within a range, the newest first.
+fn last_of(store: &Store, source: &Source, within: &Range<u64>, rows: usize) -> Result<Vec<Seq>, StoreError> {
     let before = Seq(within.end);
     let mut seqs = Vec::new();
     match source {
         Source::All => {
             let from = within.end.saturating_sub(rows as u64).max(within.start);
-            return store.entries(Seq(from), (within.end - from) as usize);
+            seqs.extend((from..within.end).map(Seq));
         }
         Source::Tenants(tenants) => {
             for tenant in tenants {
@@ -102,6 +112,5 @@ fn last_of(store: &Store, source: &Source, within: &Range<u64>, rows: usize) -> 
         Source::Run(tenant, run) => seqs = store.run_entries_before(tenant, run, before, rows)?,
     }
     seqs.retain(|seq| within.contains(&seq.0));
-    let last = seqs.split_off(seqs.len().saturating_sub(rows));
-    leaves(store, last)
+    Ok(seqs.into_iter().rev().take(rows).collect())
 }

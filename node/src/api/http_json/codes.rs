@@ -32,7 +32,7 @@ const STATUSES: &[(u16, &str, &str, &[&str])] = &[
     (413, "TooLarge", "The body exceeds the size limit.", &["TOO_LARGE"]),
     (415, "OtherMediaType", "The body has an unsupported media type.", &["UNSUPPORTED_MEDIA_TYPE"]),
     (429, "Overloaded", "The node is overloaded.", &["OVERLOADED", "TOO_MANY_REQUESTS"]),
-    (500, "Broken", "The node had an internal error.", &["INTERNAL"]),
+    (500, "Broken", "The node had an internal error.", &["INTERNAL", "ARCHIVE_DAMAGED"]),
     (
         503,
         "Unavailable",
@@ -46,6 +46,7 @@ const STATUSES: &[(u16, &str, &str, &[&str])] = &[
             "OUTDATED",
             "DISK_FULL",
             "ISSUER_UNAVAILABLE",
+            "ARCHIVE_UNAVAILABLE",
             "STOPPING",
             "OUTCOME_UNKNOWN",
             "SEAL_PENDING",

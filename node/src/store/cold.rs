@@ -1,0 +1,121 @@
+//! Cold reads: entries, hashes and ciphertexts that this node has pruned, from the archive. Nothing is returned before it is verified.
+
+mod cache;
+mod fetch;
+mod span;
+
+use std::sync::Arc;
+
+use assent_ledger::archive::SpanName;
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::{Seq, TenantId};
+
+use super::generation::Generation;
+use super::seals::SealRow;
+use super::{Store, StoreError};
+use crate::seal::anchor::AnchorTarget;
+use cache::{Cache, Cached};
+use fetch::Fetcher;
+
+pub(super) use span::{ArchivedSpan, Ciphertexts, Leaves};
+
+/// Why pruned data cannot be read.
+#[derive(Debug, Clone, thiserror::Error)]
+pub enum ColdError {
+    /// The storage fails, or is not this ledger's archive.
+    #[error("the archive cannot be read: {0}")]
+    Unavailable(String),
+    /// An object is missing before its time, or has other bytes.
+    #[error("the archive is damaged: {object} of span {span} {fault}; check the archive with assent-verify")]
+    Damaged {
+        /// The span.
+        span: SpanName,
+        /// The object's name.
+        object: String,
+        /// What is wrong with it.
+        fault: &'static str,
+    },
+    /// Its retention class has ended, and it was deleted.
+    #[error("entry {0} has expired: its retention class has ended")]
+    Expired(Seq),
+}
+
+/// A node's access to its pruned history.
+pub struct ColdReader {
+    pub(super) fetcher: Fetcher,
+    cache: Cache,
+}
+
+impl ColdReader {
+    /// `archive` must not share connections with the uploader, because they belong to the runtime that opened them.
+    pub fn new(archive: AnchorTarget, cache_bytes: usize) -> Self {
+        ColdReader { fetcher: Fetcher::new(archive), cache: Cache::new(cache_bytes) }
+    }
+
+    fn span(&self, view: &Generation, seal: &SealRow) -> Result<Arc<ArchivedSpan>, StoreError> {
+        self.cache.get_or_load(seal.size, None, || ArchivedSpan::read(&self.fetcher, view, seal))
+    }
+
+    /// One tenant's part of the span with an entry, or all tenants'.
+    fn part<T: Cached>(
+        &self,
+        view: &Generation,
+        seq: Seq,
+        tenant: Option<&TenantId>,
+        read: fn(&ArchivedSpan, &Fetcher, &Generation, Option<Hash>) -> Result<T, StoreError>,
+    ) -> Result<Arc<T>, StoreError> {
+        let (seal, tenant) = (view.seal_of(seq)?, tenant.and_then(|tenant| view.opaque_id(tenant)));
+        self.cache.get_or_load(seal.size, tenant, || read(&*self.span(view, &seal)?, &self.fetcher, view, tenant))
+    }
+
+    /// A leaf. Knowing its tenant spares reading the other tenants' parts.
+    pub(super) fn leaf(&self, view: &Generation, seq: Seq, tenant: Option<&TenantId>) -> Result<Vec<u8>, StoreError> {
+        Ok(self.part(view, seq, tenant, ArchivedSpan::leaves)?.get(seq, &seq)?.to_vec())
+    }
+
+    pub(super) fn ciphertext(
+        &self,
+        view: &Generation,
+        seq: Seq,
+        tenant: Option<&TenantId>,
+        commitment: &Hash,
+    ) -> Result<Vec<u8>, StoreError> {
+        Ok(self.part(view, seq, tenant, ArchivedSpan::ciphertexts)?.get(seq, commitment)?.to_vec())
+    }
+
+    pub(super) fn leaf_hash(&self, view: &Generation, seq: Seq) -> Result<Hash, StoreError> {
+        Ok(self.span(view, &view.seal_of(seq)?)?.hash(seq).ok_or(ColdError::Expired(seq))?)
+    }
+}
+
+/// What cold reads have done, for metrics.
+#[derive(Default)]
+pub struct ColdFigures {
+    /// Loads from the archive into the cache.
+    pub reads: u64,
+    /// Those that failed.
+    pub failures: u64,
+    /// The size of the cache.
+    pub cached_bytes: u64,
+}
+
+impl Store {
+    /// Tells the store where its pruned history is. Only the first call counts.
+    pub fn attach_archive(&self, reader: ColdReader) {
+        self.cold.get_or_init(|| reader);
+    }
+
+    pub(super) fn cold(&self) -> Result<&ColdReader, ColdError> {
+        self.cold.get().ok_or_else(|| ColdError::Unavailable("this store was opened without it".to_owned()))
+    }
+
+    /// The counters of cold reads.
+    pub fn cold_figures(&self) -> ColdFigures {
+        self.cold.get().map(|cold| cold.cache.figures()).unwrap_or_default()
+    }
+
+    /// The manifest of a pruned span; empty if the span has expired and is gone.
+    pub fn archived_manifest(&self, seal: &SealRow) -> Result<Vec<u8>, StoreError> {
+        Ok(self.cold()?.span(&self.view(), seal)?.manifest.to_vec())
+    }
+}

@@ -1,0 +1,109 @@
+//! Blocking reads of archived objects. They run on a runtime of their own, so that downloads never delay Raft.
+
+use std::ops::Range;
+use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError, mpsc};
+use std::time::{Duration, Instant};
+
+use assent_ledger::archive::{SpanFolder, SpanName, SpanObject};
+use bytes::Bytes;
+use tokio::runtime::{Builder, Runtime};
+
+use super::ColdError;
+use crate::cluster::lineage;
+use crate::seal::anchor::{AnchorError, AnchorTarget};
+use crate::store::generation::Generation;
+
+/// Timeout of a request, before the allowance for its size. It is below clients' usual deadline, so that they learn the cause.
+const TIMEOUT: Duration = Duration::from_secs(5);
+/// The slowest download that is waited for.
+const BYTES_PER_SECOND_MIN: u64 = 2 << 20;
+/// How long reads fail at once after a timeout. Otherwise they would occupy the slots that reads of recent entries need.
+const FAIL_FAST_FOR: Duration = Duration::from_secs(5);
+/// How long the archive counts as mounted after its newest span was seen.
+const CONFIRMED_FOR: Duration = Duration::from_secs(1);
+
+static RUNTIME: LazyLock<std::io::Result<Runtime>> =
+    LazyLock::new(|| Builder::new_multi_thread().worker_threads(1).thread_name("cold-reads").enable_all().build());
+
+pub(in crate::store) struct Fetcher {
+    configured: AnchorTarget,
+    known: Mutex<Known>,
+}
+
+#[derive(Default)]
+struct Known {
+    /// The archive of this node's lineage, and when it was confirmed.
+    archive: Option<(AnchorTarget, Instant)>,
+    timed_out: Option<Instant>,
+}
+
+impl Fetcher {
+    pub(super) fn new(configured: AnchorTarget) -> Self {
+        Fetcher { configured, known: Mutex::default() }
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// What an object has of a range of bytes; `None` if the archive is there and the object is not.
+    pub(super) fn read(
+        &self,
+        view: &Generation,
+        (folder, object): (SpanFolder, SpanObject),
+        range: Range<u64>,
+    ) -> Result<Option<Bytes>, ColdError> {
+        let archive = self.archive(view, Duration::MAX)?;
+        let found = self.run(range.end - range.start, async move { archive.range(folder, object, range).await })?;
+        if found.is_none() {
+            self.archive(view, CONFIRMED_FOR)?;
+        }
+        Ok(found)
+    }
+
+    /// An unmounted directory or a wrong bucket must not look like an archive whose objects have expired.
+    fn archive(&self, view: &Generation, age_max: Duration) -> Result<AnchorTarget, ColdError> {
+        if let Some((archive, _)) = self.known().archive.clone().filter(|(_, at)| at.elapsed() < age_max) {
+            return Ok(archive);
+        }
+        let lacks = || {
+            ColdError::Unavailable(
+                "it lacks the newest anchored span; check the [anchor] settings and the mount".to_owned(),
+            )
+        };
+        let newest = view.progress().and_then(|progress| view.seal(progress.anchored).ok()?);
+        let (ledger, newest) = view.ledger().zip(newest).ok_or_else(lacks)?;
+        let (span, manifest) =
+            (SpanName { start: newest.start, end: newest.size }, newest.cosigned.ok_or_else(lacks)?.manifest);
+        let configured = self.configured.clone();
+        let find = async move {
+            let archive = lineage::archive_of(&configured, &lineage::signed(&configured, &ledger).await?);
+            Ok(archive.holds(span, &manifest).await?.then_some(archive))
+        };
+        let archive = self.run(0, find)?.ok_or_else(lacks)?;
+        self.known().archive = Some((archive.clone(), Instant::now()));
+        Ok(archive)
+    }
+
+    fn run<T: Send + 'static>(
+        &self,
+        bytes: u64,
+        work: impl Future<Output = Result<T, AnchorError>> + Send + 'static,
+    ) -> Result<T, ColdError> {
+        let silent = || ColdError::Unavailable(self.configured.silent().to_owned());
+        if self.known().timed_out.is_some_and(|at| at.elapsed() < FAIL_FAST_FOR) {
+            return Err(silent());
+        }
+        let runtime = RUNTIME.as_ref().map_err(|error| ColdError::Unavailable(error.to_string()))?;
+        let (sender, receiver) = mpsc::channel();
+        let task = runtime.spawn(async move { sender.send(work.await).is_ok() });
+        let Ok(done) = receiver.recv_timeout(TIMEOUT + Duration::from_secs(bytes / BYTES_PER_SECOND_MIN)) else {
+            task.abort();
+            self.known().timed_out = Some(Instant::now());
+            return Err(silent());
+        };
+        // The storage's own message names buckets and paths, which are not for tenants.
+        done.inspect_err(|error| tracing::warn!(%error, "a read from the archive failed"))
+            .map_err(|_| ColdError::Unavailable("the storage returned an error, which is in the node's log".to_owned()))
+    }
+}
