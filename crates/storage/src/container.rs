@@ -11,13 +11,14 @@ use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
 
 use crate::location::endpoint;
 use crate::transport::{self, Answer};
-use crate::{Bucket, Result, StorageError, StoredObject, join, key, time_of};
+use crate::{Bucket, PROBES, Result, StorageError, StoredObject, join, key, now, time_of};
 
 pub struct Container {
     pub store: Box<dyn ObjectStore>,
     pub prefix: String,
     client: HttpClient,
-    policy_url: String,
+    /// The container's URL in the API that reports its settings.
+    url: String,
     credentials: Credentials,
 }
 
@@ -40,7 +41,7 @@ impl Container {
             builder.with_client_options(transport::options(&server)).with_retry(transport::retries()).build()?;
         Ok(Container {
             credentials: Credentials::Azure { account, provider: store.credentials().clone() },
-            policy_url: format!("{server}/{}?restype=container", bucket.name),
+            url: format!("{server}/{}", bucket.name),
             store: Box::new(store),
             prefix: bucket.prefix.clone(),
             client: transport::client(&server)?,
@@ -56,7 +57,7 @@ impl Container {
             builder.with_client_options(transport::options(&server)).with_retry(transport::retries()).build()?;
         Ok(Container {
             credentials: Credentials::Google(store.credentials().clone()),
-            policy_url: format!("{server}/storage/v1/b/{}?fields=retentionPolicy", bucket.name),
+            url: format!("{server}/storage/v1/b/{}", bucket.name),
             store: Box::new(store),
             prefix: bucket.prefix.clone(),
             client: transport::client(&server)?,
@@ -96,22 +97,70 @@ impl Container {
     }
 
     pub async fn policy(&self) -> Result<String> {
-        let get = |headers: &[(&str, String)]| transport::request(Method::GET, &self.policy_url, headers, Bytes::new());
-        let (request, read): (_, fn(&Answer) -> Result<String>) = match &self.credentials {
-            Credentials::Azure { account, provider } => {
-                let (credential, mut request) = (provider.get_credential().await?, get(&[])?);
-                AzureAuthorizer::new(&credential, account).try_authorize(&mut request)?;
-                (request, azure_policy)
-            }
-            Credentials::Google(provider) => {
-                let token = format!("Bearer {}", provider.get_credential().await?.bearer);
-                (get(&[("authorization", token)])?, google_policy)
-            }
+        let (query, read): (_, fn(&Answer) -> Result<String>) = match &self.credentials {
+            Credentials::Azure { .. } => ("?restype=container", azure_policy),
+            Credentials::Google(_) => ("?fields=retentionPolicy", google_policy),
         };
-        let answer = transport::send(&self.client, request).await?;
+        let answer = self.send(Method::GET, query).await?;
         answer.check_clock()?;
         read(&answer)
     }
+
+    /// The feature of the container that prevents permanent deletion, if it has one.
+    pub async fn retaining_feature(&self) -> Result<Option<&'static str>> {
+        if let Credentials::Google(_) = self.credentials {
+            let query = "?fields=retentionPolicy,defaultEventBasedHold,versioning,softDeletePolicy";
+            return google_retaining_feature(&self.send(Method::GET, query).await?);
+        }
+        let is = |answer: &Answer, name, value| answer.header(name).is_some_and(|it| it.eq_ignore_ascii_case(value));
+        let properties = self.send(Method::GET, "?restype=container").await?;
+        for (header, feature) in [
+            ("x-ms-has-immutability-policy", "an immutability policy"),
+            ("x-ms-has-legal-hold", "a legal hold"),
+            ("x-ms-immutable-storage-with-versioning-enabled", "version-level immutability"),
+        ] {
+            if is(&properties, header, "true") {
+                return Ok(Some(feature));
+            }
+        }
+        // Versioning and soft delete are settings of the account, which a role on the container cannot read.
+        let probe = key(&self.prefix, &format!("{PROBES}/erasable-{}", now().0))?;
+        let written = self.store.put(&probe, "probe\n".into()).await?;
+        let deleted = self.send(Method::DELETE, &format!("/{probe}")).await?;
+        let soft_delete = is(&deleted, "x-ms-delete-type-permanent", "false").then_some("soft delete");
+        Ok(written.version.map(|_| "versioning").or(soft_delete))
+    }
+
+    /// Sends a request without a body; `suffix` follows the container's URL.
+    async fn send(&self, method: Method, suffix: &str) -> Result<Answer> {
+        let url = format!("{}{suffix}", self.url);
+        let build = |headers: &[(&str, String)]| transport::request(method, &url, headers, Bytes::new());
+        let request = match &self.credentials {
+            Credentials::Azure { account, provider } => {
+                let (credential, mut request) = (provider.get_credential().await?, build(&[])?);
+                AzureAuthorizer::new(&credential, account).try_authorize(&mut request)?;
+                request
+            }
+            Credentials::Google(provider) => {
+                let token = format!("Bearer {}", provider.get_credential().await?.bearer);
+                build(&[("authorization", token)])?
+            }
+        };
+        transport::send(&self.client, request).await
+    }
+}
+
+fn google_retaining_feature(answer: &Answer) -> Result<Option<&'static str>> {
+    let bucket: serde_json::Value = serde_json::from_slice(&answer.body).map_err(StorageError::failed)?;
+    let features = [
+        ("/retentionPolicy/retentionPeriod", "a retention policy"),
+        ("/defaultEventBasedHold", "a default event-based hold"),
+        ("/versioning/enabled", "versioning"),
+        ("/softDeletePolicy/retentionDurationSeconds", "soft delete"),
+    ];
+    // Durations are decimal strings.
+    let is_on = |value: &serde_json::Value| *value == true || value.as_str().is_some_and(|seconds| seconds != "0");
+    Ok(features.into_iter().find(|(field, _)| bucket.pointer(field).is_some_and(is_on)).map(|(_, feature)| feature))
 }
 
 /// Only Azure's management API tells a policy's length, and whether it is locked.

@@ -40,7 +40,7 @@ pub enum StorageError {
     },
 }
 
-fn advice(status: u16, code: &str) -> &'static str {
+pub(crate) fn advice(status: u16, code: &str) -> &'static str {
     match (status, code) {
         (_, "ExpiredToken" | "InvalidToken" | "InvalidTokenId" | "InvalidAccessKeyId" | "SignatureDoesNotMatch") => {
             ": the credentials have expired or are wrong; renew them"

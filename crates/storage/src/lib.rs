@@ -2,8 +2,11 @@
 //!
 //! A lock protects versions, not names: whoever may write can lay a newer version or a delete marker over a locked one. So *the object* of a
 //! name is always its first version here, and it is read by its version id.
+//!
+//! Backups need the opposite guarantee, which [`ErasableBucket`] gives.
 
 mod container;
+mod erasable;
 mod error;
 mod folder;
 mod location;
@@ -19,6 +22,7 @@ use futures::{StreamExt, TryStreamExt};
 use object_store::path::Path;
 use object_store::{ObjectStore, PutMode};
 
+pub use erasable::{ErasableBucket, ErasableError};
 pub use error::StorageError;
 pub use location::{Bucket, Location, Service};
 pub use s3::{AwsSigner, Lock, Mode, Proof, S3, has_credentials};

@@ -54,6 +54,15 @@ impl Location {
         if let Location::Bucket(bucket) = self { Some(bucket) } else { None }
     }
 
+    /// Whether both are in the same bucket, as far as their URLs show.
+    pub fn shares_bucket_with(&self, other: &Location) -> bool {
+        let identity = |it: &Bucket| {
+            let server = it.option("endpoint").and_then(|text| endpoint(&text).ok());
+            (it.service, it.name.clone(), it.option("account"), server)
+        };
+        self.bucket().zip(other.bucket()).is_some_and(|(a, b)| identity(a) == identity(b))
+    }
+
     /// How entries name it. A leaf lives for ever, and tells neither a machine's layout nor a network's.
     pub fn name(&self) -> String {
         match self {

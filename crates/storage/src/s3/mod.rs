@@ -3,6 +3,7 @@
 mod credentials;
 mod lock;
 mod proof;
+mod purge;
 mod signer;
 #[cfg(test)]
 mod tests;
@@ -180,8 +181,8 @@ impl S3 {
         let query =
             url::form_urlencoded::Serializer::new(String::new()).extend_pairs(query).finish().replace('+', "%20");
         let url = format!("{}/{key}{}{query}", self.bucket_url, if query.is_empty() { "" } else { "?" });
-        if method == Method::PUT {
-            // Object Lock demands a checksum, and this is the one that every server knows.
+        if method == Method::PUT || !body.is_empty() {
+            // Object Lock and DeleteObjects demand a checksum, and this is the one that every server knows.
             headers.push(("content-md5", STANDARD.encode(Md5::digest(&body))));
         }
         let mut request = transport::request(method, &url, &headers, body)?;

@@ -52,7 +52,7 @@ impl S3 {
             let start = start.clone();
             async move {
                 let Some(cursor) = cursor else { return Ok(None) };
-                let page = self.page(&start, &cursor).await?;
+                let page = self.page(&start, &cursor.marker).await?;
                 cursor.read(page, &join(&self.prefix, "")).map(Some)
             }
         });
@@ -63,8 +63,13 @@ impl S3 {
         Ok(self.list(path.to_owned(), "").try_next().await?.filter(|first| first.path == path))
     }
 
-    async fn page(&self, start: &str, cursor: &Cursor) -> Result<Page> {
-        let (key, version) = &cursor.marker;
+    /// The page after a key and version.
+    pub(super) async fn page<T: serde::de::DeserializeOwned>(
+        &self,
+        start: &str,
+        marker: &(String, String),
+    ) -> Result<T> {
+        let (key, version) = marker;
         let mut query = vec![("prefix", start), ("key-marker", key), ("version-id-marker", version)];
         query.retain(|(_, value)| !value.is_empty());
         query.push(("versions", ""));
