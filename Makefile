@@ -76,7 +76,7 @@ test: ## Run all tests
 	@$(STEP) "storage, timestamps and witnesses" tests/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)" --quick
 	@$(STEP) "wrapped keys and key rotation" tests/keys/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)" --quick
 
-test-s3: setup test-programs ## Anchor to MinIO, Ceph and others on this machine, which it installs; needs Go
+test-s3: setup test-programs ## Anchor and back up to MinIO, Ceph and others on this machine, which it installs; needs minio or Go
 	@$(STEP) "real storage" tests/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(BIN)"
 
 test-keys: setup test-programs ## Run a cluster with its keys in real Vault and SoftHSM, and rotate the storage key; needs micromamba or vault

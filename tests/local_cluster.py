@@ -94,7 +94,7 @@ listen.http = "127.0.0.1:{self.http}"
 listen.http_api = "127.0.0.1:{self.http_api}"
 tls = {{ ca = "{keys}/ca.pem", cert = "{keys}/node-{self.name}.pem", key = "{keys}/node-{self.name}.key" }}
 keys = {{ log = "{keys}/{log_key}", storage = "{keys}/storage.key" }}
-backup = {{ directory = "{self._cluster.backups}" }}
+backup = {{ {self._cluster.backup} }}
 limits = {{ queue_commands_max = {queue}, batch_commands_max = {queue}, disk_reserve_bytes = {reserve_bytes} }}
 [anchor]
 {self._cluster.anchor}
@@ -129,6 +129,11 @@ limits = {{ queue_commands_max = {queue}, batch_commands_max = {queue}, disk_res
     def stop(self) -> None:
         if self._process:
             self._process.stop()
+            self._process = None
+
+    def kill(self) -> None:
+        if self._process:
+            self._process.kill()
             self._process = None
 
     def is_ready(self) -> bool:
@@ -173,6 +178,7 @@ class Cluster:
         self.folder, self.programs = folder, programs
         self.keys, self.anchors, self.backups = folder / "keys", folder / "anchors", folder / "backups"
         self.anchor = f'directory = "{self.anchors}"'
+        self.backup = f'directory = "{self.backups}"'
         self.environment: dict[str, str] = {}
         self.queue_commands, self.has_own_clocks = 1024, False
         self.seal_seconds, self.interval_seconds = 1, 4

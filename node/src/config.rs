@@ -1,6 +1,7 @@
 //! The node's configuration: one TOML file, every key known, every default documented here.
 
 mod anchor;
+mod backup;
 mod check;
 mod environment;
 mod erasure;
@@ -8,6 +9,7 @@ mod history;
 mod issuer;
 
 pub use anchor::{Anchor, LockMode, LockSettings, TimeAuthority, Witness};
+pub use backup::Backup;
 pub use check::Checked;
 pub use erasure::Erasure;
 pub use history::History;
@@ -129,21 +131,6 @@ pub struct Keys {
     pub log_earlier: Vec<PathBuf>,
     /// The storage key, the same on every node: it wraps tenants' keys and encrypts the Raft log.
     pub storage: PathBuf,
-}
-
-/// Backups: a copy of the store now and then, and every committed entry since, encrypted under the storage key.
-#[derive(Debug, Clone, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Backup {
-    /// A folder that all nodes share, in another place than their data, which is never write-once: what is erased has to go from it.
-    pub directory: PathBuf,
-    /// Hours between two copies of the store. Two are kept.
-    #[serde(default = "copy_hours")]
-    pub copy_hours: u32,
-}
-
-const fn copy_hours() -> u32 {
-    24
 }
 
 /// For nodes that find each other by their addresses: they make their identities themselves, and begin a cluster or join the one that is there.
@@ -292,13 +279,13 @@ impl Config {
             &mut config.keys.storage,
         ];
         let root_key = config.cluster.iter_mut().filter_map(|cluster| cluster.root_key.as_mut());
-        let backups = config.backup.iter_mut().map(|backup| &mut backup.directory);
-        for file in named.into_iter().chain(&mut config.keys.log_earlier).chain(root_key).chain(backups) {
+        for file in named.into_iter().chain(&mut config.keys.log_earlier).chain(root_key) {
             if file.is_relative() {
                 *file = folder.join(&*file);
             }
         }
         config.anchor.resolve(folder);
+        config.backup.iter_mut().for_each(|backup| backup.resolve(folder));
         config.telemetry.resolve(folder);
         config.issuer.iter_mut().for_each(|issuer| issuer.resolve(folder));
         config.check(path)?;
@@ -341,8 +328,8 @@ impl Config {
         if limits.queue_bytes_max < BATCH_BYTES_MAX {
             return wrong("limits.queue_bytes_max", format!("must be at least {BATCH_BYTES_MAX}"));
         }
-        if self.backup.as_ref().is_some_and(|backup| backup.copy_hours == 0) {
-            return wrong("backup.copy_hours", "must be at least 1".to_owned());
+        if let Some(Err((key, message))) = self.backup.as_ref().map(|backup| backup.check(&self.anchor.location())) {
+            return wrong(key, message);
         }
         self.history.check().or_else(|(key, why)| wrong(key, why))?;
         if self.erasure.within_minutes == 0 {

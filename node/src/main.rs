@@ -82,8 +82,8 @@ struct RestoreArgs {
     /// The configuration file of the node to restore into; its data_dir must be empty.
     #[arg(long)]
     config: PathBuf,
-    /// The backup directory, or the data_dir of a stopped node.
-    #[arg(long, value_name = "DIR", required_unless_present = "lineage", conflicts_with = "lineage")]
+    /// The backup's URL or directory, or the data_dir of a stopped node.
+    #[arg(long, value_name = "URL|DIR", required_unless_present = "lineage", conflicts_with = "lineage")]
     from: Option<PathBuf>,
     /// Output directory for the files that the root key must sign.
     #[arg(short, long, value_name = "DIR", default_value = "restored")]

@@ -28,6 +28,8 @@ fn bad_flags_are_explained_and_write_nothing() {
         (format!("{one} --archive worm --lock-mode none"), "only to an s3://"),
         (format!("{one} --archive ftp://books"), "expected s3://"),
         (format!("{one} --archive worm --backup ./worm/"), "must differ"),
+        (format!("{one} --archive gs://books/a --backup gs://books/b"), "different buckets"),
+        (format!("{one} --archive worm --backup s3://key:secret@spare"), "--backup: only the bucket's name"),
         (format!("{one} --archive worm --tenant Acme"), "--tenant"),
         (format!("{one} --archive worm --root-secret missing.key"), "missing.key"),
         ("--origin a.test/b --kubernetes fleet --image i --archive c".to_owned(), "NAMESPACE/RELEASE"),

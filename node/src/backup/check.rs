@@ -1,15 +1,15 @@
-//! The leader's periodic check: could the backup directory restore everything that was shipped?
+//! The leader's periodic check: could the backup restore everything that was shipped?
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use assent_ledger::hash::Hash;
 
-use super::BackupError;
 use super::copies::{self, Copy};
 use super::log::{self, Piece};
 use super::plan::{Condition, CopyState, Inventory};
 use super::scrub::{Object, Scrubber};
 use super::vault::{OVERHEAD_BYTES, Vault, WrittenUnder};
+use super::{BackupError, unless_outage};
 use crate::runtime::aside;
 
 /// The result of a check.
@@ -21,10 +21,21 @@ pub struct Report {
     pub copies: Vec<Copy>,
     /// The parts in the directory.
     pub parts: Vec<Hash>,
+    /// Bytes of log after the newest copy, which a restore has to replay.
+    pub log_bytes: u64,
     /// The first loss or damage that the check before had not found.
     pub new_fault: Option<String>,
     /// Why the backup is broken as it stands.
     pub defect: Option<String>,
+}
+
+impl Report {
+    /// The parts that no copy uses once the copies in `deleted` are gone.
+    pub fn unused_parts(&self, deleted: &[u64]) -> Vec<Hash> {
+        let kept = self.copies.iter().filter(|copy| !deleted.contains(&copy.index()));
+        let used: BTreeSet<_> = kept.flat_map(|copy| copy.parts().map(|(part, _)| *part)).collect();
+        self.parts.iter().copied().filter(|part| !used.contains(part)).collect()
+    }
 }
 
 /// State that one leader carries from check to check.
@@ -46,7 +57,7 @@ impl Checker {
         // Index files first: a copy that is completed meanwhile must not appear without its parts.
         let mut found = Vec::new();
         for index in copies::indexes(vault).await? {
-            found.push((index, copies::read(vault, index).await));
+            found.push((index, unless_outage(copies::read(vault, index).await)?));
         }
         let parts = vault.list(copies::PARTS, |name| name.parse::<Hash>().ok()).await?;
         let mut pieces = vault.list(log::DIRECTORY, Piece::parse).await?;
@@ -56,10 +67,12 @@ impl Checker {
         pieces.retain(|(piece, _)| piece.last <= end);
         let listing = parts.iter().map(|(part, stat)| (Object::Part(*part), *stat));
         let listing = listing.chain(pieces.iter().map(|(piece, stat)| (Object::Piece(*piece), *stat)));
-        self.scrubber.scrub(vault, listing).await;
+        self.scrubber.scrub(vault, listing).await?;
 
         let mut report = aside(|| self.assess(found, pieces.iter().map(|(piece, _)| *piece), shipped));
         report.parts = parts.into_iter().map(|(part, _)| part).collect();
+        let copied = report.inventory.copies.last().map_or(0, |copy| copy.index);
+        report.log_bytes = pieces.iter().filter(|(piece, _)| piece.first > copied).map(|(_, stat)| stat.length).sum();
         if let Some(foreign) = listed_end.filter(|listed| *listed > end) {
             report.inventory.has_foreign = true;
             report.defect = Some(format!(

@@ -9,9 +9,11 @@ use assent_kernel::codec::{CodecError, Reader, Writer};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
 use assent_proto::v1::SnapshotChunk;
+use futures::{StreamExt, stream};
 
-use super::BackupError;
+use super::limits::READ_AHEAD;
 use super::vault::{Vault, WrittenUnder};
+use super::{BackupError, unless_outage};
 use crate::raft::types::Vote;
 use crate::raft::wire::{self, SnapshotFile, SnapshotHeader};
 use crate::store::snapshot::{SnapshotFolder, SnapshotStore};
@@ -125,7 +127,7 @@ pub async fn put(
             if !goes_on() {
                 return Err(BackupError::NotLeader);
             }
-            if vault.get(&part_name(&part)).await.is_err() {
+            if unless_outage(vault.get(&part_name(&part)).await)?.is_err() {
                 there.remove(&part);
             }
         }
@@ -193,12 +195,14 @@ pub async fn get(vault: &Vault, copy: &Copy, snapshots: &SnapshotStore) -> Resul
     let offsets = snapshots.offsets(&copy.header)?;
     for (index, ((file, parts), held)) in copy.header.files.iter().zip(&copy.parts).zip(offsets).enumerate() {
         let file_number = u32::try_from(index).unwrap_or(u32::MAX);
-        for (part, offset) in parts.iter().zip((0..).step_by(PART_BYTES as usize)) {
-            // What an earlier attempt got is not fetched again.
-            if file.length.min(offset + PART_BYTES) <= held {
-                continue;
-            }
-            let data = vault.get(&part_name(part)).await?.into();
+        let mut wanted: Vec<(String, u64)> =
+            parts.iter().map(part_name).zip((0..).step_by(PART_BYTES as usize)).collect();
+        // What an earlier attempt got is not fetched again.
+        wanted.retain(|(_, offset)| file.length.min(offset + PART_BYTES) > held);
+        let fetch = |(name, offset): (String, u64)| async move { (vault.get(&name).await, offset) };
+        let mut fetched = stream::iter(wanted).map(fetch).buffered(READ_AHEAD);
+        while let Some((data, offset)) = fetched.next().await {
+            let data = data?.into();
             snapshots
                 .receive(&copy.header, &SnapshotChunk { file: file_number, offset, data, ..Default::default() })?;
         }

@@ -26,6 +26,23 @@ pub const LOG_AGAIN_AFTER: Duration = Duration::from_secs(60);
 pub const SAMPLES_MAX: usize = 4096;
 /// Copies that are kept: the newest, and one to fall back to.
 pub const COPIES_KEPT: usize = 2;
+/// A copy that is due by size waits this many times as long as the last copy took.
+pub const COPY_REST_FACTOR: u32 = 4;
+/// Files that a restore fetches concurrently.
+pub const READ_AHEAD: usize = 8;
+/// Most bytes that are read of an object. No node writes a longer one, so it counts as damaged.
+pub const OBJECT_BYTES_MAX: usize = 256 << 20;
+/// Objects that are deleted from a bucket between two checks of the leader's term.
+pub const BUCKET_DELETE_BATCH: usize = 250;
+/// Interval at which a bucket's settings are read again.
+pub const BUCKET_POLICY_EVERY: Duration = Duration::from_secs(60);
+/// Interval at which a follower reads the leader's position from a bucket.
+pub const BUCKET_FOLLOW_EVERY: Duration = Duration::from_secs(20);
+
+/// The pause between checks of a healthy bucket. Each page of 1,000 objects is billed, but erasure needs several checks per batch time.
+pub fn bucket_pause(objects: usize, erasure_batch: Duration) -> Duration {
+    Duration::from_secs((objects as u64 / 1000 * 5).clamp(60, 300)).min(erasure_batch / 3)
+}
 
 /// The pause after a check of this duration: checks take a fifth of the time, unless that would delay them too long.
 pub fn pause_after(check: Duration) -> Duration {

@@ -6,7 +6,7 @@ use assent_ledger::ids::Time;
 use openraft::EntryPayload;
 
 use super::BackupError;
-use super::vault::Vault;
+use super::vault::{OVERHEAD_BYTES, Vault};
 use crate::raft::codec::{put_entry, take_entry};
 use crate::raft::types::Entry;
 
@@ -43,6 +43,11 @@ pub async fn pieces(vault: &Vault) -> Result<Vec<Piece>, BackupError> {
     vault.names(DIRECTORY, Piece::parse).await
 }
 
+/// The pieces that begin at or after an entry.
+pub async fn pieces_from(vault: &Vault, first: u64) -> Result<Vec<Piece>, BackupError> {
+    vault.names_after(DIRECTORY, format!("{first:020}"), Piece::parse).await
+}
+
 /// The last entry that a copy of the store and the log after it reach without a gap.
 pub fn reach(pieces: &[Piece], copied: u64) -> u64 {
     pieces
@@ -57,15 +62,16 @@ pub fn times(entry: &Entry) -> Vec<Time> {
     commands.iter().map(|command| command.stamp.time).collect()
 }
 
-/// Writes entries that follow each other; gives the index of the last one.
-pub async fn put(vault: &Vault, entries: &[Entry]) -> Result<Option<u64>, BackupError> {
+/// Writes entries that follow each other; returns their piece and its length in bytes.
+pub async fn put(vault: &Vault, entries: &[Entry]) -> Result<Option<(Piece, u64)>, BackupError> {
     let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return Ok(None) };
     let mut w = Writer::versioned(VERSION);
     w.count(entries.len());
     entries.iter().for_each(|entry| put_entry(&mut w, entry));
     let piece = Piece { first: first.log_id.index, last: last.log_id.index };
-    vault.put(&piece.name(), &w.finish()).await?;
-    Ok(Some(piece.last))
+    let content = w.finish();
+    vault.put(&piece.name(), &content).await?;
+    Ok(Some((piece, content.len() as u64 + OVERHEAD_BYTES)))
 }
 
 /// Reads a piece.

@@ -9,13 +9,16 @@
 //! Everything is encrypted under the storage key. The leader writes, and deletes what newer copies replace. The backup never lies in
 //! write-once storage, because `erasure` has to delete from it.
 //!
-//! `ship` writes the log. `upkeep` runs `check` on the directory and carries out what `plan` decides. `restore` reads a backup through `recover`.
+//! `ship` writes the log. `upkeep` runs `check` on the storage and carries out what `plan` decides. `restore` reads a backup through `recover`.
+//! `vault` encrypts, and `medium` hides whether the storage is a directory or a bucket.
 
 mod check;
 mod copies;
+mod directory;
 mod erasure;
 mod limits;
 mod log;
+mod medium;
 mod pending;
 mod plan;
 mod recover;
@@ -25,6 +28,7 @@ mod scrub;
 mod ship;
 mod source;
 mod status;
+mod target;
 mod upkeep;
 mod vault;
 mod void;
@@ -45,6 +49,9 @@ pub enum BackupError {
     /// A directory of the backup cannot be opened or listed.
     #[error("{0}: {1}")]
     Directory(std::path::PathBuf, #[source] std::io::Error),
+    /// A bucket is refused, or a request to it failed. It is no evidence of damage.
+    #[error("{0}: {1}")]
+    Bucket(String, #[source] assent_storage::ErasableError),
     /// An object does not open.
     #[error(
         "cannot decrypt {0} in the backup: it is damaged, or keys.storage differs from the key of the nodes that wrote it"
@@ -75,4 +82,12 @@ pub enum BackupError {
     /// Whoever led does not any more; the new leader goes on.
     #[error("this node is no longer the leader")]
     NotLeader,
+}
+
+/// Separates an outage, the outer error, from the result of a read. Taking an outage for damage would discard intact files.
+fn unless_outage<T>(read: Result<T, BackupError>) -> Result<Result<T, BackupError>, BackupError> {
+    match read {
+        Err(outage @ BackupError::Bucket(..)) => Err(outage),
+        read => Ok(read),
+    }
 }

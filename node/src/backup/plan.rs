@@ -51,6 +51,8 @@ pub enum Reason {
     Repair,
     /// The newest copy is older than `backup.copy_hours`.
     Age,
+    /// The log after the newest copy has reached `backup.copy_log_bytes`.
+    Size,
     /// The newest copy may hold erased data, or an erasure has deleted the older copy.
     Erasure,
     /// A copy or a log piece is under a previous storage key.
@@ -71,6 +73,13 @@ pub enum Plan {
     },
     /// Change nothing.
     Keep,
+}
+
+impl Plan {
+    /// Whether the newest copy is sound, and no copy or log piece waits to be deleted.
+    pub fn is_idle(&self) -> bool {
+        matches!(self, Plan::Delete { copies, pieces } if copies.is_empty() && pieces.is_empty())
+    }
 }
 
 /// Decides the next step. It is called after every check during which no copy was being written.

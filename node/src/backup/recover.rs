@@ -1,40 +1,37 @@
 //! Reads a backup into an empty store: the newest intact copy, then the log as far as it has no gap.
 
-use std::path::Path;
 use std::sync::Arc;
 
+use assent_ledger::archive::ledger_prefix;
 use assent_ledger::ids::{Origin, Time};
+use assent_storage::Location;
+use futures::{Stream, StreamExt, stream};
 
+use super::limits::READ_AHEAD;
 use super::log::{self, Piece};
+use super::medium::Medium;
 use super::pending::Pending;
 use super::source::{Recovered, apply, install};
 use super::vault::Vault;
-use super::{BackupError, copies};
+use super::{BackupError, copies, unless_outage};
+use crate::raft::types::Entry;
 use crate::store::Store;
 use crate::store::secrets::StorageKey;
 use crate::store::snapshot::SnapshotError;
 
 /// Restores the newest lineage that has a copy.
 pub async fn from_backup(
-    from: &Path,
+    from: &Location,
     origin: &Origin,
     key: &StorageKey,
     store: &Arc<Store>,
 ) -> Result<Recovered, BackupError> {
-    let nothing = || {
-        BackupError::Lacks(format!(
-            "a copy of ledger {origin} in {}; specify the directory that was configured as backup.directory",
-            from.display()
-        ))
-    };
-    let lineages = match Vault::lineages(from, origin) {
-        Err(BackupError::Io(error)) if error.kind() == std::io::ErrorKind::NotFound => return Err(nothing()),
-        lineages => lineages?,
-    };
+    let medium = Medium::open(from, &Pending::default()).await?;
+    let lineages = medium.numbered(&ledger_prefix(origin)).await?;
     let mut warnings = Vec::new();
     // The last lineage may have ended before its first copy was complete.
     for lineage in lineages.into_iter().rev() {
-        let vault = Vault::open(from, origin, lineage, key, &Pending::default()).await?;
+        let vault = Vault::new(medium.clone(), origin, lineage, key);
         let indexes = copies::indexes(&vault).await?;
         let Some(&newest) = indexes.last() else {
             warnings.push(format!("lineage {lineage} has no copy, so none of its entries are restored"));
@@ -44,10 +41,13 @@ pub async fn from_backup(
         let pieces = log::pieces(&vault).await?;
         let next = replay(&vault, &pieces, copied + 1, store, &mut warnings).await?;
         let end = pieces.iter().map(|piece| piece.last).fold(newest, u64::max);
-        let loss = if next <= end { Some(describe_loss(&vault, &pieces, next, end, store).await) } else { None };
+        let loss = if next <= end { Some(describe_loss(&vault, &pieces, next, end, store).await?) } else { None };
         return Ok(Recovered { from_log: next - 1 - copied, warnings, loss });
     }
-    Err(nothing())
+    Err(BackupError::Lacks(format!(
+        "a copy of ledger {origin} in {}; specify the location that was configured as backup.directory or backup.url",
+        medium.display("")
+    )))
 }
 
 /// Installs the newest intact copy; returns its index.
@@ -66,7 +66,7 @@ async fn install_copy(
             tracing::info!(index, size = copy.header.size, "copy of the store found");
             install(store, copies::get(vault, &copy, store.snapshots()).await?).await
         };
-        match attempt.await {
+        match unless_outage(attempt.await)? {
             Ok(()) => {
                 warnings.extend(damaged.iter().map(|why| format!("{why}; fell back to the older copy {index}")));
                 return Ok(index);
@@ -87,6 +87,16 @@ async fn install_copy(
     Err(BackupError::Lacks(format!("an intact copy: {}", damaged.join("; "))))
 }
 
+/// Reads the pieces with entries from `first` on, in order. Reading ahead hides a bucket's latency.
+fn fetch(
+    vault: &Vault,
+    pieces: &[Piece],
+    first: u64,
+) -> impl Stream<Item = (Piece, Result<Vec<Entry>, BackupError>)> + Unpin {
+    let wanted: Vec<Piece> = pieces.iter().copied().filter(|piece| piece.last >= first).collect();
+    stream::iter(wanted).map(move |piece| async move { (piece, log::get(vault, piece).await) }).buffered(READ_AHEAD)
+}
+
 /// Applies the log from `next` up to the first gap; returns the index after the last applied entry.
 async fn replay(
     vault: &Vault,
@@ -95,9 +105,13 @@ async fn replay(
     store: &Arc<Store>,
     warnings: &mut Vec<String>,
 ) -> Result<u64, BackupError> {
-    for piece in pieces {
-        if (piece.first..=piece.last).contains(&next) {
-            match log::get(vault, *piece).await {
+    let mut fetched = fetch(vault, pieces, next);
+    while let Some((piece, entries)) = fetched.next().await {
+        if piece.first > next {
+            break;
+        }
+        if piece.last >= next {
+            match unless_outage(entries)? {
                 Ok(entries) => next = apply(store, entries, next).await?,
                 // An overlapping piece may have the same entries.
                 Err(error) => warnings.push(error.to_string()),
@@ -108,11 +122,18 @@ async fn replay(
 }
 
 /// Describes the Raft entries from `first` to `end`, which cannot be applied.
-async fn describe_loss(vault: &Vault, pieces: &[Piece], first: u64, end: u64, store: &Store) -> String {
+async fn describe_loss(
+    vault: &Vault,
+    pieces: &[Piece],
+    first: u64,
+    end: u64,
+    store: &Store,
+) -> Result<String, BackupError> {
     let (mut next, mut gaps, mut commands) = (first, Vec::new(), 0);
     let mut period: Option<(Time, Time)> = None;
-    for piece in pieces.iter().filter(|piece| piece.last >= first) {
-        let Ok(entries) = log::get(vault, *piece).await else { continue };
+    let mut fetched = fetch(vault, pieces, first);
+    while let Some((piece, entries)) = fetched.next().await {
+        let Ok(entries) = unless_outage(entries)? else { continue };
         if piece.first > next {
             gaps.push(format!("{next} to {}", piece.first - 1));
         }
@@ -131,10 +152,10 @@ async fn describe_loss(vault: &Vault, pieces: &[Piece], first: u64, end: u64, st
             "; this includes {commands} readable commands after the gap, from {from} to {to}, which cannot be applied"
         )
     });
-    format!(
+    Ok(format!(
         "Raft entries {} are missing or damaged in the backup, so Raft entries {first} to {end} are lost, \
          and with them every ledger entry from seq {size} on{}",
         gaps.join(", "),
         readable.unwrap_or_default()
-    )
+    ))
 }

@@ -75,11 +75,12 @@ pub fn is_unfinished(data_dir: &Path) -> bool {
 
 /// Restores a ledger into an empty data folder, and writes to `out` what the root key has to sign.
 ///
-/// A gap in the backup's log is an error unless `accept_loss` is set.
+/// `from` is a path or a bucket's URL. A gap in the backup's log is an error unless `accept_loss` is set.
 ///
 /// A crash in between leaves a directory that no node starts from. The next attempt starts over with the same identity and the files that were
 /// fetched already, so the same source gives the same text to sign.
 pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool) -> Result<Restored, RestoreError> {
+    let from = source::locate(from).map_err(failed)?;
     let data_dir = &config.data_dir;
     fs::create_dir_all(data_dir).map_err(failed)?;
     let _folder = files::keep_to_oneself(data_dir).map_err(failed)?;
@@ -89,7 +90,7 @@ pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool
     let fence = Arc::new(Fence::load(data_dir).map_err(failed)?);
     let store = Store::open(data_dir, config.origin.clone(), key.clone(), fence).map_err(failed)?;
     let source::Recovered { from_log, mut warnings, loss } =
-        source::read(from, &config.origin, &key, &store).await.map_err(failed)?;
+        source::read(&from, &config.origin, &key, &store).await.map_err(failed)?;
     let is_refused = loss.is_some() && !accept_loss;
     warnings.extend(loss);
     if is_refused {

@@ -19,8 +19,7 @@ pub struct OldFiles {
 impl OldFiles {
     /// Whether the newest copy is sound and nothing waits to be deleted.
     fn is_settled(&self, plan: &Plan) -> bool {
-        !self.has_unused_parts
-            && matches!(plan, Plan::Delete { copies, pieces } if copies.is_empty() && pieces.is_empty())
+        !self.has_unused_parts && plan.is_idle()
     }
 
     fn has_other_key(&self) -> bool {

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 
 use assent_ledger::hash::Hash;
 
-use super::copies;
 use super::limits::{SCRUB_BYTES, SCRUB_FILES};
 use super::log::Piece;
-use super::vault::{Stat, Vault, WrittenUnder};
+use super::medium::Stat;
+use super::vault::{Vault, WrittenUnder};
+use super::{BackupError, copies, unless_outage};
 use crate::runtime::aside;
 
 /// A file that is read back.
@@ -41,19 +42,24 @@ pub struct Scrubber {
 
 impl Scrubber {
     /// Takes a new listing, and reads the most urgent files and the next ones in the rotation.
-    pub async fn scrub(&mut self, vault: &Vault, listing: impl Iterator<Item = (Object, Stat)>) {
+    pub async fn scrub(
+        &mut self,
+        vault: &Vault,
+        listing: impl Iterator<Item = (Object, Stat)>,
+    ) -> Result<(), BackupError> {
         for object in aside(|| self.select(listing)) {
             let name = match object {
                 Object::Part(part) => copies::part_name(&part),
                 Object::Piece(piece) => piece.name(),
             };
             // Decryption authenticates the content and the name.
-            let read = vault.get_with_key(&name).await;
+            let read = unless_outage(vault.get_with_key(&name).await)?;
             if let Some((_, verdict)) = self.files.get_mut(&object) {
                 *verdict =
                     read.map_or_else(|error| Verdict::Damaged(error.to_string()), |(_, key)| Verdict::Intact(key));
             }
         }
+        Ok(())
     }
 
     fn select(&mut self, listing: impl Iterator<Item = (Object, Stat)>) -> Vec<Object> {

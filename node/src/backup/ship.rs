@@ -6,28 +6,29 @@ use std::time::Duration;
 use openraft::storage::RaftLogReader;
 use tokio::time::Instant;
 
-use super::limits::{SHIP_EVERY, pause_after};
+use super::limits::{BUCKET_FOLLOW_EVERY, SHIP_EVERY, pause_after};
+use super::log::Piece;
 use super::status::{Position, Task};
-use super::vault::Vault;
+use super::target::Target;
 use super::{BackupError, copies, log};
 use crate::cluster::lineage;
 use crate::node::Node;
 
 /// Ships the log while this node leads; runs until the node stops.
 pub async fn keep_log(node: Arc<Node>) {
-    if node.config().backup.is_none() {
-        return;
-    }
+    let Some(backup) = &node.config().backup else { return };
+    let mut shipper = Shipper { target: Target::new(backup.location()), tail: None };
     let (mut position, mut next_look) = (None, Instant::now());
     loop {
         if let Some(term) = writing_term(&node) {
-            let shipped = ship(&node, term, &mut position).await;
+            let shipped = shipper.ship(&node, term, &mut position).await;
             position = position.filter(|_| shipped.is_ok());
             node.backup().report(Task::Ship, shipped.err().map(|error| error.to_string()));
         } else if Instant::now() >= next_look {
             let begun = Instant::now();
-            node.backup().report(Task::Follow, follow(&node).await.err().map(|error| error.to_string()));
-            next_look = Instant::now() + pause_after(begun.elapsed());
+            node.backup().report(Task::Follow, shipper.follow(&node).await.err().map(|error| error.to_string()));
+            let wait = if shipper.target.is_bucket() { BUCKET_FOLLOW_EVERY } else { pause_after(begun.elapsed()) };
+            next_look = Instant::now() + wait;
         }
         if pause(&node, SHIP_EVERY).await.is_err() {
             return;
@@ -42,80 +43,98 @@ pub async fn watch(node: Arc<Node>) {
     }
 }
 
-/// Ships what was committed since the last call.
-///
-/// A crash in between leaves the pieces so far. The next leader continues after the last one.
-async fn ship(node: &Node, term: u64, position: &mut Option<Position>) -> Result<(), BackupError> {
-    let committed = applied_index(node);
-    let is_resuming = position.is_none_or(|position| position.term != term);
-    let position = match position {
-        Some(position) if position.term == term => position,
-        _ => position.insert(find_position(node, term, committed).await?),
-    };
-    node.backup().tick(committed, true, true);
-    node.backup().shipped(*position);
-    let mut raft_log = node.raft_log().clone();
-    while position.index < committed && writing_term(node) == Some(term) {
-        let next = position.index + 1;
-        let entries = raft_log.limited_get_log_entries(next, committed + 1).await?;
-        let is_purged = entries.first().is_none_or(|first| first.log_id.index != next);
-        // The entries may be older than this process. While shipping keeps up, the samples suffice and nothing is decoded.
-        if let Some(time) = entries.iter().filter(|_| is_resuming).find_map(|entry| log::times(entry).first().copied())
-        {
-            node.backup().backdate(Duration::from_micros(node.now().0.saturating_sub(time.0)));
-        }
-        // Opened for each write, because the path may lead to another mount by now.
-        let vault = open(node, position.lineage).await?;
-        if !is_purged {
-            position.index = log::put(&vault, &entries).await?.unwrap_or(position.index);
-        } else if let Some(copied) =
-            copies::indexes(&vault).await?.into_iter().rfind(|at| (next..=committed).contains(at))
-        {
-            position.index = copied;
-        } else {
-            tracing::warn!(next, "the backup lacks entries that are already purged; writing a new copy of the store");
-            node.backup().lacks_entries(committed);
-            position.index = committed;
-        }
+/// State of the shipping task.
+struct Shipper {
+    target: Target,
+    /// The last piece that this node has seen. Listings start there, so that finding the end of a long log takes one request.
+    tail: Option<Piece>,
+}
+
+impl Shipper {
+    /// Ships what was committed since the last call.
+    ///
+    /// A crash in between leaves the pieces so far. The next leader continues after the last one.
+    async fn ship(&mut self, node: &Node, term: u64, position: &mut Option<Position>) -> Result<(), BackupError> {
+        let committed = applied_index(node);
+        let is_resuming = position.is_none_or(|position| position.term != term);
+        let position = match position {
+            Some(position) if position.term == term => position,
+            _ => position.insert(self.find_position(node, term, committed).await?),
+        };
+        node.backup().tick(committed, true, true);
         node.backup().shipped(*position);
+        let mut raft_log = node.raft_log().clone();
+        while position.index < committed && writing_term(node) == Some(term) {
+            let next = position.index + 1;
+            let entries = raft_log.limited_get_log_entries(next, committed + 1).await?;
+            let is_purged = entries.first().is_none_or(|first| first.log_id.index != next);
+            // The entries may be older than this process. While shipping keeps up, the samples suffice and nothing is decoded.
+            if let Some(time) =
+                entries.iter().filter(|_| is_resuming).find_map(|entry| log::times(entry).first().copied())
+            {
+                node.backup().backdate(Duration::from_micros(node.now().0.saturating_sub(time.0)));
+            }
+            let vault = self.target.open(node, position.lineage).await?;
+            if !is_purged && let Some((piece, bytes)) = log::put(&vault, &entries).await? {
+                (position.index, self.tail) = (piece.last, Some(piece));
+                node.backup().add_shipped_bytes(bytes);
+            } else if let Some(copied) =
+                copies::indexes(&vault).await?.into_iter().rfind(|at| (next..=committed).contains(at))
+            {
+                position.index = copied;
+            } else {
+                tracing::warn!(
+                    next,
+                    "the backup lacks entries that are already purged; writing a new copy of the store"
+                );
+                node.backup().lacks_entries(committed);
+                position.index = committed;
+            }
+            node.backup().shipped(*position);
+        }
+        Ok(())
     }
-    Ok(())
-}
 
-async fn find_position(node: &Node, term: u64, committed: u64) -> Result<Position, BackupError> {
-    let reading = node.backup().pending().begin("reading the ledger's lineage from the archive".to_owned());
-    let lineage = lineage::number(node).await.map_err(std::io::Error::other)?;
-    drop(reading);
-    let end = end_of_log(node, &open(node, lineage).await?).await?;
-    if end.is_none() {
-        node.backup().lacks_entries(committed);
+    async fn find_position(&mut self, node: &Node, term: u64, committed: u64) -> Result<Position, BackupError> {
+        let reading = node.backup().pending().begin("reading the ledger's lineage from the archive".to_owned());
+        let lineage = lineage::number(node).await.map_err(std::io::Error::other)?;
+        drop(reading);
+        let end = self.end_of_log(node, lineage).await?;
+        if end.is_none() {
+            node.backup().lacks_entries(committed);
+        }
+        Ok(Position { term, lineage, index: end.unwrap_or(committed) })
     }
-    Ok(Position { term, lineage, index: end.unwrap_or(committed) })
-}
 
-/// Notes how far the leader has shipped. Once the directory hangs, a new leader cannot find that out any more.
-async fn follow(node: &Node) -> Result<(), BackupError> {
-    // Trouble with the archive has its own warning.
-    let Ok(lineage) = lineage::number(node).await else { return Ok(()) };
-    if let Some(end) = end_of_log(node, &open(node, lineage).await?).await? {
-        node.backup().reached(end);
+    /// Notes how far the leader has shipped. Once the directory hangs, a new leader cannot find that out any more.
+    async fn follow(&mut self, node: &Node) -> Result<(), BackupError> {
+        // Trouble with the archive has its own warning.
+        let Ok(lineage) = lineage::number(node).await else { return Ok(()) };
+        if let Some(end) = self.end_of_log(node, lineage).await? {
+            node.backup().reached(end);
+        }
+        Ok(())
     }
-    Ok(())
-}
 
-/// The last Raft entry in the directory. Only names are read, so that no damaged file stops the shipping.
-async fn end_of_log(node: &Node, vault: &Vault) -> Result<Option<u64>, BackupError> {
-    let (pieces, copies) = (log::pieces(vault).await?, copies::indexes(vault).await?);
-    let own_end = last_index(node);
-    let shipped = pieces.iter().map(|piece| piece.last).filter(|last| *last <= own_end).max();
-    // The log comes first: an older copy needs it even where a newer copy covers it.
-    Ok(shipped.or(copies.into_iter().rfind(|index| *index <= own_end)))
-}
-
-/// Opens the configured directory.
-pub(super) async fn open(node: &Node, lineage: u32) -> Result<Vault, BackupError> {
-    let backup = node.config().backup.as_ref().ok_or_else(|| std::io::Error::other("no backup is configured"))?;
-    Vault::open(&backup.directory, node.origin(), lineage, node.storage_key(), node.backup().pending()).await
+    /// The last Raft entry in the backup. Only names are read, so that no damaged file stops the shipping.
+    async fn end_of_log(&mut self, node: &Node, lineage: u32) -> Result<Option<u64>, BackupError> {
+        let vault = self.target.open(node, lineage).await?;
+        let newest = |pieces: Vec<Piece>| {
+            let own_end = last_index(node);
+            pieces.into_iter().filter(|piece| piece.last <= own_end).max_by_key(|piece| piece.last)
+        };
+        if let Some(tail) = self.tail {
+            self.tail = newest(log::pieces_from(&vault, tail.first).await?);
+        }
+        if self.tail.is_none() {
+            self.tail = newest(log::pieces(&vault).await?);
+        }
+        // The log comes first: an older copy needs it even where a newer copy covers it.
+        match self.tail {
+            Some(tail) => Ok(Some(tail.last)),
+            None => Ok(copies::indexes(&vault).await?.into_iter().rfind(|index| *index <= last_index(node))),
+        }
+    }
 }
 
 /// The current term, if this node may write the backup in it.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use assent_ledger::ids::{Origin, TreeSize};
 use assent_proto::v1::SnapshotChunk;
+use assent_storage::Location;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
 
 use super::BackupError;
@@ -35,13 +36,22 @@ pub struct Recovered {
     pub loss: Option<String>,
 }
 
+/// Parses a source, which is a URL or a path.
+pub fn locate(from: &Path) -> Result<Location, String> {
+    match from.to_str().filter(|text| text.contains("://")) {
+        Some(url) => url.parse().map_err(|error| format!("--from: {error}")),
+        None => Ok(Location::Folder(from.to_owned())),
+    }
+}
+
 /// Puts what is to be restored into an empty store.
 pub async fn read(
-    from: &Path,
+    location: &Location,
     origin: &Origin,
     key: &StorageKey,
     store: &Arc<Store>,
 ) -> Result<Recovered, BackupError> {
+    let Location::Folder(from) = location else { return from_backup(location, origin, key, store).await };
     std::fs::read_dir(from).map_err(|error| BackupError::Directory(from.to_owned(), error))?;
     if from.join("db").is_dir() {
         let from_log = from_node(from, origin, key, store).await?;
@@ -52,7 +62,7 @@ pub async fn read(
         );
         Ok(Recovered { from_log, warnings: vec![warning], loss: None })
     } else {
-        from_backup(from, origin, key, store).await
+        from_backup(location, origin, key, store).await
     }
 }
 

@@ -40,6 +40,8 @@ struct State {
     position: Option<Position>,
     /// The last Raft entry known to be shipped, by any leader.
     reached: u64,
+    /// Bytes of log that this process has shipped.
+    shipped_bytes: u64,
     /// Samples of the applied index beyond `reached`, each with the time since which its entries have waited.
     waiting: VecDeque<(u64, Instant)>,
     /// The entry up to which the backup cannot be restored, and since when. Only a new copy helps.
@@ -82,7 +84,7 @@ impl State {
             Task::Ship => format!("the backup cannot be written: {why}"),
             Task::Copy => format!("the backup cannot be written: no new copy of the store: {why}"),
             Task::Check => format!("the backup cannot be checked or pruned: {why}"),
-            Task::Follow => format!("this node cannot read the backup directory, which it needs as the leader: {why}"),
+            Task::Follow => format!("this node cannot use the backup storage, which it needs as the leader: {why}"),
         });
         let defect = self.defect.iter().map(|why| format!("the backup is broken: {why}"));
         let mut problems: Vec<String> = hanging.chain(errors).chain(defect).collect();
@@ -159,6 +161,16 @@ impl BackupStatus {
             state.position = Some(position);
             state.reach(position.index);
         });
+    }
+
+    /// Counts a piece that this node has shipped.
+    pub(super) fn add_shipped_bytes(&self, bytes: u64) {
+        self.update(|state| state.shipped_bytes += bytes);
+    }
+
+    /// Bytes of log that this process has shipped.
+    pub(super) fn shipped_bytes(&self) -> u64 {
+        self.state.borrow().shipped_bytes
     }
 
     /// Records that another node has shipped up to an entry.

@@ -1,6 +1,5 @@
 //! The leader's upkeep of the backup: it checks the directory, and writes copies and deletes files as the retention policy decides.
 
-use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,17 +10,33 @@ use tokio::time::Instant;
 
 use super::check::{Checker, Report};
 use super::erasure::Remains;
-use super::limits::{CHECK_PAUSE_MIN, COPY_BACKOFF_MAX, LATE_AFTER, SHIP_EVERY, pause_after};
+use super::limits::{
+    CHECK_PAUSE_MIN, COPY_BACKOFF_MAX, COPY_REST_FACTOR, LATE_AFTER, SHIP_EVERY, bucket_pause, pause_after,
+};
 use super::log::Piece;
 use super::plan::{Condition, Plan, Reason, plan};
 use super::rotation::OldFiles;
-use super::ship::{last_index, open, pause, writing_term};
+use super::ship::{last_index, pause, writing_term};
 use super::status::{Position, Task};
+use super::target::Target;
 use super::vault::Vault;
 use super::{BackupError, copies, log};
+use crate::config::Backup;
 use crate::node::Node;
+use crate::store::erasure::Erasure;
 
-type CopyTask = JoinHandle<Result<(), BackupError>>;
+type CopyTask = JoinHandle<Result<CopyRecord, BackupError>>;
+
+/// A copy that this leader has written.
+#[derive(Clone, Copy)]
+struct CopyRecord {
+    /// The last erasure before it.
+    erasure: Option<Erasure>,
+    /// Whether it was begun long enough after that erasure to count as free of it.
+    is_clean: bool,
+    /// The earliest time of a copy by size, so that a busy leader does not copy constantly.
+    rest_until: Instant,
+}
 
 /// State of the upkeep during one term.
 #[derive(Default)]
@@ -41,12 +56,21 @@ struct Upkeep {
     backoff: Duration,
     /// The time up to which the backup was last found free of erased data.
     clean_to: Option<Time>,
+    last_copy: Option<CopyRecord>,
+    /// The count of shipped bytes at which the log reaches `backup.copy_log_bytes`.
+    copy_at_bytes: Option<u64>,
+    /// Until when a healthy bucket needs no check.
+    quiet_until: Option<Instant>,
+    /// Whether a bucket's old versions were removed after the last deletion.
+    is_purged: bool,
+    /// Whether the last check after an erasure found the backup of an earlier lineage.
+    has_earlier_lineage: bool,
 }
 
 /// Checks the backup and writes copies of the store while this node leads; runs until the node stops.
 pub async fn keep_copies(node: Arc<Node>) {
     let Some(backup) = node.config().backup.clone() else { return };
-    let copy_every = Duration::from_secs(u64::from(backup.copy_hours) * 3600);
+    let mut target = Target::new(backup.location());
     let (mut upkeep, mut next_check) = (Upkeep::default(), Instant::now());
     while pause(&node, SHIP_EVERY).await.is_ok() {
         // A copy is useful only with the log after it, so shipping starts first.
@@ -56,9 +80,9 @@ pub async fn keep_copies(node: Arc<Node>) {
             (upkeep, next_check) =
                 (Upkeep { term: position.term, shipped_from: position.index, ..Upkeep::default() }, Instant::now());
         }
-        if upkeep.finish_copy(&node).await || Instant::now() >= next_check {
+        if upkeep.finish_copy(&node).await || (Instant::now() >= next_check && !upkeep.is_quiet(&node)) {
             let begun = Instant::now();
-            let checked = upkeep.round(&node, position, copy_every).await;
+            let checked = upkeep.round(&node, &mut target, position, &backup).await;
             node.backup().report(Task::Check, checked.err().map(|error| error.to_string()));
             next_check = Instant::now() + pause_after(begun.elapsed());
         }
@@ -66,10 +90,28 @@ pub async fn keep_copies(node: Arc<Node>) {
 }
 
 impl Upkeep {
+    /// Whether a check can be skipped, to save requests.
+    fn is_quiet(&self, node: &Node) -> bool {
+        self.quiet_until.is_some_and(|time| Instant::now() < time)
+            && !node.backup().is_broken()
+            && !self.is_due_by_size(node)
+    }
+
+    fn is_due_by_size(&self, node: &Node) -> bool {
+        self.copying.is_none()
+            && self.copy_at_bytes.is_some_and(|bytes| node.backup().shipped_bytes() >= bytes)
+            && self.last_copy.is_none_or(|copy| Instant::now() >= copy.rest_until)
+    }
+
+    fn is_rotating(&self, node: &Node) -> bool {
+        !node.storage_key().previous_keys().is_empty() && !node.rotation.is_backup_done(self.term)
+    }
+
     /// Collects the result of a copy that has ended; returns whether there was one.
     async fn finish_copy(&mut self, node: &Node) -> bool {
         let Some((task, fault)) = self.copying.take_if(|(task, _)| task.is_finished()) else { return false };
         let written = task.await.unwrap_or_else(|error| Err(io::Error::other(error).into()));
+        self.last_copy = written.as_ref().ok().copied();
         if written.is_err() {
             self.fault = self.fault.take().or(fault);
         }
@@ -81,8 +123,15 @@ impl Upkeep {
         true
     }
 
-    async fn round(&mut self, node: &Arc<Node>, position: Position, copy_every: Duration) -> Result<(), BackupError> {
-        let vault = open(node, position.lineage).await?;
+    async fn round(
+        &mut self,
+        node: &Arc<Node>,
+        target: &mut Target,
+        position: Position,
+        config: &Backup,
+    ) -> Result<(), BackupError> {
+        self.quiet_until = None;
+        let vault = target.open(node, position.lineage).await?;
         let mut report = self.checker.check(&vault, position.index, || last_index(node)).await?;
         if writing_term(node) != Some(self.term) {
             return Ok(());
@@ -96,19 +145,29 @@ impl Upkeep {
         let is_new = fault.is_none() && report.inventory.copies.is_empty() && !report.inventory.has_foreign;
         let awaits_first = is_new && self.first_check.get_or_insert_with(Instant::now).elapsed() < LATE_AFTER;
         let defect = report.defect.clone().filter(|_| !awaits_first).or(fault);
+        let bytes_left = config.copy_log_bytes.saturating_sub(report.log_bytes);
+        self.copy_at_bytes =
+            (config.copy_log_bytes > 0).then(|| node.backup().shipped_bytes().saturating_add(bytes_left));
+        let pause =
+            bucket_pause(report.parts.len() + report.inventory.pieces.len(), node.config().erasure.batch_time());
+        let quiet_until = target.is_bucket().then(|| Instant::now() + pause);
         if self.copying.is_some() {
+            self.quiet_until = quiet_until;
             node.backup().checked(position.index, has(Condition::Sound), defect);
             return Ok(());
         }
-        let step = plan(&report.inventory, node.now(), copy_every);
+        let step = plan(&report.inventory, node.now(), Duration::from_secs(u64::from(config.copy_hours) * 3600));
         let step = self.with_erasure(node, &vault, &report, step).await?;
         let step = self.with_rotation(node, &vault, &report, step).await?;
+        // Deleting comes first: under heavy load another copy is always due.
+        let is_idle = step.is_idle() && report.unused_parts(&[]).is_empty();
+        let step = if is_idle && self.is_due_by_size(node) { Plan::Copy(Reason::Size) } else { step };
         // A damaged copy that is about to be deleted has been replaced.
         let defect = defect.filter(|_| !matches!(step, Plan::Delete { .. }));
         node.backup().checked(position.index, has(Condition::Sound), defect);
         if let Plan::Copy(reason) = step {
             if self.not_before.is_none_or(|time| Instant::now() >= time) {
-                let copy = write_copy(node.clone(), vault, self.term, reason, has(Condition::Damaged));
+                let copy = write_copy(node.clone(), vault, self.term, reason, has(Condition::Damaged), self.last_copy);
                 self.copying = Some((tokio::spawn(copy), self.fault.take()));
             }
             return Ok(());
@@ -118,6 +177,7 @@ impl Upkeep {
         if let Plan::Delete { copies, pieces } = step {
             self.delete(node, &vault, &report, &copies, &pieces).await?;
         }
+        self.quiet_until = quiet_until.filter(|_| is_idle && !self.is_rotating(node));
         Ok(())
     }
 
@@ -134,18 +194,18 @@ impl Upkeep {
         let Some(erasure) = last else { return Ok(plan) };
         // Until this lineage has a copy, the earlier one is the only backup.
         let has_copy = report.inventory.copies.iter().any(|copy| copy.condition == Condition::Sound);
-        node.erasure().set_earlier_backup(vault.earlier_lineage().await?.filter(|_| has_copy));
-        let used: BTreeSet<_> = report.copies.iter().flat_map(|copy| copy.parts().map(|(part, _)| *part)).collect();
-        let has_unused_parts = report.parts.iter().any(|part| !used.contains(part));
+        let earlier = vault.earlier_lineage().await?;
+        // The operator's deletion of it has left versions behind.
+        self.is_purged &= earlier.is_some() || !self.has_earlier_lineage;
+        self.has_earlier_lineage = earlier.is_some();
+        node.erasure().set_earlier_backup(earlier.filter(|_| has_copy));
+        let has_unused_parts = !report.unused_parts(&[]).is_empty();
         let batch = node.config().erasure.batch_time();
         let remains = Remains { inventory: &report.inventory, has_unused_parts, erasure, batch };
         if let Some(time) = remains.clean_to().filter(|time| Some(*time) > self.clean_to) {
             // No copy is being written, and the piece that is being shipped comes after the oldest copy.
             let copied = report.inventory.copies.first().map_or(0, |copy| copy.index);
-            let is_old = move |name: &str| Piece::parse(name).is_none_or(|piece| piece.first <= copied);
-            for directory in [copies::PARTS, log::DIRECTORY] {
-                vault.remove_unfinished(directory, is_old).await?;
-            }
+            remove_hidden(vault, copied).await?;
             self.clean_to = Some(time);
             node.erasure().backup_is_clean_to(time);
         }
@@ -161,23 +221,18 @@ impl Upkeep {
         report: &Report,
         plan: Plan,
     ) -> Result<Plan, BackupError> {
-        if node.storage_key().previous_keys().is_empty() || node.rotation.is_backup_done(self.term) {
+        if !self.is_rotating(node) {
             return Ok(plan);
         }
-        let used: BTreeSet<_> = report.copies.iter().flat_map(|copy| copy.parts().map(|(part, _)| *part)).collect();
         let inherited = report.inventory.pieces.iter().filter(|piece| piece.first <= self.shipped_from);
         let old = OldFiles {
             copies: report.copies.iter().map(|copy| (copy.index(), copy.key)).collect(),
             pieces: inherited.map(|piece| self.checker.key_of(*piece)).collect(),
-            has_unused_parts: report.parts.iter().any(|part| !used.contains(part)),
+            has_unused_parts: !report.unused_parts(&[]).is_empty(),
         };
         if old.are_gone(&plan) {
             // No copy is being written, and this leader's own pieces come later.
-            let from = self.shipped_from;
-            let is_old = move |name: &str| Piece::parse(name).is_none_or(|piece| piece.first <= from);
-            for directory in [copies::PARTS, log::DIRECTORY] {
-                vault.remove_unfinished(directory, is_old).await?;
-            }
+            remove_hidden(vault, self.shipped_from).await?;
             node.rotation.set_backup_done(self.term);
         }
         let applied = node.store().progress().borrow().applied_index;
@@ -194,36 +249,59 @@ impl Upkeep {
         pieces: &[Piece],
     ) -> Result<(), BackupError> {
         indexes.iter().for_each(|index| self.checker.forget(*index));
-        let kept = report.copies.iter().filter(|copy| !indexes.contains(&copy.index()));
-        let used: BTreeSet<_> = kept.flat_map(|copy| copy.parts().map(|(part, _)| *part)).collect();
-        let mut names: Vec<String> = indexes.iter().map(|index| copies::name(*index)).collect();
-        names.extend(pieces.iter().map(|piece| piece.name()));
-        names.extend(report.parts.iter().filter(|part| !used.contains(part)).map(copies::part_name));
-        let begun = Instant::now();
-        for name in names {
-            // A day's log takes long to delete, and the next check must not wait for it. The next leader may need what this one would delete.
-            if begun.elapsed() > CHECK_PAUSE_MIN || writing_term(node) != Some(self.term) {
-                break;
-            }
-            vault.remove(&name).await?;
+        let copies = indexes.iter().map(|index| copies::name(*index)).collect();
+        let pieces = pieces.iter().map(|piece| piece.name()).collect();
+        let parts = report.unused_parts(indexes).iter().map(copies::part_name).collect();
+        // A batch is deleted in no order, and no index file may outlive its parts.
+        let groups: [Vec<String>; 3] = [copies, pieces, parts];
+        let (begun, term) = (Instant::now(), self.term);
+        // A day's log takes long to delete, and the next check must not wait for it. The next leader may need what this one would delete.
+        let continues = || begun.elapsed() <= CHECK_PAUSE_MIN && writing_term(node) == Some(term);
+        for names in groups {
+            self.is_purged &= names.is_empty();
+            vault.remove(&names, continues).await?;
+        }
+        if !self.is_purged && continues() {
+            vault.purge_versions().await?;
+            self.is_purged = true;
         }
         Ok(())
     }
 }
 
-/// With `verify`, parts that the directory has already are read before they are reused.
-async fn write_copy(node: Arc<Node>, vault: Vault, term: u64, reason: Reason, verify: bool) -> Result<(), BackupError> {
-    let (now, store) = (node.now(), node.store().clone());
+/// Removes what no listing of objects shows: unfinished parts, unfinished pieces that begin up to `index`, and old versions.
+async fn remove_hidden(vault: &Vault, index: u64) -> Result<(), BackupError> {
+    let is_old = move |name: &str| Piece::parse(name).is_none_or(|piece| piece.first <= index);
+    for directory in [copies::PARTS, log::DIRECTORY] {
+        vault.remove_unfinished(directory, is_old).await?;
+    }
+    vault.purge_versions().await
+}
+
+/// With `verify`, parts that the backup has already are read before they are reused. `previous` is this leader's last copy.
+async fn write_copy(
+    node: Arc<Node>,
+    vault: Vault,
+    term: u64,
+    reason: Reason,
+    verify: bool,
+    previous: Option<CopyRecord>,
+) -> Result<CopyRecord, BackupError> {
+    let (begun, now, store) = (Instant::now(), node.now(), node.store().clone());
     let made = tokio::task::spawn_blocking(move || {
-        // Erased data stays in a table until that is rewritten, and a copy consists of tables.
-        store.rewrite_erased()?;
+        // Erased data stays in a table until that is rewritten, and a copy consists of tables. Rewritten tables are uploaded again,
+        // which the frequent copies by size avoid while nothing more is erased.
+        let erasure = store.last_erasure()?;
+        if reason != Reason::Size || !previous.is_some_and(|copy| copy.is_clean && copy.erasure == erasure) {
+            store.rewrite_erased()?;
+        }
         let snapshot = store.build_snapshot()?;
         if store.snapshots().is_stale(&snapshot) {
             return Err(io::Error::other("an older snapshot of the same entries is still being transferred").into());
         }
-        Ok::<_, BackupError>(snapshot)
+        Ok::<_, BackupError>((snapshot, erasure))
     });
-    let snapshot = made.await.map_err(io::Error::other)??;
+    let (snapshot, erasure) = made.await.map_err(io::Error::other)??;
     let copy = copies::put(&vault, &snapshot, now, verify, || writing_term(&node) == Some(term)).await?;
     tracing::info!(
         index = copy.index(),
@@ -231,5 +309,7 @@ async fn write_copy(node: Arc<Node>, vault: Vault, term: u64, reason: Reason, ve
         ?reason,
         "wrote a new copy of the store to the backup"
     );
-    Ok(())
+    let batch = node.config().erasure.batch_time();
+    let is_clean = erasure.is_none_or(|erasure| Duration::from_micros(now.0.saturating_sub(erasure.time.0)) >= batch);
+    Ok(CopyRecord { erasure, is_clean, rest_until: Instant::now() + begun.elapsed() * COPY_REST_FACTOR })
 }

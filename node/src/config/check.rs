@@ -36,6 +36,9 @@ impl Config {
         if let Some(Location::Folder(folder)) = &self.anchor.url {
             folders.push(("anchor.url", folder));
         }
+        if let Some(Location::Folder(folder)) = self.backup.as_ref().and_then(|backup| backup.url.as_ref()) {
+            folders.push(("backup.url", folder));
+        }
         for (key, folder) in folders.into_iter().chain(backups) {
             if fs::metadata(folder).is_ok_and(|found| !found.is_dir()) {
                 checked.errors.push(format!("{key}: {} is not a directory", folder.display()));

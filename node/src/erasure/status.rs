@@ -1,6 +1,5 @@
 //! What health, metrics and `assent doctor` report about erasure. It is all in memory, so that they answer while a disk hangs.
 
-use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -28,7 +27,7 @@ struct Inner {
     backup_clean_to: Time,
     failure: Option<String>,
     /// The backup of an earlier lineage, which no erasure reaches.
-    earlier_backup: Option<PathBuf>,
+    earlier_backup: Option<String>,
 }
 
 impl ErasureStatus {
@@ -68,14 +67,14 @@ impl ErasureStatus {
     }
 
     /// Notes whether the backup directory holds the backup of an earlier lineage.
-    pub fn set_earlier_backup(&self, directory: Option<PathBuf>) {
+    pub fn set_earlier_backup(&self, directory: Option<String>) {
         self.inner().earlier_backup = directory;
     }
 
     /// The warning about such a backup.
     pub fn earlier_backup(&self) -> Option<String> {
         let directory = self.inner().earlier_backup.clone()?;
-        Some(format!("erased data may remain in {}, a backup from before a restore: delete it", directory.display()))
+        Some(format!("erased data may remain in {directory}, a backup from before a restore: delete it"))
     }
 
     /// Whether erased data may still be in this node's files or, on the leader, in the backup. `erased` is the index of the last

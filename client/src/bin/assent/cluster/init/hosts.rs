@@ -83,7 +83,8 @@ fn config(spec: &Spec, nodes: &[Node], node: &Node) -> String {
             format!("url = {}{}{}", quoted(url), mode.unwrap_or_default(), days.unwrap_or_default())
         }
     };
-    let backup = spec.backup.as_ref().map(|directory| format!("\n[backup]\ndirectory = {}\n", quoted(directory)));
+    let key = if spec.backup_url().is_some() { "url" } else { "directory" };
+    let backup = spec.backup.as_ref().map(|location| format!("\n[backup]\n{key} = {}\n", quoted(location)));
     format!(
         r#"name = "{name}"
 origin = {origin}

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
 use super::generate::{IGNORE_ALL, Material, quoted};
-use super::spec::{Archive, Release};
+use super::spec::{Archive, Release, Spec};
 use super::staging::OutputFile;
 use crate::keys::Pair;
 use crate::output::CliError;
@@ -69,17 +69,12 @@ fn values(material: &Material, release: &Release) -> String {
         Archive::Bucket { url, lock_mode, lock_days } => {
             let mode = lock_mode.as_ref().map(|mode| format!("\n  lock:\n    mode: {}", quoted(mode)));
             let days = lock_days.map(|days| format!("\n    days: {days}"));
-            format!(
-                "  url: {}{}{}\n\
-                 # Give the nodes access to the bucket with serviceAccount or anchor.credentialsSecret.\n\
-                 networkPolicy:\n  egress: [{{ports: [{{port: 443}}]}}]",
-                quoted(url),
-                mode.unwrap_or_default(),
-                days.unwrap_or_default()
-            )
+            format!("  url: {}{}{}", quoted(url), mode.unwrap_or_default(), days.unwrap_or_default())
         }
     };
-    let backup = spec.backup.as_ref().map(|claim| format!("backup:\n  claim: {}\n", quoted(claim)));
+    let access = bucket_access(spec);
+    let key = if spec.backup_url().is_some() { "url" } else { "claim" };
+    let backup = spec.backup.as_ref().map(|location| format!("backup:\n  {key}: {}\n", quoted(location)));
     format!(
         r#"# The chart's own values.yaml documents every value.
 origin: {origin}
@@ -95,13 +90,22 @@ certificates:
   secret: {tls}
 anchor:
 {anchor}
-{}console:
+{}{access}console:
   certificateSecret: {console}
 gateway:
   certificateSecret: {gateway}
 "#,
         backup.unwrap_or_default()
     )
+}
+
+/// The values that let the nodes reach their buckets, if they have any.
+fn bucket_access(spec: &Spec) -> &'static str {
+    if spec.backup_url().is_none() && matches!(spec.archive, Archive::Volume(_)) {
+        return "";
+    }
+    "# Give the nodes access to buckets with serviceAccount or anchor.credentialsSecret.\n\
+     networkPolicy:\n  egress: [{ports: [{port: 443}]}]\n"
 }
 
 fn script(release: &Release) -> String {

@@ -47,8 +47,8 @@ pub struct SpecArgs {
     /// Object Lock retention in days, or a duration such as 52w
     #[arg(long, value_name = "DAYS", value_parser = clock::days, requires = "lock_mode")]
     lock_days: Option<u32>,
-    /// Backup directory that all hosts share; on Kubernetes, a ReadWriteMany claim [default: no backups]
-    #[arg(long, value_name = "DIR|CLAIM")]
+    /// Backup: the URL of a bucket without Object Lock, or a directory that all hosts share; on Kubernetes, a URL or a ReadWriteMany claim [default: no backups]
+    #[arg(long, value_name = "URL|DIR|CLAIM")]
     backup: Option<String>,
     /// Seal after this many tenant entries [default: 1000]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
@@ -149,6 +149,11 @@ mod hexadecimal {
 }
 
 impl Spec {
+    /// The backup's URL, if it is in a bucket.
+    pub fn backup_url(&self) -> Option<&str> {
+        self.backup.as_deref().filter(|backup| backup.contains("://"))
+    }
+
     /// The names of the founding nodes.
     pub fn node_names(&self) -> Vec<String> {
         match &self.platform {
@@ -176,7 +181,7 @@ impl SpecArgs {
             return Err("--tenant must have 1 to 64 lower-case letters, digits or . _ -, and cannot be -".to_owned());
         }
         let archive = self.archive(&platform)?;
-        let backup = self.backup.as_deref().map(|backup| volume("--backup", backup, &platform)).transpose()?;
+        let backup = self.backup.as_deref().map(|given| backup(given, &archive, &platform)).transpose()?;
         let (seal_entries, seal_seconds) = (self.seal_entries.unwrap_or(1000), self.seal_seconds.unwrap_or(60));
         let spec = Spec { origin, platform, archive, backup, seal_entries, seal_seconds, tenant };
         let count = spec.node_names().len();
@@ -217,6 +222,20 @@ impl SpecArgs {
             Some(Location::Folder(path)) => volume("--archive", &path.to_string_lossy(), platform).map(Archive::Volume),
             None => volume("--archive", given, platform).map(Archive::Volume),
         }
+    }
+}
+
+/// A bucket's URL, or a volume.
+fn backup(given: &str, archive: &Archive, platform: &Platform) -> Result<String, String> {
+    if !given.contains("://") {
+        return volume("--backup", given, platform);
+    }
+    match (given.parse().map_err(|error| format!("--backup: {error}"))?, archive) {
+        (Location::Folder(path), _) => volume("--backup", &path.to_string_lossy(), platform),
+        (bucket, Archive::Bucket { url, .. }) if url.parse().is_ok_and(|it| bucket.shares_bucket_with(&it)) => {
+            Err("--backup and --archive must be different buckets: erased data has to leave the backup".to_owned())
+        }
+        (Location::Bucket(bucket), _) => Ok(bucket.url),
     }
 }
 
