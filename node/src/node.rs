@@ -253,6 +253,7 @@ impl Node {
         tokio::spawn(watchers::stop_when_raft_stops(self.clone()));
         tokio::spawn(succession::keep_fenced_node_from_leading(self.clone()));
         tokio::spawn(room::watch(self.clone()));
+        tokio::spawn(room::sample_usage(self.clone()));
         tokio::spawn(outdated::keep_from_leading(self.clone()));
         tokio::spawn(renewal::watch(self.clone()));
         tokio::spawn(backup::watch(self.clone()));

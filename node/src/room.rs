@@ -3,11 +3,16 @@
 //!
 //! Others write to the disk too and may fill it to the last byte. For that a file holds room back, and is given up when nothing else is left.
 
+mod forecast;
+mod trend;
+
+pub use forecast::{Forecast, sample_usage};
+
 use std::fs::{self, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use rustix::fs::statvfs;
@@ -31,13 +36,16 @@ pub struct Room {
     reserve_bytes: u64,
     free_bytes: AtomicU64,
     total_bytes: AtomicU64,
+    /// Used bytes at regular intervals, oldest first.
+    samples: Mutex<Vec<u64>>,
 }
 
 impl Room {
     /// Looks at the disk of `data_dir`, and gives up the room that was held back if there is no other.
     pub fn open(data_dir: &Path, reserve_bytes: u64) -> io::Result<Arc<Room>> {
         let (free_bytes, total_bytes) = (AtomicU64::new(u64::MAX), AtomicU64::new(0));
-        let room = Room { data_dir: data_dir.to_owned(), reserve_bytes, free_bytes, total_bytes };
+        let samples = Mutex::new(forecast::load(data_dir));
+        let room = Room { data_dir: data_dir.to_owned(), reserve_bytes, free_bytes, total_bytes, samples };
         room.look()?;
         Ok(Arc::new(room))
     }

@@ -41,7 +41,7 @@ impl Api {
         if self.is_created() {
             must_be_operator(&self.caller(metadata).await?)?;
         }
-        let mut findings = vec![self.disk_speed().await?, self.room(), files()];
+        let mut findings = vec![self.disk_speed().await?, self.room(), self.disk_forecast(), files()];
         findings.push(self.certificate());
         findings.extend(self.bucket().await);
         findings.extend(self.backup());
@@ -80,6 +80,12 @@ impl Api {
         }
     }
 
+    fn disk_forecast(&self) -> Finding {
+        let forecast = self.node.room().forecast();
+        let advice = if forecast.is_short() { ": enlarge the volume, or set or shorten history.keep" } else { "" };
+        finding("disk forecast", !forecast.is_short(), format!("{forecast}{advice}"))
+    }
+
     /// An overdue erasure is among the warnings.
     fn erasure(&self) -> Finding {
         let found = match self.node.is_erasure_pending() {
@@ -93,7 +99,9 @@ impl Api {
     fn backup(&self) -> Option<Finding> {
         let status = self.node.backup();
         let found = match (&self.node.config().backup, status.behind().as_secs()) {
-            (None, _) => "not configured; set backup.directory to survive the loss of most nodes".to_owned(),
+            (None, _) => {
+                "not configured; set backup.url or backup.directory to survive the loss of most nodes".to_owned()
+            }
             (Some(_), 0) => "up to date".to_owned(),
             (Some(_), seconds) => format!("{seconds} s behind the ledger"),
         };

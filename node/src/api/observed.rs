@@ -13,6 +13,7 @@ use super::archive::storage_check;
 use super::history_metrics::HistoryMetrics;
 use super::under_way::InFlightRequests;
 use crate::node::Node;
+use crate::room::Room;
 use crate::sickness::Cause;
 
 type Number = Gauge<u64, AtomicU64>;
@@ -26,6 +27,40 @@ struct PeerLabels {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct CauseLabels {
     cause: &'static str,
+}
+
+/// The gauges of the data directory's file system.
+struct DiskGauges {
+    total: Number,
+    free: Number,
+    full: Number,
+    growth: Gauge<f64, AtomicU64>,
+    time_left: Seconds,
+}
+
+impl DiskGauges {
+    fn new(r: &mut Registry) -> Self {
+        DiskGauges {
+            total: add(r, "disk_total_bytes", "Size of the data directory's file system"),
+            free: add(r, "disk_free_bytes", "Free bytes on the data directory's file system"),
+            full: add(r, "disk_full", "1 while new entries are rejected because disk space is low"),
+            growth: add(r, "disk_growth_bytes_per_second", "Net growth of disk usage; NaN with too few samples"),
+            time_left: add(
+                r,
+                "disk_time_left_seconds",
+                "Time until only the disk's reserve is free, at most ten years; NaN with too few samples",
+            ),
+        }
+    }
+
+    fn observe(&self, room: &Room) {
+        let forecast = room.forecast();
+        self.total.set(room.total_bytes());
+        self.free.set(room.free_bytes());
+        self.full.set(u64::from(!room.is_enough()));
+        self.growth.set(forecast.bytes_per_second().unwrap_or(f64::NAN));
+        self.time_left.set(forecast.time_left().map_or(f64::NAN, |left| left.as_secs_f64()));
+    }
 }
 
 /// Every gauge of a node.
@@ -45,9 +80,7 @@ pub struct Observed {
     fenced: Number,
     outdated: Number,
     sick: Family<CauseLabels, Number>,
-    disk_free: Number,
-    disk_total: Number,
-    disk_full: Number,
+    disk: DiskGauges,
     under_way: Number,
     anchor_backlog: Number,
     archive_trouble: Number,
@@ -88,9 +121,7 @@ impl Observed {
             fenced: add(r, "fenced", "1 while this node is fenced and serves no requests"),
             outdated: add(r, "outdated", "1 while a newer release is needed to apply committed entries"),
             sick: add(r, "sick", "1 while this node is sick for this cause"),
-            disk_total: add(r, "disk_total_bytes", "Size of the data directory's file system"),
-            disk_free: add(r, "disk_free_bytes", "Free bytes on the data directory's file system"),
-            disk_full: add(r, "disk_full", "1 while new entries are rejected because disk space is low"),
+            disk: DiskGauges::new(r),
             under_way: add(r, "commands_under_way", "Requests that are queued or being committed"),
             anchor_backlog: add(r, "anchor_backlog", "Entries that are cosigned but not anchored yet"),
             archive_trouble: add(r, "archive_trouble", "1 while this node cannot use the archive"),
@@ -156,9 +187,7 @@ impl Observed {
         self.observe_raft(node, progress.applied_index);
         self.fenced.set(u64::from(node.fence().is_up()));
         self.outdated.set(u64::from(node.store().outdated().is_up()));
-        self.disk_free.set(node.room().free_bytes());
-        self.disk_total.set(node.room().total_bytes());
-        self.disk_full.set(u64::from(!node.room().is_enough()));
+        self.disk.observe(node.room());
         self.under_way.set(under_way.len() as u64);
         self.anchor_backlog.set(progress.cosigned.0.saturating_sub(progress.anchored.0));
         self.archive_trouble.set(u64::from(!node.archive().is_good()));

@@ -5574,6 +5574,12 @@ pub struct ClusterInfoResponse {
     /// Why this node cannot use the archive. Empty if it can.
     #[prost(string, tag = "31")]
     pub archive_trouble: ::prost::alloc::string::String,
+    /// This node has pruned the entries before this position, and reads them from the archive. 0 if it has pruned nothing.
+    #[prost(uint64, tag = "32")]
+    pub history_floor: u64,
+    /// Why this node cannot prune. Empty if it can, or if pruning is off.
+    #[prost(string, tag = "33")]
+    pub pruning_trouble: ::prost::alloc::string::String,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct IdentitiesRequest {}

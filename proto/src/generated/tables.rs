@@ -869,6 +869,8 @@ Field { name: "kernel_versions", number: 19, kind: Kind::Uint32, label: Label::R
 Field { name: "unendorsed_voters", number: 20, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Voters whose keys the root key has not endorsed, by node id." },
 Field { name: "held_reason", number: 30, kind: Kind::String, label: Label::Single, choice: None, doc: "Why the ledger rejects new entries: it has not been compared with its archive, or the archive is ahead. Empty if it accepts them." },
 Field { name: "archive_trouble", number: 31, kind: Kind::String, label: Label::Single, choice: None, doc: "Why this node cannot use the archive. Empty if it can." },
+Field { name: "history_floor", number: 32, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "This node has pruned the entries before this position, and reads them from the archive. 0 if it has pruned nothing." },
+Field { name: "pruning_trouble", number: 33, kind: Kind::String, label: Label::Single, choice: None, doc: "Why this node cannot prune. Empty if it can, or if pruning is off." },
 ] };
 /// `IdentitiesRequest`.
 pub static IDENTITIES_REQUEST: Message = Message {

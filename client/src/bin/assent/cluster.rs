@@ -289,6 +289,8 @@ fn info_json(info: &v1::ClusterInfoResponse, first: &v1::ClusterInfoResponse) ->
         "server_state": info.server_state,
         "held_reason": info.held_reason,
         "archive_trouble": info.archive_trouble,
+        "history_floor": info.history_floor.to_string(),
+        "pruning_trouble": info.pruning_trouble,
         "unendorsed_voters": info.unendorsed_voters,
     })
 }
