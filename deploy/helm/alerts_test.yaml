@@ -122,16 +122,31 @@ tests:
         exp_samples:
           - {labels: '{alertname="AssentNodeCutOff", instance="c"}', value: 1}
 
-  - name: one disk has a day left, another one months
+  - name: one disk has a day left, another one months, and a third is unknown
     interval: 1m
     input_series:
-      - {series: 'assent_disk_free_bytes{job="fleet", instance="a"}', values: 15000000000-10000000x120}
-      - {series: 'assent_disk_free_bytes{job="fleet", instance="b"}', values: 15000000000-100000x120}
+      - {series: 'assent_disk_time_left_seconds{job="fleet", instance="a"}', values: 86400-60x120}
+      - {series: 'assent_disk_time_left_seconds{job="fleet", instance="b"}', values: 9000000x120}
+      - {series: 'assent_disk_time_left_seconds{job="fleet", instance="c"}', values: NaN+0x120}
     promql_expr_test:
       - expr: count(ALERTS{alertstate="firing"}) by (alertname, instance)
         eval_time: 90m
         exp_samples:
           - {labels: '{alertname="AssentDiskFilling", instance="a"}', value: 1}
+
+  - name: blocked pruning and new failures of cold reads fire for the affected nodes only
+    interval: 1m
+    input_series:
+      - {series: 'assent_pruning_blocked{job="fleet", instance="a"}', values: 1x90}
+      - {series: 'assent_pruning_blocked{job="fleet", instance="b"}', values: 0x60 1x30}
+      - {series: 'assent_cold_read_failures_total{job="fleet", instance="a"}', values: 7x90}
+      - {series: 'assent_cold_read_failures_total{job="fleet", instance="b"}', values: 0+1x90}
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"}) by (alertname, instance)
+        eval_time: 80m
+        exp_samples:
+          - {labels: '{alertname="AssentPruningBlocked", instance="a"}', value: 1}
+          - {labels: '{alertname="AssentColdReadsFailing", instance="b"}', value: 1}
 
   - name: AssentBackupBroken fires for the affected node only
     interval: 1m

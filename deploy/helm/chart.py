@@ -68,9 +68,12 @@ CERTIFICATE = (ROOT / "testdata/timestamps/root.pem").read_text()
 BUCKET: Values = {
     **ALL,
     "serviceAccount": "ledger",
+    "backup": {"url": "s3://spare/fleet?region=eu-central-1&profile=backup"},
+    "history": {"keep": "7d", "allowUnproven": True, "cacheBytes": 268435456},
     "anchor": {
         "url": "s3://books/fleet?region=eu-central-1&endpoint=https://s3.example",
         "lock": {"mode": "compliance", "days": 365, "governance_classes": [30], "legal_hold": True},
+        "retainDays": 365,
         "credentialsSecret": "bucket",
         "ca": CERTIFICATE,
         "witnesses": [

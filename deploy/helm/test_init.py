@@ -21,6 +21,7 @@ EXTRAS = {
 }
 ARCHIVES = (
     ["--archive", "shared"],
+    ["--archive", "shared", "--backup", "s3://spare/fleet?region=eu-central-1"],
     ["--archive", "s3://books/fleet?region=eu-central-1", "--lock-mode", "compliance", "--lock-days", "365"],
     ["--archive", "gs://books", "--replicas", "5", "--backup", "backups"],
 )

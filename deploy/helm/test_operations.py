@@ -59,6 +59,14 @@ class Restore(unittest.TestCase):
         self.assertEqual([m["metadata"]["name"] for m in manifests if m["kind"] == "Job"], ["fleet-lineage"])
         self.assertEqual(one(manifests, "ConfigMap", "fleet-lineage")["data"], {"signed": SIGNED})
 
+    def test_buckets_need_no_shared_volume(self) -> None:
+        url = "s3://spare?region=x&endpoint=http://minio:9100"
+        values = merged(BUCKET, {"backup": {"url": url}})
+        job = pod(merged(values, RESTORE), "Job", "fleet-restore")
+        self.assertIn(f"--from={url}", job["containers"][0]["args"])
+        self.assertEqual([volume["name"] for volume in job["volumes"] if "persistentVolumeClaim" in volume], ["data"])
+        self.assertIn({"ports": [{"port": 9100}]}, egress(values))
+
     def test_a_surviving_volume_needs_no_backup(self) -> None:
         values = merged(merged(NEEDED, RESTORE), {"restore": {"fromClaim": "data-fleet-0", "node": 1}})
         job = pod(values, "Job", "fleet-restore")
@@ -85,6 +93,10 @@ class Restore(unittest.TestCase):
             (merged(ALL, {"restore": {"lineage": SIGNED}}), "without restore.enabled"),
             (merged(NEEDED, {"settings": {"backup": {"copy_hours": 6}}}), "backup.claim"),
             (merged(ALL, {"settings": {"backup": {"directory": "/tmp"}}}), "directory"),
+            (merged(ALL, {"backup": {"url": "s3://spare"}}), "both set"),
+            (merged(BUCKET, {"backup": {"url": "s3://books/b?endpoint=https://s3.example"}}), "separate bucket"),
+            (merged(NEEDED, {"backup": {"url": "s3://spare"}}), "networkPolicy.egress"),
+            (merged(NEEDED, {"settings": {"history": {"keep": "7d"}}}), "history.keep"),
         ):
             with self.subTest(words=words), self.assertRaisesRegex(HelmError, words):
                 render(values)
@@ -100,6 +112,12 @@ class Nodes(unittest.TestCase):
         config = one(render(ALL), "ConfigMap")["data"]["assentd.toml"]
         self.assertEqual(config.count("[backup]"), 1)
         self.assertIn('[backup]\ndirectory = "/backups"\ncopy_hours = 6\n', config)
+
+    def test_pruning_and_retention_are_written_only_on_request(self) -> None:
+        self.assertNotRegex(one(render(ALL), "ConfigMap")["data"]["assentd.toml"], "history|retain_days")
+        config = one(render(merged(BUCKET, {"anchor": {"retainDays": 0}})), "ConfigMap")["data"]["assentd.toml"]
+        self.assertIn('[history]\nkeep = "7d"\nallow_unproven = true\ncache_bytes = 268435456\n', config)
+        self.assertIn("\nretain_days = 0\n", config)
 
     def test_the_erasure_time_can_be_set(self) -> None:
         manifests = render(merged(NEEDED, {"settings": {"erasure": {"within_minutes": 30}}}))

@@ -56,6 +56,8 @@ anchor:
   url: ""
   # S3 Object Lock settings, such as {mode: compliance, days: 365}. A compliance lock cannot be removed.
   lock: {}
+  # Days of the default retention class; 0 is permanent. Default: lock.days, or permanent without a lock.
+  retainDays: null
   # An existing secret with variables such as AWS_ACCESS_KEY_ID. Default: the identity of serviceAccount.
   credentialsSecret: ""
   # PEM certificates to trust in addition to the public CAs, for storage and witnesses that use a private CA.
@@ -72,8 +74,20 @@ anchor:
 # An existing service account for the pods, bound to a cloud role that can access the bucket.
 serviceAccount: ""
 
-# An existing ReadWriteMany claim for backups. Default: no backups. Configure them in settings.backup, such as {copy_hours: 6}.
+# Pruning of old entries from the nodes' volumes. See docs/operating/pruning.md.
+history:
+  # How long entries stay on the nodes, such as 7d. Default: nothing is pruned.
+  keep: ""
+  # Prunes even if the archive is not proven to be write-once.
+  allowUnproven: false
+  # Size of the cache for entries that are read from the archive. 0 selects the node's default.
+  cacheBytes: 0
+
+# Default: no backups. Tune them in settings.backup, such as {copy_hours: 6, copy_log_bytes: 536870912}.
 backup:
+  # A bucket without Object Lock, in the form of anchor.url. serviceAccount, anchor.credentialsSecret and anchor.ca apply to it too.
+  url: ""
+  # Instead of a bucket: an existing ReadWriteMany claim.
   claim: ""
 
 # Restores the ledger after a majority of the volumes is lost. Requires replicas: 0; see docs/operating/kubernetes.md.

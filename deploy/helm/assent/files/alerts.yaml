@@ -77,14 +77,36 @@ groups:
             This node cannot apply entries that a newer release committed. Upgrade it to the release that the other nodes run.
 
       - alert: AssentDiskFilling
-        expr: predict_linear(assent_disk_free_bytes[6h], 4 * 86400) < 0
+        expr: assent_disk_time_left_seconds < 4 * 86400
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The disk of {{ $labels.instance }} lasts {{ $value | humanizeDuration }} at the present rate.
+          description: >-
+            Enlarge the volumes of all nodes, because they fill at the same rate, or set or shorten `history.keep`. `assent doctor` shows the
+            rate.
+
+      - alert: AssentPruningBlocked
+        expr: assent_pruning_blocked == 1
         for: 1h
         labels:
           severity: warning
         annotations:
-          summary: The disk of {{ $labels.instance }} will be full within four days.
+          summary: "{{ $labels.instance }} cannot prune old entries."
           description: >-
-            The estimate is based on the last six hours. Enlarge the volumes of all nodes, because they fill at the same rate.
+            Its disk usage grows until pruning resumes. `assent doctor` names the cause.
+
+      - alert: AssentColdReadsFailing
+        expr: increase(assent_cold_read_failures_total[15m]) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} failed to read pruned entries from the archive."
+          description: >-
+            The archive is unreachable, or an object is missing or altered. Decisions are not affected. Check the storage, and verify the
+            archive with `assent-verify`.
 
       - alert: AssentDiskFull
         expr: assent_disk_full == 1
@@ -150,7 +172,7 @@ groups:
         annotations:
           summary: The backup of {{ $labels.job }} lags by {{ $value | humanizeDuration }}.
           description: >-
-            Entries that are not backed up would be lost with the nodes. Make `backup.directory` writable on all nodes; the leader's log
+            Entries that are not backed up would be lost with the nodes. Give all nodes write access to the backup; the leader's log
             reports the cause.
 
       - alert: AssentBackupBroken

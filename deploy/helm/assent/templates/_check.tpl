@@ -19,15 +19,24 @@
 {{- if and $v.replicas (eq (mod (int $v.replicas) 2) 0) }}
 {{- fail (printf "replicas is %d: an even number of nodes tolerates no more failures than the odd number below it; set 3 or 5" (int $v.replicas)) }}
 {{- end }}
-{{- if and $v.settings.backup (not $v.backup.claim) }}
-{{- fail "settings.backup is set, but backups are disabled: set backup.claim to a ReadWriteMany claim" }}
+{{- if and $v.settings.backup (not (or $v.backup.url $v.backup.claim)) }}
+{{- fail "settings.backup is set, but backups are disabled: set backup.url to a bucket, or backup.claim to a ReadWriteMany claim" }}
+{{- end }}
+{{- if and $v.backup.url $v.backup.claim }}
+{{- fail "backup.url and backup.claim are both set: the backup is stored in one place, so unset one of them" }}
+{{- end }}
+{{- if and $v.backup.url (eq (include "assent.bucket" $v.backup.url) (include "assent.bucket" $v.anchor.url)) }}
+{{- fail "backup.url is in the archive's bucket, from which erased data cannot be deleted: use a separate bucket without Object Lock" }}
+{{- end }}
+{{- if $v.settings.history }}
+{{- fail "settings.history is set: use history.keep, history.allowUnproven and history.cacheBytes instead" }}
 {{- end }}
 {{- if ($v.restore).enabled }}
 {{- if $v.replicas }}
 {{- fail "restore.enabled needs replicas: 0, because no node may run during a restore; see docs/operating/kubernetes.md" }}
 {{- end }}
-{{- if not (or $v.backup.claim $v.restore.fromClaim) }}
-{{- fail "there is nothing to restore from: set backup.claim, or set restore.fromClaim to a surviving node's claim" }}
+{{- if not (or $v.backup.url $v.backup.claim $v.restore.fromClaim) }}
+{{- fail "there is nothing to restore from: set backup.url or backup.claim, or set restore.fromClaim to a surviving node's claim" }}
 {{- end }}
 {{- if ge (int $v.restore.node) (int $v.founders) }}
 {{- fail "restore.node must be below founders: the other nodes look for the ledger among the founders" }}
@@ -56,7 +65,7 @@
 {{- if and (hasPrefix "s3:" $v.anchor.url) (ne ($v.anchor.lock.mode | default "") "none") (not (and $v.anchor.lock.mode $v.anchor.lock.days)) }}
 {{- fail "anchor.lock needs a mode and days: set the archive's S3 Object Lock retention, such as {mode: compliance, days: 365}" }}
 {{- end }}
-{{- if and (or $v.anchor.url $v.anchor.witnesses $v.anchor.timeAuthorities) $v.networkPolicy.enabled (not $v.networkPolicy.egress) }}
+{{- if and (or $v.anchor.url $v.backup.url $v.anchor.witnesses $v.anchor.timeAuthorities) $v.networkPolicy.enabled (not $v.networkPolicy.egress) }}
 {{- fail "the network policy blocks the nodes' access to their bucket, witnesses or timestamp authorities: allow it in networkPolicy.egress, such as [{ports: [{port: 443}]}]" }}
 {{- end }}
 {{- if ($v.gateway).enabled }}

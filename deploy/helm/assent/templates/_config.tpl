@@ -46,6 +46,9 @@ url = {{ toJson .url }}
 {{- else }}
 directory = "/anchors"
 {{- end }}
+{{- if not (kindIs "invalid" .retainDays) }}
+retain_days = {{ int .retainDays }}
+{{- end }}
 {{- range $key, $value := .lock }}
 lock.{{ $key }} = {{ include "assent.toml" $value }}
 {{- end }}
@@ -83,10 +86,29 @@ token_file = "/api-server/token"
 tenants = {{ toJson . }}
 {{- end }}
 {{- end }}
-{{- if .Values.backup.claim }}
+{{- with .Values.history }}
+{{- if or .keep .allowUnproven .cacheBytes }}
+
+[history]
+{{- with .keep }}
+keep = {{ toJson . }}
+{{- end }}
+{{- if .allowUnproven }}
+allow_unproven = true
+{{- end }}
+{{- with .cacheBytes }}
+cache_bytes = {{ int64 . }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if or .Values.backup.url .Values.backup.claim }}
 
 [backup]
+{{- if .Values.backup.url }}
+url = {{ toJson .Values.backup.url }}
+{{- else }}
 directory = "/backups"
+{{- end }}
 {{- range $key, $value := .Values.settings.backup }}
 {{ $key }} = {{ include "assent.toml" $value }}
 {{- end }}

@@ -30,8 +30,10 @@
 {{- if not $anyPort }}
 {{- range concat .Values.anchor.witnesses .Values.anchor.timeAuthorities }}{{ $urls = append $urls .url }}{{ end }}
 {{- range .Values.issuers }}{{ $urls = append $urls (regexFind "^https://.*" (.keysUrl | default .url)) }}{{ end }}
-{{- $endpoint := regexFind "[?&]endpoint=[^&]+" .Values.anchor.url | replace "%3A" ":" | replace "%2F" "/" }}
+{{- range compact (list .Values.anchor.url .Values.backup.url) }}
+{{- $endpoint := regexFind "[?&]endpoint=[^&]+" . | replace "%3A" ":" | replace "%2F" "/" }}
 {{- $urls = append $urls (regexFind "https?://.*" $endpoint) }}
+{{- end }}
 {{- end }}
 {{- range compact $urls }}
 {{- $url := urlParse . }}

@@ -94,3 +94,8 @@ capabilities:
 {{ . }}
 {{- end -}}
 {{- end }}
+
+{{/* The parts of a storage URL that identify its bucket. */}}
+{{- define "assent.bucket" -}}
+{{ regexFind "^[a-z0-9]+://[^/?]+" . }} {{ regexFind "endpoint=[^&]+" . }} {{ regexFind "account=[^&]+" . }}
+{{- end }}

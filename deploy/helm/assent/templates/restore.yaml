@@ -61,7 +61,7 @@ spec:
             {{- if $restore.lineage }}
             - --lineage=/restore/signed
             {{- else }}
-            - --from={{ empty $restore.fromClaim | ternary "/backups" "/restore/ledger" }}
+            - {{ empty $restore.fromClaim | ternary (.Values.backup.url | default "/backups") "/restore/ledger" | printf "--from=%s" | quote }}
             - --out=/data/restored
             - --print-lineage
             {{- if $restore.acceptLoss }}
