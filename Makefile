@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup build programs release packages image demo test test-kernel test-programs test-s3 test-keys test-siem chaos kube-test up down lint bench bench-kernel
+.PHONY: help setup build programs release packages image demo test test-kernel test-programs test-s3 test-keys test-siem chaos kube-test up down lint bench bench-kernel bench-windows
 
 # A toolchain that rustup installed a moment ago is found without a new shell.
 export PATH := $(PATH):$(HOME)/.cargo/bin
@@ -125,3 +125,7 @@ bench: bench-kernel ## Run all benches: the pure crates, a node while a bundle i
 
 bench-kernel: setup ## Run the benches of the pure crates, optimised; each pins itself to one core
 	@$(STEP) "benches" cargo bench -p assent-benches --no-default-features --benches -- --warm-up-time 1 --measurement-time 2
+
+bench-windows: setup ## Measure memory, disk, start and join time of a pruning node over ten hot windows, with MinIO
+	@$(STEP) "release" cargo build --release --workspace $(FEATURES) --bin assentd --bin assent --bin assent-verify --bin assent-windows
+	@$(STEP) "ten windows" tests/s3/check.sh "$(CARGO_TARGET_DIR)/s3" "$(RELEASE)" bench_windows

@@ -34,6 +34,7 @@ mod pass_ratio;
 mod payload_readers;
 mod plain_answers;
 mod power_loss_of_all_nodes;
+mod pruning;
 mod questions;
 mod reads_are_bounded;
 mod recovery;

@@ -13,7 +13,7 @@ mod network;
 mod schedule;
 mod testbed;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::panic::AssertUnwindSafe;
 use std::path::Path;
@@ -21,6 +21,8 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use assent_chaos_tests::support::dice::{repeat, seeds};
+use assent_chaos_tests::support::health::metric;
+use assent_testkit::cluster::NodeHandle;
 use futures::FutureExt;
 
 use clients::{Clients, Workload};
@@ -94,6 +96,12 @@ async fn execute(schedule: &Schedule, home: &Path, recorder: &Arc<Recorder>) -> 
     if recovered {
         // On a slow machine the schedule can end before every kind of race has happened.
         eventually(PATIENCE, async || Operation::RACED.iter().all(|raced| recorder.history().races(*raced) > 0)).await;
+    }
+    if recovered && schedule.prunes() {
+        let floor = |node: &NodeHandle| metric(node.ports.http, "assent_history_floor");
+        let floors = || testbed.cluster.nodes().iter().map(floor).collect::<BTreeSet<_>>();
+        assert!(eventually(PATIENCE, async || floors().len() > 2).await, "the floors do not differ: {:?}", floors());
+        println!("seed {}: floors {:?}", schedule.seed, floors());
     }
     workload.stop().await;
     let history = recorder.history();

@@ -1,4 +1,4 @@
-//! Invariant: whatever an earlier version stored opens in this one, is served, goes on, and verifies from its first entry to its last.
+//! Invariant: whatever an earlier version stored opens in this one, is served, goes on, can be pruned, and verifies from its first entry to its last.
 //!
 //! `testdata/stored/<version>.tar.gz` is the folder of a cluster of one node that was stopped after every command of a tenant.
 //! `chaos-tests/mixed-versions.sh` makes one with the programs of its time.
@@ -7,7 +7,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use assent_chaos_tests::support::health::metric;
+use assent_chaos_tests::support::real_cluster::CALL_MAX;
 use assent_kernel::limits::KERNEL_VERSION;
+use assent_proto::v1;
+use assent_sdk::Deadline;
 use assent_testkit::binaries::Binaries;
 use assent_testkit::cluster::{Cluster, ClusterSpec};
 use assent_testkit::ports;
@@ -16,6 +20,7 @@ use serde_json::{Value, json};
 
 use super::every_command::doors::{Document, Door, Protocol};
 use super::every_command::play::{Play, call, with_id};
+use super::pruning;
 
 /// What was there when the sample was made: beside `cluster.json`.
 const KEPT: &str = "kept.json";
@@ -88,11 +93,25 @@ async fn verified(cluster: &Cluster) -> u64 {
     report.coverage.size.parse().unwrap()
 }
 
+/// The first entries, each with its proof.
+async fn history(cluster: &Cluster, size: u64) -> Vec<(v1::EntryRecord, v1::ProofResponse)> {
+    let (operator, deadline, mut found) = (cluster.client().unwrap(), || Deadline::after(CALL_MAX), Vec::new());
+    let mut entries =
+        operator.entries(v1::EntriesRequest { limit: size, ..Default::default() }, deadline()).await.unwrap();
+    while let Some(entry) = entries.next().await.unwrap() {
+        let proof = operator.inclusion_proof(entry.seq, size, deadline()).await.unwrap();
+        found.push((entry, proof));
+    }
+    assert_eq!(found.len() as u64, size);
+    found
+}
+
 async fn opens_and_goes_on(sample: &Path) {
     let folder = tempfile::tempdir().unwrap();
     let mut cluster = unpack(sample, folder.path());
     let kept: Value = serde_json::from_slice(&fs::read(folder.path().join(KEPT)).unwrap()).unwrap();
     assert_eq!(verified(&cluster).await, kept["anchored"].as_u64().unwrap());
+    cluster.edit_config(0, |text| text + &pruning::history(1)).unwrap();
     cluster.start_all().unwrap();
     cluster.wait_ready().await.unwrap();
     let door = door(&cluster).await;
@@ -106,11 +125,17 @@ async fn opens_and_goes_on(sample: &Path) {
     for (tool, verdict) in [("crm.read", "allow"), ("nope", "deny")] {
         play.ruled("Ledger.Evaluate", "agents", with_id(call(tool, json!({"n": 1}))), verdict).await;
     }
+    let stored = kept["anchored"].as_u64().unwrap();
+    let before = history(&cluster, stored).await;
     if cluster.info(0).await.unwrap().kernel_version < KERNEL_VERSION {
         play.ok("Control.ActivateKernelVersion", "operator", json!({"version": KERNEL_VERSION})).await;
     }
     play.ruled("Ledger.Evaluate", "agents", with_id(call("crm.read", json!({"n": 2}))), "allow").await;
     let size = cluster.info(0).await.unwrap().size;
+    pruning::prune(&cluster, size).await;
+    assert_eq!(history(&cluster, stored).await, before);
+    assert_eq!(play.ok("Ledger.Payload", "admin", json!({"commitment": commitment})).await, payload);
+    assert!(metric(cluster.nodes()[0].ports.http, "assent_cold_reads_total") > 0);
     let anchored = cluster.wait_anchored(size).await.unwrap();
     cluster.stop_all().await.unwrap();
     assert!(verified(&cluster).await >= anchored);

@@ -90,6 +90,11 @@ pub struct Schedule {
 }
 
 impl Schedule {
+    /// Whether the nodes prune, each with another window and one not at all.
+    pub const fn prunes(&self) -> bool {
+        self.seed % 4 != 3
+    }
+
     /// Every kind of fault at least once, shuffled into rounds of one to three.
     pub fn of(seed: u64) -> Self {
         let mut dice = Dice::new(seed);

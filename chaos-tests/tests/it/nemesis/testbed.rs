@@ -60,6 +60,9 @@ impl Testbed {
         };
         for node in 0..schedule.nodes {
             testbed.advertise_proxies(node).await;
+            if schedule.prunes() && node != 2 {
+                testbed.cluster.edit_config(node, |text| text + &crate::pruning::history(1 + 4 * node)).unwrap();
+            }
         }
         if schedule.hosted {
             testbed.hosted = Some(HostedNode::start(&testbed.cluster.nodes()[0].config).await);

@@ -1,0 +1,85 @@
+//! Invariant: sealing and fencing need no pruned entry, and pruning frees the disk. `tests/s3/test_pruning.py` compares the reads.
+
+use std::time::{Duration, Instant};
+
+use assent_chaos_tests::support::health::metric;
+use assent_chaos_tests::support::hosted_node::HostedNode;
+use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call};
+use assent_ledger::hash::leaf_hash;
+use assent_ledger::ids::{Seq, TreeSize};
+use assent_proto::v1;
+use assent_sdk::Deadline;
+use assent_testkit::cluster::Cluster;
+
+/// Settings that prune a directory archive after some seconds.
+pub fn history(seconds: usize) -> String {
+    format!("\n[history]\nkeep = \"{seconds}s\"\nallow_short = true\nallow_unproven = true\n")
+}
+
+/// Seals until the condition holds, because only entries move the ledger's time.
+async fn seal_until(cluster: &Cluster, what: &str, condition: impl Fn() -> bool) {
+    let (operator, begun) = (cluster.client().unwrap(), Instant::now());
+    while !condition() {
+        assert!(begun.elapsed() < Duration::from_secs(90), "waited in vain until {what}");
+        let _may_be_pending = operator.seal_now(Default::default(), Deadline::after(CALL_MAX)).await;
+        tokio::time::sleep(Duration::from_millis(300)).await;
+    }
+}
+
+/// Waits until the first node has pruned the entries before a size.
+pub async fn prune(cluster: &Cluster, size: u64) {
+    seal_until(cluster, "the node has pruned", || {
+        metric(cluster.nodes()[0].ports.http, "assent_history_floor") >= size
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_tenant_that_was_quiet_is_sealed_without_the_archive_and_the_disk_shrinks() {
+    let mut real = RealCluster::create("pruning", |spec| spec.nodes = 1).await;
+    real.settle_tenant("quiet").await;
+    let deadline = || Deadline::after(CALL_MAX);
+    let busy = real.agent(TENANT);
+    let load = async |from: u64| {
+        for number in from..from + 40 {
+            let inputs = format!(r#"{{"n":{number}{}}}"#, " ".repeat(20_000)).into();
+            busy.evaluate(v1::EvaluateRequest { inputs, ..allowed_call(0) }, deadline()).await.unwrap();
+        }
+    };
+    load(0).await;
+    let denied = v1::EvaluateRequest { tool: "crm.delete".to_owned(), ..allowed_call(1) };
+    let last = Seq(real.agent("quiet").evaluate(denied, deadline()).await.unwrap().response.seq);
+    load(40).await;
+    real.cluster.stop(0).await.unwrap();
+    let blob_bytes = || -> u64 {
+        let files = std::fs::read_dir(real.database(0)).unwrap().flatten();
+        let blobs = files.filter(|file| file.path().extension().is_some_and(|kind| kind == "blob"));
+        blobs.filter_map(|file| Some(file.metadata().ok()?.len())).sum()
+    };
+    assert!(blob_bytes() > 80 * 20_000);
+
+    real.cluster.edit_config(0, |text| text + &history(1)).unwrap();
+    let hosted = HostedNode::start(&real.cluster.nodes()[0].config).await;
+    let store = hosted.node.store().clone();
+    let hash = leaf_hash(&store.local_entry(last).unwrap().unwrap());
+    busy.evaluate(allowed_call(80), deadline()).await.unwrap();
+    // Once their tokens have expired, the decisions are no longer live.
+    hosted.clock.set_ahead(120);
+    seal_until(&real.cluster, "the ciphertexts are gone", || {
+        blob_bytes() < 20_000 && store.local_entry(last).unwrap().is_none()
+    })
+    .await;
+
+    std::fs::rename(real.cluster.worm_dir(), real.dir().join("unmounted")).unwrap();
+    let next = Seq(real.agent("quiet").evaluate(allowed_call(2), deadline()).await.unwrap().response.seq);
+    let heads = store.tenant_heads_before(store.floor()).unwrap();
+    let (_, head) = heads.iter().find(|(tenant, _)| tenant.as_str() == "quiet").unwrap();
+    assert_eq!(head.last, hash);
+    assert!(store.entry(last).is_err());
+    for seal in store.seals(TreeSize(0), usize::MAX).unwrap() {
+        assert_eq!(store.root_at(seal.size).unwrap(), seal.root);
+    }
+    seal_until(&real.cluster, "the entry is cosigned", || store.progress().borrow().cosigned.0 > next.0).await;
+    assert!(!hosted.node.fence().is_up());
+    hosted.stop().await;
+}
