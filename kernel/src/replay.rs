@@ -9,6 +9,7 @@
 //! payload had put into the state. Remembered request ids follow from commands and not from leaves; a replay does without them,
 //! for the record holds every request once.
 
+mod base;
 mod boundary;
 mod compare;
 mod ended;
@@ -18,6 +19,7 @@ mod recorded;
 mod walk;
 mod what_if;
 
+pub use base::{BaseError, BaseState, chain_item, record_item};
 pub use boundary::{Boundary, BoundaryFinding, Response, Served};
 pub use finding::{Finding, FindingKind, Why};
 pub use rebuild::command_of;
@@ -69,8 +71,18 @@ pub fn replay<E>(
     payloads: &impl Payloads,
     tell: impl FnMut(Finding),
 ) -> Result<Summary, E> {
+    replay_from(BaseState::default(), entries, payloads, tell)
+}
+
+/// The same from a base. The entries begin at [`BaseState::start`], and continue chains whose parts the base has or that begin later.
+pub fn replay_from<E>(
+    base: BaseState,
+    entries: impl IntoIterator<Item = Result<Recorded, E>>,
+    payloads: &impl Payloads,
+    tell: impl FnMut(Finding),
+) -> Result<Summary, E> {
     let mut replay = Replay { tell, summary: Summary::default() };
-    let entries = walk::walk(entries, payloads, &mut replay)?;
+    let entries = walk::walk(base, entries, payloads, &mut replay)?;
     Ok(Summary { entries, ..replay.summary })
 }
 

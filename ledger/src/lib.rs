@@ -5,6 +5,7 @@
 pub mod alphabet;
 pub mod archive;
 pub mod base;
+pub mod base_state;
 pub mod chain;
 pub mod checkpoint;
 pub mod cosignature;

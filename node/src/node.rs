@@ -241,6 +241,7 @@ impl Node {
         tokio::spawn(start::run(self.clone()));
         tokio::spawn(sealer::run(self.clone()));
         tokio::spawn(uploader::run(self.clone()));
+        tokio::spawn(crate::seal::state_uploader::run(self.clone()));
         tokio::spawn(attester::run(self.clone()));
         tokio::spawn(ticker::run(self.clone()));
         tokio::spawn(erasure::run(self.clone()));

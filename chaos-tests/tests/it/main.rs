@@ -3,6 +3,7 @@
 
 mod anchor_outage;
 mod apply;
+mod base_state;
 mod batching;
 mod broken_backup;
 mod cluster_init;

@@ -1,6 +1,6 @@
 //! Limits of previews and suggestions.
 
-/// Most entries that a preview reads: the tenant's and the system's, from the start of the ledger.
+/// Most entries that a preview reads: the tenant's and the system's, from the base that it starts from.
 pub const PREVIEW_ENTRIES_MAX: u64 = 5_000_000;
 /// Most calls that a preview evaluates. It then stops and reports the time that it reached.
 pub const PREVIEW_CALLS_MAX: u64 = 100_000;

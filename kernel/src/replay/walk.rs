@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use assent_ledger::entry::Entry;
 use assent_ledger::ids::{Seq, TenantId};
 
+use super::base::BaseState;
 use super::finding::Why;
 use super::rebuild::{Rebuilt, rebuild};
 use super::recorded::{Held, Payloads, Recorded};
@@ -52,15 +53,17 @@ pub(super) trait Visitor<P: Payloads> {
 
 /// Walks over entries in the order of their sequence numbers; says how many there were.
 pub(super) fn walk<E, P: Payloads>(
+    base: BaseState,
     entries: impl IntoIterator<Item = Result<Recorded, E>>,
     payloads: &P,
     visitor: &mut impl Visitor<P>,
 ) -> Result<u64, E> {
     let mut entries = entries.into_iter();
     let mut window: VecDeque<Recorded> = VecDeque::new();
-    let mut state = MemoryState::new();
-    let mut lost = Lost::default();
-    let (mut count, mut after_lost, mut ended, mut whole) = (0u64, false, false, true);
+    let (start, mut whole) = (base.start().0, base.is_whole());
+    let mut state = base.into_state();
+    let mut lost = Lost::at_start(&state);
+    let (mut count, mut after_lost, mut ended) = (0u64, false, false);
     loop {
         while !ended && window.len() < ENTRIES_PER_COMMAND_MAX {
             match entries.next() {
@@ -68,13 +71,12 @@ pub(super) fn walk<E, P: Payloads>(
                 None => ended = true,
             }
         }
-        if window.is_empty() {
-            return Ok(count);
-        }
+        let Some(first) = window.front() else { return Ok(count) };
+        whole &= first.entry.seq.0 == start + count;
         let step = Step { state: &state, window: window.make_contiguous(), payloads, lost: &lost, after_lost, whole };
         let taken = take(&step, visitor, &mut after_lost);
         for recorded in window.drain(..taken.clamp(1, window.len())) {
-            whole &= recorded.entry.seq.0 == count;
+            whole &= recorded.entry.seq.0 == start + count;
             lost.note(&recorded, payloads);
             if let Some(earlier) = lost.superseded_by(&recorded) {
                 change(&mut state, |overlay| end_unredeemed(overlay, &recorded.entry.tenant, earlier));
@@ -184,6 +186,26 @@ pub(super) struct Lost {
 }
 
 impl Lost {
+    /// A base can lack bundle sources: erased ones, and the baseline's for a tenant.
+    fn at_start(state: &MemoryState) -> Lost {
+        let mut lost = Lost::default();
+        for (key, record) in state.records() {
+            match (key, record.as_ref()) {
+                (StateKey::OfferedBundle(tenant, bundle), _) if state.bundle(bundle).is_none() => {
+                    lost.bundles.insert(*bundle);
+                    lost.baseline |= tenant.is_system();
+                }
+                (StateKey::RuntimeRules(tenant, _), Record::RuntimeRules(rules))
+                    if state.bundle(&rules.bundle).is_none() =>
+                {
+                    lost.tenants.insert(tenant.clone());
+                }
+                _ => {}
+            }
+        }
+        lost
+    }
+
     /// Whether an entry's decision may rest on what is gone.
     pub(super) fn concerns(&self, recorded: &Recorded) -> bool {
         let entry = &recorded.entry;

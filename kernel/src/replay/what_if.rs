@@ -7,6 +7,7 @@ use std::sync::Arc;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId, Time};
 
+use super::base::BaseState;
 use super::finding::Why;
 use super::recorded::{Payloads, Recorded};
 use super::walk::{self, Step, Visitor};
@@ -36,7 +37,8 @@ pub struct Selection {
 }
 
 impl Selection {
-    fn takes(&self, recorded: &Recorded, decision: &PolicyDecision) -> bool {
+    /// Whether a recorded decision is selected.
+    pub fn takes(&self, recorded: &Recorded, decision: &PolicyDecision) -> bool {
         let entry = &recorded.entry;
         self.tenant.as_ref().is_none_or(|tenant| *tenant == entry.tenant)
             && self.environment.as_ref().is_none_or(|environment| *environment == decision.environment)
@@ -112,8 +114,19 @@ impl WhatIf {
         payloads: &impl Payloads,
         tell: impl FnMut(Flip),
     ) -> Result<Flips, E> {
+        self.run_from(BaseState::default(), entries, payloads, tell)
+    }
+
+    /// The same from a base, with entries as for [`replay_from`](super::replay_from).
+    pub fn run_from<E>(
+        &self,
+        base: BaseState,
+        entries: impl IntoIterator<Item = Result<Recorded, E>>,
+        payloads: &impl Payloads,
+        tell: impl FnMut(Flip),
+    ) -> Result<Flips, E> {
         let mut asking = Asking { what_if: self, tell, flips: Flips::default() };
-        walk::walk(entries, payloads, &mut asking)?;
+        walk::walk(base, entries, payloads, &mut asking)?;
         Ok(asking.flips)
     }
 }
@@ -157,7 +170,9 @@ impl<F: FnMut(Flip), P: Payloads> Visitor<P> for Asking<'_, F> {
     fn command(&mut self, step: &Step<'_, P>, root: usize, command: &Command) -> usize {
         if let Some((recorded, decision)) = self.selected(step, root) {
             let computed = under(step.state, self.what_if, command, &decision.environment);
-            match computed.filter(|_| !step.lost.explains(recorded)) {
+            // Without the baseline's source the kernel denies every call, whatever the bundle.
+            let has_baseline = decision.effects.baseline.is_none_or(|hash| step.state.bundle(&hash).is_some());
+            match computed.filter(|_| has_baseline && !step.lost.explains(recorded)) {
                 Some(computed) => {
                     self.flips.asked += 1;
                     if computed.verdict != decision.verdict {

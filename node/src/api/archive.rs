@@ -1,5 +1,6 @@
 //! The service `Archive`: how far anchoring has come, and what auditors may fetch.
 
+mod bases;
 mod links;
 
 use std::sync::Arc;
@@ -48,6 +49,16 @@ impl Archive for ArchiveService {
         let scan = Scan::current(&self.api, request.metadata()).await.map_err(|e| self.api.failed(e))?;
         let page = scan.archive(links::page(&self.api.node, request.get_ref(), &scan.caller)).await;
         page.map(Response::new).map_err(|e| self.api.failed(e))
+    }
+
+    async fn bases(&self, request: Request<v1::BasesRequest>) -> ServiceResult<v1::BasesResponse> {
+        let scan = Scan::current(&self.api, request.metadata()).await.map_err(|e| self.api.failed(e))?;
+        bases::list(&scan, request.get_ref()).await.map(Response::new).map_err(|e| self.api.failed(e))
+    }
+
+    async fn base_state(&self, request: Request<v1::BaseStateRequest>) -> ServiceResult<v1::BaseStateResponse> {
+        let scan = Scan::current(&self.api, request.metadata()).await.map_err(|e| self.api.failed(e))?;
+        bases::page(&scan, request.get_ref()).await.map(Response::new).map_err(|e| self.api.failed(e))
     }
 
     async fn attestations(&self, request: Request<v1::AttestationsRequest>) -> ServiceResult<v1::AttestationsResponse> {

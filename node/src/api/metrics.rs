@@ -95,6 +95,8 @@ impl Metrics {
     /// The same with what a store counts.
     pub fn of(mut self, store: &Store) -> Self {
         let r = self.registry.sub_registry_with_prefix("assent");
+        r.register("base_states", "Bases whose kernel state this node has archived", store.bases.written.clone());
+        r.register("base_state_failures", "Failed attempts to archive a base's state", store.bases.failures.clone());
         r.register("reading_cpu_seconds", "CPU time spent parsing committed batches", store.reading.0.clone());
         r.register("deciding_cpu_seconds", "CPU time spent in the serial decision stage", store.deciding.0.clone());
         r.register("recording_cpu_seconds", "CPU time spent recording decided batches", store.recording.0.clone());

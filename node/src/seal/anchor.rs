@@ -4,6 +4,7 @@
 //! first upload.
 
 mod attestations;
+mod base_state;
 mod lineages;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -14,5 +14,6 @@ pub mod recent;
 pub mod sealer;
 pub mod span;
 pub mod start;
+pub mod state_uploader;
 pub mod step;
 pub mod uploader;

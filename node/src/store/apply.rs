@@ -162,7 +162,9 @@ impl Store {
                 BatchAnswer::Nothing
             }
             DecidedEntry::Batch(read, decided) => {
+                let bases = decided.state_at_bases();
                 let applied = loaded.machine.record(decided, cipher::encrypt);
+                self.prepare_bases(&generation, read.commands(), &applied, bases)?;
                 retry_while_disk_full(|| commit::commit(&generation, &self.storage_key, &applied, &log_id))?;
                 if !applied.erased.is_empty() {
                     self.erased_index.store(log_id.index, Ordering::Relaxed);
@@ -213,7 +215,7 @@ fn abort_on_panic<T>(stage: impl FnOnce() -> T) -> T {
 
 /// Writes an entry's result, retrying while the disk is full. The entry is in the Raft log and no caller gets a response before the write,
 /// so after a crash the next start applies it.
-fn retry_while_disk_full(write: impl Fn() -> Result<(), CommitError>) -> io::Result<()> {
+pub(super) fn retry_while_disk_full(write: impl Fn() -> Result<(), CommitError>) -> io::Result<()> {
     let mut told = false;
     loop {
         match write() {

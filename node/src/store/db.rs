@@ -2,6 +2,7 @@
 
 mod batch;
 mod damage;
+mod frozen;
 
 use std::collections::BTreeSet;
 use std::ops::Range;

@@ -3,6 +3,7 @@
 mod ahead;
 mod apply;
 mod backlog;
+pub(crate) mod bases;
 pub mod cold;
 pub mod columns;
 pub mod commit;
@@ -123,6 +124,7 @@ pub struct Store {
     progress: watch::Sender<Progress>,
     fence: Arc<Fence>,
     outdated: Outdated,
+    pub(crate) bases: bases::BaseCaptures,
     /// Seconds of applying as of the last flush that they caused.
     flushed_at: Mutex<f64>,
     /// What reading committed batches took.
@@ -179,6 +181,7 @@ impl Store {
             progress: watch::Sender::new(Progress::default()),
             fence,
             outdated: Outdated::default(),
+            bases: bases::BaseCaptures::default(),
             flushed_at: Mutex::default(),
             reading: spent::Spent::default(),
             deciding: spent::Spent::default(),

@@ -1861,6 +1861,77 @@ pub struct AttestationsResponse {
     #[prost(bool, tag = "3")]
     pub configured: bool,
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BasesRequest {
+    /// Defaults to the caller's tenant.
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    /// Selects bases after this size.
+    #[prost(uint64, tag = "2")]
+    pub after_size: u64,
+    /// Also requests the parts' keys, which counts as reading the parts.
+    #[prost(bool, tag = "3")]
+    pub with_keys: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BasePart {
+    /// The opaque id of the tenant or the system, or zeros for the baseline's sources; in hexadecimal.
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    /// The key's name in a file of payload keys.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub key_id: ::prost::bytes::Bytes,
+    #[prost(bytes = "bytes", tag = "3")]
+    pub key: ::prost::bytes::Bytes,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Base {
+    /// The size of the base's checkpoint.
+    #[prost(uint64, tag = "1")]
+    pub size: u64,
+    /// The time of its seal.
+    #[prost(string, tag = "2")]
+    pub time: ::prost::alloc::string::String,
+    /// The parts that the caller may read and that have a key, the system's first. The archive may lack them.
+    #[prost(message, repeated, tag = "3")]
+    pub parts: ::prost::alloc::vec::Vec<BasePart>,
+    /// Whether an erasure, the end of retention or off-boarding has destroyed the key of the tenant's part.
+    #[prost(bool, tag = "4")]
+    pub destroyed: bool,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct BasesResponse {
+    /// At most 256, oldest first; empty when there are no more.
+    #[prost(message, repeated, tag = "1")]
+    pub bases: ::prost::alloc::vec::Vec<Base>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BaseStateRequest {
+    /// Defaults to the caller's tenant.
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    /// The size of the base's checkpoint.
+    #[prost(uint64, tag = "2")]
+    pub size: u64,
+    /// The part's id.
+    #[prost(string, tag = "3")]
+    pub part: ::prost::alloc::string::String,
+    /// The number of the part's bytes to skip.
+    #[prost(uint64, tag = "4")]
+    pub offset: u64,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BaseStateResponse {
+    /// At most 2 MiB of the encrypted part.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub content: ::prost::bytes::Bytes,
+    /// The length of the whole encrypted part.
+    #[prost(uint64, tag = "2")]
+    pub length: u64,
+    /// The part's key; only at offset 0.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub key: ::prost::bytes::Bytes,
+}
 /// Generated client implementations.
 pub mod archive_client {
     #![allow(
@@ -2019,6 +2090,50 @@ pub mod archive_client {
                 .insert(GrpcMethod::new("assent.v1.Archive", "Attestations"));
             self.inner.unary(req, path, codec).await
         }
+        /// Lists the anchored bases, from which a replay can start. Role: the tenant's admin or auditor, or the ledger's auditor.
+        pub async fn bases(
+            &mut self,
+            request: impl tonic::IntoRequest<super::BasesRequest>,
+        ) -> std::result::Result<tonic::Response<super::BasesResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.Archive/Bases");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.Archive", "Bases"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns a page of one encrypted part of a base's kernel state. Same roles; counted as a payload read.
+        pub async fn base_state(
+            &mut self,
+            request: impl tonic::IntoRequest<super::BaseStateRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::BaseStateResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Archive/BaseState",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Archive", "BaseState"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -2053,6 +2168,19 @@ pub mod archive_server {
             request: tonic::Request<super::AttestationsRequest>,
         ) -> std::result::Result<
             tonic::Response<super::AttestationsResponse>,
+            tonic::Status,
+        >;
+        /// Lists the anchored bases, from which a replay can start. Role: the tenant's admin or auditor, or the ledger's auditor.
+        async fn bases(
+            &self,
+            request: tonic::Request<super::BasesRequest>,
+        ) -> std::result::Result<tonic::Response<super::BasesResponse>, tonic::Status>;
+        /// Returns a page of one encrypted part of a base's kernel state. Same roles; counted as a payload read.
+        async fn base_state(
+            &self,
+            request: tonic::Request<super::BaseStateRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::BaseStateResponse>,
             tonic::Status,
         >;
     }
@@ -2251,6 +2379,92 @@ pub mod archive_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = AttestationsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Archive/Bases" => {
+                    #[allow(non_camel_case_types)]
+                    struct BasesSvc<T: Archive>(pub Arc<T>);
+                    impl<T: Archive> tonic::server::UnaryService<super::BasesRequest>
+                    for BasesSvc<T> {
+                        type Response = super::BasesResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::BasesRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Archive>::bases(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = BasesSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Archive/BaseState" => {
+                    #[allow(non_camel_case_types)]
+                    struct BaseStateSvc<T: Archive>(pub Arc<T>);
+                    impl<T: Archive> tonic::server::UnaryService<super::BaseStateRequest>
+                    for BaseStateSvc<T> {
+                        type Response = super::BaseStateResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::BaseStateRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Archive>::base_state(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = BaseStateSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -284,6 +284,48 @@ Field { name: "size", number: 1, kind: Kind::Uint64, label: Label::Single, choic
 Field { name: "attestations", number: 2, kind: Kind::Message(&ATTESTATION), label: Label::Repeated, choice: None, doc: "" },
 Field { name: "configured", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether the node has any witness or timestamp authority configured." },
 ] };
+/// `BasesRequest`.
+pub static BASES_REQUEST: Message = Message {
+name: "BasesRequest", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the caller's tenant." },
+Field { name: "after_size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Selects bases after this size." },
+Field { name: "with_keys", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Also requests the parts' keys, which counts as reading the parts." },
+] };
+/// `BasePart`.
+pub static BASE_PART: Message = Message {
+name: "BasePart", doc: "", fields: &[
+Field { name: "id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The opaque id of the tenant or the system, or zeros for the baseline's sources; in hexadecimal." },
+Field { name: "key_id", number: 2, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The key's name in a file of payload keys." },
+Field { name: "key", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "" },
+] };
+/// `Base`.
+pub static BASE: Message = Message {
+name: "Base", doc: "", fields: &[
+Field { name: "size", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The size of the base's checkpoint." },
+Field { name: "time", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The time of its seal." },
+Field { name: "parts", number: 3, kind: Kind::Message(&BASE_PART), label: Label::Repeated, choice: None, doc: "The parts that the caller may read and that have a key, the system's first. The archive may lack them." },
+Field { name: "destroyed", number: 4, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether an erasure, the end of retention or off-boarding has destroyed the key of the tenant's part." },
+] };
+/// `BasesResponse`.
+pub static BASES_RESPONSE: Message = Message {
+name: "BasesResponse", doc: "", fields: &[
+Field { name: "bases", number: 1, kind: Kind::Message(&BASE), label: Label::Repeated, choice: None, doc: "At most 256, oldest first; empty when there are no more." },
+] };
+/// `BaseStateRequest`.
+pub static BASE_STATE_REQUEST: Message = Message {
+name: "BaseStateRequest", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the caller's tenant." },
+Field { name: "size", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The size of the base's checkpoint." },
+Field { name: "part", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The part's id." },
+Field { name: "offset", number: 4, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The number of the part's bytes to skip." },
+] };
+/// `BaseStateResponse`.
+pub static BASE_STATE_RESPONSE: Message = Message {
+name: "BaseStateResponse", doc: "", fields: &[
+Field { name: "content", number: 1, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "At most 2 MiB of the encrypted part." },
+Field { name: "length", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The length of the whole encrypted part." },
+Field { name: "key", number: 3, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "The part's key; only at offset 0." },
+] };
 /// `Archive.Status`.
 pub static ARCHIVE_STATUS: Method = Method {
 service: "Archive", name: "Status", path: "/assent.v1.Archive/Status", doc: "Returns the anchoring progress and the status of the storage.",
@@ -296,9 +338,17 @@ input: &LINKS_REQUEST, output: &LINKS_RESPONSE, streams_in: false, streams_out: 
 pub static ARCHIVE_ATTESTATIONS: Method = Method {
 service: "Archive", name: "Attestations", path: "/assent.v1.Archive/Attestations", doc: "Returns the timestamps and witness cosignatures of the first attested checkpoint at or after a size.",
 input: &ATTESTATIONS_REQUEST, output: &ATTESTATIONS_RESPONSE, streams_in: false, streams_out: false };
+/// `Archive.Bases`.
+pub static ARCHIVE_BASES: Method = Method {
+service: "Archive", name: "Bases", path: "/assent.v1.Archive/Bases", doc: "Lists the anchored bases, from which a replay can start. Role: the tenant's admin or auditor, or the ledger's auditor.",
+input: &BASES_REQUEST, output: &BASES_RESPONSE, streams_in: false, streams_out: false };
+/// `Archive.BaseState`.
+pub static ARCHIVE_BASE_STATE: Method = Method {
+service: "Archive", name: "BaseState", path: "/assent.v1.Archive/BaseState", doc: "Returns a page of one encrypted part of a base's kernel state. Same roles; counted as a payload read.",
+input: &BASE_STATE_REQUEST, output: &BASE_STATE_RESPONSE, streams_in: false, streams_out: false };
 /// `Archive`.
 pub static ARCHIVE: Service = Service {
-name: "Archive", doc: "Archive status and access for auditors. Served by any node.", methods: &[&ARCHIVE_STATUS, &ARCHIVE_LINKS, &ARCHIVE_ATTESTATIONS] };
+name: "Archive", doc: "Archive status and access for auditors. Served by any node.", methods: &[&ARCHIVE_STATUS, &ARCHIVE_LINKS, &ARCHIVE_ATTESTATIONS, &ARCHIVE_BASES, &ARCHIVE_BASE_STATE] };
 /// `Agent`.
 pub static AGENT: Message = Message {
 name: "Agent", doc: "", fields: &[

@@ -18,15 +18,17 @@ assent-verify what-if DIR --bundle FILE|--preset NAME [options]
 
 Re-evaluates the recorded commands offline with this binary's kernel. No tool is executed.
 DIR is an archive, which is verified first (--root-key), or a directory written by `assent export --payloads`.
+The replay starts from the newest usable base before --run or --since, else from entry 0 or the oldest usable base.
 
   --root-key FILE|HEX       the ledger's root public key; required for an archive, not allowed for an export
   --origin ORIGIN           the ledger to replay, if DIR contains several
   --payloads FILE           decrypted payloads: lines of <commitment> <salt> <bytes>, in hex; repeatable
                             (an export's `payloads` file is always read)
-  --payload-keys FILE       keys for the archive's payloads, from `assent export --payload-keys`:
+  --payload-keys FILE       keys for the archive's payloads and bases, from `assent export --payload-keys`:
                             lines of <commitment> <data key>, in hex
   --tenant NAME             only this tenant's entries and the system's
   --run ID                  only this run; replay also lists its calls with their recorded results
+  --since TIME              the start of the period: RFC 3339, a date, or an age such as 7d; what-if ignores earlier calls
   --json                    print one JSON object per line
   --help                    print this help
 
@@ -34,14 +36,13 @@ what-if only:
   --bundle FILE             the policy to evaluate the recorded calls under; `assent policy pack` writes a directory as a file
   --preset NAME             a built-in bundle instead; `assent policy presets` lists them
   --environment NAME        only calls in this environment
-  --since TIME, --until TIME
-                            only calls in this period, end excluded: RFC 3339, a date, or an age such as 7d
+  --until TIME              only calls before this time
 
 exit code   0 every result matches the record
-            2 usage or I/O error, or a tenant, environment or run that is not in the record
+            2 usage or I/O error, or a tenant, environment or run that is not in the record, or no state to start from
            10 to 14 the archive is not VALID: the verdict's code
            20 the record contradicts the kernel
-           21 no contradiction, but some calls could not be replayed (erased or missing payloads, unsupported kernel)
+           21 no contradiction, but some calls could not be replayed (erased or missing payloads or state, unsupported kernel)
            22 what-if: some calls have a different result
 ";
 
@@ -61,7 +62,7 @@ const KNOWN: Known = Known {
     repeated: &["--payloads"],
     flags: &["--json"],
 };
-const WHAT_IF: [&str; 5] = ["--bundle", "--preset", "--environment", "--since", "--until"];
+const WHAT_IF: [&str; 4] = ["--bundle", "--preset", "--environment", "--until"];
 
 /// Parses what follows `replay` or `what-if`; `None` when help was asked for.
 pub fn parse(what_if: bool, arguments: impl IntoIterator<Item = String>) -> Result<Option<Task>, UsageError> {

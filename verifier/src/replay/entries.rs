@@ -8,9 +8,12 @@ use std::path::PathBuf;
 use assent_kernel::event::EventBody;
 use assent_kernel::replay::Recorded;
 use assent_ledger::archive::{BundleReader, SpanFolder, SpanObject};
+use assent_ledger::ids::Seq;
 
 use super::filters::Names;
 use super::payloads::Payloads;
+use super::start::{self, Start};
+use super::survey::Survey;
 use super::{ReplayError, Task};
 use crate::layout::{self, LedgerDir};
 use crate::stream::Place;
@@ -18,7 +21,8 @@ use crate::stream::Place;
 /// An iterator over entries. It puts the payloads of the spans that it comes by into `payloads`.
 pub struct Entries<'a> {
     source: Source,
-    tenant: Option<&'a str>,
+    tenant: Option<String>,
+    from: Seq,
     payloads: &'a Payloads,
     queue: VecDeque<Recorded>,
 }
@@ -29,20 +33,25 @@ enum Source {
 }
 
 impl<'a> Entries<'a> {
-    /// Opens a record. A first pass finds the erased payloads, and checks that the filters name something in the record.
-    pub fn open(task: &'a Task, payloads: &'a Payloads) -> Result<Entries<'a>, ReplayError> {
-        let mut names = Names::default();
-        for recorded in (Entries { tenant: None, ..Entries::start(task, payloads)? }) {
+    /// Opens a record. A first pass finds the erased payloads and the start, and checks that the filters name something in the record.
+    pub fn open(task: &'a Task, payloads: &'a Payloads) -> Result<(Entries<'a>, Start), ReplayError> {
+        let (mut names, mut survey) = (Names::default(), Survey::default());
+        for recorded in Entries::start(task, payloads)? {
             let recorded = recorded?;
             names.add(task, &recorded);
-            if let Some(EventBody::PayloadErased(body)) = &recorded.body
-                && is_selected(task.tenant.as_deref(), &recorded)
-            {
-                payloads.erased(body.commitment);
+            if is_selected(task.tenant.as_deref(), &recorded) {
+                if let Some(EventBody::PayloadErased(body)) = &recorded.body {
+                    payloads.erased(body.commitment);
+                }
+                survey.add(task, recorded);
             }
         }
         names.check(task)?;
-        Entries::start(task, payloads)
+        let entries = Entries::start(task, payloads)?;
+        let root = if let Source::Archive { ledger, .. } = &entries.source { &ledger.dir } else { &task.dir };
+        let start = start::choose(task, root, &survey)?;
+        let tenant = start.tenant.as_ref().map(ToString::to_string).or_else(|| task.tenant.clone());
+        Ok((Entries { tenant, from: start.state.start(), ..entries }, start))
     }
 
     fn start(task: &'a Task, payloads: &'a Payloads) -> Result<Entries<'a>, ReplayError> {
@@ -62,7 +71,7 @@ impl<'a> Entries<'a> {
                 Source::Export { path, lines: BufReader::with_capacity(1 << 18, file) }
             }
         };
-        Ok(Entries { source, tenant: task.tenant.as_deref(), payloads, queue: VecDeque::new() })
+        Ok(Entries { source, tenant: None, from: Seq(0), payloads, queue: VecDeque::new() })
     }
 
     /// Reads on until there is an entry or nothing is left.
@@ -70,7 +79,7 @@ impl<'a> Entries<'a> {
         while self.queue.is_empty() {
             match &mut self.source {
                 Source::Archive { ledger, folders } => {
-                    let Some(folder) = folders.next() else { return Ok(()) };
+                    let Some(folder) = folders.find(|folder| folder.span.end.0 > self.from.0) else { return Ok(()) };
                     let mut entries = read_span(ledger, folder, self.payloads)?;
                     entries.sort_by_key(|recorded| recorded.entry.seq);
                     self.queue.extend(entries);
@@ -88,8 +97,8 @@ impl<'a> Entries<'a> {
                     }
                 }
             }
-            let tenant = self.tenant;
-            self.queue.retain(|recorded| is_selected(tenant, recorded));
+            let tenant = self.tenant.as_deref();
+            self.queue.retain(|recorded| recorded.entry.seq >= self.from && is_selected(tenant, recorded));
         }
         Ok(())
     }

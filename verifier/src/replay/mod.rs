@@ -2,12 +2,15 @@
 //! socket is opened; the feature `replay` brings the kernel into the build, which the short audit build leaves out.
 
 mod args;
+mod base_parts;
 mod causes;
 mod entries;
 mod export;
 mod filters;
 mod one_run;
 mod payloads;
+mod start;
+mod survey;
 mod table;
 
 pub use args::{HELP, parse};
@@ -19,11 +22,12 @@ use std::sync::Arc;
 use assent_kernel::bundle::opa::OWN_FILES;
 use assent_kernel::bundle::{Preset, compile};
 use assent_kernel::dare::Json;
-use assent_kernel::replay::{Finding, FindingKind, Flip, Selection, WhatIf, replay};
+use assent_kernel::replay::{Finding, FindingKind, Flip, Selection, WhatIf, replay_from};
 
 use crate::{Options, Verdict, VerifyError, verify};
 use entries::Entries;
 use payloads::Payloads;
+use start::Start;
 
 /// The record contradicts the kernel.
 pub const EXIT_CONTRADICTED: u8 = 20;
@@ -49,7 +53,7 @@ pub struct Task {
     pub bundle: Option<PathBuf>,
     /// A built-in bundle instead of `bundle`.
     pub preset: Option<Preset>,
-    /// Which calls what-if evaluates. A replay uses only its run.
+    /// Which calls what-if evaluates. A replay uses its tenant, run and start.
     pub selection: Selection,
     /// One JSON object a line.
     pub json: bool,
@@ -131,9 +135,15 @@ fn finding_line(task: &Task, finding: &Finding) -> String {
     (if task.json { finding_json(finding).to_text() } else { finding.to_string() }) + "\n"
 }
 
-fn again(task: &Task, verified: &str, entries: Entries<'_>, payloads: &Payloads) -> Result<ReplayOutput, ReplayError> {
+fn again(
+    task: &Task,
+    verified: &str,
+    (entries, Start { state, coverage, .. }): (Entries<'_>, Start),
+    payloads: &Payloads,
+) -> Result<ReplayOutput, ReplayError> {
     let mut lines = String::new();
-    let summary = replay(entries, payloads, |finding| lines.push_str(&finding_line(task, &finding)))?;
+    let mut summary = replay_from(state, entries, payloads, |finding| lines.push_str(&finding_line(task, &finding)))?;
+    summary.not_replayable += coverage.skipped;
     let code = exit_code(summary.contradictions, summary.not_replayable);
     let number = |n: u64| Json::int(Some(n));
     let end = if task.json {
@@ -145,9 +155,11 @@ fn again(task: &Task, verified: &str, entries: Entries<'_>, payloads: &Payloads)
             ("contradictions", number(summary.contradictions)),
             ("not_replayable", number(summary.not_replayable)),
             ("elsewhere", number(summary.elsewhere)),
+            ("start", coverage.json()),
         ])
         .to_text()
     } else {
+        lines += &coverage.text();
         let word = if summary.contradictions == 0 { "REPLAYED" } else { "CONTRADICTED" };
         format!(
             "{word}: {} entries, {} commands replayed, including {} calls; {} contradictions, {} not replayable\n{verified}",
@@ -188,7 +200,7 @@ fn ask(
     path: &Path,
     source: &[u8],
     verified: &str,
-    entries: Entries<'_>,
+    (entries, Start { state, coverage, .. }): (Entries<'_>, Start),
     payloads: &Payloads,
 ) -> Result<ReplayOutput, ReplayError> {
     let bundle = compile(source).map_err(|errors| {
@@ -208,7 +220,8 @@ fn ask(
     let selection = task.selection.clone();
     let what_if = WhatIf { hash: bundle.hash(), bundle: Arc::new(bundle), selection };
     let mut flips: Vec<Flip> = Vec::new();
-    let summary = what_if.run(entries, payloads, |flip| flips.push(flip))?;
+    let mut summary = what_if.run_from(state, entries, payloads, |flip| flips.push(flip))?;
+    summary.not_replayable += coverage.skipped;
     if let (Some(run), 0, 0) = (&task.selection.run, summary.asked, summary.not_replayable) {
         return Err(one_run::not_found(task, &format!("no selected call belongs to the run {run:?}")));
     }
@@ -221,9 +234,11 @@ fn ask(
             ("asked", number(summary.asked)),
             ("flipped", number(summary.flipped)),
             ("not_replayable", number(summary.not_replayable)),
+            ("start", coverage.json()),
         ]);
         text.push_str(&format!("{}\n", end.to_text()));
     } else {
+        text += &coverage.text();
         text.push_str(&format!(
             "{} calls re-evaluated under bundle {}: {} have a different result, {} could not be re-evaluated\n{verified}\n",
             summary.asked, what_if.hash, summary.flipped, summary.not_replayable

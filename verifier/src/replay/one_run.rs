@@ -1,16 +1,17 @@
 //! `replay --run`: the calls of one run at the governed boundary, each with its recorded result and the result of deciding it again.
 //!
-//! The whole record is replayed, because a run's decisions depend on state that other runs changed.
+//! All entries from the start are replayed, because a run's decisions depend on state that other runs changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use assent_kernel::dare::Json;
-use assent_kernel::replay::{Boundary, Finding, Recorded, Served, replay};
+use assent_kernel::replay::{Boundary, Finding, Recorded, Served, replay_from};
 use assent_ledger::ids::{Seq, TenantId};
 
 use super::causes::{Cause, Causes};
 use super::entries::Entries;
 use super::payloads::Payloads;
+use super::start::Start;
 use super::{ReplayError, ReplayOutput, Task, exit_code, finding_line, table};
 use crate::terminal::printable;
 
@@ -26,7 +27,7 @@ pub fn replay_run(
     task: &Task,
     id: &str,
     verified: &str,
-    entries: Entries<'_>,
+    (entries, Start { state, coverage, .. }): (Entries<'_>, Start),
     payloads: &Payloads,
 ) -> Result<ReplayOutput, ReplayError> {
     let (mut runs, mut findings) = (BTreeMap::<TenantId, Run>::new(), Vec::new());
@@ -45,13 +46,17 @@ pub fn replay_run(
         }
     };
     let entries = entries.inspect(|read| read.iter().for_each(&mut collect));
-    let summary = replay(entries, payloads, |finding| findings.push(finding))?;
+    let summary = replay_from(state, entries, payloads, |finding| findings.push(finding))?;
+    if runs.is_empty() && coverage.skipped > 0 {
+        let reason = format!("the run {id:?} precedes the oldest usable base\n{}", coverage.text().trim_end());
+        return Err(ReplayError::Malformed { path: task.dir.clone(), reason });
+    }
     let (tenant, run) = only(task, id, runs)?;
     findings.retain(|finding| run.entries.contains(&finding.seq));
 
     let count = |n: usize| u64::try_from(n).unwrap_or(u64::MAX);
     let contradictions = count(findings.iter().filter(|finding| finding.what.contradicts()).count());
-    let not_replayable = count(findings.len()) - contradictions;
+    let not_replayable = count(findings.len()) - contradictions + coverage.skipped;
     let (entries, decisions) = (count(run.entries.len()), count(run.boundary.calls().count()));
     let calls = count(run.causes.calls());
     let outside = summary.contradictions.saturating_sub(contradictions);
@@ -69,9 +74,11 @@ pub fn replay_run(
             ("contradictions", number(contradictions)),
             ("not_replayable", number(not_replayable)),
             ("contradictions_outside", number(outside)),
+            ("start", coverage.json()),
         ]);
         text += &(end.to_text() + "\n");
     } else {
+        text += &coverage.text();
         let word = if contradictions == 0 { "REPLAYED" } else { "CONTRADICTED" };
         text += &format!(
             "{word}: run {} of tenant {tenant}, {entries} entries, including {decisions} decisions on {calls} calls; \
@@ -88,8 +95,9 @@ pub fn replay_run(
 
 /// The error for a selection that matches nothing.
 pub fn not_found(task: &Task, what: &str) -> ReplayError {
-    let reason =
-        format!("{what}; check --run and --tenant, and that the run's entries were sealed before this copy was made");
+    let reason = format!(
+        "{what}; check --run and --tenant, and that the run's entries were sealed before this copy was made and have not expired"
+    );
     ReplayError::Malformed { path: task.dir.clone(), reason }
 }
 

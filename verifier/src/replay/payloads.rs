@@ -78,7 +78,8 @@ impl Payloads {
     pub fn keep(&self, entries: u64, payloads: BTreeMap<Hash, Vec<u8>>) {
         let mut spans = self.spans.borrow_mut();
         spans.push_back((entries, payloads));
-        while spans.iter().skip(1).map(|(entries, _)| entries).sum::<u64>() > KEPT_ENTRIES {
+        // The newest span does not count: it is read while the last entries before it are still waiting to be replayed.
+        while spans.iter().skip(1).rev().skip(1).map(|(entries, _)| entries).sum::<u64>() > KEPT_ENTRIES {
             spans.pop_front();
         }
     }

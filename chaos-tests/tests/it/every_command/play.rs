@@ -81,6 +81,10 @@ impl<'a> Play<'a> {
         self.refused("Archive.Links", "agents", json!({}), "FORBIDDEN").await;
         self.refused("Archive.Links", "auditor", json!({"tenant": "another"}), "FORBIDDEN").await;
         self.refused("Archive.Links", "auditor", json!({}), "CONFLICT").await;
+        self.ok("Archive.Bases", "auditor", json!({})).await;
+        self.refused("Archive.Bases", "agents", json!({}), "FORBIDDEN").await;
+        self.refused("Archive.Bases", "auditor", json!({"tenant": "another"}), "FORBIDDEN").await;
+        self.refused("Archive.BaseState", "auditor", json!({"part": "00".repeat(32)}), "FORBIDDEN").await;
         assert_eq!(self.ok("Archive.Attestations", "auditor", json!({"from_size": 1})).await["size"], 0);
     }
 

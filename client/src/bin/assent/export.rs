@@ -5,8 +5,9 @@
 //!
 //! `--payloads` writes `payloads`, with hexadecimal lines of `<commitment> <salt> <bytes>` for `assent-verify replay`. `--payload-keys`
 //! writes `payload-keys`, with lines of `<commitment> <data key>` for `assent-verify --payload-keys`. Both are rewritten each time, because
-//! a payload may have been erased.
+//! a payload may have been erased. They include the kernel state at bases: in `bases`, or as its keys.
 
+mod bases;
 mod copy;
 #[cfg(feature = "policy")]
 pub mod dare;
@@ -36,10 +37,10 @@ pub struct ExportArgs {
     /// What to write
     #[arg(long, value_enum, default_value_t = Format::Ledger)]
     format: Format,
-    /// Also export the decrypted payloads that the credential can read
+    /// Also export the decrypted payloads and base states that the credential can read
     #[arg(long)]
     payloads: bool,
-    /// Also export the keys of those payloads, for `assent-verify --payload-keys`
+    /// Also export the keys of those payloads and states, for `assent-verify --payload-keys`
     #[arg(long)]
     payload_keys: bool,
     /// Export payloads and keys only for this tenant and the system; with `--format dare`, the tenant to export
@@ -92,6 +93,7 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
     let mut copy = LedgerCopy::open(&args.out, checkpoint.size.0)?;
     let resumed = copy.tally().count;
     download(context, &client, &mut copy, checkpoint.size.0).await?;
+    copy.tally().check_gaps()?;
     check_root(copy.tally(), checkpoint)?;
     let path = args.out.join("checkpoint");
     let tmp = args.out.join("checkpoint.tmp");
@@ -107,7 +109,7 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
             ));
         }
     }
-    let &Tally { count, hashes_only, .. } = copy.tally();
+    let &Tally { count, hashes_only, has_expired, .. } = copy.tally();
     let value = json!({
         "entries": count.to_string(), "new": (count - resumed).to_string(), "hashes_only": hashes_only.to_string(),
         "size": checkpoint.size.to_string(), "root": checkpoint.root.to_string(), "folder": args.out,
@@ -118,7 +120,8 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
         let (new, directory, Checkpoint { root, size, .. }) = (count - resumed, args.out.display(), checkpoint);
         let mut text = format!("{count} entries ({new} new) in {directory}; root {root} verified at size {size}");
         if hashes_only > 0 {
-            text.push_str(&format!("; {hashes_only} entries of other tenants are hashes only"));
+            let which = if has_expired { "that have expired or belong to" } else { "of" };
+            text.push_str(&format!("; {hashes_only} entries {which} other tenants are hashes only"));
         }
         if let Some(opened) = &opened {
             text.push_str(&format!("; {} payloads opened, {} erased or not readable", opened.written, opened.gone));
@@ -137,7 +140,7 @@ async fn download(context: &Context, client: &Client, copy: &mut LedgerCopy, sea
             copy.confirm(record.seq, hash)?;
             continue;
         }
-        // The listing skips other tenants. The last sealed entry belongs to the system, so no gap remains below the checkpoint.
+        // The listing skips other tenants and expired entries. The last sealed entry belongs to the system, so no gap remains below the checkpoint.
         for seq in copy.tally().count..record.seq {
             copy.append(&[], hashes.get(context, client, seq, sealed.max(record.seq)).await?)?;
         }

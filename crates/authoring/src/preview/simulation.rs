@@ -13,8 +13,8 @@ use assent_kernel::event::{
     JUSTIFICATION_ROLE, OUTPUT_ROLE, PolicyDecision, REFUSAL_ROLE,
 };
 use assent_kernel::reason::ReasonCode;
-use assent_kernel::replay::{Payloads, Recorded, advance, command_of};
-use assent_kernel::state::{StateKey, StateRead};
+use assent_kernel::replay::{BaseState, Payloads, Recorded, advance, command_of};
+use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_kernel::verdict::Verdict;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{TenantId, Time};
@@ -39,7 +39,7 @@ enum Wait {
     Denied,
 }
 
-/// A preview in progress. It takes the tenant's and the system's entries in order, from the start of the ledger.
+/// A preview in progress. It takes the tenant's and the system's entries in order, from the start of the ledger or from a base.
 pub struct Simulation {
     tenant: TenantId,
     environment: String,
@@ -61,6 +61,8 @@ pub struct Simulation {
     /// Runs with an erased result.
     erased_results: BTreeSet<String>,
     is_full: bool,
+    /// The next position in the tenant's chain and in the system's.
+    next_tseq: BTreeMap<TenantId, u64>,
     findings: Findings,
 }
 
@@ -95,7 +97,36 @@ impl Simulation {
             gaps: BTreeSet::new(),
             erased_results: BTreeSet::new(),
             is_full: false,
+            next_tseq: BTreeMap::new(),
         })
+    }
+
+    /// Starts from a base's state. Call it before the first entry.
+    pub(super) fn start_from(&mut self, base: BaseState) {
+        let chains = [self.tenant.clone(), TenantId::system()].into_iter();
+        self.next_tseq =
+            chains.filter_map(|tenant| base.chain_length(&tenant).map(|length| (tenant, length))).collect();
+        self.tenant_exists = self.next_tseq.contains_key(&self.tenant);
+        let mut records = base.into_state();
+        let mut hidden_baselines = Vec::new();
+        for (key, record) in records.records() {
+            let (StateKey::ActiveBundle(owner, environment), Record::ActiveBundle(active)) = (key, record.as_ref())
+            else {
+                continue;
+            };
+            if owner.is_system() && records.bundle(&active.bundle).is_none() {
+                hidden_baselines.push((key.clone(), None));
+            } else if *owner == self.tenant && *environment == self.environment {
+                self.active = Some(active.bundle);
+            }
+        }
+        records.commit(&hidden_baselines, &[]);
+        self.state.records = records;
+    }
+
+    /// Notes the next listed entry, and returns whether its chain has no gap before it.
+    pub(super) fn continues_with(&mut self, Recorded { entry, .. }: &Recorded) -> bool {
+        self.next_tseq.insert(entry.tenant.clone(), entry.tseq.0.saturating_add(1)).unwrap_or(0) == entry.tseq.0
     }
 
     /// Whether the limit on calls was reached. Further entries are ignored.

@@ -157,6 +157,8 @@ pub static ROUTES: &[Route] = &[
     get("/v1/archive", &describe::ARCHIVE_STATUS),
     get("/v1/archive/links", &describe::ARCHIVE_LINKS),
     get("/v1/archive/attestations", &describe::ARCHIVE_ATTESTATIONS),
+    get("/v1/archive/bases", &describe::ARCHIVE_BASES),
+    get("/v1/archive/base-state", &describe::ARCHIVE_BASE_STATE),
     post("/v1/archive/checks", &describe::CONTROL_RECORD_STORAGE_CHECK),
     post("/v1/kernel/version", &describe::CONTROL_ACTIVATE_KERNEL_VERSION),
     post("/v1/operators/recover", &describe::CONTROL_RECOVER_OPERATOR),

@@ -1,6 +1,6 @@
 //! The payloads of an export, or their keys: fetched in batches, checked against their commitments, written as text.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{File, OpenOptions};
 use std::io::{BufRead, BufReader, BufWriter, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -10,6 +10,7 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_sdk::Client;
 
+use super::bases::{self, TenantBases};
 use super::{ExportArgs, failed};
 use crate::context::Context;
 use crate::local_node::LocalNode;
@@ -55,7 +56,7 @@ pub async fn export(context: &Context, client: &Client, args: &ExportArgs) -> Re
         keys: args.payload_keys.then(|| Lines::begin(&args.out, "payload-keys", 0o600)).transpose()?,
         opened: Opened::default(),
     };
-    let mut line = Vec::new();
+    let (mut line, mut tenants) = (Vec::new(), BTreeSet::new());
     loop {
         line.clear();
         if lines.read_until(b'\n', &mut line).map_err(|e| failed(&entries, &e))? == 0 {
@@ -69,6 +70,9 @@ pub async fn export(context: &Context, client: &Client, args: &ExportArgs) -> Re
         if args.tenant.as_ref().is_some_and(|tenant| view.tenant != tenant && view.tenant != LEDGER) {
             continue;
         }
+        if !tenants.contains(view.tenant) {
+            tenants.insert(view.tenant.to_owned());
+        }
         for payload in view.payloads() {
             batch.commitments.entry(view.tenant.to_owned()).or_default().push(payload.commitment);
             (batch.count, batch.bytes) = (batch.count + 1, batch.bytes + payload.length);
@@ -78,6 +82,7 @@ pub async fn export(context: &Context, client: &Client, args: &ExportArgs) -> Re
         }
     }
     batch.write().await?;
+    batch.write_bases(&args.out, &tenants).await?;
     batch.payloads.into_iter().chain(batch.keys).try_for_each(Lines::finish)?;
     Ok(batch.opened)
 }
@@ -97,6 +102,21 @@ struct Batch<'a> {
 }
 
 impl Batch<'_> {
+    async fn write_bases(&mut self, out: &Path, tenants: &BTreeSet<String>) -> Result<(), CliError> {
+        let mut lists = Vec::new();
+        for tenant in tenants {
+            let client = if tenant == LocalNode::TENANT { &self.local } else { self.client };
+            lists.push(TenantBases::list(self.context, client, tenant, self.keys.is_some()).await?);
+        }
+        if let Some(keys) = &mut self.keys {
+            bases::keys(&lists).into_iter().try_for_each(|(id, key)| keys.add(&[id, key]))?;
+        }
+        if self.payloads.is_some() {
+            bases::export(self.context, out, &lists).await?;
+        }
+        Ok(())
+    }
+
     async fn write(&mut self) -> Result<(), CliError> {
         (self.count, self.bytes) = (0, 0);
         for (tenant, commitments) in std::mem::take(&mut self.commitments) {
