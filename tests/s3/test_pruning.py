@@ -40,7 +40,7 @@ class Pruning:
         evaluate = f'--json evaluate --tool mail.send --inputs {{"text":"{text}"}} --run r --redeem'
         decision = json.loads(self.on(self.pruned, evaluate, "agent"))
         outcome = {"decision_id": decision["decision_id"], "seq": decision["seq"], "status": "success", "output": text}
-        self.cluster.ask("/v1/execution/complete", self.folder / "agent.token", outcome)
+        self.cluster.ask("/v1/complete", self.folder / "agent.token", outcome)
         return int(decision["seq"])
 
     def on(self, node, command, token="auditor", code=0):
