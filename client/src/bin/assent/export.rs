@@ -11,6 +11,7 @@ mod bases;
 mod copy;
 #[cfg(feature = "policy")]
 pub mod dare;
+mod gaps;
 mod hashes;
 mod payloads;
 
@@ -109,7 +110,7 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
             ));
         }
     }
-    let &Tally { count, hashes_only, has_expired, .. } = copy.tally();
+    let &Tally { count, hashes_only, .. } = copy.tally();
     let value = json!({
         "entries": count.to_string(), "new": (count - resumed).to_string(), "hashes_only": hashes_only.to_string(),
         "size": checkpoint.size.to_string(), "root": checkpoint.root.to_string(), "folder": args.out,
@@ -120,7 +121,7 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
         let (new, directory, Checkpoint { root, size, .. }) = (count - resumed, args.out.display(), checkpoint);
         let mut text = format!("{count} entries ({new} new) in {directory}; root {root} verified at size {size}");
         if hashes_only > 0 {
-            let which = if has_expired { "that have expired or belong to" } else { "of" };
+            let which = if copy.tally().gaps.exist { "that have expired or belong to" } else { "of" };
             text.push_str(&format!("; {hashes_only} entries {which} other tenants are hashes only"));
         }
         if let Some(opened) = &opened {

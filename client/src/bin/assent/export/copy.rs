@@ -1,6 +1,5 @@
 //! The two append-only files of an export, and the checks of what an earlier run left in them.
 
-use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
 use std::io::{BufRead, BufReader, BufWriter, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
@@ -11,6 +10,7 @@ use assent_ledger::hash::{Hash, leaf_hash};
 use assent_ledger::tree::Frontier;
 
 use super::failed;
+use super::gaps::Gaps;
 use crate::output::CliError;
 
 const LINES: &str = "entries.jsonl";
@@ -43,33 +43,14 @@ pub struct Tally {
     pub root: Option<Hash>,
     checkpoint_size: u64,
     frontier: Frontier,
-    /// Whether entries are missing because their retention has ended.
-    pub has_expired: bool,
-    tenants: BTreeMap<String, Chain>,
-}
-
-/// The progress of a visible tenant's chain.
-#[derive(Default)]
-struct Chain {
-    next_tseq: u64,
-    next_seq: u64,
-    /// Positions among which entries are missing, and for which no end of retention was recorded so far.
-    gaps: Vec<Range<u64>>,
-}
-
-/// The positions whose retention an entry ends.
-fn ended_by(view: &EntryView<'_>) -> Option<Range<u64>> {
-    let body: serde_json::Value =
-        serde_json::from_str((view.kind == "assent.retention.ended").then_some(view.body)?).ok()?;
-    let position = |name: &str| body.get(name)?.as_str()?.parse::<u64>().ok();
-    Some(position("from")?..position("through")?.saturating_add(1))
+    /// The entries that are missing from visible chains.
+    pub gaps: Gaps,
 }
 
 impl Tally {
     /// Fails if a visible tenant's numbering has a gap that the end of retention does not explain.
     pub fn check_gaps(&self) -> Result<(), CliError> {
-        let gap = self.tenants.iter().find_map(|(tenant, chain)| Some((tenant, chain.gaps.first()?.end)));
-        gap.map_or(Ok(()), |(tenant, seq)| {
+        self.gaps.unexplained().map_or(Ok(()), |(tenant, seq)| {
             Err(not_valid(&format!("an entry of tenant {tenant} before entry {seq} is missing from {LINES}")))
         })
     }
@@ -81,13 +62,7 @@ impl Tally {
             self.hashes_only += 1;
         } else {
             let view = EntryView::parse(leaf).map_err(|e| not_valid(&format!("entry {seq} is malformed: {e}")))?;
-            let chain = self.tenants.entry(view.tenant.to_owned()).or_default();
-            chain.gaps.extend((chain.next_tseq != view.tseq.0).then_some(chain.next_seq..seq));
-            (chain.next_tseq, chain.next_seq) = (view.tseq.0.saturating_add(1), seq + 1);
-            if let Some(ended) = ended_by(&view) {
-                self.has_expired = true;
-                chain.gaps.retain(|gap| gap.end <= ended.start || ended.end <= gap.start);
-            }
+            self.gaps.add(&view);
         }
         self.frontier.append(hash);
         self.count += 1;
