@@ -16,6 +16,7 @@ mod grants;
 mod ledger;
 mod memory;
 mod message;
+pub(crate) mod offboarding;
 mod orchestration;
 mod pending_calls;
 mod run;
@@ -30,6 +31,7 @@ pub use decided::digest_of_call;
 pub(crate) use decided::digest_of_inputs;
 pub use entry::EntryFacts;
 pub(crate) use execution::end_unredeemed;
+pub use offboarding::keys_to_sweep;
 
 use assent_ledger::ids::TenantId;
 

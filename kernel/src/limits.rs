@@ -246,6 +246,8 @@ const _: () = assert!(BUNDLE_BYTES_MAX + TEXT_BYTES_MAX < BATCH_BYTES_MAX);
 const _: () = assert!(BEHAVIOUR_ID_BYTES_MAX + BEHAVIOUR_PART_BYTES_MAX <= NAME_BYTES_MAX);
 const _: () =
     assert!(TICK_EVENTS_MAX + TICK_TENANTS_MAX + TICK_TOKENS_MAX / TOKENS_PER_ENTRY_MAX < ENTRIES_PER_COMMAND_MAX);
+// The first step of an off-boarding removes every active bundle, so that none outlives its source.
+const _: () = assert!(ENVIRONMENTS_MAX <= SWEEP_RECORDS_MAX);
 // An idle run has no token that can still be redeemed.
 const _: () = assert!(RUN_IDLE_SECONDS_MIN as u64 * 1_000_000 > APPROVED_TOKEN_MICROS + TOKEN_MICROS);
 // A run is remembered for longer than any lease that names it, any request and any effect.

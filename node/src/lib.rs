@@ -31,6 +31,7 @@ pub mod raft;
 pub mod random;
 pub mod receipts;
 pub mod renewal;
+mod retention;
 pub mod rlog;
 pub mod room;
 pub mod runtime;

@@ -244,6 +244,7 @@ impl Node {
         tokio::spawn(crate::seal::state_uploader::run(self.clone()));
         tokio::spawn(attester::run(self.clone()));
         tokio::spawn(ticker::run(self.clone()));
+        tokio::spawn(crate::retention::run(self.clone()));
         tokio::spawn(erasure::run(self.clone()));
         tokio::spawn(history::run(self.clone()));
         tokio::spawn(key_rotation::run(self.clone()));

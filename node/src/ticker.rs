@@ -61,6 +61,11 @@ async fn ticks(node: &Node, count: usize) -> bool {
 }
 
 fn command(node: &Node) -> Command {
+    node_command(node, CommandBody::Tick)
+}
+
+/// A new command with this node as its caller.
+pub(crate) fn node_command(node: &Node, body: CommandBody) -> Command {
     let stamp = node.stamp();
     let caller = Caller {
         tenant: TenantId::system(),
@@ -70,5 +75,5 @@ fn command(node: &Node) -> Command {
         credential: format!("node/{}", node.id()),
     };
     let request_id = RequestId::new(stamp.time.0 / 1000, random::bytes());
-    Command { request_id, stamp, caller, body: CommandBody::Tick }
+    Command { request_id, stamp, caller, body }
 }

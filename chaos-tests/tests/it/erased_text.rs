@@ -1,6 +1,7 @@
 //! Invariant: no file of a node, a snapshot, the backup or the archive holds payload text in the clear. Soon after an erasure none yields
 //! it even to the storage key, although the ledger is idle.
 
+mod offboarding;
 mod search;
 mod tables;
 mod writes;
@@ -108,7 +109,7 @@ async fn erased_text_leaves_every_file_of_an_upgraded_cluster() {
     // A call from before version 12 stays until its approval ends.
     play.ok("Approvals.Resolve", "approver", json!({"approval_id": old_call, "action": "deny"})).await;
     purged(&real.cluster).await;
-    assert_eq!(Search { texts: &[MARKER], payloads: &payloads, storage_key }.below(real.dir()), NOWHERE);
+    assert_eq!(Search { texts: &[MARKER], payloads: &payloads, rows: &[], storage_key }.below(real.dir()), NOWHERE);
 
     hosted.stop().await;
     real.cluster.stop_all().await.unwrap();

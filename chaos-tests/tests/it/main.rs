@@ -43,6 +43,7 @@ mod replica_divergence;
 mod report;
 mod restored_backup;
 mod restored_follower;
+mod retention;
 mod revocation_reaches_readers;
 mod rotated_log_key;
 mod scenarios_live;

@@ -171,6 +171,8 @@ pub(crate) enum EndedApprovals {
     One(String),
     /// Every approval of this agent. The kernel voids them without an entry of their own.
     OfAgent(String),
+    /// Every approval of the tenant, also without entries.
+    All,
 }
 
 impl EndedApprovals {
@@ -184,6 +186,7 @@ impl EndedApprovals {
                 text(&body, "approval").map(Self::One)
             }
             "assent.run.mode" => text(&body().filter(is_quarantine)?, "subject").map(Self::OfAgent),
+            "assent.tenant.offboarded" => Some(Self::All),
             "assent.principal.disabled" => text(&body()?, "subject").map(Self::OfAgent),
             "assent.kill-switch.set" => {
                 let body =

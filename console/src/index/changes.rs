@@ -55,7 +55,8 @@ impl Changes {
         if let Some(id) = body.owned("approval") {
             self.approvals.insert(id);
         }
-        self.approvals.more |= matches!(EndedApprovals::of(entry), Some(EndedApprovals::OfAgent(_)));
+        self.approvals.more |=
+            matches!(EndedApprovals::of(entry), Some(EndedApprovals::OfAgent(_) | EndedApprovals::All));
         match entry.kind {
             "assent.payload.erased" => {
                 self.erased.insert((body.number("entry").unwrap_or(0), body.owned("commitment").unwrap_or_default()));
@@ -63,6 +64,7 @@ impl Changes {
                 self.approvals.more = true;
             }
             "assent.bundle.offered" | "assent.bundle.activated" | "assent.bundle.runtime" => self.policy = true,
+            "assent.tenant.offboarded" | "assent.retention.ended" => self.erased.more = true,
             "assent.tenant.configured" => self.policy = true,
             "assent.kill-switch.set" => self.switches = true,
             _ => {}

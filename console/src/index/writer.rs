@@ -203,11 +203,11 @@ impl Fold {
             })?;
             pending.tracked.insert(call.id, call);
         }
-        if let Some(EndedApprovals::OfAgent(agent)) = EndedApprovals::of(entry) {
+        if let Some(ended @ (EndedApprovals::OfAgent(_) | EndedApprovals::All)) = EndedApprovals::of(entry) {
             let is_stopped = |call: &&Call| {
                 call.outcome == assent_calls::Outcome::Waiting
                     && call.tenant == entry.tenant
-                    && call.decision.subject == agent
+                    && !matches!(&ended, EndedApprovals::OfAgent(agent) if call.decision.subject != *agent)
             };
             for call in self.tracker.open().filter(is_stopped) {
                 change_call(pending, call.id, None, |row| row.shape.outcome = Outcome::Void)?;

@@ -144,6 +144,9 @@ impl Queue<'_> {
                 Some(EndedApprovals::One(id)) => {
                     self.0.execute("DELETE FROM messages WHERE tenant = ? AND approval = ?", (entry.tenant, id))?;
                 }
+                Some(EndedApprovals::All) => {
+                    self.0.execute("DELETE FROM messages WHERE tenant = ? AND approval IS NOT NULL", [entry.tenant])?;
+                }
                 Some(EndedApprovals::OfAgent(agent)) => {
                     self.0.execute("DELETE FROM messages WHERE tenant = ? AND agent = ?", (entry.tenant, agent))?;
                 }

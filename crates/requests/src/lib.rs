@@ -13,6 +13,7 @@ mod identity;
 mod memory;
 mod messages;
 mod registry;
+mod retention;
 mod runs;
 mod signals;
 mod signing;

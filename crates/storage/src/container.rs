@@ -106,6 +106,16 @@ impl Container {
         read(&answer)
     }
 
+    pub async fn has_legal_hold(&self, object: &StoredObject) -> Result<bool> {
+        if let Credentials::Azure { .. } = self.credentials {
+            return azure_hold(&self.send(Method::GET, "?restype=container").await?);
+        }
+        let name = join(&self.prefix, &object.path).replace('/', "%2F");
+        let answer = self.send(Method::GET, &format!("/o/{name}")).await?;
+        let metadata: serde_json::Value = serde_json::from_slice(&answer.body).map_err(StorageError::failed)?;
+        Ok(["temporaryHold", "eventBasedHold"].iter().any(|name| metadata.get(name).is_some_and(|held| *held == true)))
+    }
+
     /// The feature of the container that prevents permanent deletion, if it has one.
     pub async fn retaining_feature(&self) -> Result<Option<&'static str>> {
         if let Credentials::Google(_) = self.credentials {
@@ -161,6 +171,16 @@ fn google_retaining_feature(answer: &Answer) -> Result<Option<&'static str>> {
     // Durations are decimal strings.
     let is_on = |value: &serde_json::Value| *value == true || value.as_str().is_some_and(|seconds| seconds != "0");
     Ok(features.into_iter().find(|(field, _)| bucket.pointer(field).is_some_and(is_on)).map(|(_, feature)| feature))
+}
+
+/// With version-level immutability, a blob can have a hold that its container does not report.
+fn azure_hold(answer: &Answer) -> Result<bool> {
+    let flag = |name| answer.header(name).map(|value| !value.eq_ignore_ascii_case("false"));
+    let is_per_version = flag("x-ms-immutable-storage-with-versioning-enabled") == Some(true);
+    let held = flag("x-ms-has-legal-hold").filter(|_| !is_per_version);
+    held.ok_or_else(|| {
+        StorageError::Failed("the container does not report whether its blobs have a legal hold".to_owned())
+    })
 }
 
 /// Only Azure's management API tells a policy's length, and whether it is locked.

@@ -176,6 +176,15 @@ impl Storage {
         }
     }
 
+    /// Whether an object is under a legal hold: its own in S3 and Google Cloud Storage, or its container's in Azure. Fails if that is unknown.
+    pub async fn has_legal_hold(&self, object: &StoredObject) -> Result<bool> {
+        match &self.backend {
+            Backend::Folder(_) => Ok(false),
+            Backend::S3(s3) => s3.has_legal_hold(object).await,
+            Backend::Container(container) => container.has_legal_hold(object).await,
+        }
+    }
+
     /// Whether only the first of two who write one name succeeds. Some servers take the condition and ignore it.
     pub async fn puts_only_if_absent(&self) -> Result<bool> {
         let Some(s3) = self.s3() else { return Ok(true) };

@@ -7,7 +7,7 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 
 use super::context::{Context, progress};
 use super::control::{justified, known_tenant};
-use super::spans::retention_days;
+use super::signed_days;
 use super::{holds, idle_runs};
 use crate::command::{Command, CommandBody, RetentionCommand, Role};
 use crate::event::{
@@ -111,8 +111,7 @@ pub fn class_ranges(state: &impl StateRead, tenant: &TenantId) -> Vec<(Range<u64
             starts.insert(before);
         }
     }
-    let mut classes: Vec<_> =
-        starts.into_iter().map(|start| (start, retention_days(state, tenant, Seq(start)))).collect();
+    let mut classes: Vec<_> = starts.into_iter().map(|start| (start, signed_days(state, tenant, Seq(start)))).collect();
     classes.dedup_by_key(|(_, days)| *days);
     let ends = classes.iter().skip(1).map(|(start, _)| *start).chain([u64::MAX]);
     classes.iter().zip(ends).map(|((start, days), end)| (*start..end, *days)).collect()

@@ -4,8 +4,9 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 
 use super::control::TenantDisabled;
 use super::plain::Plain;
-use crate::codec::json::{self, List, Rare, body};
+use crate::codec::json::{self, Clock, List, Rare, body};
 use crate::command::{CommandBody, RetentionCommand};
+use crate::evolve::offboarding;
 use crate::limits::SWEEP_RECORDS_MAX;
 use crate::state::keys::{ExpiredRecord, Hold, HoldsRecord, OffboardedRecord, RetentionPolicyRecord};
 use crate::state::{Record, StateKey, StateWrite};
@@ -42,7 +43,7 @@ body! {
         /// The start of the first span.
         from: Seq,
         /// The time of the last span's seal.
-        sealed: Time,
+        sealed: Time as Clock,
         /// The position of that seal.
         through: Seq,
     }
@@ -50,7 +51,7 @@ body! {
     /// The tenant was disabled permanently, and its key was destroyed. The reason is the event's payload.
     "assent.tenant.offboarded" => struct TenantOffboarded {
         /// When the tenant was created.
-        created: Time,
+        created: Time as Clock,
     }
 
     /// Part of an off-boarded tenant's state was removed.
@@ -132,7 +133,7 @@ impl Plain for TenantOffboarded {
 
 impl Plain for TenantSwept {
     fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, _: Time) {
-        //SWEEP
+        offboarding::step(state, tenant, &self.decisions);
         if let Some(known) = OffboardedRecord::of(state, tenant).filter(|_| self.last) {
             let record = OffboardedRecord { swept: true, ..known };
             state.put(StateKey::Offboarded(tenant.clone()), Record::Offboarded(record));

@@ -100,6 +100,7 @@ mod replay_kinds;
 mod replay_people;
 mod request_window;
 mod restricted;
+mod retention;
 mod run_caps;
 mod run_counts;
 mod run_entries;

@@ -45,6 +45,14 @@ impl Archive for ArchiveService {
         answer.map(Response::new).map_err(|e| self.api.failed(e))
     }
 
+    async fn retention(&self, request: Request<v1::RetentionRequest>) -> ServiceResult<v1::RetentionResponse> {
+        let scan = Scan::current(&self.api, request.metadata()).await.map_err(|e| self.api.failed(e))?;
+        let (request, caller) = (request.into_inner(), scan.caller.clone());
+        self.api.reach(request.size_min).await.map_err(|e| self.api.failed(e))?;
+        let status = scan.slice(move |api: &Api| super::retention::status(api, &caller, &request.tenant)).await;
+        status.map(Response::new).map_err(|e| self.api.failed(e))
+    }
+
     async fn links(&self, request: Request<v1::LinksRequest>) -> ServiceResult<v1::LinksResponse> {
         let scan = Scan::current(&self.api, request.metadata()).await.map_err(|e| self.api.failed(e))?;
         let page = scan.archive(links::page(&self.api.node, request.get_ref(), &scan.caller)).await;
@@ -81,7 +89,13 @@ pub(super) fn troubles(node: &Node) -> Vec<String> {
             check.storage, check.reason
         )
     });
-    node.archive().trouble().into_iter().chain(failed).chain(node.archive().unattested()).collect()
+    node.archive()
+        .trouble()
+        .into_iter()
+        .chain(failed)
+        .chain(node.archive().expiry_trouble())
+        .chain(node.archive().unattested())
+        .collect()
 }
 
 fn status(node: &Node, caller: &Caller) -> Result<v1::ArchiveStatusResponse, ApiError> {

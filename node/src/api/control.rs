@@ -40,6 +40,14 @@ plain_commands_of!(Control, command_service, {
             self.api.exchange_token(&metadata, request).await.map(Response::new).map_err(|e| self.api.failed(e))
         }
 
+        async fn offboard_tenant(
+            &self,
+            request: Request<v1::OffboardTenantRequest>,
+        ) -> ServiceResult<v1::OffboardTenantResponse> {
+            let (metadata, _, request) = request.into_parts();
+            self.api.offboard(&metadata, request).await.map(Response::new).map_err(|e| self.api.failed(e))
+        }
+
         async fn recover_operator(
             &self,
             request: Request<v1::RecoverOperatorRequest>,

@@ -39,6 +39,7 @@ pub mod memory;
 pub mod messages;
 pub mod metrics;
 mod observed;
+mod offboarding;
 mod payloads;
 mod process;
 pub mod proofs;
@@ -46,6 +47,7 @@ mod query;
 mod recipients;
 mod recovery;
 pub mod resume;
+mod retention;
 pub mod route;
 pub mod runs;
 mod scans;
@@ -94,6 +96,7 @@ pub struct Api {
     scan_slots: Slots,
     archive_slots: Slots,
     issuers: Issuers,
+    bucket_checks: offboarding::PendingChecks,
 }
 
 impl Api {
@@ -105,7 +108,8 @@ impl Api {
         );
         let (scan_slots, archive_slots) = (Slots::default(), Slots::default());
         let (under_way, issuers) = (InFlightRequests::default(), Issuers::new(&node.config().issuer));
-        Arc::new(Api { node, forwarder, metrics, under_way, scan_slots, archive_slots, issuers })
+        let bucket_checks = offboarding::PendingChecks::default();
+        Arc::new(Api { node, forwarder, metrics, under_way, scan_slots, archive_slots, issuers, bucket_checks })
     }
 
     /// The node behind the services.

@@ -45,6 +45,7 @@ const VERSIONS_BYTES_MAX: usize = 16 << 10;
 pub struct ArchiveAccess {
     trouble: watch::Sender<Option<String>>,
     unattested: watch::Sender<Vec<String>>,
+    expiry: watch::Sender<Option<String>>,
     lacks: AtomicBool,
     lack_accepted: AtomicBool,
 }
@@ -62,6 +63,15 @@ impl ArchiveAccess {
 
     pub(super) fn set_unattested(&self, troubles: Vec<String>) {
         self.unattested.send_replace(troubles);
+    }
+
+    /// The reason why this node, as the leader, cannot record an expiry that is due.
+    pub fn expiry_trouble(&self) -> Option<String> {
+        self.expiry.borrow().clone()
+    }
+
+    pub(crate) fn set_expiry_trouble(&self, trouble: Option<String>) {
+        self.expiry.send_replace(trouble);
     }
 
     /// Whether the archive can be used.

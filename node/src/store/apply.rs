@@ -166,7 +166,7 @@ impl Store {
                 let applied = loaded.machine.record(decided, cipher::encrypt);
                 self.prepare_bases(&generation, read.commands(), &applied, bases)?;
                 retry_while_disk_full(|| commit::commit(&generation, &self.storage_key, &applied, &log_id))?;
-                if !applied.erased.is_empty() {
+                if super::erasure::destroys(&applied) {
                     self.erased_index.store(log_id.index, Ordering::Relaxed);
                 }
                 self.compare_cosigned(&generation, read.commands());

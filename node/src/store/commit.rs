@@ -89,6 +89,7 @@ pub fn commit(
     batch.put(Column::Meta, meta::LAST_APPLIED, &load::encode_position(log_id, rules))?;
     batch.write()?;
     generation.remember(&applied.state);
+    applied.tenant_keys.iter().for_each(|(tenant, _)| generation.tenant_keys.forget(tenant));
     Ok(())
 }
 

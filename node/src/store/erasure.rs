@@ -46,6 +46,11 @@ impl Erasure {
     }
 }
 
+/// Whether a batch destroys a payload's key or a tenant's key, or completes the removal of a tenant's state.
+pub(super) fn destroys(applied: &AppliedBatch) -> bool {
+    !applied.erased.is_empty() || applied.state.iter().any(|(key, _)| matches!(key, StateKey::Offboarded(_)))
+}
+
 /// Whether a batch erases a payload, or removes a call that outlived the erasure of its payload because it is older than kernel version 12.
 pub(super) fn is_in(applied: &AppliedBatch, before: &Generation) -> bool {
     let ends_erased_call = |key: &StateKey| {
@@ -53,7 +58,7 @@ pub(super) fn is_in(applied: &AppliedBatch, before: &Generation) -> bool {
         matches!(before.read(key).as_deref(), Some(Record::PendingCall(call))
             if call.payloads.iter().any(|payload| is_erased(before, tenant, payload)))
     };
-    !applied.erased.is_empty() || applied.state.iter().any(|(key, record)| record.is_none() && ends_erased_call(key))
+    destroys(applied) || applied.state.iter().any(|(key, record)| record.is_none() && ends_erased_call(key))
 }
 
 /// Notes an erasure in the batch that makes it, so that it reaches snapshots and backups with it.
@@ -99,6 +104,7 @@ impl Store {
         let view = self.view();
         let mut old = view.db.compact(Column::PayloadKeys)?;
         old.extend(view.db.compact(Column::State)?);
+        old.extend(view.db.compact(Column::TenantKeys)?);
         self.snapshots.mark_stale()?;
         Ok(old)
     }

@@ -3,6 +3,7 @@
 //! From kernel version 10 on, the ciphertexts of neighbouring entries share a row under the position of the first. A payload's row of keys then
 //! says where its ciphertext lies, and still does when the key is gone. An older ciphertext has a row of its own, under its commitment.
 
+use assent_kernel::event::EventBody;
 use assent_kernel::machine::{AppliedBatch, AppliedEntry};
 use assent_kernel::rules::Rules;
 use assent_ledger::entry::EntryView;
@@ -30,6 +31,9 @@ pub(super) fn put(
     applied: &AppliedBatch,
     rules: Rules,
 ) -> Result<(), CommitError> {
+    // The batch brings an off-boarded tenant's new key, which must not wrap the keys of its earlier entries.
+    let events = applied.entries.iter().zip(&applied.bodies);
+    let offboardings: Vec<_> = events.filter(|(_, body)| matches!(body, EventBody::TenantOffboarded(_))).collect();
     let mut row = rules.payloads_share_rows.then(SharedRow::default);
     for entry in &applied.entries {
         for payload in &entry.payloads {
@@ -42,7 +46,8 @@ pub(super) fn put(
                 wrap_key_with(cipher::encrypt, keys.get(&entry.tenant)?.as_ref(), &payload.data_key, commitment)
                     .map_err(inconsistent)?;
             let is_erased =
-                applied.erased.iter().any(|(tenant, erased)| erased == commitment && *tenant == entry.tenant);
+                applied.erased.iter().any(|(tenant, erased)| erased == commitment && *tenant == entry.tenant)
+                    || offboardings.iter().any(|(end, _)| end.tenant == entry.tenant && entry.seq < end.seq);
             let source =
                 rules.history_can_be_pruned.then(|| Source { entry: entry.seq, tenant: tag_of(entry.tenant.as_str()) });
             KeyRow { wrapped: Some(wrapped).filter(|_| !is_erased), place, source }.put(batch, commitment)?;

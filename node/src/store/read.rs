@@ -86,6 +86,11 @@ impl Store {
         indexes::of_tenant(&view.db, tenant, TenantSeq(first), limit)
     }
 
+    /// The number of a tenant's entries.
+    pub fn tenant_entry_count(&self, tenant: &TenantId) -> Result<u64> {
+        first_tenant_entry(&self.view(), tenant, Seq(u64::MAX))
+    }
+
     /// Positions of one tenant's newest entries, the oldest first, at most `limit`.
     pub fn newest_tenant_entries(&self, tenant: &TenantId, limit: u64) -> Result<Vec<Seq>> {
         self.tenant_entries_before(tenant, Seq(u64::MAX), limit)

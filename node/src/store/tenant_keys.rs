@@ -1,4 +1,4 @@
-//! Tenants' keys for recording. A tenant has one key for ever, so that a key which was opened once never gets stale.
+//! Tenants' keys for recording. Only off-boarding replaces a tenant's key.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -21,6 +21,13 @@ type Key = Arc<Zeroizing<[u8; 32]>>;
 #[derive(Default)]
 pub(super) struct OpenedKeys(Mutex<HashMap<TenantId, Key>>);
 
+impl OpenedKeys {
+    /// Drops a key that a batch has replaced.
+    pub(super) fn forget(&self, tenant: &TenantId) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(tenant);
+    }
+}
+
 /// The keys while a batch is being written.
 pub(super) struct TenantKeyring<'a> {
     pub(super) generation: &'a Generation,
@@ -31,7 +38,7 @@ pub(super) struct TenantKeyring<'a> {
 
 impl TenantKeyring<'_> {
     pub(super) fn get(&self, tenant: &TenantId) -> Result<Key, CommitError> {
-        if let Some((_, key)) = self.new.iter().find(|(name, _)| name == tenant) {
+        if let Some((_, key)) = self.new.iter().rfind(|(name, _)| name == tenant) {
             return Ok(Arc::new(Zeroizing::new(*key)));
         }
         let mut opened = self.generation.tenant_keys.0.lock().unwrap_or_else(PoisonError::into_inner);

@@ -1766,6 +1766,156 @@ pub mod approvals_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PlaceHoldRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// `-` for the whole ledger.
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    /// Unique among the tenant's holds. It is permanent, so it should contain no personal data.
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+    /// The first entry that the hold covers.
+    #[prost(uint64, tag = "4")]
+    pub from_seq: u64,
+    /// The last entry. Without it, the hold also covers future entries.
+    #[prost(uint64, optional, tag = "5")]
+    pub through_seq: ::core::option::Option<u64>,
+    /// Free-text reason, stored as a payload of the entry.
+    #[prost(bytes = "bytes", tag = "6")]
+    pub justification: ::prost::bytes::Bytes,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReleaseHoldRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// `-` for a hold on the whole ledger.
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+    /// Free-text reason, stored as a payload of the entry.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub justification: ::prost::bytes::Bytes,
+}
+/// An omitted field keeps its setting.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ConfigureRetentionRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    /// Destroy payload keys when their class ends, including classes that have ended already.
+    #[prost(bool, optional, tag = "3")]
+    pub destroy_expired: ::core::option::Option<bool>,
+    /// Close named runs after this idle time: at least 600, or 0 for never.
+    #[prost(uint32, optional, tag = "4")]
+    pub close_idle_seconds: ::core::option::Option<u32>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OffboardTenantRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    /// The tenant's name again. Empty for a dry run, which records nothing.
+    #[prost(string, tag = "3")]
+    pub confirm: ::prost::alloc::string::String,
+    /// Free-text reason, stored as a payload of the entry.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub justification: ::prost::bytes::Bytes,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OffboardTenantResponse {
+    /// False while the leader is still reading the bucket's legal holds: repeat the request, with the same id, within a minute.
+    #[prost(bool, tag = "1")]
+    pub complete: bool,
+    /// The number of spans whose legal holds were read so far.
+    #[prost(uint64, tag = "2")]
+    pub checked_spans: u64,
+    /// The entry, if the tenant was off-boarded.
+    #[prost(message, optional, tag = "3")]
+    pub recorded: ::core::option::Option<CommandResponse>,
+    /// The tenant's entries. Only a complete dry run has this count and the following ones.
+    #[prost(uint64, tag = "4")]
+    pub entries: u64,
+    /// Counting stops at 20,000 records of a kind, so these are lower bounds.
+    #[prost(uint64, tag = "5")]
+    pub open_runs: u64,
+    #[prost(uint64, tag = "6")]
+    pub open_intents: u64,
+    #[prost(uint64, tag = "7")]
+    pub waiting_calls: u64,
+    #[prost(uint64, tag = "8")]
+    pub memory_values: u64,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RetentionRequest {
+    /// Defaults to the caller's tenant. `-` returns the holds of all tenants.
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    /// The node must have applied this many entries.
+    #[prost(uint64, tag = "2")]
+    pub size_min: u64,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct RetentionResponse {
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    /// The holds on the whole ledger, and the tenant's.
+    #[prost(message, repeated, tag = "2")]
+    pub holds: ::prost::alloc::vec::Vec<HoldInfo>,
+    #[prost(bool, tag = "3")]
+    pub destroy_expired: bool,
+    #[prost(uint32, tag = "4")]
+    pub close_idle_seconds: u32,
+    /// The tenant's signed classes, in ascending order. Each applies until the next begins.
+    #[prost(message, repeated, tag = "5")]
+    pub classes: ::prost::alloc::vec::Vec<ClassInfo>,
+    /// The positions at which the tenant's retention has ended.
+    #[prost(message, repeated, tag = "6")]
+    pub expired: ::prost::alloc::vec::Vec<ExpiredRange>,
+    /// When the tenant was off-boarded; otherwise empty.
+    #[prost(string, tag = "7")]
+    pub offboarded: ::prost::alloc::string::String,
+    /// Whether the off-boarded tenant's state has been removed.
+    #[prost(bool, tag = "8")]
+    pub swept: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct HoldInfo {
+    /// `-` for the whole ledger.
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(uint64, tag = "3")]
+    pub from_seq: u64,
+    /// Absent if the hold also covers future entries.
+    #[prost(uint64, optional, tag = "4")]
+    pub through_seq: ::core::option::Option<u64>,
+    #[prost(string, tag = "5")]
+    pub placed: ::prost::alloc::string::String,
+    /// The tenant's opaque id, in hexadecimal.
+    #[prost(string, tag = "6")]
+    pub tenant_id: ::prost::alloc::string::String,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClassInfo {
+    #[prost(uint64, tag = "1")]
+    pub from_seq: u64,
+    /// 0 never ends.
+    #[prost(uint32, tag = "2")]
+    pub days: u32,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ExpiredRange {
+    #[prost(uint64, tag = "1")]
+    pub from_seq: u64,
+    #[prost(uint64, tag = "2")]
+    pub through_seq: u64,
+}
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ArchiveStatusRequest {}
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2134,6 +2284,31 @@ pub mod archive_client {
                 .insert(GrpcMethod::new("assent.v1.Archive", "BaseState"));
             self.inner.unary(req, path, codec).await
         }
+        /// Returns a tenant's legal holds, retention opt-ins, classes and expired ranges. Role: operator, tenant admin, auditor or monitor.
+        pub async fn retention(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RetentionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RetentionResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Archive/Retention",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Archive", "Retention"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -2181,6 +2356,14 @@ pub mod archive_server {
             request: tonic::Request<super::BaseStateRequest>,
         ) -> std::result::Result<
             tonic::Response<super::BaseStateResponse>,
+            tonic::Status,
+        >;
+        /// Returns a tenant's legal holds, retention opt-ins, classes and expired ranges. Role: operator, tenant admin, auditor or monitor.
+        async fn retention(
+            &self,
+            request: tonic::Request<super::RetentionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RetentionResponse>,
             tonic::Status,
         >;
     }
@@ -2465,6 +2648,49 @@ pub mod archive_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = BaseStateSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Archive/Retention" => {
+                    #[allow(non_camel_case_types)]
+                    struct RetentionSvc<T: Archive>(pub Arc<T>);
+                    impl<T: Archive> tonic::server::UnaryService<super::RetentionRequest>
+                    for RetentionSvc<T> {
+                        type Response = super::RetentionResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RetentionRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Archive>::retention(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RetentionSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -7727,6 +7953,106 @@ pub mod control_client {
                 .insert(GrpcMethod::new("assent.v1.Control", "ExpireCredential"));
             self.inner.unary(req, path, codec).await
         }
+        /// Records a legal hold, which prevents erasure, expiry and off-boarding. It does not change the bucket. Needs kernel version 12.
+        pub async fn place_hold(
+            &mut self,
+            request: impl tonic::IntoRequest<super::PlaceHoldRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CommandResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/PlaceHold",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "PlaceHold"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Releases a recorded legal hold. Role: operator. Needs kernel version 12.
+        pub async fn release_hold(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ReleaseHoldRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CommandResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/ReleaseHold",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "ReleaseHold"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Changes whether a tenant's expired payloads are destroyed and its idle runs are closed. Needs kernel version 12.
+        pub async fn configure_retention(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ConfigureRetentionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CommandResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/ConfigureRetention",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "ConfigureRetention"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Disables a tenant permanently and destroys all its payload keys; every proof stays valid. Role: operator. Needs kernel version 12.
+        pub async fn offboard_tenant(
+            &mut self,
+            request: impl tonic::IntoRequest<super::OffboardTenantRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::OffboardTenantResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/OffboardTenant",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "OffboardTenant"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -7830,6 +8156,29 @@ pub mod control_server {
             &self,
             request: tonic::Request<super::ExpireCredentialRequest>,
         ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status>;
+        /// Records a legal hold, which prevents erasure, expiry and off-boarding. It does not change the bucket. Needs kernel version 12.
+        async fn place_hold(
+            &self,
+            request: tonic::Request<super::PlaceHoldRequest>,
+        ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status>;
+        /// Releases a recorded legal hold. Role: operator. Needs kernel version 12.
+        async fn release_hold(
+            &self,
+            request: tonic::Request<super::ReleaseHoldRequest>,
+        ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status>;
+        /// Changes whether a tenant's expired payloads are destroyed and its idle runs are closed. Needs kernel version 12.
+        async fn configure_retention(
+            &self,
+            request: tonic::Request<super::ConfigureRetentionRequest>,
+        ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status>;
+        /// Disables a tenant permanently and destroys all its payload keys; every proof stays valid. Role: operator. Needs kernel version 12.
+        async fn offboard_tenant(
+            &self,
+            request: tonic::Request<super::OffboardTenantRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::OffboardTenantResponse>,
+            tonic::Status,
+        >;
     }
     /// Operational commands for operators and tenant admins. Each is recorded as a ledger entry.
     #[derive(Debug)]
@@ -8664,6 +9013,184 @@ pub mod control_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ExpireCredentialSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/PlaceHold" => {
+                    #[allow(non_camel_case_types)]
+                    struct PlaceHoldSvc<T: Control>(pub Arc<T>);
+                    impl<T: Control> tonic::server::UnaryService<super::PlaceHoldRequest>
+                    for PlaceHoldSvc<T> {
+                        type Response = super::CommandResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::PlaceHoldRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::place_hold(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = PlaceHoldSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/ReleaseHold" => {
+                    #[allow(non_camel_case_types)]
+                    struct ReleaseHoldSvc<T: Control>(pub Arc<T>);
+                    impl<
+                        T: Control,
+                    > tonic::server::UnaryService<super::ReleaseHoldRequest>
+                    for ReleaseHoldSvc<T> {
+                        type Response = super::CommandResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ReleaseHoldRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::release_hold(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ReleaseHoldSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/ConfigureRetention" => {
+                    #[allow(non_camel_case_types)]
+                    struct ConfigureRetentionSvc<T: Control>(pub Arc<T>);
+                    impl<
+                        T: Control,
+                    > tonic::server::UnaryService<super::ConfigureRetentionRequest>
+                    for ConfigureRetentionSvc<T> {
+                        type Response = super::CommandResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ConfigureRetentionRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::configure_retention(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ConfigureRetentionSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/OffboardTenant" => {
+                    #[allow(non_camel_case_types)]
+                    struct OffboardTenantSvc<T: Control>(pub Arc<T>);
+                    impl<
+                        T: Control,
+                    > tonic::server::UnaryService<super::OffboardTenantRequest>
+                    for OffboardTenantSvc<T> {
+                        type Response = super::OffboardTenantResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::OffboardTenantRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::offboard_tenant(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = OffboardTenantSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

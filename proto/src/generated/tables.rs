@@ -225,6 +225,92 @@ input: &RESOLVE_SIGNED_REQUEST, output: &RULING_RESPONSE, streams_in: false, str
 /// `Approvals`.
 pub static APPROVALS: Service = Service {
 name: "Approvals", doc: "Approvals. `State.Approvals` lists the pending ones.", methods: &[&APPROVALS_RESOLVE, &APPROVALS_RESOLVE_SIGNED] };
+/// `PlaceHoldRequest`.
+pub static PLACE_HOLD_REQUEST: Message = Message {
+name: "PlaceHoldRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "`-` for the whole ledger." },
+Field { name: "name", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Unique among the tenant's holds. It is permanent, so it should contain no personal data." },
+Field { name: "from_seq", number: 4, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The first entry that the hold covers." },
+Field { name: "through_seq", number: 5, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "The last entry. Without it, the hold also covers future entries." },
+Field { name: "justification", number: 6, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text reason, stored as a payload of the entry." },
+] };
+/// `ReleaseHoldRequest`.
+pub static RELEASE_HOLD_REQUEST: Message = Message {
+name: "ReleaseHoldRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "`-` for a hold on the whole ledger." },
+Field { name: "name", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "justification", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text reason, stored as a payload of the entry." },
+] };
+/// `ConfigureRetentionRequest`.
+pub static CONFIGURE_RETENTION_REQUEST: Message = Message {
+name: "ConfigureRetentionRequest", doc: "An omitted field keeps its setting.", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "destroy_expired", number: 3, kind: Kind::Bool, label: Label::Optional, choice: None, doc: "Destroy payload keys when their class ends, including classes that have ended already." },
+Field { name: "close_idle_seconds", number: 4, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "Close named runs after this idle time: at least 600, or 0 for never." },
+] };
+/// `OffboardTenantRequest`.
+pub static OFFBOARD_TENANT_REQUEST: Message = Message {
+name: "OffboardTenantRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "confirm", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The tenant's name again. Empty for a dry run, which records nothing." },
+Field { name: "justification", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text reason, stored as a payload of the entry." },
+] };
+/// `OffboardTenantResponse`.
+pub static OFFBOARD_TENANT_RESPONSE: Message = Message {
+name: "OffboardTenantResponse", doc: "", fields: &[
+Field { name: "complete", number: 1, kind: Kind::Bool, label: Label::Single, choice: None, doc: "False while the leader is still reading the bucket's legal holds: repeat the request, with the same id, within a minute." },
+Field { name: "checked_spans", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The number of spans whose legal holds were read so far." },
+Field { name: "recorded", number: 3, kind: Kind::Message(&COMMAND_RESPONSE), label: Label::Single, choice: None, doc: "The entry, if the tenant was off-boarded." },
+Field { name: "entries", number: 4, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The tenant's entries. Only a complete dry run has this count and the following ones." },
+Field { name: "open_runs", number: 5, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Counting stops at 20,000 records of a kind, so these are lower bounds." },
+Field { name: "open_intents", number: 6, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "waiting_calls", number: 7, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "memory_values", number: 8, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+] };
+/// `RetentionRequest`.
+pub static RETENTION_REQUEST: Message = Message {
+name: "RetentionRequest", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the caller's tenant. `-` returns the holds of all tenants." },
+Field { name: "size_min", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The node must have applied this many entries." },
+] };
+/// `RetentionResponse`.
+pub static RETENTION_RESPONSE: Message = Message {
+name: "RetentionResponse", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "holds", number: 2, kind: Kind::Message(&HOLD_INFO), label: Label::Repeated, choice: None, doc: "The holds on the whole ledger, and the tenant's." },
+Field { name: "destroy_expired", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
+Field { name: "close_idle_seconds", number: 4, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "" },
+Field { name: "classes", number: 5, kind: Kind::Message(&CLASS_INFO), label: Label::Repeated, choice: None, doc: "The tenant's signed classes, in ascending order. Each applies until the next begins." },
+Field { name: "expired", number: 6, kind: Kind::Message(&EXPIRED_RANGE), label: Label::Repeated, choice: None, doc: "The positions at which the tenant's retention has ended." },
+Field { name: "offboarded", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "When the tenant was off-boarded; otherwise empty." },
+Field { name: "swept", number: 8, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether the off-boarded tenant's state has been removed." },
+] };
+/// `HoldInfo`.
+pub static HOLD_INFO: Message = Message {
+name: "HoldInfo", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "`-` for the whole ledger." },
+Field { name: "name", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "from_seq", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "through_seq", number: 4, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "Absent if the hold also covers future entries." },
+Field { name: "placed", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant_id", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "The tenant's opaque id, in hexadecimal." },
+] };
+/// `ClassInfo`.
+pub static CLASS_INFO: Message = Message {
+name: "ClassInfo", doc: "", fields: &[
+Field { name: "from_seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "days", number: 2, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "0 never ends." },
+] };
+/// `ExpiredRange`.
+pub static EXPIRED_RANGE: Message = Message {
+name: "ExpiredRange", doc: "", fields: &[
+Field { name: "from_seq", number: 1, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+Field { name: "through_seq", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+] };
 /// `ArchiveStatusRequest`.
 pub static ARCHIVE_STATUS_REQUEST: Message = Message {
 name: "ArchiveStatusRequest", doc: "", fields: &[
@@ -346,9 +432,13 @@ input: &BASES_REQUEST, output: &BASES_RESPONSE, streams_in: false, streams_out: 
 pub static ARCHIVE_BASE_STATE: Method = Method {
 service: "Archive", name: "BaseState", path: "/assent.v1.Archive/BaseState", doc: "Returns a page of one encrypted part of a base's kernel state. Same roles; counted as a payload read.",
 input: &BASE_STATE_REQUEST, output: &BASE_STATE_RESPONSE, streams_in: false, streams_out: false };
+/// `Archive.Retention`.
+pub static ARCHIVE_RETENTION: Method = Method {
+service: "Archive", name: "Retention", path: "/assent.v1.Archive/Retention", doc: "Returns a tenant's legal holds, retention opt-ins, classes and expired ranges. Role: operator, tenant admin, auditor or monitor.",
+input: &RETENTION_REQUEST, output: &RETENTION_RESPONSE, streams_in: false, streams_out: false };
 /// `Archive`.
 pub static ARCHIVE: Service = Service {
-name: "Archive", doc: "Archive status and access for auditors. Served by any node.", methods: &[&ARCHIVE_STATUS, &ARCHIVE_LINKS, &ARCHIVE_ATTESTATIONS, &ARCHIVE_BASES, &ARCHIVE_BASE_STATE] };
+name: "Archive", doc: "Archive status and access for auditors. Served by any node.", methods: &[&ARCHIVE_STATUS, &ARCHIVE_LINKS, &ARCHIVE_ATTESTATIONS, &ARCHIVE_BASES, &ARCHIVE_BASE_STATE, &ARCHIVE_RETENTION] };
 /// `Agent`.
 pub static AGENT: Message = Message {
 name: "Agent", doc: "", fields: &[
@@ -1348,9 +1438,25 @@ input: &REGISTER_EXPIRING_CREDENTIAL_REQUEST, output: &COMMAND_RESPONSE, streams
 pub static CONTROL_EXPIRE_CREDENTIAL: Method = Method {
 service: "Control", name: "ExpireCredential", path: "/assent.v1.Control/ExpireCredential", doc: "Gives a credential an expiry, or an earlier one. Needs kernel version 12.",
 input: &EXPIRE_CREDENTIAL_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.PlaceHold`.
+pub static CONTROL_PLACE_HOLD: Method = Method {
+service: "Control", name: "PlaceHold", path: "/assent.v1.Control/PlaceHold", doc: "Records a legal hold, which prevents erasure, expiry and off-boarding. It does not change the bucket. Needs kernel version 12.",
+input: &PLACE_HOLD_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.ReleaseHold`.
+pub static CONTROL_RELEASE_HOLD: Method = Method {
+service: "Control", name: "ReleaseHold", path: "/assent.v1.Control/ReleaseHold", doc: "Releases a recorded legal hold. Role: operator. Needs kernel version 12.",
+input: &RELEASE_HOLD_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.ConfigureRetention`.
+pub static CONTROL_CONFIGURE_RETENTION: Method = Method {
+service: "Control", name: "ConfigureRetention", path: "/assent.v1.Control/ConfigureRetention", doc: "Changes whether a tenant's expired payloads are destroyed and its idle runs are closed. Needs kernel version 12.",
+input: &CONFIGURE_RETENTION_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.OffboardTenant`.
+pub static CONTROL_OFFBOARD_TENANT: Method = Method {
+service: "Control", name: "OffboardTenant", path: "/assent.v1.Control/OffboardTenant", doc: "Disables a tenant permanently and destroys all its payload keys; every proof stays valid. Role: operator. Needs kernel version 12.",
+input: &OFFBOARD_TENANT_REQUEST, output: &OFFBOARD_TENANT_RESPONSE, streams_in: false, streams_out: false };
 /// `Control`.
 pub static CONTROL: Service = Service {
-name: "Control", doc: "Operational commands for operators and tenant admins. Each is recorded as a ledger entry.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK, &CONTROL_REQUEST_APPROVER_KEY, &CONTROL_CHANGE_SIGNERS, &CONTROL_RECOVER_OPERATOR, &CONTROL_SET_ISSUER, &CONTROL_REMOVE_ISSUER, &CONTROL_EXCHANGE_TOKEN, &CONTROL_REGISTER_EXPIRING_CREDENTIAL, &CONTROL_EXPIRE_CREDENTIAL] };
+name: "Control", doc: "Operational commands for operators and tenant admins. Each is recorded as a ledger entry.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK, &CONTROL_REQUEST_APPROVER_KEY, &CONTROL_CHANGE_SIGNERS, &CONTROL_RECOVER_OPERATOR, &CONTROL_SET_ISSUER, &CONTROL_REMOVE_ISSUER, &CONTROL_EXCHANGE_TOKEN, &CONTROL_REGISTER_EXPIRING_CREDENTIAL, &CONTROL_EXPIRE_CREDENTIAL, &CONTROL_PLACE_HOLD, &CONTROL_RELEASE_HOLD, &CONTROL_CONFIGURE_RETENTION, &CONTROL_OFFBOARD_TENANT] };
 /// `MemoryAct`.
 pub static MEMORY_ACT: Message = Message {
 name: "MemoryAct", doc: "The subject and namespace of a memory access.", fields: &[

@@ -9,11 +9,12 @@ use protox::prost_reflect::prost_types::FileDescriptorSet;
 use crate::tables::{comment, comments};
 
 /// Commands that the node cannot make of the request alone: they are written out there.
-const BY_HAND: [&str; 7] = [
+const BY_HAND: [&str; 8] = [
     "Admin.OfferBundle",
     "Admin.SealNow",
     "Control.ActivateKernelVersion",
     "Control.ExchangeToken",
+    "Control.OffboardTenant",
     "Control.RecoverOperator",
     "Execution.Redeem",
     "Memory.Read",

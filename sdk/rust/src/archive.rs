@@ -16,6 +16,16 @@ impl Client {
         call(&self.endpoints, Kind::Read, deadline, v1::ArchiveStatusRequest {}, ask).await
     }
 
+    /// A tenant's legal holds, retention opt-ins, classes and expired ranges.
+    pub async fn retention(
+        &self,
+        request: v1::RetentionRequest,
+        deadline: Deadline,
+    ) -> Result<v1::RetentionResponse, ClientError> {
+        let ask = |channel, message| async move { ArchiveClient::new(channel).retention(message).await };
+        call(&self.endpoints, Kind::Read, deadline, request, ask).await
+    }
+
     /// Signed URLs for a tenant's part of the next spans.
     pub async fn archive_links(
         &self,

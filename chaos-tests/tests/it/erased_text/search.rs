@@ -19,6 +19,8 @@ pub struct Search<'a> {
     pub texts: &'a [&'a str],
     /// Payloads whose wrapped keys count as a find: the storage key opens them.
     pub payloads: &'a [Hash],
+    /// Values of table rows, such as a tenant's wrapped key.
+    pub rows: &'a [&'a [u8]],
     pub storage_key: Option<[u8; 32]>,
 }
 
@@ -52,7 +54,9 @@ impl Search<'_> {
         let is_wrapped_key =
             value.len() >= WRAPPED_KEY_BYTES && self.payloads.iter().any(|one| one.as_bytes() == &key[..]);
         let decrypted = || self.decrypt(b"assent state record key/1\n", key, value).unwrap_or_default();
-        is_wrapped_key || [key, value, &decrypted()].into_iter().any(|bytes| self.has_text(bytes))
+        is_wrapped_key
+            || self.rows.contains(&value.as_slice())
+            || [key, value, &decrypted()].into_iter().any(|bytes| self.has_text(bytes))
     }
 
     /// Objects of the backup and encrypted records are both one byte, a nonce and the ciphertext.

@@ -64,6 +64,7 @@ pub async fn everything(cluster: &Cluster) {
     signals(&line).await;
     repeated(&line).await;
     payload_keys(&line).await;
+    retention(&line).await;
     let shown = line.done("operator", &["cluster", "info", "--all"]).await;
     let known = KERNEL_VERSIONS.iter().map(u32::to_string).collect::<Vec<_>>().join(",");
     assert!(shown.contains(&format!(", kernel version {KERNEL_VERSION}\n")), "{shown}");
@@ -258,4 +259,26 @@ async fn repeated(line: &Line<'_>) {
     let issue = ["credential", "issue", "--tenant", TENANT, "--name", "x", "--role", "agent", "--out", "x.token"];
     let args = [&issue[..], &["--request-id", &id]].concat();
     line.fails("admin", &args, 2, &["generates a new token", "assent status"]).await;
+}
+
+/// Holds, opt-ins and off-boarding, for a separate tenant.
+async fn retention(line: &Line<'_>) {
+    let file = line.folder.join("leaver.yaml");
+    std::fs::write(&file, "tenants:\n  leaver: {destroy_expired: true, close_idle_runs: 2d}\n").unwrap();
+    let apply = ["apply", "-f", file.to_str().unwrap()];
+    assert!(line.done("operator", &apply).await.contains("close_idle_runs: never -> 2d"));
+    line.done("operator", &["tenant", "retention", "leaver", "--keep-expired"]).await;
+    line.fails("operator", &["tenant", "retention", "leaver", "--close-idle-runs", "9m"], 2, &["from 10m"]).await;
+    line.done("operator", &["hold", "place", "case-1", "--tenant", "leaver"]).await;
+    let offboard = ["tenant", "offboard", "leaver", "--confirm", "leaver"];
+    line.fails("operator", &offboard, 1, &["legal hold case-1"]).await;
+    line.fails("operator", &["tenant", "offboard", "leaver", "--confirm", "yes"], 2, &["must repeat"]).await;
+    assert_eq!(line.json("operator", &["hold", "list"]).await["name"], "case-1");
+    let status = line.json("operator", &["tenant", "retention", "leaver"]).await;
+    assert!(status["destroy_expired"] == false && status["close_idle_seconds"] == 172_800, "{status}");
+    line.done("operator", &["hold", "release", "case-1", "--tenant", "leaver"]).await;
+    assert_eq!(line.json("operator", &["tenant", "offboard", "leaver", "--dry-run"]).await["entries"], "6");
+    line.done("operator", &offboard).await;
+    line.fails("operator", &["tenant", "enable", "leaver"], 1, &["off-boarded permanently"]).await;
+    assert!(line.done("operator", &apply).await.contains("off-boarded, so nothing is applied"));
 }

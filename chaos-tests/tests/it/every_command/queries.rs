@@ -101,3 +101,31 @@ pub async fn identities(play: &mut Play<'_>) {
     play.ok("Control.ExpireCredential", "admin", json!({"tenant": tenant, "name": "brief", "expires": expires(2100)}))
         .await;
 }
+
+/// Holds, opt-ins and off-boarding, for a separate tenant.
+pub async fn retention(play: &mut Play<'_>) {
+    let tenant = format!("{}-leaver", play.own());
+    let (named, hold) = (json!({"tenant": tenant}), json!({"tenant": tenant, "name": "case"}));
+    let confirmed =
+        json!({"tenant": tenant, "confirm": tenant, "request_id": assent_sdk::Client::request_id().unwrap()});
+    play.ok("Admin.CreateTenant", "operator", named.clone()).await;
+    play.ok("Control.ConfigureRetention", "operator", json!({"tenant": tenant, "close_idle_seconds": 600})).await;
+    let size = play.ok("Control.PlaceHold", "operator", hold.clone()).await["first_seq"].as_u64().unwrap() + 1;
+    let status = play.ok("Archive.Retention", "operator", json!({"tenant": tenant, "size_min": size})).await;
+    assert!(status["holds"][0]["name"] == "case" && status["close_idle_seconds"] == 600, "{status}");
+    play.refused("Archive.Retention", "admin", named.clone(), "FORBIDDEN").await;
+    play.refused("Archive.Retention", "agents", json!({}), "FORBIDDEN").await;
+    play.refused("Control.OffboardTenant", "operator", confirmed.clone(), "LEGAL_HOLD").await;
+    play.ok("Control.ReleaseHold", "operator", hold).await;
+    play.refused("Control.OffboardTenant", "admin", named.clone(), "ROLE_NOT_PERMITTED").await;
+    play.refused("Control.OffboardTenant", "operator", json!({"tenant": tenant, "confirm": "yes"}), "MALFORMED").await;
+    let plan = play.ok("Control.OffboardTenant", "operator", named.clone()).await;
+    assert!(plan["entries"] == 4 && plan["recorded"].is_null(), "{plan}");
+    for is_retry in [false, true] {
+        assert_eq!(
+            play.ok("Control.OffboardTenant", "operator", confirmed.clone()).await["recorded"]["replayed"],
+            is_retry
+        );
+    }
+    play.refused("Control.OffboardTenant", "operator", named, "TENANT_OFFBOARDED").await;
+}

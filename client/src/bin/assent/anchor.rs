@@ -1,14 +1,14 @@
 //! `assent anchor`: the archive in write-once storage.
 
 mod fetch;
+pub mod holds;
 mod links;
 pub mod trial;
 
-use assent_ledger::archive::{SpanName, ledger_prefix};
+use assent_ledger::archive::SpanName;
 use assent_sdk::v1;
 use assent_storage::{Location, Storage};
 use clap::{Args, Subcommand};
-use futures::TryStreamExt;
 use serde_json::json;
 
 use crate::context::Context;
@@ -26,7 +26,7 @@ pub enum Anchor {
     Status,
     /// Download the archive, or one tenant's part, for assent-verify; resumable
     Fetch(fetch::FetchArgs),
-    /// Set or release a legal hold on spans in S3, using your AWS credentials
+    /// Set or release a legal hold on spans in S3, using your AWS credentials, and record it for the whole ledger
     Hold(HoldArgs),
 }
 
@@ -48,7 +48,7 @@ pub async fn run(context: &Context, command: Anchor) -> Result<(), CliError> {
     match command {
         Anchor::Status => status(context).await,
         Anchor::Fetch(args) => fetch::run(context, args).await,
-        Anchor::Hold(args) => hold(context, args).await,
+        Anchor::Hold(args) => holds::run(context, args).await,
     }
 }
 
@@ -117,22 +117,4 @@ async fn open(context: &Context, named: Option<Location>) -> Result<Storage, Cli
 fn span_of(path: &str) -> Option<(SpanName, &str)> {
     let folders = path.match_indices('/').filter_map(|(end, _)| path.get(..end));
     folders.into_iter().find_map(|folder| Some((folder.rsplit('/').next()?.parse().ok()?, folder)))
-}
-
-async fn hold(context: &Context, args: HoldArgs) -> Result<(), CliError> {
-    let ledger = ledger_prefix(&context.pinned()?.0);
-    let storage = open(context, args.storage).await?;
-    let s3 = storage.s3().ok_or_else(|| {
-        CliError::Usage("only S3 supports holds on individual objects; put a hold on the whole container".to_owned())
-    })?;
-    let is_meant = |path: &str| span_of(path).zip(args.through).is_none_or(|((span, _), last)| span.start.0 <= last);
-    let objects = storage.list(&ledger, "").try_filter(|object| std::future::ready(is_meant(&object.path)));
-    let done =
-        objects.map_ok(|object| async move { s3.hold(&object, !args.release).await }).try_buffer_unordered(AT_ONCE);
-    let count = done.try_fold(0u64, |count, ()| async move { Ok(count + 1) }).await?;
-    if count == 0 {
-        return Err(CliError::Failed(format!("{} contains no objects of this ledger", storage.name())));
-    }
-    let what = if args.release { "released" } else { "under legal hold; for later spans, set anchor.lock.legal_hold" };
-    context.out().emit(&json!({"objects": count, "held": !args.release}), || format!("{count} objects {what}"))
 }

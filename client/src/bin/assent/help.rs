@@ -10,7 +10,7 @@ const GROUPS: [(&str, &str); 7] = [
     ("Policy authors", "policy attack"),
     ("Approvers and responders", "approval signer intents kill-switch signal"),
     ("Tenant administrators", "apply tenant principal credential issuer payload"),
-    ("Operators", "keys cluster doctor kernel seal anchor conformance"),
+    ("Operators", "keys cluster doctor kernel seal anchor hold conformance"),
     ("Auditors", "entries show export evidence report feed checkpoint seals prove check-proof receipt witness"),
 ];
 

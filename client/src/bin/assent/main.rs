@@ -34,6 +34,7 @@ mod export;
 mod feed;
 mod files;
 mod help;
+mod hold;
 mod identity;
 #[cfg(feature = "policy")]
 mod init;
@@ -49,6 +50,7 @@ mod mcp;
 mod mcp_state;
 mod memory;
 mod message;
+mod offboard;
 mod output;
 mod payload;
 mod policy;
@@ -60,6 +62,7 @@ mod reference;
 mod remaining_access;
 mod report;
 mod response;
+mod retention;
 mod run;
 mod seals;
 mod settlement;
@@ -201,6 +204,9 @@ enum Command {
     /// Inspect or download the write-once archive, and set legal holds
     #[command(subcommand)]
     Anchor(anchor::Anchor),
+    /// Place, release and list legal holds; needs kernel version 12
+    #[command(subcommand)]
+    Hold(hold::Hold),
     /// Run a witness that cosigns other ledgers' checkpoints
     #[command(subcommand)]
     Witness(witness::Witness),
@@ -249,6 +255,7 @@ async fn run(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Whoami => login::whoami(&context).await,
         Command::Keys(command) => keys::run(&context, command).await,
         Command::Doctor(args) => doctor::run(&context, args).await,
+        Command::Hold(command) => hold::run(&context, command).await,
         Command::Anchor(command) => anchor::run(&context, command).await,
         Command::Witness(command) => witness::run(&context, command).await,
         Command::Cluster(command) => cluster::run(&context, command).await,

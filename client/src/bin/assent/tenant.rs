@@ -47,6 +47,10 @@ pub enum Tenant {
         #[arg(long, value_parser = clock::days)]
         days: u32,
     },
+    /// Show a tenant's retention, or change whether expired payloads are destroyed and idle runs are closed; needs kernel version 12
+    Retention(crate::retention::RetentionArgs),
+    /// Disable a tenant permanently and destroy all its payloads; every proof stays valid. Needs kernel version 12
+    Offboard(crate::offboard::OffboardArgs),
     /// Disable a tenant: all its calls are denied
     Disable {
         /// Tenant name
@@ -201,6 +205,8 @@ pub async fn run_tenant(context: &Context, command: Tenant) -> Result<(), CliErr
         Tenant::List { status } => {
             return lists::tenants(context, status.unwrap_or_default().to_ascii_lowercase()).await;
         }
+        Tenant::Retention(args) => return crate::retention::run(context, args).await,
+        Tenant::Offboard(args) => return crate::offboard::run(context, args).await,
         Tenant::Create { tenant } => {
             let text = format!("tenant {tenant} created");
             let request = v1::CreateTenantRequest { request_id, tenant };

@@ -98,6 +98,13 @@ impl Changes {
             "assent.run.mode" => (runs, mode_title(record), &["run", "subject", "trigger", "rule"]),
             kind::ERASED => (erasures, "Payload erased", &["entry"]),
             kind::RETENTION => (retention, "Retention set", &["days"]),
+            "assent.retention.configured" => {
+                (retention, "Retention configured", &["destroy_expired", "close_idle_seconds"])
+            }
+            "assent.retention.ended" => (retention, "Retention ended", &["from", "through", "days"]),
+            "assent.hold.placed" => (retention, "Legal hold placed", &["name", "from", "through"]),
+            "assent.hold.released" => (retention, "Legal hold released", &["name"]),
+            "assent.tenant.offboarded" => (retention, "Tenant off-boarded", &[]),
             _ => return,
         };
         log.add(record, title, fields);

@@ -147,6 +147,30 @@ impl S3 {
         )))
     }
 
+    /// HEAD would not do: without `s3:GetObjectLegalHold` it succeeds and omits the hold.
+    pub(crate) async fn has_legal_hold(&self, object: &StoredObject) -> Result<bool> {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "PascalCase")]
+        struct LegalHold {
+            status: String,
+        }
+        match self.send_to(Method::GET, object, Some(("legal-hold", String::new())), Vec::new()).await {
+            Ok(answer) => Ok(answer.xml::<LegalHold>()?.status != "OFF"),
+            // The version never had a hold; the second code is Ceph's.
+            Err(StorageError::Refused { code, .. })
+                if code == "NoSuchObjectLockConfiguration" || code == "ObjectLockConfigurationNotFoundError" =>
+            {
+                Ok(false)
+            }
+            // A bucket without Object Lock has no holds.
+            Err(error @ StorageError::Refused { status: 400 | 501, .. }) => match self.lock_configuration().await {
+                Err(StorageError::NotLocked(_)) => Ok(false),
+                _ => Err(error),
+            },
+            Err(error) => Err(error),
+        }
+    }
+
     pub(super) async fn lock_of(&self, object: &StoredObject) -> Result<Option<Lock>> {
         let answer = self.send_to(Method::HEAD, object, None, Vec::new()).await?;
         Ok(Lock::of(&answer).filter(|_| object.version.is_some()))

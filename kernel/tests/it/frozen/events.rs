@@ -32,6 +32,7 @@ fn every_event_has_its_bytes() {
         events_of_agents::all(),
         super::identity::events(),
         super::signing::events(),
+        super::retention::events(),
     ]
     .concat();
     for body in &bodies {

@@ -15,6 +15,7 @@ mod policies;
 mod records;
 mod records_of_calls;
 mod records_of_runs;
+mod retention;
 mod signing;
 mod state;
 mod worlds;

@@ -38,6 +38,7 @@ fn rows() -> Vec<Row> {
         records_of_calls::all(),
         super::identity::records(),
         super::signing::records(),
+        super::retention::records(),
     ]
     .concat()
 }
@@ -114,6 +115,14 @@ kinds! {
     StateKey::CredentialTerms(_) => "credential-terms",
     StateKey::Holder(..) => "holder",
     StateKey::PendingIdentity(..) => "pending-identity",
+    StateKey::Partition(_) => "partition",
+    StateKey::Census => "census",
+    StateKey::Classes => "classes",
+    StateKey::LongestClass(_) => "longest-class",
+    StateKey::Holds(_) => "holds",
+    StateKey::RetentionPolicy(_) => "retention-policy",
+    StateKey::Expired(_) => "expired",
+    StateKey::Offboarded(_) => "offboarded",
     StateKey::Signers(_) => "signers",
     StateKey::ApprovalSignatures(..) => "approval-signatures",
 }

@@ -45,6 +45,8 @@ mod tests {
         assert_eq!(super::NAME_BYTES_MAX, assent_kernel::limits::NAME_BYTES_MAX);
         assert_eq!(super::SUBJECT_BYTES_MAX, assent_kernel::limits::SUBJECT_BYTES_MAX);
         assert_eq!(crate::apply::retention::DAYS_MAX, assent_kernel::limits::RETENTION_DAYS_MAX);
+        let idle = assent_kernel::limits::RUN_IDLE_SECONDS_MIN..=assent_kernel::limits::RUN_IDLE_SECONDS_MAX;
+        assert_eq!(crate::retention::IDLE_SECONDS, idle);
         assert_eq!(crate::apply::issuers::ISSUERS_MAX, assent_kernel::limits::ISSUERS_MAX);
         assert_eq!(crate::apply::issuers::ITEMS_MAX, assent_kernel::limits::ISSUER_ITEMS_MAX);
         assert_eq!(crate::apply::policies::ENVIRONMENTS_MAX, assent_kernel::limits::ENVIRONMENTS_MAX);

@@ -1,4 +1,4 @@
-//! A tenant's retention class.
+//! A tenant's retention class and opt-ins.
 
 use assent_ledger::entry::EntryView;
 use assent_sdk::{ClientError, v1};
@@ -6,6 +6,7 @@ use serde::Deserialize;
 
 use super::plan::{Action, Ledger, Plan, Scope};
 use crate::output::CliError;
+use crate::retention::{idle_seconds, idle_text};
 
 pub const DAYS_MAX: u32 = 36_500;
 
@@ -13,6 +14,19 @@ pub const DAYS_MAX: u32 = 36_500;
 #[derive(Deserialize)]
 struct RetentionSet {
     days: u32,
+}
+
+/// The seconds of `close_idle_runs`.
+#[derive(Debug, Clone, Copy, Deserialize)]
+#[serde(try_from = "String")]
+pub struct IdleTime(u32);
+
+impl TryFrom<String> for IdleTime {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        idle_seconds(&text).map(IdleTime).map_err(|error| format!("close_idle_runs: {error}"))
+    }
 }
 
 pub fn check(days: u32) -> Result<(), String> {
@@ -28,6 +42,45 @@ pub async fn plan(plan: &mut Plan<'_>, scope: Scope<'_>, days: u32) -> Result<()
         plan.request(item, v1::SetRetentionRequest { tenant: scope.tenant.to_owned(), days, ..Default::default() });
     }
     Ok(())
+}
+
+pub async fn plan_opt_ins(
+    plan: &mut Plan<'_>,
+    scope: Scope<'_>,
+    destroy: Option<bool>,
+    idle: Option<IdleTime>,
+) -> Result<(), CliError> {
+    let is_declared = destroy.is_some() || idle.is_some();
+    let before =
+        if scope.exists && is_declared { status(plan.ledger, scope.tenant).await? } else { Default::default() };
+    let request = v1::ConfigureRetentionRequest { tenant: scope.tenant.to_owned(), ..Default::default() };
+    if let Some(destroys) = destroy.filter(|declared| *declared != before.destroy_expired) {
+        let detail = if destroys {
+            "false -> true; payloads whose class has ended are destroyed permanently"
+        } else {
+            "true -> false"
+        };
+        let item = scope.resource("retention", "destroy_expired").item(Action::Update, detail);
+        plan.request(item, v1::ConfigureRetentionRequest { destroy_expired: destroy, ..request.clone() });
+    }
+    if let Some(IdleTime(seconds)) = idle.filter(|declared| declared.0 != before.close_idle_seconds) {
+        let detail = format!("{} -> {}", idle_text(before.close_idle_seconds), idle_text(seconds));
+        let item = scope.resource("retention", "close_idle_runs").item(Action::Update, detail);
+        plan.request(item, v1::ConfigureRetentionRequest { close_idle_seconds: Some(seconds), ..request });
+    }
+    Ok(())
+}
+
+/// Older nodes lack the method, and have no off-boarded tenants. After any other error, the kernel still refuses the changes.
+pub async fn is_offboarded(ledger: Ledger<'_>, tenant: &str) -> bool {
+    status(ledger, tenant).await.is_ok_and(|status| !status.offboarded.is_empty())
+}
+
+async fn status(ledger: Ledger<'_>, tenant: &str) -> Result<v1::RetentionResponse, ClientError> {
+    ledger
+        .client
+        .retention(v1::RetentionRequest { tenant: tenant.to_owned(), size_min: 0 }, ledger.context.deadline())
+        .await
 }
 
 /// The class that was set last. No list has it, so the node scans the tenant's entries.

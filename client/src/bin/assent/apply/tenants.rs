@@ -25,6 +25,8 @@ pub struct Tenant {
     require_attested: Option<bool>,
     opened_runs: Option<bool>,
     retention_days: Option<u32>,
+    destroy_expired: Option<bool>,
+    close_idle_runs: Option<retention::IdleTime>,
     policies: Option<BTreeMap<String, Policy>>,
     principals: Option<Vec<Principal>>,
     credentials: Option<Vec<Credential>>,
@@ -79,6 +81,10 @@ async fn plan_tenant<'a>(
         let request = v1::CreateTenantRequest { tenant: scope.tenant.to_owned(), ..Default::default() };
         plan.request(resource.item(Action::Create, ""), request);
     }
+    if current.disabled && retention::is_offboarded(plan.ledger, scope.tenant).await {
+        plan.keep(resource, "off-boarded, so nothing is applied; remove it from the files");
+        return Ok(());
+    }
     let is_disabled = tenant.disabled.unwrap_or(current.disabled);
     if current.disabled && !is_disabled {
         set_disabled(plan, scope, false);
@@ -86,6 +92,7 @@ async fn plan_tenant<'a>(
     if let Some(days) = tenant.retention_days {
         retention::plan(plan, scope, days).await?;
     }
+    retention::plan_opt_ins(plan, scope, tenant.destroy_expired, tenant.close_idle_runs).await?;
     // The kernel refuses most other changes to a disabled tenant.
     if current.disabled && is_disabled {
         if tenant.disabled.is_none() {

@@ -160,6 +160,7 @@ async fn complete(context: &Context, client: &Client, receipt: &mut Receipt, bec
     // Matches last, so that even without the receipt a new search finds what is left.
     pending.sort_by_key(|payload| (payload.reason == Reason::Match, payload.seq));
     let tenant = receipt.contents.tenant.clone();
+    let mut held = None;
     for chunk in pending.chunks(REQUESTS_MAX) {
         let requests = chunk.iter().map(|payload| v1::ErasePayloadRequest {
             tenant: tenant.clone(),
@@ -174,13 +175,18 @@ async fn complete(context: &Context, client: &Client, receipt: &mut Receipt, bec
             match response {
                 Ok(response) => erasures.push((payload.commitment, response.first_seq)),
                 Err(ClientError::Refused { code, .. }) if code == "UNCHANGED" => {}
+                // A hold on some entries must not keep the other payloads from being erased.
+                Err(error) if matches!(&error, ClientError::Refused { code, .. } if code == "LEGAL_HOLD") => {
+                    held = Some(error)
+                }
                 Err(error) => failure = failure.or(Some(error)),
             }
         }
         receipt.record(&erasures)?;
         failure.map_or(Ok(()), Err)?;
     }
-    record_earlier_erasures(context, client, receipt).await
+    record_earlier_erasures(context, client, receipt).await?;
+    Ok(held.map_or(Ok(()), Err)?)
 }
 
 /// Looks up the entries of the payloads that were already erased.

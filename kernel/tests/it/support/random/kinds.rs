@@ -3,7 +3,8 @@
 
 use assent_kernel::command::{
     ApprovalAction, CommandBody, ControlCommand, ExecutionCommand, GrantCommand, IdentityCommand, KillTarget,
-    MemoryCommand, MemoryQuarantine, MemoryTarget, MessageCommand, RunCommand, SignalScope, SigningCommand,
+    MemoryCommand, MemoryQuarantine, MemoryTarget, MessageCommand, RetentionCommand, RunCommand, SignalScope,
+    SigningCommand,
 };
 use assent_kernel::state::keys::RunMode;
 
@@ -43,6 +44,7 @@ pub fn kind(body: &CommandBody) -> &'static str {
         CommandBody::Signal(asked) => scope(&asked.scope),
         CommandBody::Identity(asked) => identity(asked),
         CommandBody::Signing(asked) => signing(asked),
+        CommandBody::Retention(asked) => retention(asked),
         other => plain(other),
     }
 }
@@ -76,7 +78,17 @@ kinds! {
         | CommandBody::Run(_)
         | CommandBody::Signal(_)
         | CommandBody::Identity(_)
+        | CommandBody::Retention(_)
         | CommandBody::Signing(_)
+    };
+    retention(RETENTION) of RetentionCommand {
+        RetentionCommand::PlaceHold { .. } => "place-hold",
+        RetentionCommand::ReleaseHold { .. } => "release-hold",
+        RetentionCommand::Configure { .. } => "configure-retention",
+        RetentionCommand::End { .. } => "end-retention",
+        RetentionCommand::CloseIdleRun { .. } => "close-idle-run",
+        RetentionCommand::Offboard { .. } => "offboard-tenant",
+        RetentionCommand::Sweep { .. } => "sweep-tenant",
     };
     signing(SIGNING) of SigningCommand {
         SigningCommand::RequestKey { .. } => "request-approver-key",

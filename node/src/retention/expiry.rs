@@ -1,0 +1,96 @@
+//! Finding the whole anchored spans whose class has ended for a tenant, and recording them.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use assent_kernel::command::RetentionCommand;
+use assent_kernel::decide::{class_ranges, expired_ranges, holds_on};
+use assent_kernel::state::keys::ExpiredRecord;
+use assent_ledger::ids::{Seq, TenantId};
+
+use super::bucket::BucketCheck;
+use super::limits::{DAY_MICROS, SPANS_PER_EXPIRY_MAX};
+use super::proposal::{RetentionError, next_span, propose, read, span_of};
+use crate::node::Node;
+use crate::store::StoreError;
+use crate::store::seals::SealRow;
+
+/// Records everything that is due, unless the tenant had an expiry within a day: each one makes every node rewrite its keys.
+pub(super) async fn record_due(node: &Arc<Node>, tenant: &TenantId) -> Result<(), RetentionError> {
+    let now = node.now().0;
+    let last = ExpiredRecord::of(node.store().view().as_ref(), tenant);
+    if last.is_some_and(|last| now.saturating_sub(last.recorded.0) < DAY_MICROS) {
+        return Ok(());
+    }
+    while let Some(mut due) = read(node, tenant, move |node, tenant| first_due(node, tenant, now)).await? {
+        let mut check = BucketCheck::new(tenant.clone(), due.start);
+        while check.advance(node, due.end).await? {
+            if check.spans >= SPANS_PER_EXPIRY_MAX {
+                due.end = check.next;
+            }
+        }
+        if !check.held.is_empty() {
+            // Follow the hold to its end, or each span would get a hold of its own as it becomes due.
+            while check.is_in_hold() && check.advance(node, u64::MAX).await? {}
+            check.record(node).await?;
+            continue;
+        }
+        let through = Seq(due.end - 1);
+        let sealed = span_of(node.store(), through)?.ok_or(StoreError::Malformed("seal"))?.time;
+        propose(node, RetentionCommand::End { tenant: tenant.clone(), from: Seq(due.start), through, sealed }).await?;
+        tracing::info!(%tenant, from = due.start, %through, "retention has ended");
+    }
+    Ok(())
+}
+
+/// The first range of spans that has one ended class and an entry of the tenant, and is neither expired nor held.
+fn first_due(node: &Node, tenant: &TenantId, now: u64) -> Result<Option<Range<u64>>, StoreError> {
+    let (store, view) = (node.store(), node.store().view());
+    let mut excluded = expired_ranges(view.as_ref(), tenant);
+    excluded.push(view.progress().unwrap_or_default().anchored.0..u64::MAX);
+    for hold in holds_on(view.as_ref(), tenant) {
+        // The next range must begin with a span.
+        let last = hold.through.map(|last| span_of(store, last)).transpose()?.flatten();
+        excluded.push(hold.from.0..last.map_or(u64::MAX, |span| span.size.0));
+    }
+    excluded.sort_by_key(|range| range.start);
+    for (class, days) in class_ranges(view.as_ref(), tenant).into_iter().filter(|(_, days)| *days > 0) {
+        for gap in gaps(class, &excluded) {
+            let is_due = |span: &SealRow| {
+                span.size.0 <= gap.end && now.saturating_sub(span.time.0) >= u64::from(days) * DAY_MICROS
+            };
+            let Some(first) = next_span(store, tenant, gap.start)?.filter(is_due) else { continue };
+            // Seal times never decrease, so bisection finds the last span that is due.
+            let (mut low, mut high) = (first.size.0, gap.end);
+            while low < high {
+                let middle = low.midpoint(high);
+                match span_of(store, Seq(middle))?.filter(is_due) {
+                    Some(span) => low = span.size.0,
+                    None => high = middle,
+                }
+            }
+            return Ok(Some(gap.start..low));
+        }
+    }
+    Ok(None)
+}
+
+/// The parts of a range that no excluded range covers. These are sorted by their starts, and may overlap.
+fn gaps(mut rest: Range<u64>, excluded: &[Range<u64>]) -> Vec<Range<u64>> {
+    let mut gaps = Vec::new();
+    for range in excluded {
+        gaps.push(rest.start..range.start.min(rest.end));
+        rest.start = rest.start.max(range.end);
+    }
+    gaps.into_iter().chain([rest]).filter(|gap| !gap.is_empty()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn gaps_skip_overlapping_and_nested_ranges() {
+        let excluded = [0..12, 20..40, 25..30, 35..45, 60..u64::MAX];
+        assert_eq!(super::gaps(10..50, &excluded), [12..20, 45..50]);
+        assert!(super::gaps(22..44, &excluded).is_empty());
+    }
+}

@@ -1,0 +1,119 @@
+//! The leader's retention work: it records ended classes, closes idle runs and removes the state of off-boarded tenants.
+//!
+//! All progress is in the ledger, so a new leader continues after a crash. The kernel checks each proposal again when it applies it.
+
+pub(crate) mod bucket;
+mod expiry;
+mod idle;
+mod limits;
+mod proposal;
+mod sweep;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Instant;
+
+use assent_kernel::state::keys::RetentionPolicyRecord;
+use assent_kernel::state::{Record, StateKey, StateRead};
+use assent_ledger::ids::{TenantId, Time};
+
+use crate::node::Node;
+use limits::{IDLE_SEARCH_SECONDS_MAX, PAUSE, PAUSE_PER_TENANT, RETRY};
+
+/// Runs until the node stops. The loops are separate, so that an unreachable bucket delays only expiry.
+pub async fn run(node: Arc<Node>) {
+    tokio::select! {
+        _ = futures::future::join3(expire(&node), close_idle(&node), sweep(&node)) => {}
+        () = node.stopped() => {}
+    }
+}
+
+async fn expire(node: &Arc<Node>) {
+    let mut failures: BTreeMap<TenantId, (Instant, String)> = BTreeMap::new();
+    loop {
+        let mut tenants = policies(node).await;
+        tenants.retain(|_, policy| policy.destroy_expired);
+        failures.retain(|tenant, _| tenants.contains_key(tenant));
+        for tenant in tenants.keys() {
+            if failures.get(tenant).is_some_and(|(since, _)| since.elapsed() < RETRY) {
+                continue;
+            }
+            let is_known = failures.remove(tenant).is_some();
+            if let Err(error) = expiry::record_due(node, tenant).await {
+                if !is_known {
+                    tracing::warn!(%tenant, %error, "expiry is postponed");
+                }
+                failures.insert(tenant.clone(), (Instant::now(), error.to_string()));
+            }
+        }
+        let trouble = failures.values().next().map(|(_, error)| format!("expired payloads are being kept: {error}"));
+        node.archive().set_expiry_trouble(trouble);
+        pause(tenants.len()).await;
+    }
+}
+
+async fn close_idle(node: &Arc<Node>) {
+    let mut searched: BTreeMap<TenantId, (u32, Time)> = BTreeMap::new();
+    loop {
+        let tenants = policies(node).await;
+        searched.retain(|tenant, (seconds, time)| {
+            let interval = u64::from(IDLE_SEARCH_SECONDS_MAX.min(*seconds / 10)) * 1_000_000;
+            tenants.get(tenant).is_some_and(|policy| policy.close_idle_seconds == *seconds)
+                && node.now().0.saturating_sub(time.0) < interval
+        });
+        for (tenant, policy) in &tenants {
+            let (seconds, now) = (policy.close_idle_seconds, node.now());
+            if seconds == 0 || searched.contains_key(tenant) {
+                continue;
+            }
+            searched.insert(tenant.clone(), (seconds, now));
+            let cutoff = Time(now.0.saturating_sub(u64::from(seconds) * 1_000_000));
+            if let Err(error) = idle::close_all(node, tenant, cutoff).await {
+                tracing::info!(%tenant, %error, "closing idle runs is postponed");
+            }
+        }
+        pause(tenants.len()).await;
+    }
+}
+
+async fn sweep(node: &Arc<Node>) {
+    loop {
+        let tenants = records(node, StateKey::Offboarded).await;
+        for (tenant, record) in &tenants {
+            if matches!(&**record, Record::Offboarded(known) if !known.swept)
+                && let Err(error) = sweep::finish(node, tenant).await
+            {
+                tracing::info!(%tenant, %error, "removing an off-boarded tenant's state is postponed");
+            }
+        }
+        pause(tenants.len()).await;
+    }
+}
+
+async fn policies(node: &Arc<Node>) -> BTreeMap<TenantId, RetentionPolicyRecord> {
+    let policy = |(tenant, record): (TenantId, Arc<Record>)| match &*record {
+        Record::RetentionPolicy(policy) => Some((tenant, policy.clone())),
+        _ => None,
+    };
+    records(node, StateKey::RetentionPolicy).await.into_iter().filter_map(policy).collect()
+}
+
+/// The tenants that have a record of this kind; none unless this node leads.
+async fn records(node: &Arc<Node>, kind: fn(TenantId) -> StateKey) -> Vec<(TenantId, Arc<Record>)> {
+    if !node.may_write() {
+        return Vec::new();
+    }
+    let list = move |node: &Node, system: &TenantId| {
+        let mut found = Vec::new();
+        node.store().view().scan(&[kind(system.clone()).number()], &mut |key, record| {
+            found.extend(key.tenant().map(|tenant| (tenant.clone(), record.clone())));
+            true
+        });
+        Ok(found)
+    };
+    proposal::read(node, &TenantId::system(), list).await.unwrap_or_default()
+}
+
+async fn pause(tenants: usize) {
+    tokio::time::sleep(PAUSE.max(PAUSE_PER_TENANT * tenants as u32)).await;
+}

@@ -1,0 +1,43 @@
+//! Proposing the steps that remove an off-boarded tenant's state.
+
+use std::sync::Arc;
+
+use assent_kernel::command::RetentionCommand;
+use assent_kernel::evolve::keys_to_sweep;
+use assent_kernel::limits::SWEEP_RECORDS_MAX;
+use assent_ledger::ids::{Seq, TenantId};
+
+use super::limits::PAGE_ROWS;
+use super::proposal::{RetentionError, propose, read};
+use crate::node::Node;
+use crate::store::{Store, StoreError};
+
+/// Proposes one step at a time, so that other tenants' commands are applied in between.
+pub(super) async fn finish(node: &Arc<Node>, tenant: &TenantId) -> Result<(), RetentionError> {
+    let end = Seq(node.store().view().progress().unwrap_or_default().size.0);
+    let mut from = Seq(0);
+    loop {
+        let find = move |node: &Node, tenant: &TenantId| {
+            let decisions = decisions(node.store(), tenant, from, end)?;
+            Ok((decisions.is_empty() && keys_to_sweep(node.store().view().as_ref(), tenant).is_empty(), decisions))
+        };
+        let (last, decisions) = read(node, tenant, find).await?;
+        from = decisions.last().map_or(end, |seq| Seq(seq.0 + 1));
+        propose(node, RetentionCommand::Sweep { tenant: tenant.clone(), decisions, last }).await?;
+        if last {
+            return Ok(());
+        }
+    }
+}
+
+/// The tenant's next outstanding decisions. It has none from `end` on.
+fn decisions(store: &Store, tenant: &TenantId, mut from: Seq, end: Seq) -> Result<Vec<Seq>, StoreError> {
+    let mut found = Vec::new();
+    while from < end && found.len() < SWEEP_RECORDS_MAX {
+        let page = store.outstanding(from, PAGE_ROWS)?;
+        from = page.last().map_or(end, |(seq, _)| Seq(seq.0 + 1));
+        found.extend(page.into_iter().filter(|(_, decision)| decision.tenant == *tenant).map(|(seq, _)| seq));
+    }
+    found.truncate(SWEEP_RECORDS_MAX);
+    Ok(found)
+}
