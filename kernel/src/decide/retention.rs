@@ -13,7 +13,7 @@ use crate::command::{Command, CommandBody, RetentionCommand, Role};
 use crate::event::{
     Event, HoldPlaced, HoldReleased, RetentionConfigured, RetentionEnded, TenantOffboarded, TenantSwept,
 };
-use crate::limits::{EXPIRED_RANGES_MAX, HOLDS_MAX};
+use crate::limits::{DAY_MICROS, EXPIRED_RANGES_MAX, HOLDS_MAX};
 use crate::refusal::Refusal;
 use crate::state::keys::{ExpiredRecord, Hold, HoldsRecord, OffboardedRecord, RetentionPolicyRecord, RetentionRecord};
 use crate::state::{Record, StateKey, StateRead};
@@ -90,7 +90,7 @@ fn end<S: StateRead>(
     let class = classes.iter().find(|(all, _)| all.contains(&from.0) && all.contains(&through.0));
     let days = class.ok_or(Refusal::StillRetained { reason: "the spans have different classes" })?.1;
     require(days > 0, "the spans have no class")?;
-    let age_days = ctx.now.0.saturating_sub(sealed.max(created).0) / (86_400 * 1_000_000);
+    let age_days = ctx.now.0.saturating_sub(sealed.max(created).0) / DAY_MICROS;
     require(age_days >= u64::from(days), "the class has not ended")?;
     let mut expired = ExpiredRecord::of(ctx.state, tenant).unwrap_or_default();
     if expired.ranges.iter().any(|(start, end)| holds::overlap(&(*start..*end), &range)) {

@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use assent_kernel::command::RetentionCommand;
 use assent_kernel::decide::{class_ranges, expired_ranges, holds_on};
+use assent_kernel::limits::DAY_MICROS;
 use assent_kernel::state::keys::ExpiredRecord;
 use assent_ledger::ids::{Seq, TenantId};
 
 use super::bucket::BucketCheck;
-use super::limits::{DAY_MICROS, SPANS_PER_EXPIRY_MAX};
+use super::limits::SPANS_PER_EXPIRY_MAX;
 use super::proposal::{RetentionError, next_span, propose, read, span_of};
 use crate::node::Node;
 use crate::store::StoreError;

@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-/// A day of ledger time.
-pub(super) const DAY_MICROS: u64 = 86_400 * 1_000_000;
 /// The pause between two rounds.
 pub(super) const PAUSE: Duration = Duration::from_secs(1);
 /// Each tenant that has opted in lengthens the pause, so that looking for work takes a bounded share of a core.

@@ -1,0 +1,117 @@
+"""Legal holds in a real bucket, and what they mean for expiry and off-boarding."""
+
+import json
+import time
+from typing import Any
+
+from local_cluster import until
+
+from case import LEDGER, PROGRAMS, BucketCase
+from relay import Answer, Request
+from servers import Minio
+
+OFFBOARD = ("assent", "tenant", "offboard", "acme", "--confirm", "acme")
+
+
+class OnMinio(BucketCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.server = Minio()
+        cls.addClassCleanup(cls.server.close)
+        cls.server.start()
+
+    def spans(self, count: int) -> list[int]:
+        """Anchors spans with one call each in a class of one day, and returns the calls' positions."""
+        self.cluster.create()
+        self.assent("tenant", "retain", "acme", "--days", "1")
+        for _ in range(count):
+            self.decide(1)
+            self.anchored()
+        return [int(entry["seq"]) for entry in self.entries("dare.policy.decision")]
+
+    def objects(self, seq: int) -> dict[str, dict[str, str]]:
+        """The objects of the span with an entry, by name."""
+        found = {}
+        for version in self.server.versions(self.bucket, f"fleet/{LEDGER}/spans.2"):
+            *_, span, name = version["Key"].split("/")
+            if seq in range(*map(int, span.split("-"))):
+                found[name] = {"Bucket": self.bucket, "Key": version["Key"], "VersionId": version["VersionId"]}
+        return found
+
+    def held(self, seq: int) -> set[str]:
+        heads = {name: self.s3.head_object(**version) for name, version in self.objects(seq).items()}
+        return {name for name, head in heads.items() if head.get("ObjectLockLegalHoldStatus") == "ON"}
+
+    def hold_in_bucket(self, seq: int) -> None:
+        self.s3.put_object_legal_hold(**self.objects(seq)["pack-1"], LegalHold={"Status": "ON"})
+
+    def retention(self) -> Any:
+        return json.loads(self.assent("--json", "tenant", "retention", "acme"))
+
+    def covered(self, kind: str, calls: list[int]) -> list[bool]:
+        ranges = self.retention()[kind]
+        return [any(int(one["from"]) <= seq <= int(one["through"]) for one in ranges) for seq in calls]
+
+    def deny_reading_holds(self, request: Request) -> Answer:
+        return Answer(403) if "legal-hold" in request.path else self.forward(request)
+
+    def test_recorded_holds_protect_their_objects_until_the_last_is_released(self) -> None:
+        calls = self.spans(3)
+        first, second, third = calls
+        self.program("assent", "hold", "place", "a", "--tenant", "acme", f"--from={second}", f"--through={second}")
+        self.assertEqual(self.held(second), set(self.objects(second)))
+        self.assertEqual(self.held(first), set(self.objects(first)) - {"pack-1"})
+        self.assertEqual(self.held(third), set())
+
+        self.program("assent", "anchor", "hold")
+        until("the hold is recorded", lambda: all(self.covered("holds", calls)))
+        self.assertIn("hold a remains", self.program("assent", "anchor", "hold", "--release"))
+        self.assertEqual(["pack-1" in self.held(seq) for seq in calls], [False, True, False])
+
+        self.program("assent", "hold", "place", "b", "--tenant", "-", f"--from={third}", "--no-bucket")
+        self.anchored()
+        self.program("assent", "hold", "sync")
+        self.program("assent", "hold", "release", "a", "--tenant", "acme", "--bucket")
+        self.assertEqual(["pack-1" in self.held(seq) for seq in calls], [False, False, True])
+        self.assertIn("manifest", self.held(second))
+
+    def test_offboarding_needs_a_bucket_without_holds(self) -> None:
+        calls = self.spans(17)
+        self.hold_in_bucket(calls[-1])
+        self.fault = self.deny_reading_holds
+        self.assertIn("cannot read the archive's legal holds", self.program(*OFFBOARD, code=1))
+
+        def slow(request: Request) -> Answer:
+            """Makes the check outlast one request."""
+            time.sleep(1 if "legal-hold" in request.path else 0)
+            return self.forward(request)
+
+        self.fault = slow
+        self.assertIn("the bucket has a legal hold", self.program(*OFFBOARD[:4], "--dry-run", code=1))
+        self.assertEqual(self.retention()["holds"], [])
+        self.fault = self.forward
+        self.assertIn("the bucket has a legal hold", self.program(*OFFBOARD, code=1))
+        until("the hold is recorded", lambda: self.covered("holds", calls[-2:]) == [False, True])
+        self.program("assent", "hold", "release", self.retention()["holds"][0]["name"], "--tenant", "acme", "--bucket")
+        self.decide(1)
+        self.program(*OFFBOARD)
+        until("the state is removed", lambda: self.retention()["swept"])
+        self.assert_everything_arrived_once()
+
+    def test_expiry_records_the_holds_of_the_bucket_and_waits_if_it_cannot_read_them(self) -> None:
+        calls = self.spans(3)
+        self.assent("tenant", "retention", "acme", "--destroy-expired", "--yes")
+        self.hold_in_bucket(calls[1])
+        self.fault = self.deny_reading_holds
+        self.cluster.stop()
+        # This test program runs a node whose clock is ahead by the seconds in the file.
+        (self.folder / "assentd").symlink_to(PROGRAMS / "assent-windows")
+        (self.folder / "clock").write_text(str(25 * 3600))
+        for node in self.cluster.nodes:
+            node.start(self.folder)
+        until("the nodes are ready", lambda: all(node.is_ready() for node in self.cluster.nodes))
+        self.troubled("expired payloads are being kept")
+        self.assertEqual(self.retention()["expired"], [])
+        self.fault = self.forward
+        until("the other spans expire", lambda: self.covered("expired", calls) == [True, False, True])
+        self.assertEqual(self.covered("holds", calls), [False, True, False])
