@@ -316,12 +316,13 @@ fn a_changed_record_of_each_kind_is_found() {
     let unseen = |found: &BTreeSet<String>| -> BTreeSet<&str> {
         EventBody::KINDS.iter().copied().filter(|kind| !found.contains(*kind)).collect()
     };
-    let scripted: [fn() -> World; 7] = [
+    let scripted: [fn() -> World; 8] = [
         corners,
         crate::issuers::short_exchange,
         crate::signed_approvals::short_signing,
         crate::recovery::short_recovery,
         crate::readers::monitors_and_counts,
+        crate::retention::short_retention,
         crate::version_8::archived,
         || grants_world(3, 160),
     ];

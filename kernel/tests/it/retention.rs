@@ -124,6 +124,15 @@ pub(super) fn with_every_command(mut world: World) -> World {
     world
 }
 
+pub(super) fn short_retention() -> World {
+    with_every_command(world())
+}
+
+#[test]
+fn every_command_replays() {
+    replays(&short_retention());
+}
+
 #[test]
 fn a_hold_refuses_the_erasure_of_exactly_its_entries() {
     let mut world = world();
