@@ -1,10 +1,12 @@
 //! The archive: where a span's objects lie in storage and how their bytes are framed.
 
+mod base;
 mod framing;
 mod map_path;
 mod names;
 mod span_map;
 
+pub use base::{Base, BaseError, KeyChange};
 pub use framing::{
     ArchivedPayload, BundleReader, LeafHashReader, PayloadReader, append_leaf, append_leaf_hash, append_payload,
 };

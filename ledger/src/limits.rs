@@ -36,6 +36,8 @@ pub const NOTE_SIGNATURES_MAX: usize = 100;
 pub const SPAN_ENTRIES_MAX: u64 = 1 << 20;
 /// Most tenants in a span's map: one for each entry, and as many whose places the first layout told.
 pub const SPAN_TENANTS_MAX: u64 = 2 * SPAN_ENTRIES_MAX;
+/// Longest base, in bytes: enough for two million tenants.
+pub const BASE_BYTES_MAX: usize = 320 << 20;
 /// Most commands' entries in one receipt batch.
 pub const RECEIPT_BATCH_MAX: u64 = 1 << 16;
 /// Longest lineage note, in bytes.

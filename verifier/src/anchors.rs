@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use assent_ledger::checkpoint::{Checkpoint, VerifiedCheckpoint};
+use assent_ledger::cosignature::quorum;
 use assent_ledger::endorse::Keyring;
 use assent_ledger::hash::{Hash, empty_root};
 use assent_ledger::limits;
@@ -11,7 +12,11 @@ use assent_ledger::saved;
 
 use crate::VerifyError;
 use crate::finding::{Finding, Kind};
+use crate::gaps::Gap;
 use crate::layout::read_capped;
+
+/// How far the cosigners' clocks may be ahead of the ledger's before their time contradicts it.
+const SKEW_SECONDS_MAX: u64 = 86_400;
 
 /// One known checkpoint, and the archive's root at its size once that was reached.
 #[derive(Debug)]
@@ -21,6 +26,21 @@ struct Anchor {
     size: u64,
     root: Hash,
     ours: Option<Hash>,
+}
+
+impl Anchor {
+    /// The gap that keeps it from being compared.
+    fn gap<'a>(&self, gaps: &'a [Gap]) -> Option<&'a Gap> {
+        gaps.iter().find(|gap| self.ours.is_none() && gap.positions.contains(&self.size))
+    }
+
+    /// A checkpoint is cosigned before the next seal. A later time exposes a history that was backdated to look expired.
+    fn postdates(&self, gap: &Gap, keyring: &Keyring) -> bool {
+        let checkpoint = VerifiedCheckpoint::verify_with(&self.bytes, keyring).ok();
+        let signers = checkpoint.and_then(|it| quorum(keyring, &it, it.note().signatures()).ok());
+        let earliest = signers.and_then(|signers| signers.valid.iter().map(|signer| signer.time_seconds).min());
+        earliest.is_some_and(|seconds| seconds > gap.sealed.unix_seconds() + SKEW_SECONDS_MAX)
+    }
 }
 
 /// Known checkpoints in the order of their sizes.
@@ -72,8 +92,15 @@ impl Anchors {
         }
     }
 
+    /// Names each one that is in a gap.
+    pub fn not_compared(&self, gaps: &[Gap]) -> impl Iterator<Item = String> {
+        self.list.iter().filter(|anchor| anchor.gap(gaps).is_some()).map(|Anchor { path, size, .. }| {
+            format!("the known checkpoint {} of size {size}: its span has expired", path.display())
+        })
+    }
+
     /// Compares all of them with the archive, which has been verified up to `size`; returns the confirmed sizes.
-    pub fn finish(&self, keyring: &Keyring, size: u64) -> (Vec<u64>, Vec<Finding>) {
+    pub fn finish(&self, keyring: &Keyring, size: u64, gaps: &[Gap]) -> (Vec<u64>, Vec<Finding>) {
         let (mut confirmed, mut findings) = (Vec::new(), Vec::new());
         for anchor in &self.list {
             let path = anchor.path.display().to_string();
@@ -84,6 +111,17 @@ impl Anchors {
                 continue;
             }
             let agreed = confirmed.last().copied().unwrap_or(0);
+            if let Some(gap) = anchor.gap(gaps) {
+                if anchor.postdates(gap, keyring) {
+                    let detail = format!(
+                        "the known checkpoint of size {} was cosigned after {}, when the archive claims to have been larger",
+                        anchor.size, gap.sealed
+                    );
+                    findings
+                        .push(Finding::new(Kind::CheckpointContradicts, agreed, detail).at(path).until(anchor.size));
+                }
+                continue;
+            }
             match anchor.ours {
                 Some(root) if root == anchor.root => confirmed.push(anchor.size),
                 Some(_) => {

@@ -58,11 +58,20 @@ pub fn not_pinned(tenant: &str) -> String {
     format!("whether the first approver's key of {tenant} is that person's and not the operator's (--approver-key)")
 }
 
-/// The audits of an archive's tenants, by name.
+struct TenantAudit {
+    name: String,
+    audit: SignatureAudit,
+    /// The first entry that depends on an expired change of keys. The audit ends there.
+    ended_at: Option<u64>,
+}
+
+/// The audits of an archive's tenants, by opaque id.
 pub struct Audits {
     origin: Origin,
     root_key: PublicKey,
-    tenants: BTreeMap<String, SignatureAudit>,
+    tenants: BTreeMap<Hash, TenantAudit>,
+    /// The tenants with expired entries.
+    interrupted: BTreeSet<Hash>,
 }
 
 fn forged(fault: SignatureFault) -> Finding {
@@ -71,27 +80,61 @@ fn forged(fault: SignatureFault) -> Finding {
 
 impl Audits {
     pub const fn new(origin: Origin, root_key: PublicKey) -> Audits {
-        Audits { origin, root_key, tenants: BTreeMap::new() }
+        Audits { origin, root_key, tenants: BTreeMap::new(), interrupted: BTreeSet::new() }
     }
 
     /// Checks a tenant's next entry.
-    pub fn add(&mut self, view: &EntryView<'_>, leaf: &[u8]) -> Option<Finding> {
-        if SignatureAudit::begins_with(view.kind) && !self.tenants.contains_key(view.tenant) {
-            let audit = SignatureAudit::new(self.origin.clone(), self.root_key, TenantId::new(view.tenant).ok()?);
-            self.tenants.insert(view.tenant.to_owned(), audit);
+    pub fn add(&mut self, id: Hash, view: &EntryView<'_>, leaf: &[u8]) -> Option<Finding> {
+        if SignatureAudit::begins_with(view.kind) && !self.tenants.contains_key(&id) {
+            let mut audit = SignatureAudit::new(self.origin.clone(), self.root_key, TenantId::new(view.tenant).ok()?);
+            if self.interrupted.contains(&id) {
+                audit.skip_entries();
+            }
+            self.tenants.insert(id, TenantAudit { name: view.tenant.to_owned(), audit, ended_at: None });
         }
-        self.tenants.get_mut(view.tenant)?.add_leaf(view, leaf).err().map(forged)
+        let tenant = self.tenants.get_mut(&id).filter(|tenant| tenant.ended_at.is_none())?;
+        if self.interrupted.contains(&id) && tenant.audit.lacks_keys_for(view) {
+            tenant.ended_at = Some(view.seq.0);
+            tenant.audit.skip_entries();
+            return None;
+        }
+        tenant.audit.add_leaf(view, leaf).err().map(forged)
     }
 
     /// Ends a tenant's part of a span. No seal separates a vote from its signature.
-    pub fn settle(&mut self, tenant: &str) -> Option<Finding> {
-        self.tenants.get_mut(tenant)?.settle().err().map(forged)
+    pub fn settle(&mut self, id: &Hash) -> Option<Finding> {
+        self.tenants.get_mut(id)?.audit.settle().err().map(forged)
+    }
+
+    /// Notes that a tenant's next entries have expired.
+    pub fn interrupt(&mut self, id: Hash) {
+        self.interrupted.insert(id);
+        if let Some(tenant) = self.tenants.get_mut(&id) {
+            tenant.audit.skip_entries();
+        }
+    }
+
+    /// Reports what expiry kept from being checked. Unchecked signatures of a pinned tenant are a failure.
+    pub fn report_expiry(&self, pins: &ApproverPins, not_checked: &mut Vec<String>) -> Vec<Finding> {
+        let mut findings = Vec::new();
+        for TenantAudit { name, ended_at, .. } in self.interrupted.iter().filter_map(|id| self.tenants.get(id)) {
+            not_checked
+                .push(format!("whether approvers authorized the policy changes of {name} after its expired entries"));
+            let Some(seq) = ended_at else { continue };
+            let note =
+                format!("the approvers' signatures of {name} from entry {seq} on: a change of their keys has expired");
+            if pins.contains_key(name) {
+                findings.push(Finding::new(Kind::ApproverKeyNotPinned, *seq, format!("cannot check {note}")));
+            }
+            not_checked.push(note);
+        }
+        findings
     }
 
     /// The results of the tenants that have had a key.
     pub fn summaries(&self) -> BTreeMap<String, SignatureSummary> {
-        let started = self.tenants.iter().filter(|(_, audit)| !audit.summary.anchors.is_empty());
-        started.map(|(name, audit)| (name.clone(), audit.summary.clone())).collect()
+        let started = self.tenants.values().filter(|tenant| !tenant.audit.summary.anchors.is_empty());
+        started.map(|tenant| (tenant.name.clone(), tenant.audit.summary.clone())).collect()
     }
 }
 

@@ -5,7 +5,7 @@
 use std::collections::VecDeque;
 use std::fs;
 
-use assent_ledger::ids::Time;
+use assent_ledger::ids::{Time, TreeSize};
 use assent_ledger::limits::ATTESTATION_BYTES_MAX;
 use assent_ledger::witness::{AttestationName, FOLDER};
 
@@ -67,6 +67,16 @@ impl Walker<'_> {
             self.coverage.attested.entry(name).or_default().waiting_since.get_or_insert(self.coverage.seal_time);
         }
         self.attest_until(start, self.coverage.size)
+    }
+
+    /// Drops the attestations of expired spans, whose seals' times are unknown.
+    pub(crate) fn skip_attestations(&mut self, size: TreeSize) {
+        let count = self.attestations.left.partition_point(|name| name.size <= size);
+        self.attestations.left.drain(..count);
+        if count > 0 {
+            self.coverage.not_checked.push(format!("{count} attestations of expired spans up to size {size}"));
+        }
+        self.coverage.attested.values_mut().for_each(|attested| attested.waiting_since = None);
     }
 
     /// After the last span: what speaks against the archive.

@@ -49,9 +49,12 @@ impl Walker<'_> {
                 findings.push(finding.at(format!("{}/{folder}", ledger.prefix)));
             }
             due = due.max(folder.span.end.0);
-            let span = open_span(ledger, *folder)?;
+            let mut span = open_span(ledger, *folder)?;
+            self.excuse_packs(&mut span);
             self.pass_over(&span);
-            findings.extend(self.by_itself(&span, next.is_none(), previous, has_keys)?);
+            let mut found = self.by_itself(&span, next.is_none(), previous, has_keys)?;
+            self.date_findings(&span, found.as_mut_slice());
+            findings.extend(found);
             previous = self.digest(&span);
         }
         self.coverage.payloads = payloads;

@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use assent_ledger::archive::SpanObject;
+use assent_ledger::archive::{SpanMap, SpanObject};
+use assent_ledger::base::BaseMarked;
 use assent_ledger::chain::{Head, TenantHead};
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, sha256};
@@ -22,8 +23,8 @@ use crate::stream::{Bundle, InStep, Measured, StreamError, read_leaves};
 /// A tenant's name and the end of its chain.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TenantState {
-    /// The name that its entries carry.
-    pub name: String,
+    /// The name that its entries carry; `None` while all of them have expired.
+    pub name: Option<String>,
     /// How many entries, and the last one's hash.
     pub head: TenantHead,
 }
@@ -41,6 +42,13 @@ pub struct State {
     pub tenants: BTreeMap<Hash, TenantState>,
     /// The opaque id of each tenant name: a name has one id for ever.
     pub names: BTreeMap<String, Hash>,
+}
+
+impl State {
+    /// A tenant's state after entries that were not read.
+    pub fn advanced(&self, id: &Hash, head: TenantHead) -> TenantState {
+        TenantState { name: self.tenants.get(id).and_then(|tenant| tenant.name.clone()), head }
+    }
 }
 
 /// What a later entry says about an earlier span.
@@ -85,6 +93,10 @@ pub struct Content {
     pub counts: BTreeMap<Hash, u64>,
     /// By tenant, the payload objects that hold just what the entries commit to: how many ciphertexts, and the object's digest.
     pub payloads: BTreeMap<Hash, (u64, Measured)>,
+    /// The base marker before the seal.
+    pub marker: Option<BaseMarked>,
+    /// How many entries each tenant has in an expired pack.
+    pub expired: BTreeMap<Hash, u64>,
     times: Vec<u64>,
 }
 
@@ -126,12 +138,25 @@ pub fn read(
             return Ok(content);
         }
     }
-    content.clean = only.is_some() || content.times.iter().all(|t| *t != UNSEEN);
+    content.skip_expired(span, state, only);
+    let expired = content.expired.values().fold(0u64, |sum, count| sum.saturating_add(*count));
+    content.clean = only.is_some() || content.times.iter().filter(|t| **t == UNSEEN).count() as u64 == expired;
     content.check_times(span.start(), state.head.time);
     Ok(content)
 }
 
 impl Content {
+    /// Continues the chains of expired packs from the span's map, which the seal's tenant map root authenticates.
+    fn skip_expired(&mut self, span: &SpanDir, state: &State, only: Only<'_>) {
+        let lines = span.packs.map().map(SpanMap::tenants).unwrap_or_default().iter();
+        for line in lines.filter(|line| span.packs.has_expired(line) && only.is_none_or(|ids| ids.contains(&line.id))) {
+            let known = state.tenants.get(&line.id).map_or(0, |tenant| tenant.head.count);
+            let Some(head) = line.head.filter(|head| head.count > known) else { continue };
+            self.expired.insert(line.id, head.count - known);
+            self.heads.insert(line.id, state.advanced(&line.id, head));
+        }
+    }
+
     /// Reads one bundle to its end; false when something does not fit.
     fn bundle(
         &mut self,
@@ -145,7 +170,7 @@ impl Content {
         let place = span.place(&object);
         let failed = |source| VerifyError::Io { path: place.path.clone(), source };
         let mut bundle = Bundle::open(&place, core::mem::take(buffer)).map_err(failed)?;
-        let mut tenant = state.tenants.get(&id).cloned();
+        let mut tenant = state.tenants.get(&id).filter(|tenant| tenant.name.is_some()).cloned();
         let (mut next, mut count, path) = (0usize, 0u64, span.shown(&object));
         let payloads = Some(SpanObject::TenantPayloads(id)).filter(|object| span.has(object));
         let mut payloads = payloads.map(|object| InStep::open(&span.place(&object))).unwrap_or_default();
@@ -162,11 +187,14 @@ impl Content {
                 tenant = first_of(&view, state, id);
             }
             let Some(tenant) = tenant.as_mut() else { return Ok(false) };
-            if view.origin != state.origin.as_str() || view.tenant != tenant.name || (view.tenant == "-") != is_system {
+            if view.origin != state.origin.as_str()
+                || Some(view.tenant) != tenant.name.as_deref()
+                || (view.tenant == "-") != is_system
+            {
                 return Ok(false);
             }
             self.links(&view, index, state, tenant, &path);
-            if let Some(finding) = audits.add(&view, leaf) {
+            if let Some(finding) = audits.add(id, &view, leaf) {
                 self.broke(finding.of(id));
             }
             payloads.pass(view.payloads());
@@ -183,7 +211,7 @@ impl Content {
         self.counts.insert(id, count);
         self.payloads.extend(payloads.finish().map(|found| (id, found)));
         if let Some(tenant) = tenant {
-            if let Some(finding) = audits.settle(&tenant.name) {
+            if let Some(finding) = audits.settle(&id) {
                 self.broke(finding.of(id));
             }
             self.heads.insert(id, tenant);
@@ -237,6 +265,11 @@ impl Content {
                 Err(error) => self.broke(bad(format!("the seal is malformed: {error}"))),
             },
             SpanSealed::KIND => self.broke(bad("the seal is not the last entry of its span".to_owned())),
+            BaseMarked::KIND if index + 2 == self.leaves.len() => match BaseMarked::from_value(&body) {
+                Ok(marker) => self.marker = Some(marker),
+                Err(error) => self.broke(bad(format!("the base marker is malformed: {error}"))),
+            },
+            BaseMarked::KIND => self.broke(bad("the base marker is not directly before the seal".to_owned())),
             SpanCosigned::KIND => match SpanCosigned::from_value(&body) {
                 Ok(SpanCosigned { checkpoint, cosignatures, manifest, size }) => {
                     let lines = Some(lines_digest(cosignatures.iter().map(ToString::to_string)));
@@ -277,13 +310,14 @@ impl Content {
     }
 }
 
-/// The state of a tenant before its first entry; `None` when the name is known under another opaque id.
+/// The state of a tenant before the first entry that is read; `None` when the name is known under another opaque id.
 fn first_of(view: &EntryView<'_>, state: &State, id: Hash) -> Option<TenantState> {
     let name = TenantId::new(view.tenant).ok()?;
     if state.names.get(name.as_str()).is_some_and(|known| *known != id) {
         return None;
     }
-    Some(TenantState { name: name.as_str().to_owned(), head: TenantHead::genesis(&state.origin, &name) })
+    let head = state.tenants.get(&id).map_or_else(|| TenantHead::genesis(&state.origin, &name), |tenant| tenant.head);
+    Some(TenantState { name: Some(name.as_str().to_owned()), head })
 }
 
 /// One digest for a set of signature lines, whatever their order.

@@ -85,7 +85,8 @@ pub fn diagnose(
     let truth = find_truth(span, state, listed, &sources, count, targets);
     let tails = read_tails(span, only);
     let first_prev = state.head.last;
-    let evidence = Evidence { span, count, listed, truth, sources, partial: only.is_some(), first_prev, tails };
+    let partial = only.is_some() || !span.packs.expired.is_empty();
+    let evidence = Evidence { span, count, listed, truth, sources, partial, first_prev, tails };
     Ok(classify::classify(&evidence))
 }
 
@@ -143,7 +144,7 @@ fn read_source(
     let place = span.place(&object);
     let failed = |error| VerifyError::Io { path: place.path.clone(), source: error };
     let mut bundle = Bundle::open(&place, Vec::new()).map_err(failed)?;
-    let mut name = tenant.map(|t| t.name.clone());
+    let mut name = tenant.and_then(|t| t.name.clone());
     // Twice as many records as the span has entries are enough to see what was added.
     while source.records.len() < count.saturating_mul(2).saturating_add(16) {
         match bundle.next_leaf() {

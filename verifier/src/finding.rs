@@ -187,6 +187,14 @@ kinds! {
     ApproverKeyNotPinned, "approver-key-not-pinned", Untrusted, "ask the named person directly whether the key is theirs; if so add it with --approver-key, and otherwise trust no later signature of this tenant";
     /// The root key replaced all keys of a tenant's approvers.
     ApproverKeysRecovered, "approver-keys-recovered", Valid, "ask the approvers whether they had lost their keys; no earlier key vouches for later signatures";
+    /// A base contradicts its span or the entries before it.
+    BaseMismatch, "base-mismatch", Invalid, "fetch the base again from write-once storage; keep this copy as evidence";
+    /// A marked span has no base. A notice, not a verdict.
+    BaseMissing, "base-missing", Valid, "copy the archive's `bases` directory too; verification needs it once earlier spans are deleted";
+    /// Packs are missing after the end of their signed retention class. A notice, not a verdict.
+    PackExpired, "pack-expired", Valid, "check that the class meets your retention requirements and that no legal hold applied";
+    /// Expired spans were skipped up to a base. A notice, not a verdict.
+    SpansExpired, "spans-expired", Valid, "check that this meets your retention requirements, and verify with a checkpoint that you kept after these spans";
 }
 
 impl fmt::Display for Kind {

@@ -3,6 +3,7 @@
 //! Keys: `@v`, `verdict`, `exit_code`, `headline`, `coverage` {`origin`, `size`, `spans`, `first_time`, `seal_time`, `tenant`,
 //! `tenant_proven`, `tenants` [{`id`, `name`, `entries`}], `attested` [{`name`, `count`, `size`, `time`, `delay_seconds_max`}],
 //! `signatures` [{`tenant`, `signed_votes`, `unsigned_votes`, `keys` [{`seq`, `fingerprint`, `subject`, `recovery`}]}],
+//! `expired` {`entries`, `gaps` [{`start`, `end`}], `tenants` [{`id`, `before`}]},
 //! `log_keys` and `cosigners` [{`name`, `spans`}], `references`, `payloads`
 //! {`ciphertexts`, `opened`, `absent_objects`}, `anchors`, `receipts` {`given`, `confirmed`}, `as_of`, `not_checked`} and
 //! `findings` [{`kind`, `verdict`, `seq`, `before`, `path`, `tenant`, `detail`, `next`}]; what does not apply is left out.
@@ -13,6 +14,7 @@ use assent_evidence::SignatureSummary;
 use assent_ledger::json::Value;
 
 use crate::attested::Attested;
+use crate::expiry::Expired;
 use crate::finding::{Finding, Verdict};
 use crate::report::{Coverage, Report};
 
@@ -76,10 +78,21 @@ fn coverage(c: &Coverage) -> Value {
     if !c.signatures.is_empty() {
         value = value.with("signatures", Value::list(c.signatures.iter().map(signatures)));
     }
+    if c.expired != Expired::default() {
+        value = value.with("expired", expired(&c.expired));
+    }
     match c.as_of {
         Some(time) => value.with("as_of", time.to_string()),
         None => value,
     }
+}
+
+fn expired(Expired { gaps, tenants, entries }: &Expired) -> Value {
+    let gaps =
+        gaps.iter().map(|gap| Value::map([("start", Value::decimal(gap.start)), ("end", Value::decimal(gap.end))]));
+    let tenants =
+        tenants.iter().map(|(id, end)| Value::map([("id", Value::from(*id)), ("before", Value::decimal(*end))]));
+    Value::map([("entries", Value::decimal(*entries)), ("gaps", Value::list(gaps)), ("tenants", Value::list(tenants))])
 }
 
 fn signatures((tenant, summary): (&String, &SignatureSummary)) -> Value {

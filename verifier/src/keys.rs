@@ -48,7 +48,7 @@ pub fn fold(keyring: &mut Keyring, span: &SpanDir, system: &Hash) -> Option<Find
 }
 
 /// The error in words. The pinned key may be the secret one, given by mistake: then that is said, and no error ever repeats it.
-fn explained(error: &KeyringError) -> String {
+pub fn explained(error: &KeyringError) -> String {
     match error {
         KeyringError::RootKey { pinned, got } if SecretKey::from_seed(pinned.as_bytes()).public() == **got => {
             "the given root key is the ledger's SECRET key; use the public key, and keep the secret key offline"

@@ -122,7 +122,16 @@ pub fn find_ledger(
 }
 
 fn is_ledger(dir: &Path) -> bool {
+    has_spans(dir) || (is_dir(&dir.join(lineage::NOTES)) && !later_archives(dir).is_empty())
+}
+
+fn has_spans(dir: &Path) -> bool {
     Layout::ALL.iter().any(|layout| is_dir(&dir.join(layout.folder())))
+}
+
+/// The archives of later lineages, which remain when all spans of the first have expired.
+fn later_archives(dir: &Path) -> Vec<PathBuf> {
+    subdirectories(dir).unwrap_or_default().into_iter().filter(|dir| has_spans(dir)).collect()
 }
 
 fn subdirectories(dir: &Path) -> io::Result<Vec<PathBuf>> {
@@ -131,7 +140,7 @@ fn subdirectories(dir: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(entries.map(fs::DirEntry::path).filter(|path| path.is_dir()).collect())
 }
 
-/// A ledger's own directory, which may have any name. Its prefix, which selects the lineage notes, comes from its first checkpoint.
+/// A ledger's own directory, which may have any name. Its prefix, which selects the lineage notes, comes from its first checkpoint or a base.
 fn renamed_ledger(dir: &Path) -> LedgerDir {
     let ledger = LedgerDir { prefix: ".".to_owned(), dir: dir.to_path_buf(), lineage: None };
     let origin = || {
@@ -139,7 +148,8 @@ fn renamed_ledger(dir: &Path) -> LedgerDir {
         let path = span.has(&SpanObject::Checkpoint).then(|| span.path(&SpanObject::Checkpoint))?;
         String::from_utf8(read_capped(&path, NOTE_BYTES_MAX).ok()??).ok()?.lines().next()?.parse::<Origin>().ok()
     };
-    match origin() {
+    let from_base = |dir| crate::bases::origin(&LedgerDir { dir, ..ledger.clone() });
+    match origin().or_else(|| [dir.to_path_buf()].into_iter().chain(later_archives(dir)).find_map(from_base)) {
         Some(origin) => LedgerDir { prefix: ledger_prefix(&origin), ..ledger },
         None => ledger,
     }

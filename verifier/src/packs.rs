@@ -1,9 +1,9 @@
 //! The second layout's map and packs, presented as the objects that each tenant has in the first layout.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
-use assent_ledger::archive::{ArchiveError, Part, SpanMap, SpanObject};
+use assent_ledger::archive::{ArchiveError, Part, SpanMap, SpanObject, TenantLine};
 use assent_ledger::limits::SPAN_TENANTS_MAX;
 use assent_ledger::manifest::ManifestObject;
 
@@ -20,6 +20,8 @@ pub struct Packs {
     pub measured: Option<Measured>,
     /// Lengths of the packs that are there by class, in bytes and days.
     lengths: BTreeMap<u32, u64>,
+    /// The classes whose packs are missing and have expired.
+    pub expired: BTreeSet<u32>,
 }
 
 impl Packs {
@@ -66,16 +68,21 @@ impl Packs {
         Some((SpanObject::Pack(parts.days), part?))
     }
 
-    /// The tenants' objects that the map lists, in order.
+    /// Whether a tenant's parts were in an expired pack.
+    pub fn has_expired(&self, line: &TenantLine) -> bool {
+        line.parts.is_some_and(|parts| self.expired.contains(&parts.days))
+    }
+
+    /// The tenants' objects that the map lists, in order, except those of expired packs.
     pub fn listed(&self) -> Vec<ManifestObject> {
         let lines = self.map().map(SpanMap::tenants).unwrap_or_default();
         let listed = |object, part: Part| ManifestObject { object, digest: part.digest, length: part.length };
-        let of = |line: &assent_ledger::archive::TenantLine| {
+        let of = |line: &TenantLine| {
             let bundle = line.parts.map(|parts| listed(SpanObject::TenantBundle(line.id), parts.bundle));
             let payloads = line.parts.and_then(|parts| parts.payloads);
             bundle.into_iter().chain(payloads.map(|part| listed(SpanObject::TenantPayloads(line.id), part)))
         };
-        lines.iter().flat_map(of).collect()
+        lines.iter().filter(|line| !self.has_expired(line)).flat_map(of).collect()
     }
 
     /// The tenants' objects of which at least the first byte is there.

@@ -12,6 +12,7 @@ use assent_ledger::receipt::{RECEIPT_BYTES_MAX, Receipt, ReceiptError};
 
 use crate::VerifyError;
 use crate::finding::{Finding, Kind};
+use crate::gaps::Gap;
 
 /// One receipt, as far as it matters for the comparison.
 #[derive(Debug, Clone, Copy)]
@@ -42,13 +43,15 @@ pub struct Checked {
 
 /// Where the archive ends, and what must lie behind that.
 #[derive(Debug, Clone, Copy)]
-pub struct End {
+pub struct End<'a> {
     /// Entries that were verified: those before this size.
     pub size: u64,
     /// When the next seal was due at the latest.
     pub sealed_by: Time,
     /// The largest size that a known checkpoint proves.
     pub proven: u64,
+    /// The entries before the end that cannot be compared.
+    pub gaps: &'a [Gap],
 }
 
 impl Receipts {
@@ -79,6 +82,7 @@ impl Receipts {
 
     /// Compares those within a verified span, given its leaf hashes.
     pub fn compare(&mut self, start: u64, leaves: &[Hash]) {
+        self.next = self.next.max(self.claims.partition_point(|claim| claim.seq < start));
         while let Some(claim) = self.claims.get_mut(self.next) {
             let Some(at) = claim.seq.checked_sub(start).and_then(|i| usize::try_from(i).ok()) else { return };
             let Some(leaf) = leaves.get(at) else { return };
@@ -87,8 +91,18 @@ impl Receipts {
         }
     }
 
+    /// Counts those in each gap.
+    pub fn not_compared(&self, gaps: &[Gap]) -> impl Iterator<Item = String> {
+        gaps.iter().filter_map(|gap| {
+            let index = |seq| self.claims.partition_point(|claim| claim.seq < seq);
+            let claims = self.claims.get(index(gap.positions.start)..index(gap.positions.end))?;
+            let (count, first, last) = (claims.len(), claims.first()?.seq, claims.last()?.seq);
+            Some(format!("{count} receipts, for entries {first} to {last}: their spans have expired"))
+        })
+    }
+
     /// Verifies every signature and says what contradicts the archive.
-    pub fn finish(&self, keyring: &Keyring, end: End) -> Result<(Checked, Vec<Finding>), VerifyError> {
+    pub fn finish(&self, keyring: &Keyring, end: End<'_>) -> Result<(Checked, Vec<Finding>), VerifyError> {
         let mut checked = Checked { given: self.claims.len() as u64, confirmed: 0 };
         let mut findings: Vec<Finding> = Vec::new();
         for (file, path) in self.files.iter().enumerate() {
@@ -100,7 +114,7 @@ impl Receipts {
                 let verified = Receipt::parse(bytes).and_then(|r| r.verify_with(keyring));
                 let found = judge(claim, verified.err(), bytes, end);
                 match found {
-                    None => checked.confirmed += 1,
+                    None => checked.confirmed += u64::from(claim.found.is_some()),
                     Some(finding) => keep_first(&mut findings, finding.at(format!("{}:{line}", path.display()))),
                 }
                 Ok(())
@@ -120,7 +134,7 @@ fn keep_first(findings: &mut Vec<Finding>, finding: Finding) {
     }
 }
 
-fn judge(claim: &Claim, error: Option<ReceiptError>, bytes: &[u8], end: End) -> Option<Finding> {
+fn judge(claim: &Claim, error: Option<ReceiptError>, bytes: &[u8], end: End<'_>) -> Option<Finding> {
     match error {
         None => {}
         Some(error @ ReceiptError::OtherLedger { .. }) => {
@@ -140,7 +154,12 @@ fn judge(claim: &Claim, error: Option<ReceiptError>, bytes: &[u8], end: End) -> 
         None => {
             let leaf = Receipt::parse(bytes).ok().map(|r| r.leaf);
             let time = leaf.as_deref().and_then(|l| EntryView::parse(l.as_bytes()).ok().map(|v| v.time));
-            let (time, End { size, sealed_by, proven }) = (time.unwrap_or_default(), end);
+            let (time, End { size, sealed_by, proven, gaps }) = (time.unwrap_or_default(), end);
+            if let Some(Gap { sealed, .. }) = gaps.iter().find(|gap| gap.positions.contains(&claim.seq)) {
+                // Time never decreases, so this exposes a history that was backdated to look expired.
+                let detail = format!("a signed receipt is of {time}, but the archive has a later entry of {sealed}");
+                return (time > *sealed).then(|| Finding::new(Kind::ReceiptContradicts, claim.seq, detail));
+            }
             let detail = format!("a signed receipt of {time} proves entry {}; the archive ends at {size}", claim.seq);
             if time > sealed_by || claim.seq < proven {
                 return Some(Finding::new(Kind::TailCut, size, detail));

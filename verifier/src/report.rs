@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 
 use assent_evidence::SignatureSummary;
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::{Origin, Time};
+use assent_ledger::ids::{Origin, Seq, Time};
 
 use crate::approvers;
 use crate::attested::Attested;
+use crate::expiry::Expired;
 use crate::finding::{Finding, Verdict};
 use crate::payloads::Stats;
 use crate::receipts::Checked;
@@ -53,6 +54,8 @@ pub struct Coverage {
     pub receipts: Checked,
     /// The time until which silence is attested, if asked for.
     pub as_of: Option<Time>,
+    /// The entries before `size` that have expired and were not read.
+    pub expired: Expired,
     /// What was not checked, in words.
     pub not_checked: Vec<String>,
 }
@@ -84,6 +87,12 @@ impl Report {
                 .not_checked
                 .push(format!("{absent_objects} payload objects that the manifests list and that are not here"));
         }
+        if coverage.expired.entries > 0 {
+            let (entries, tenants) = (coverage.expired.entries, coverage.expired.tenants.len());
+            let note =
+                format!("{entries} entries of {tenants} tenants in expired packs: only their leaf hashes were checked");
+            coverage.not_checked.push(note);
+        }
         if coverage.tenant.is_some() {
             coverage.not_checked.push("other tenants' entries: only their leaf hashes are here".to_owned());
             if coverage.tenant_proven < coverage.size {
@@ -94,6 +103,15 @@ impl Report {
             }
         }
         Report { verdict: verdict.unwrap_or(Verdict::Valid), coverage, findings }
+    }
+
+    /// The start of the first span from which no entry has expired: of the system and the named tenant, or of all verified tenants.
+    /// Earlier spans may contain objects that were not verified.
+    pub fn contiguous_from(&self, tenant: Option<&str>) -> Seq {
+        let Coverage { expired, names, .. } = &self.coverage;
+        let is_selected = |id| tenant.is_none_or(|tenant| names.get(id).is_some_and(|name| name == tenant));
+        let packs = expired.tenants.iter().filter(|(id, _)| is_selected(*id)).map(|(_, end)| *end);
+        Seq(packs.chain(expired.gaps.last().map(|gap| gap.end)).max().unwrap_or(0))
     }
 
     /// The finding that decides, if any does.
@@ -124,7 +142,7 @@ impl Report {
         };
         line("ledger", &c.origin.as_ref().map_or_else(|| "unknown".to_owned(), ToString::to_string));
         let from = if c.spans > 0 { format!(", {} to {}", c.first_time, c.seal_time) } else { String::new() };
-        line("verified", &format!("entries 0 to {} exclusive in {} spans{from}", c.size, c.spans));
+        line("verified", &format!("entries {} exclusive in {} spans{from}", self.verified_ranges(), c.spans));
         for (id, count) in &c.tenants {
             line("tenant", &format!("{}: {count} entries", self.tenant(id)));
         }
@@ -160,6 +178,17 @@ impl Report {
             self.finding(f, &mut out);
         }
         out
+    }
+
+    fn verified_ranges(&self) -> String {
+        let Coverage { size, expired, .. } = &self.coverage;
+        let (mut ranges, mut start) = (Vec::new(), 0);
+        for gap in expired.gaps.iter().filter(|gap| gap.end < *size) {
+            ranges.extend((gap.start > 0).then(|| format!("{start} to {}", gap.start)));
+            start = gap.end;
+        }
+        ranges.push(format!("{start} to {size}"));
+        ranges.join(", ")
     }
 
     /// A tenant's name where the reader has seen an entry of it, otherwise its opaque id.

@@ -18,7 +18,7 @@ use assent_ledger::payload::decrypt;
 
 use crate::layout::{self, LedgerDir, SpanDir};
 use crate::stream::Bundle;
-use crate::{Options, PayloadKeys, Verdict, VerifyError, verify};
+use crate::{Kind, Options, PayloadKeys, Verdict, VerifyError, verify};
 
 /// What to show.
 #[derive(Debug)]
@@ -86,7 +86,7 @@ pub fn run(task: &Task, out: &mut dyn Write) -> Result<u8, ShowError> {
     run_with_notices(task, out, &mut io::sink())
 }
 
-/// Like [`run`], and reports to `notices` how many payloads a text search could not open.
+/// Like [`run`], and reports to `notices` which entries have expired, and how many payloads a text search could not open.
 pub fn run_with_notices(task: &Task, out: &mut dyn Write, notices: &mut dyn Write) -> Result<u8, ShowError> {
     let report = verify(&task.options)?;
     if report.verdict != Verdict::Valid {
@@ -103,6 +103,10 @@ pub fn run_with_notices(task: &Task, out: &mut dyn Write, notices: &mut dyn Writ
     }
     let mut unopened = 0;
     for folder in layout::list_spans(&ledger)?.0 {
+        // Objects that remain of skipped spans were not verified.
+        if report.coverage.expired.gaps.iter().any(|gap| gap.contains(&folder.span.start.0)) {
+            continue;
+        }
         if task.wanted.seq.is_some_and(|seq| !(folder.span.start.0..folder.span.end.0).contains(&seq)) {
             continue;
         }
@@ -116,6 +120,16 @@ pub fn run_with_notices(task: &Task, out: &mut dyn Write, notices: &mut dyn Writ
                 Err(_) => continue,
             };
             out.write_all(text.as_bytes())?;
+        }
+    }
+    for notice in report.findings.iter().filter(|it| matches!(it.kind, Kind::PackExpired | Kind::SpansExpired)) {
+        if task.wanted.seq.is_none_or(|seq| (notice.seq..notice.before.unwrap_or(notice.seq + 1)).contains(&seq)) {
+            out.flush()?;
+            writeln!(
+                notices,
+                "assent-verify: expired entries are not shown: from entry {}, {}",
+                notice.seq, notice.detail
+            )?;
         }
     }
     if unopened > 0 {

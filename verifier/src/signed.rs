@@ -87,7 +87,8 @@ impl Walker<'_> {
         // What is wrong there is found when its turn comes.
         let is_good = keys::fold(&mut keyring, &next, &self.system).is_none();
         if is_good {
-            (self.keyring, self.keys_until) = (keyring, next.end());
+            self.keyring_before_next = Some(core::mem::replace(&mut self.keyring, keyring));
+            self.keys_until = next.end();
         }
         is_good
     }

@@ -48,6 +48,7 @@ impl Walker<'_> {
         let (Some(manifest), Some(checkpoint)) = (&manifest, &checkpoint) else {
             return Ok(vec![self.unfinished(span, last, manifest.is_some())]);
         };
+        let wrong_base = self.compare_base(span)?;
         let signed = self.signed(span, manifest, checkpoint);
         let previous = self.previous.as_ref().map(|previous| previous.digest);
         if let Some(finding) = Self::identity(span, &signed).or_else(|| Self::forked(span, &signed, previous)) {
@@ -85,6 +86,11 @@ impl Walker<'_> {
         };
         let checked = self.checked(span, &content, &roots, (&manifest, &listed), &checkpoint)?;
         if let Some(finding) = checked.or_else(|| content.broken.take()).or_else(|| self.references(&content)) {
+            return Ok(vec![finding]);
+        }
+        // A base without a marker is never used, and anyone who can write to the storage could have added it.
+        let marker = content.marker.as_ref();
+        if let Some(finding) = marker.and_then(|marker| self.retention.check_marker(span, marker).or(wrong_base)) {
             return Ok(vec![finding]);
         }
         self.take_over(span, content, roots, &manifest, &checkpoint, &cosigners);
@@ -294,7 +300,7 @@ impl Walker<'_> {
             let Some(record) = self.recent.get(&reference.size) else {
                 let oldest = self.recent.keys().next().copied().unwrap_or(0);
                 let dropped = self.recent.len() >= RECENT_SPANS_MAX && reference.size < oldest;
-                if dropped {
+                if dropped || (1..=self.resumed_at()).contains(&reference.size) {
                     continue;
                 }
                 let detail =
@@ -319,6 +325,7 @@ impl Walker<'_> {
                 return found(Kind::CheckpointAltered, "choice of cosignatures of this span");
             }
             self.coverage.references += 1;
+            self.retention.unconfirmed.remove(&reference.size);
         }
         None
     }
@@ -333,6 +340,8 @@ impl Walker<'_> {
         cosigners: &[Cosigner],
     ) {
         self.interval(span, &content);
+        self.record_retention(span, &content);
+        self.note_missing_base(span, &content);
         self.receipts.compare(span.start(), &content.leaves);
         roots.wanted.iter().for_each(|(size, root)| self.anchors.reached(*size, *root));
         let digest = checkpoint.checkpoint().digest();
@@ -349,8 +358,10 @@ impl Walker<'_> {
         self.state.head.size = span.name.end;
         (self.state.head.last, self.state.head.time) = (last, content.last_time);
         for (id, tenant) in content.heads {
-            self.coverage.names.entry(id).or_insert_with(|| tenant.name.clone());
-            self.state.names.insert(tenant.name.clone(), id);
+            if let Some(name) = &tenant.name {
+                self.coverage.names.entry(id).or_insert_with(|| name.clone());
+                self.state.names.insert(name.clone(), id);
+            }
             self.state.tenants.insert(id, tenant);
         }
         self.cover(span, &content.counts, content.last_time, cosigners);
@@ -402,11 +413,10 @@ impl Walker<'_> {
 
     /// The ledger promised to attest silence at least once an interval.
     fn interval(&mut self, span: &SpanDir, content: &Content) {
-        let first = self.coverage.spans == 0;
-        if first {
+        if self.coverage.spans == 0 {
             self.coverage.first_time = content.first_time;
         }
-        let since = if first { content.first_time } else { self.coverage.seal_time };
+        let since = if span.start() == self.resumed_at() { content.first_time } else { self.coverage.seal_time };
         let took = content.last_time.0.saturating_sub(since.0) / 1_000_000;
         let interval = self.keyring.created().map_or(u64::MAX, |c| u64::from(c.interval_max_seconds));
         if took > interval && self.notices.len() < NOTICES_MAX {

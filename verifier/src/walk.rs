@@ -1,12 +1,12 @@
 //! Walks the spans in order, stops at the first that does not hold, and holds the result against what was kept outside.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use assent_ledger::archive::SpanFolder;
 use assent_ledger::chain::Head;
 use assent_ledger::endorse::Keyring;
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::{Origin, TenantId, Time};
+use assent_ledger::ids::{Origin, TenantId, Time, TreeSize};
 use assent_ledger::lineage::Lineage;
 use assent_ledger::map::{TenantMap, opaque_tenant_id};
 use assent_ledger::tree::Frontier;
@@ -15,12 +15,14 @@ use crate::anchors::Anchors;
 use crate::approvers::{self, Audits};
 use crate::attested::Attestations;
 use crate::content::State;
+use crate::expiry::{Horizon, Retention};
 use crate::finding::{Finding, Kind};
+use crate::gaps::{Gap, Resumption};
 use crate::layout::{self, LedgerDir, SpanDir};
 use crate::receipts::{End, Receipts};
 use crate::report::{Coverage, Report};
 use crate::side_files::{self, LINE_ENDINGS, is_side_file};
-use crate::{Options, VerifyError};
+use crate::{Options, VerifyError, bases};
 
 /// The last verified checkpoint.
 #[derive(Debug, Clone, Copy)]
@@ -47,6 +49,12 @@ pub(crate) struct Walker<'a> {
     pub keyring: Keyring,
     /// Entries before this one are in the keyring.
     pub keys_until: u64,
+    /// The keyring without the next span's keys, if those were taken early.
+    pub keyring_before_next: Option<Keyring>,
+    /// The checkpoint sizes of the archive's bases.
+    pub bases: BTreeSet<TreeSize>,
+    pub gaps: Vec<Gap>,
+    pub retention: Retention,
     /// The span behind the one that is verified.
     pub next: Option<SpanFolder>,
     pub ledger: &'a LedgerDir,
@@ -82,21 +90,9 @@ pub fn verify(options: &Options) -> Result<Report, VerifyError> {
     };
     let (folders, unknown) = layout::list_spans(&ledger)?;
     let Some(first) = folders.first() else { return nothing("the ledger's directory contains no span") };
-    let begin = first.span.start;
-    if begin.0 != 0 {
-        let coverage = Coverage { origin: options.origin.clone(), ..Coverage::default() };
-        let finding = Finding::new(Kind::SpanMissing, 0, format!("the archive begins at entry {begin}"));
-        return Ok(Report::new(coverage, vec![finding.at(format!("{}/{first}", ledger.prefix)).until(begin.0)]));
-    }
-    let first = layout::open_span(&ledger, *first)?;
-    let (manifest, checkpoint) = crate::signed::notes(&first)?;
-    let origin = options.origin.clone();
-    let origin =
-        origin.or_else(|| crate::keys::origin(&first, &manifest.unwrap_or_default(), &checkpoint.unwrap_or_default()));
-    let Some(origin) = origin else {
-        let finding =
-            Finding::new(Kind::ManifestAltered, 0, "the manifest, the checkpoint and entry 0 do not name a ledger");
-        return Ok(Report::new(Coverage::default(), with_causes(&ledger, vec![finding.at(first.shown)])));
+    let origin = match origin(options, &ledger, *first)? {
+        Ok(origin) => origin,
+        Err(finding) => return Ok(Report::new(Coverage::default(), with_causes(&ledger, vec![finding]))),
     };
     let mut walker = Walker::new(options, &ledger, origin, anchors, receipts);
     walker.attestations = Attestations::list(&ledger)?;
@@ -104,27 +100,19 @@ pub fn verify(options: &Options) -> Result<Report, VerifyError> {
     let (side_files, unknown): (Vec<_>, Vec<_>) = unknown.into_iter().partition(|name| is_side_file(name));
     walker.debris = side_files;
     walker.coverage.not_checked.extend(unknown.iter().map(|name| format!("{name}, which is not a span directory")));
-    for (number, folder) in folders.iter().enumerate() {
-        let (next, rest) = (folders.get(number + 1), folders.get(number..).unwrap_or_default());
-        if let Some(finding) = misplaced(*folder, next, walker.state.head.size.0) {
-            let found = vec![finding.at(format!("{}/{folder}", ledger.prefix))];
-            return walker.broken(&ledger, found, None, rest);
-        }
-        let span = layout::open_span(&ledger, *folder)?;
-        walker.pass_over(&span);
-        walker.next = next.copied();
-        let findings = walker.span(&span, next.is_none())?;
-        if !findings.is_empty() {
-            return walker.broken(
-                &ledger,
-                with_causes(&ledger, findings),
-                Some(&span),
-                rest.get(1..).unwrap_or_default(),
-            );
-        }
-        walker.attest_span(span.start())?;
-    }
-    walker.finish()
+    walker.retention.horizon = Horizon::read(&ledger, &folders, &walker.system);
+    walker.walk(&folders)
+}
+
+/// The ledger's origin: the caller's, or that of the first span, or that of a base.
+fn origin(options: &Options, ledger: &LedgerDir, first: SpanFolder) -> Result<Result<Origin, Finding>, VerifyError> {
+    let span = layout::open_span(ledger, first)?;
+    let (manifest, checkpoint) = crate::signed::notes(&span)?;
+    let stated = || crate::keys::origin(&span, &manifest.unwrap_or_default(), &checkpoint.unwrap_or_default());
+    Ok(options.origin.clone().or_else(stated).or_else(|| bases::origin(ledger)).ok_or_else(|| {
+        let detail = "the manifest, the checkpoint and entry 0 do not name a ledger";
+        misplaced(first, None, 0).unwrap_or_else(|| Finding::new(Kind::ManifestAltered, 0, detail)).at(span.shown)
+    }))
 }
 
 /// Names converted line endings in the findings that they explain.
@@ -152,7 +140,10 @@ fn without_entries(lineage: &Lineage) -> Option<Finding> {
 pub(crate) fn misplaced(folder: SpanFolder, next: Option<&SpanFolder>, due: u64) -> Option<Finding> {
     let start = folder.span.start;
     if start.0 > due {
-        let detail = format!("no span begins at entry {due}; the next one begins at {start}");
+        let detail = match due {
+            0 => format!("the archive begins at entry {start}"),
+            _ => format!("no span begins at entry {due}; the next one begins at {start}"),
+        };
         return Some(Finding::new(Kind::SpanMissing, due, detail).until(start.0));
     }
     if start.0 < due {
@@ -171,6 +162,10 @@ impl<'a> Walker<'a> {
             options,
             keyring: Keyring::new(origin.clone(), options.root_key),
             keys_until: 0,
+            keyring_before_next: None,
+            bases: bases::list(ledger),
+            gaps: Vec::new(),
+            retention: Retention::default(),
             next: None,
             ledger,
             system: opaque_tenant_id(&origin, &[0; 32], &TenantId::system()),
@@ -187,6 +182,50 @@ impl<'a> Walker<'a> {
             buffer: Vec::new(),
             state: State { origin, head, frontier: Frontier::new(), tenants, names },
         }
+    }
+
+    fn walk(mut self, mut rest: &[SpanFolder]) -> Result<Report, VerifyError> {
+        let ledger = self.ledger;
+        while let Some((folder, later)) = rest.split_first() {
+            let (mut span, due) = (layout::open_span(ledger, *folder)?, self.state.head.size.0);
+            let mut context = (due > 0 && due == self.resumed_at())
+                .then(|| "verification resumed at this span's base, which may be the altered object".to_owned());
+            if span.start() > due || (span.start() == due && self.lacks_shared(&span)) {
+                match self.resume(rest)? {
+                    Resumption::After(skipped) => {
+                        rest = rest.get(skipped..).unwrap_or_default();
+                        continue;
+                    }
+                    Resumption::Refused(reason) => context = reason,
+                    Resumption::Failed(finding) => {
+                        self.coverage.not_checked.push("everything after the first finding".to_owned());
+                        return self.broken(ledger, with_causes(ledger, vec![finding]), None, &[]);
+                    }
+                }
+            }
+            let explained = |mut findings: Vec<Finding>| {
+                if let Some((first, context)) = findings.first_mut().zip(context) {
+                    first.detail = format!("{}; {context}", first.detail);
+                }
+                with_causes(ledger, findings)
+            };
+            if let Some(finding) = misplaced(*folder, later.first(), due) {
+                // Without entry 0 there are no keys to check later spans with.
+                let rest = if due == 0 && span.start() > 0 { &[] } else { rest };
+                return self.broken(ledger, explained(vec![finding.at(span.shown)]), None, rest);
+            }
+            self.excuse_packs(&mut span);
+            self.pass_over(&span);
+            self.next = later.first().copied();
+            let mut findings = self.span(&span, later.is_empty())?;
+            if !findings.is_empty() {
+                self.date_findings(&span, &mut findings);
+                return self.broken(ledger, explained(findings), Some(&span), later);
+            }
+            self.attest_span(span.start())?;
+            rest = later;
+        }
+        self.finish()
     }
 
     /// The archive does not hold: `findings` say where first, `span` is that span unless it is missing, and `rest` lies behind it.
@@ -206,6 +245,7 @@ impl<'a> Walker<'a> {
         self.next = None;
         let mut behind = self.behind(ledger, &all, span, rest)?;
         all.append(&mut behind);
+        all.extend(self.retention.notices());
         all.append(&mut self.notices);
         self.note_debris();
         Ok(Report::new(self.coverage, all))
@@ -230,13 +270,16 @@ impl<'a> Walker<'a> {
         {
             findings.push(Finding::new(Kind::TenantUnknown, 0, "no span contains entries of this tenant").of(id));
         }
-        let (confirmed, mut contradictions) = self.anchors.finish(&self.keyring, size);
+        let (confirmed, mut contradictions) = self.anchors.finish(&self.keyring, size, &self.gaps);
         self.coverage.anchors = confirmed;
         findings.append(&mut contradictions);
-        let end = End { size, sealed_by: self.next_seal_due(), proven: self.anchors.largest() };
+        let end = End { size, sealed_by: self.next_seal_due(), proven: self.anchors.largest(), gaps: &self.gaps };
         let (checked, mut contradictions) = self.receipts.finish(&self.keyring, end)?;
         self.coverage.receipts = checked;
         findings.append(&mut contradictions);
+        self.coverage.not_checked.extend(self.anchors.not_compared(&self.gaps));
+        self.coverage.not_checked.extend(self.receipts.not_compared(&self.gaps));
+        findings.extend(self.unconfirmed_classes());
         findings.extend(self.overdue(size));
         findings.extend(self.signed_approvals());
         // Two histories weigh more than a cut, and a cut more than a receipt that proves nothing.
@@ -246,6 +289,7 @@ impl<'a> Walker<'a> {
                         (--known-checkpoint, --receipt or --as-of)";
             self.coverage.not_checked.push(note.to_owned());
         }
+        findings.extend(self.retention.notices());
         findings.append(&mut self.notices);
         self.note_debris();
         Ok(Report::new(self.coverage, findings))
@@ -260,7 +304,9 @@ impl<'a> Walker<'a> {
             let note = "which calls needed signed votes, and the arguments that were signed: that requires `assent-verify replay`";
             coverage.not_checked.push(note.to_owned());
         }
-        approvers::findings(&coverage.signatures, pins)
+        let mut findings = self.audits.report_expiry(pins, &mut coverage.not_checked);
+        findings.extend(approvers::findings(&coverage.signatures, pins));
+        findings
     }
 
     /// When the ledger had to seal again.

@@ -42,7 +42,7 @@ impl FromStr for SpanName {
     }
 }
 
-fn padded(text: &str) -> Result<u64, ArchiveError> {
+pub(super) fn padded(text: &str) -> Result<u64, ArchiveError> {
     if text.len() != 20 || !text.bytes().all(|b| b.is_ascii_digit()) {
         return Err(ArchiveError::Path);
     }

@@ -7,6 +7,7 @@ mod json_oracle;
 mod notes_oracle;
 mod passkeys;
 mod tree_oracle;
+mod vectors_base;
 mod vectors_core;
 mod vectors_message;
 mod vectors_packed;

@@ -5,6 +5,7 @@
 
 mod attestations;
 mod base_state;
+mod bases;
 mod lineages;
 
 use std::collections::{BTreeMap, BTreeSet};

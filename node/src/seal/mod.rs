@@ -5,6 +5,7 @@
 
 pub mod anchor;
 pub mod attester;
+mod base;
 mod collected;
 pub mod compare;
 pub mod cosigner;

@@ -19,8 +19,8 @@ use tokio::time::Instant;
 use super::anchor::{AnchorTarget, attended};
 use super::compare::{Finding, contradiction, lacking};
 use super::sealer::{SealError, build, other, submit};
-use super::span;
 use super::step::Step;
+use super::{base, span};
 use crate::cluster::lineage;
 use crate::node::Node;
 use crate::store::seals::{CosignedRow, SealRow};
@@ -240,10 +240,15 @@ async fn upload(
         return Err(other(format!("the manifest of size {} differs from the committed one", row.size)));
     }
     let checkpoint = span::with_cosignatures(made.checkpoint, &chosen.cosignatures).map_err(other)?;
+    let (store, seal) = (node.store().clone(), row.clone());
+    let base = tokio::task::spawn_blocking(move || base::build(&store, &seal)).await.map_err(other)??;
     let names: Vec<SpanObject> = made.objects.iter().map(|(object, _)| *object).collect();
     let notes = [(SpanObject::Checkpoint, checkpoint.to_bytes()), (SpanObject::Manifest, made.manifest.to_bytes())];
     let (mut upload, mut kept) = (target.upload(made.folder, &names, row.time).await?, Vec::new());
     for (object, bytes) in made.objects.into_iter().chain(notes) {
+        if let (SpanObject::Manifest, Some(base)) = (object, &base) {
+            upload.put_base(base).await?;
+        }
         kept.push((object, upload.put(object, bytes.into()).await?));
         match object {
             SpanObject::Checkpoint => Step::CheckpointUploaded.done(node),

@@ -85,6 +85,22 @@ impl SignatureAudit {
         matches!(kind, DEMAND | SignersChanged::KIND | VoteSigned::KIND)
     }
 
+    /// Continues as the audit of an excerpt, because the tenant's next entries have expired. Only the keys remain known.
+    pub fn skip_entries(&mut self) {
+        (self.is_whole, self.approvals) = (false, Approvals::default());
+        self.signers.environments.clear();
+    }
+
+    /// Whether an entry follows a change of signers that this audit has not seen.
+    pub fn lacks_keys_for(&self, view: &EntryView<'_>) -> bool {
+        let head = || match view.kind {
+            SignersChanged::KIND => Some(SignersChanged::from_value(&view.body_value().ok()?).ok()?.previous),
+            VoteSigned::KIND => Some(VoteSigned::from_value(&view.body_value().ok()?).ok()?.signers),
+            _ => None,
+        };
+        head().is_some_and(|head| head != self.signers.head)
+    }
+
     pub(crate) const fn signers(&self) -> &Signers {
         &self.signers
     }

@@ -1,9 +1,12 @@
 //! A tenant's view of the archive as signed URLs. A pack holds other tenants' entries too, so each URL for one is signed with its `Range`.
 
 use assent_kernel::command::Caller;
-use assent_ledger::archive::{Part, SpanName, SpanObject};
-use assent_ledger::hash::Hash;
-use assent_ledger::ids::{TenantId, TreeSize};
+use assent_ledger::archive::{Base, Layout, Part, SpanFolder, SpanMap, SpanName, SpanObject};
+use assent_ledger::hash::{Hash, sha256};
+use assent_ledger::ids::{Seq, TenantId, TreeSize};
+use assent_ledger::limits::NOTE_BYTES_MAX;
+use assent_ledger::manifest::Manifest;
+use assent_ledger::note::Note;
 use assent_proto::v1;
 use assent_storage::{S3, StoredObject};
 
@@ -48,6 +51,13 @@ pub async fn page(node: &Node, request: &v1::LinksRequest, caller: &Caller) -> R
 
     let spans: Vec<_> = rows.iter().map(|row| pieces(node, &archive, row, ids)).collect();
     let mut all = futures::future::try_join_all(spans).await?.concat();
+    if all.is_empty() {
+        // Years of deleted spans take one page.
+        let next = archive.first_span_from(Seq(last.size.0)).await.map_err(unusable)?;
+        answer.size = next.map_or(anchored.0, |span| span.start.0.min(anchored.0));
+    }
+    let bases = archive.bases(from, last.size).await.map_err(unusable)?.into_iter();
+    all.extend(bases.filter(|(size, object)| object.path.ends_with(&Base::path(*size))).map(|(_, base)| (base, None)));
     let attestations = archive.attestations(from, Some(last.size)).await.map_err(unusable)?;
     all.extend(attestations.into_iter().map(|(_, object)| (object, None)));
     if request.after_size == 0 {
@@ -75,7 +85,10 @@ async fn pieces(node: &Node, archive: &AnchorTarget, row: &SealRow, ids: [Hash; 
             )));
         }
     }
-    let map = archive.map(span).await.map_err(unusable)?;
+    let map = match archive.map(span).await.map_err(unusable)? {
+        Some(map) if record.is_some() || is_committed(archive, row, &map).await? => Some(map),
+        _ => None,
+    };
     let lines = map.iter().flat_map(|map| map.tenants()).filter(|line| ids.contains(&line.id));
     let mut pieces = Vec::new();
     for parts in lines.filter_map(|line| line.parts) {
@@ -89,6 +102,16 @@ async fn pieces(node: &Node, archive: &AnchorTarget, row: &SealRow, ids: [Hash; 
     };
     pieces.extend(objects.into_iter().filter(|(name, _)| is_readable(name)).map(|(_, object)| (object, None)));
     Ok(pieces)
+}
+
+/// Whether the committed manifest lists this map. The entry that recorded its version may have expired.
+async fn is_committed(archive: &AnchorTarget, row: &SealRow, map: &SpanMap) -> Result<bool, ApiError> {
+    let folder = SpanFolder { span: SpanName { start: row.start, end: row.size }, layout: Layout::Packed };
+    let note = archive.object(folder, SpanObject::Manifest, NOTE_BYTES_MAX).await.map_err(unusable)?;
+    let note = note.filter(|note| row.cosigned.as_ref().is_some_and(|chosen| chosen.manifest == sha256(&[note])));
+    let manifest = note.and_then(|note| Manifest::parse(Note::parse(&note).ok()?.text()).ok());
+    let digest = sha256(&[map.to_string().as_bytes()]);
+    Ok(manifest.is_some_and(|manifest| manifest.objects.iter().any(|listed| listed.digest == digest)))
 }
 
 async fn link(s3: &S3, (object, part): Piece) -> Result<v1::Link, ApiError> {

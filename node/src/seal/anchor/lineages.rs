@@ -18,17 +18,24 @@ impl AnchorTarget {
         AnchorTarget { prefix, ..self.clone() }
     }
 
-    /// Takes over the spans that another archive has up to a size. Their locks count from when they were first written.
+    /// Takes over the spans and bases that another archive still has up to a size. Their locks count from when they were first written.
     ///
     /// A crash in between leaves some of them; the next try finds these as they are.
     pub async fn begin_with(&self, before: &AnchorTarget, until: TreeSize) -> Result<(), AnchorError> {
+        let bases = before.bases(TreeSize(0), until).await?;
         for folder in before.spans_from(Seq(0)).await?.into_iter().filter(|folder| folder.span.end <= until) {
             let objects = before.objects(folder).await?;
             let names: Vec<SpanObject> = objects.keys().copied().collect();
             let written = objects.values().map(|object| object.written).max().unwrap_or_default();
             let mut upload = self.upload(folder, &names, written).await?;
+            let first = bases.partition_point(|(size, _)| *size < folder.span.end);
+            for (_, object) in bases.iter().skip(first).take_while(|(size, _)| *size == folder.span.end) {
+                upload.copy_base(before, object).await?;
+            }
             for (name, object) in objects {
-                upload.put(name, before.storage().await?.read(&object, None).await?).await?;
+                if let Some(bytes) = before.read_unless_deleted(&object).await? {
+                    upload.put(name, bytes).await?;
+                }
             }
         }
         Ok(())

@@ -16,6 +16,8 @@ use crate::output::{CliError, warn};
 
 /// Bytes of one request.
 const READ_BYTES: usize = 16 << 20;
+/// Covered objects that are named. A lifecycle rule puts a delete marker on every old object.
+const WARNINGS_MAX: u64 = 20;
 
 /// What, and where to.
 #[derive(Debug, Args)]
@@ -51,6 +53,9 @@ pub async fn run(context: &Context, args: FetchArgs) -> Result<(), CliError> {
         Some(tenant) => links::fetch(context, tenant, &args.out).await?,
         None => everything(&super::open(context, args.storage).await?, &args.out).await?,
     };
+    if covered > WARNINGS_MAX {
+        warn(&format!("{} more objects were overwritten or deleted", covered - WARNINGS_MAX));
+    }
     if size == 0 {
         return Err(CliError::Failed("the storage contains no anchored span".to_owned()));
     }
@@ -87,7 +92,7 @@ impl Fetched {
     async fn span(&mut self, storage: &Storage, objects: &[StoredObject], out: &Path) -> Result<(), CliError> {
         let Some((span, folder)) = objects.first().and_then(|first| span_of(&first.path)) else { return Ok(()) };
         if !objects.iter().any(|object| object.path.ends_with("/manifest")) {
-            warn(&format!("{folder} was skipped: it has no manifest yet"));
+            warn(&format!("{folder} was skipped: it has no manifest yet, or the manifest has expired"));
             return Ok(());
         }
         self.size = self.size.max(span.end.0);
@@ -96,7 +101,9 @@ impl Fetched {
 
     async fn add(&mut self, storage: &Storage, objects: &[StoredObject], out: &Path) -> Result<(), CliError> {
         for object in objects.iter().filter(|object| object.covered) {
-            warn(&format!("{} was overwritten or deleted; fetching its first version", object.path));
+            if self.covered < WARNINGS_MAX {
+                warn(&format!("{} was overwritten or deleted; fetching its first version", object.path));
+            }
             self.covered += 1;
         }
         let is_new = |object: &&StoredObject| {
