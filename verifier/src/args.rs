@@ -44,6 +44,7 @@ Other commands, each with its own --help:
 
 A time without an offset is UTC.
 The quorum and the seal interval come from entry 0, which the root key signed.
+Objects may be missing once their signed retention has ended, by both the last seal's time and this machine's clock.
 Removal of the newest entries is detectable only with --known-checkpoint, --receipt or --as-of, so the verdict states
 its extent: `VALID up to size N, time T`.
 

@@ -13,6 +13,7 @@ mod diverged_node_is_fenced;
 mod erased_text;
 mod every_command;
 mod evidence;
+mod expired_archive;
 mod feed;
 mod fenced_node_never_leads;
 mod full_disk;

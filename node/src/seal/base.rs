@@ -1,7 +1,7 @@
 //! The public base of a marked span. It depends only on the entries before the span, so every node and every retry makes the same bytes.
 
 use assent_kernel::state::keys::KeyEvent;
-use assent_kernel::state::{Record, StateKey, StateRead};
+use assent_kernel::state::{Record, StateKey};
 use assent_ledger::archive::{Base, KeyChange};
 use assent_ledger::base::BaseMarked;
 use assent_ledger::entry::EntryView;
@@ -56,7 +56,7 @@ fn frontier(store: &Store, size: u64) -> Result<Frontier, SealError> {
 
 /// The state has no positions for key events, and older entries may be pruned, so this removes one event for each later entry.
 fn keys_before(store: &Store, start: Seq) -> Result<Vec<KeyChange>, SealError> {
-    let (mut keys, mut from) = (recorded_keys(store), start);
+    let (mut keys, mut from) = (recorded_keys(store)?, start);
     let count = keys.len();
     loop {
         let page = store.tenant_entries(&TenantId::system(), from, PAGE_ENTRIES).map_err(other)?;
@@ -68,16 +68,17 @@ fn keys_before(store: &Store, start: Seq) -> Result<Vec<KeyChange>, SealError> {
             }
         }
     }
-    if recorded_keys(store).len() == count { Ok(keys) } else { Err(other("the keys changed while a base was built")) }
+    if recorded_keys(store)?.len() == count { Ok(keys) } else { Err(other("the keys changed while a base was built")) }
 }
 
-fn recorded_keys(store: &Store) -> Vec<KeyChange> {
+/// Bypasses the state's cache, which can lag behind the entries.
+fn recorded_keys(store: &Store) -> Result<Vec<KeyChange>, SealError> {
     let change = |event: &KeyEvent| match event {
         KeyEvent::Endorsed(body) => KeyChange::Endorsed(body.clone()),
         KeyEvent::Retired(body) => KeyChange::Retired(body.clone()),
     };
-    match store.view().get(&StateKey::Keyring).as_deref() {
-        Some(Record::Keyring(record)) => record.events.iter().map(change).collect(),
-        _ => Vec::new(),
+    match store.records(|_| StateKey::Keyring, "", 1).map_err(other)?.pop() {
+        Some((_, Record::Keyring(record))) => Ok(record.events.iter().map(change).collect()),
+        _ => Err(other("the store contains no keys")),
     }
 }

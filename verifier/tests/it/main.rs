@@ -11,6 +11,7 @@ mod binary;
 mod evidence;
 mod evidence_forgery;
 mod evidence_page;
+mod expiry;
 mod genesis;
 mod mutations;
 mod packed_attacks;

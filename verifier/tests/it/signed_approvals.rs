@@ -8,8 +8,9 @@ use assent_ledger::signing::{ApproverKey, Authority, SignersChanged};
 use assent_verifier::{Kind, Report, Verdict, args, verify};
 use tempfile::TempDir;
 
+use crate::support::aged::PAST;
 use crate::support::evidence::Sample;
-use crate::support::ledger_builder::{Ledger, root_key};
+use crate::support::ledger_builder::{Ledger, created, root_key};
 
 fn sample(name: &str) -> Sample {
     Sample::load("evidence-3", name)
@@ -32,8 +33,19 @@ fn pin(records: &[Record], action: &str) -> String {
 
 /// Verifies an archive in which a quorum has sealed these entries, at the same distances.
 fn verify_sealed(records: &[Record], options: &[&str]) -> Report {
+    verify_after_expiry(None, records, options)
+}
+
+/// The same after an earlier entry of the tenant, of this type, has expired.
+fn verify_after_expiry(expired: Option<&str>, records: &[Record], options: &[&str]) -> Report {
     let (dir, tenant) = (TempDir::new().unwrap(), TenantId::new("bank").unwrap());
-    let mut ledger = Ledger::new(records[0].origin.parse().unwrap());
+    let genesis = created(records[0].origin.parse().unwrap());
+    let mut ledger = Ledger::begun_at(genesis.origin.clone(), genesis.to_value(), PAST);
+    if let Some(kind) = expired {
+        (ledger.kernel_version, ledger.classes) = (12, [(ledger.opaque(&tenant), 1)].into());
+        ledger.append(&tenant, kind, Value::empty_map(), &[]);
+        std::fs::remove_file(ledger.seal(dir.path()).join("pack-1")).unwrap();
+    }
     let shift = 100;
     for record in records {
         while ledger.head.size.0 < record.seq + shift {
@@ -80,6 +92,24 @@ fn a_recovery_is_reported_and_breaks_a_pin() {
     period.expect(Verdict::Valid, "the root key replaced all approvers' keys");
     assert_eq!(sample("run").verify(&[&first]).0, Some(Verdict::Valid));
     assert_eq!(Sample::current("run").verify(&[&first]).0, Some(Verdict::Untrusted));
+}
+
+#[test]
+fn signatures_are_checked_after_expiry_while_their_keys_remain() {
+    let mut records = sample("period").proven().records;
+    let (first, recovered) = (pin(&records, "enrol"), pin(&records, "recover"));
+    let report = verify_after_expiry(Some(kind::DECISION), &records, &[&first, &recovered]);
+    assert_eq!((report.verdict, report.coverage.signatures["bank"].signed_votes), (Verdict::Valid, 4));
+    let mut forged = records.clone();
+    set(&mut forged, (kind::SIGNATURE, 0), "tool", "other");
+    assert_eq!(verify_after_expiry(Some(kind::DECISION), &forged, &[]).verdict, Verdict::Invalid);
+
+    records.remove(find(&records, "enrol", 1));
+    for (options, verdict) in [(&[][..], Verdict::Valid), (&[first.as_str()], Verdict::Untrusted)] {
+        let report = verify_after_expiry(Some(kind::SIGNERS), &records, options);
+        let text = report.to_text();
+        assert!(report.verdict == verdict && text.contains("a change of their keys has expired"), "{text}");
+    }
 }
 
 /// Appends copies of entries.

@@ -86,6 +86,8 @@ pub struct Ledger {
     pub commit_cosignatures: bool,
     /// What its seals state; it decides the layout.
     pub kernel_version: u32,
+    /// Retention classes by opaque id; the default is 0.
+    pub classes: BTreeMap<Hash, u32>,
     pub heads_before_seal: BTreeMap<TenantId, TenantHead>,
 }
 
@@ -97,6 +99,10 @@ impl Ledger {
 
     /// Begins with any body of entry 0, as a hostile writer may, and the usual endorsements.
     pub fn begun_with(origin: Origin, genesis: Value) -> Self {
+        Ledger::begun_at(origin, genesis, START)
+    }
+
+    pub fn begun_at(origin: Origin, genesis: Value, time: u64) -> Self {
         let mut ledger = Ledger {
             head: Head::genesis(&origin),
             origin,
@@ -105,7 +111,8 @@ impl Ledger {
             nodes: MemoryNodes::new(),
             span_start: 0,
             prev_checkpoint: None,
-            time: START,
+            time,
+            classes: BTreeMap::new(),
             checkpoints: Vec::new(),
             keys: BTreeMap::new(),
             cosigned_by: vec![0, 1],
@@ -329,7 +336,7 @@ impl Ledger {
         let unpack = |id| Unpacked {
             id,
             head: heads.get(&id).map(|leaf| TenantHead { count: leaf.count, last: leaf.last }),
-            days: 0,
+            days: self.classes.get(&id).copied().unwrap_or(0),
             bundle: take(SpanObject::TenantBundle(id)),
             payloads: take(SpanObject::TenantPayloads(id)),
         };

@@ -1,5 +1,6 @@
 //! Shared by the verifier's tests.
 
+pub mod aged;
 pub mod evidence;
 pub mod files;
 pub mod ledger_builder;

@@ -33,6 +33,11 @@ pub fn world(version: u32) -> World {
 }
 
 impl World {
+    /// An archive without spans yet.
+    pub fn of(ledger: Ledger) -> World {
+        World { dir: TempDir::new().unwrap(), ledger, spans: Vec::new(), unpacked: TempDir::new().unwrap() }
+    }
+
     /// What to verify. Whoever changes a pack also writes the map that fits it; only the manifest needs a key.
     pub fn options(&self) -> Options {
         (0..self.spans.len()).for_each(|span| self.pack(span));
