@@ -54,6 +54,11 @@ impl Walker<'_> {
     /// Moves the state to the first of the `rest` that has a base, a marker and its shared objects.
     pub(crate) fn resume(&mut self, rest: &[SpanFolder]) -> Result<Resumption, VerifyError> {
         let from = Seq(self.state.head.size.0);
+        if let Some(first) = rest.first().filter(|first| first.span.start == from)
+            && open_span(self.ledger, *first)?.packs.map().is_some_and(|map| map.packs().contains_key(&0))
+        {
+            return Ok(Resumption::Refused(None));
+        }
         for (number, folder) in rest.iter().enumerate() {
             if folder.span.start <= from || !self.bases.contains(&folder.span.end) {
                 continue;
