@@ -32,7 +32,8 @@ pub async fn run(agent: &Client, clock: &WrongClock, number: u64) {
             run_id: run_id.clone(),
             inputs: payload.clone(),
             redeem: Some(Default::default()),
-            context: (call == 0).then(|| v1::CallContext { idempotency_key: run_id.clone(), ..Default::default() }),
+            context: (call == 0)
+                .then(|| v1::CallContext { tool_idempotency_key: run_id.clone(), ..Default::default() }),
             ..allowed_call(0)
         };
         let decision = agent.evaluate(request, deadline()).await.unwrap().response;
