@@ -27,11 +27,12 @@ def exported(source: Path, prefix: str) -> set[str]:
     text = source.read_text()
     kinds = {name: kind for name, kind in re.findall(r"(?m)^    (\w+): ([^;{\n]+),$", text)}
     found = set()
-    for name, field in re.findall(r'register\(\s*"(\w+)",[^;]*?(\w+)\.clone\(\)\s*,?\s*\)', text):
+    fields = re.findall(r'register\(\s*"(\w+)",[^;]*?(\w+)\.clone\(\)\s*,?\s*\)', text)
+    fields += [(name, field) for field, name in re.findall(r'(\w+): add\(\s*r,\s*"(\w+)"', text)]
+    for name, field in fields:
         kind = next((k for k in SUFFIXES if re.search(rf"\b{k}\b", kinds.get(field, ""))), "")
         found |= {f"{prefix}{name}{suffix}" for suffix in SUFFIXES.get(kind, ("",))}
-    # Gauges that are read when they are asked for.
-    return found | {f"{prefix}{name}" for name in re.findall(r'\badd\(\s*r,\s*"(\w+)"', text)}
+    return found
 
 
 def rules() -> list[dict[str, Any]]:
@@ -47,7 +48,7 @@ class Names(unittest.TestCase):
     def test_the_node_exports_what_is_asked_for(self) -> None:
         api = ROOT / "node/src/api"
         own = exported(api / "metrics.rs", "assent_") | exported(api / "observed.rs", "assent_")
-        known = own | exported(api / "process.rs", "")
+        known = own | exported(api / "history_metrics.rs", "assent_") | exported(api / "process.rs", "")
         self.assertIn("assent_raft_leader", known)
         self.assertIn("assent_decisions_total", known)
         self.assertIn("process_open_fds", known)

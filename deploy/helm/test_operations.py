@@ -96,7 +96,6 @@ class Restore(unittest.TestCase):
             (merged(ALL, {"backup": {"url": "s3://spare"}}), "both set"),
             (merged(BUCKET, {"backup": {"url": "s3://books/b?endpoint=https://s3.example"}}), "separate bucket"),
             (merged(NEEDED, {"backup": {"url": "s3://spare"}}), "networkPolicy.egress"),
-            (merged(NEEDED, {"settings": {"history": {"keep": "7d"}}}), "history.keep"),
         ):
             with self.subTest(words=words), self.assertRaisesRegex(HelmError, words):
                 render(values)
@@ -115,8 +114,9 @@ class Nodes(unittest.TestCase):
 
     def test_pruning_and_retention_are_written_only_on_request(self) -> None:
         self.assertNotRegex(one(render(ALL), "ConfigMap")["data"]["assentd.toml"], "history|retain_days")
-        config = one(render(merged(BUCKET, {"anchor": {"retainDays": 0}})), "ConfigMap")["data"]["assentd.toml"]
-        self.assertIn('[history]\nkeep = "7d"\nallow_unproven = true\ncache_bytes = 268435456\n', config)
+        values = merged(BUCKET, {"anchor": {"retainDays": 0}, "settings": {"history": {"allow_short": True}}})
+        config = one(render(values), "ConfigMap")["data"]["assentd.toml"]
+        self.assertIn('[history]\nallow_short = true\nallow_unproven = true\ncache_bytes = 268435456\nkeep = "7d"', config)
         self.assertIn("\nretain_days = 0\n", config)
 
     def test_the_erasure_time_can_be_set(self) -> None:

@@ -56,7 +56,7 @@ anchor:
   url: ""
   # S3 Object Lock settings, such as {mode: compliance, days: 365}. A compliance lock cannot be removed.
   lock: {}
-  # Days of the default retention class; 0 is permanent. Default: lock.days, or permanent without a lock.
+  # Days of the default retention class; 0 is permanent. With a lock, only lock.days or 0. Default: lock.days, or permanent without a lock.
   retainDays: null
   # An existing secret with variables such as AWS_ACCESS_KEY_ID. Default: the identity of serviceAccount.
   credentialsSecret: ""
@@ -74,9 +74,9 @@ anchor:
 # An existing service account for the pods, bound to a cloud role that can access the bucket.
 serviceAccount: ""
 
-# Pruning of old entries from the nodes' volumes. See docs/operating/pruning.md.
+# Pruning of old entries from the nodes' volumes. See docs/operating/pruning.md. Further keys go in settings.history.
 history:
-  # How long entries stay on the nodes, such as 7d. Default: nothing is pruned.
+  # How long entries stay on the nodes, such as 7d; at least 2d. Default: nothing is pruned.
   keep: ""
   # Prunes even if the archive is not proven to be write-once.
   allowUnproven: false

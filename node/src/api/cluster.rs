@@ -124,8 +124,8 @@ impl Api {
             kernel_versions: KERNEL_VERSIONS.to_vec(),
             held_reason: self.node.gate().held().unwrap_or_default(),
             archive_trouble: self.node.archive().trouble().unwrap_or_default(),
-            history_floor: 0,
-            pruning_trouble: String::new(),
+            history_floor: self.node.store().floor().0,
+            pruning_trouble: self.node.history().trouble().unwrap_or_default(),
             unendorsed_voters: self.node.unendorsed_voters().iter().map(NodeId::to_string).collect(),
         })
     }

@@ -45,6 +45,7 @@ impl Api {
         findings.push(self.certificate());
         findings.extend(self.bucket().await);
         findings.extend(self.backup());
+        findings.extend(self.history());
         findings.extend(self.others());
         findings.push(self.erasure());
         let (reasons, warnings) = (self.condition().reasons(), self.warnings());
@@ -84,6 +85,20 @@ impl Api {
         let forecast = self.node.room().forecast();
         let advice = if forecast.is_short() { ": enlarge the volume, or set or shorten history.keep" } else { "" };
         finding("disk forecast", !forecast.is_short(), format!("{forecast}{advice}"))
+    }
+
+    /// The floor is in the database, so it is not reported while the disk hangs.
+    fn history(&self) -> Option<Finding> {
+        if let Some(trouble) = self.node.history().trouble() {
+            return Some(finding("history", false, format!("old data is not being removed: {trouble}")));
+        }
+        let floor = (!self.node.sickness().is_disk_suspect()).then(|| self.node.store().floor().0)?;
+        let pruned = match floor {
+            0 => "nothing is pruned".to_owned(),
+            _ => format!("entries before seq {floor} are pruned and read from the archive"),
+        };
+        let off = if self.node.config().history.keep.is_none() { "; history.keep is not set" } else { "" };
+        Some(finding("history", true, format!("{pruned}{off}")))
     }
 
     /// An overdue erasure is among the warnings.

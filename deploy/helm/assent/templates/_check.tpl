@@ -28,9 +28,6 @@
 {{- if and $v.backup.url (eq (include "assent.bucket" $v.backup.url) (include "assent.bucket" $v.anchor.url)) }}
 {{- fail "backup.url is in the archive's bucket, from which erased data cannot be deleted: use a separate bucket without Object Lock" }}
 {{- end }}
-{{- if $v.settings.history }}
-{{- fail "settings.history is set: use history.keep, history.allowUnproven and history.cacheBytes instead" }}
-{{- end }}
 {{- if ($v.restore).enabled }}
 {{- if $v.replicas }}
 {{- fail "restore.enabled needs replicas: 0, because no node may run during a restore; see docs/operating/kubernetes.md" }}

@@ -86,19 +86,17 @@ token_file = "/api-server/token"
 tenants = {{ toJson . }}
 {{- end }}
 {{- end }}
+{{- $history := deepCopy (.Values.settings.history | default dict) }}
 {{- with .Values.history }}
-{{- if or .keep .allowUnproven .cacheBytes }}
+{{- range $key, $value := dict "keep" .keep "allow_unproven" .allowUnproven "cache_bytes" .cacheBytes }}
+{{- if $value }}{{ $_ := set $history $key $value }}{{ end }}
+{{- end }}
+{{- end }}
+{{- with $history }}
 
 [history]
-{{- with .keep }}
-keep = {{ toJson . }}
-{{- end }}
-{{- if .allowUnproven }}
-allow_unproven = true
-{{- end }}
-{{- with .cacheBytes }}
-cache_bytes = {{ int64 . }}
-{{- end }}
+{{- range $key, $value := . }}
+{{ $key }} = {{ include "assent.toml" $value }}
 {{- end }}
 {{- end }}
 {{- if or .Values.backup.url .Values.backup.claim }}
@@ -113,7 +111,7 @@ directory = "/backups"
 {{ $key }} = {{ include "assent.toml" $value }}
 {{- end }}
 {{- end }}
-{{- range $table, $keys := omit .Values.settings "backup" }}
+{{- range $table, $keys := omit .Values.settings "backup" "history" }}
 
 [{{ $table }}]
 {{- range $key, $value := $keys }}
