@@ -114,9 +114,10 @@ impl AgedLedger {
         self.administer(CommandBody::RegisterCredential(Box::new(new))).await;
     }
 
-    /// Offers the policy with a suffix.
+    /// Offers the policy, or a baseline to the system, with a suffix.
     pub async fn offer(&self, of: &str, suffix: &str) -> Seq {
-        let source = format!("{POLICY}{suffix}").into_bytes();
+        let baseline = "name: baseline\nversion: '1'\nrules: [{id: all, match: {}, decision: deny}]\n";
+        let source = format!("{}{suffix}", if of == "-" { baseline } else { POLICY }).into_bytes();
         self.administer(CommandBody::OfferBundle(OfferedSource { tenant: tenant(of), source })).await
     }
 
