@@ -17,7 +17,8 @@ from assent_ledger import Assent, Denied, Undecided
 
 def batched(node: Node) -> int:
     """The number of commands that reached the node in batches."""
-    metrics = httpx.get(f"http://127.0.0.1:{int(node.http_api.rpartition(':')[2]) - 1}/metrics", trust_env=False).text
+    [address] = re.findall(r"health +(http://\S+?)/", (node.folder / "node.log").read_text())
+    metrics = httpx.get(f"{address}/metrics", trust_env=False).text
     return int(re.findall(r"^assent_batched_commands_total (\d+)", metrics, re.MULTILINE)[0])
 
 

@@ -36,7 +36,8 @@ interface Batch {
 }
 
 export const IN_FLIGHT_MAX = 2;
-export const COMMANDS_MAX = 256;
+/** Larger batches save little, and a busy node must finish one within the timeout of an attempt. */
+export const COMMANDS_MAX = 64;
 /** Longest wait for a request to return, so that a slow call cannot hold up the others. */
 const WAIT_MAX_MS = 50;
 const COMMAND_BYTES_MAX = 64 << 10;

@@ -30,7 +30,7 @@ test("concurrent calls are batched, unless that is turned off", async () => {
   await crowd(node.client(), "lone", 1);
   assert.equal(await batched(), 0);
   await crowd(node.client(), "crowd", 300);
-  assert.ok((await batched()) >= 298);
+  assert.ok((await batched()) >= 300);
   assert.deepEqual(await node.statuses("crowd"), Array(300).fill("success"));
 });
 

@@ -22,7 +22,8 @@ from .asking import Attempt, Reply
 IN_FLIGHT_MAX = 2
 WAIT_SECONDS = 0.05
 """Longest wait for a request to return, so that a slow call cannot hold up the others."""
-COMMANDS_MAX = 256
+COMMANDS_MAX = 64
+"""Larger batches save little, and a busy node must finish one within the timeout of an attempt."""
 COMMAND_BYTES_MAX = 64 << 10
 BATCH_BYTES_MAX = 1 << 20
 FALLBACK_SECONDS = 60.0
@@ -111,6 +112,8 @@ class Batcher:
         self.is_on = is_on
         self._lock = threading.Lock()
         self._slots = threading.Semaphore(IN_FLIGHT_MAX)
+        self._senders = threading.Semaphore(IN_FLIGHT_MAX)
+        """Bounds the batches that stop waiting for a slot, so that a burst queues here and not in the node."""
         self._open: dict[Hashable, Batch] = {}
         self._resumes = 0.0
 
@@ -148,6 +151,7 @@ class Batcher:
             return member
 
     def _run(self, key: Hashable, batch: Batch, send: Sender) -> None:
+        self._senders.acquire()
         has_slot = self._slots.acquire(timeout=WAIT_SECONDS)
         with self._lock:
             batch.has_left = True
@@ -162,6 +166,7 @@ class Batcher:
         finally:
             if has_slot:
                 self._slots.release()
+            self._senders.release()
             batch.finish()
 
     def _exchange(self, members: list[Member], send: Sender) -> list[Reply]:
