@@ -25,7 +25,7 @@ use tables::{Round, Turn};
 
 /// Single callers alternate at this interval, because their latency follows the host's noise.
 const LONE_SLICE: Duration = Duration::from_millis(100);
-/// Unmeasured load in which a subject opens its connections and exchanges its tokens.
+/// Unmeasured load in which a subject opens its connections.
 const FIRST_LOAD: Duration = Duration::from_millis(300);
 
 /// A subject and its callers, which keep their connections between rounds.

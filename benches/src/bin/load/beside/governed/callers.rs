@@ -79,11 +79,13 @@ pub struct GatewayCaller {
 }
 
 impl GatewayCaller {
+    /// Connects and makes a first call, in which the gateway exchanges the token.
     pub async fn connect(port: u16, token: Option<&String>) -> Result<GatewayCaller> {
         let connection = TcpStream::connect(("127.0.0.1", port)).await.and_then(Connection::new).map_err(failed)?;
         let authorization = token.map(|token| format!("\r\nauthorization: Bearer {token}")).unwrap_or_default();
         let head = format!("POST /v1/call HTTP/1.1\r\nhost: 127.0.0.1{authorization}");
-        Ok(GatewayCaller { connection, head, run: next_number(), call: acme_call() })
+        let mut caller = GatewayCaller { connection, head, run: next_number(), call: acme_call() };
+        caller.call().await.map(|()| caller)
     }
 
     async fn call(&mut self) -> Result<()> {
