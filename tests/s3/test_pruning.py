@@ -27,25 +27,37 @@ class Pruning:
         self.pruned, self.whole, _ = self.cluster.nodes
         (self.folder / "policy.yaml").write_text(POLICY)
         self.assent("policy", "activate", self.folder / "policy.yaml", "--tenant", "acme", "--environment", "prod")
-        self.on(self.whole, "credential issue --tenant - --name auditor --role auditor --out auditor.token", None)
-        self.on(self.whole, 'memory write notes kept --value "remembered"', "agent")
+        self.ask("credential issue --tenant - --name auditor --role auditor --out auditor.token", None)
+        self.ask('memory write notes kept --value "remembered"', "agent")
         self.first = self.call("first")
         # These are denied, so no token keeps them on the node.
-        (self.folder / "many").write_text("".join(f'{{"tool":"other","inputs":{{"n":{n}}},"run_id":"r{n}"}}\n' for n in range(40)))
-        self.on(self.whole, "evaluate --many many", "agent", None)
+        (self.folder / "many").write_text(
+            "".join(f'{{"tool":"other","inputs":{{"n":{n}}},"run_id":"r{n}"}}\n' for n in range(40))
+        )
+        self.ask("evaluate --many many", "agent", None)
         self.call("second")
         self.size = self.anchored()
 
     def call(self, text):
         evaluate = f'--json evaluate --tool mail.send --inputs {{"text":"{text}"}} --run r --redeem'
-        decision = json.loads(self.on(self.pruned, evaluate, "agent"))
-        outcome = {"decision_id": decision["decision_id"], "seq": decision["seq"], "status": "success", "output": text}
-        self.cluster.ask("/v1/complete", self.folder / "agent.token", outcome)
+        decision = json.loads(self.ask(evaluate, "agent"))
+        complete = f"complete {decision['decision_id']} --seq {decision['seq']} --status success --output 1"
+        self.ask(complete, "agent")
         return int(decision["seq"])
 
-    def on(self, node, command, token="auditor", code=0):
+    def ask(self, command, token="auditor", code=0):
         who = ["--token-file", f"{token}.token"] if token else []
-        return self.program("assent", "--endpoint", f"127.0.0.1:{node.client}", *who, *command.split(), code=code)
+        return self.program("assent", *who, *command.split(), code=code)
+
+    def lead(self, node):
+        """Clients read from the leader."""
+        node_id = json.loads(self.cluster.identities[self.cluster.nodes.index(node)].read_text())["node"]
+
+        def leads():
+            self.assent("cluster", "transfer", node_id, may_fail=True)
+            return "assent_raft_leader 1" in get(node.http, "/metrics").splitlines()
+
+        until(f"{node.name} leads", leads)
 
     def restart(self, more=""):
         """Also empties the cache."""
@@ -54,6 +66,7 @@ class Pruning:
             config.write(more)
         self.pruned.start()
         self.cluster.settle()
+        self.lead(self.pruned)
 
     def prune(self):
         def is_pruned():
@@ -66,7 +79,7 @@ class Pruning:
     def blocked(self, cause):
         def is_blocked():
             self.assent("seal", may_fail=True)
-            return cause in get(self.pruned.http, "/readyz") + self.program("assent", "doctor", code=None, environment={})
+            return cause in self.program("assent", "doctor", code=None, environment={})
 
         until(f"pruning is blocked: {cause}", is_blocked)
 
@@ -74,21 +87,28 @@ class Pruning:
         """Listings, payloads, proofs, evidence and replay, as one node gives them."""
         shutil.rmtree(out := self.folder / "out", ignore_errors=True)
         out.mkdir()
-        self.on(node, "export --payloads out/export")
-        self.on(node, "evidence --tenant acme --run r --because test --sign-with keys/other.key out/case")
+        self.lead(node)
+        self.ask("export --payloads out/export")
+        self.ask("evidence --tenant acme --run r --because test --sign-with keys/other.key out/case")
         self.assertIn("VALID", self.verify("evidence", "out/case"))
-        commands = [f"--json entries --limit {self.size}", "--json entries --tenant acme --run r", "--json calls --tenant acme"]
-        commands += [f"prove {seq}" for seq in (self.first, self.first + 30)] + [f"show {self.first}"]
-        said = {command: self.on(node, command) for command in commands}
+        commands = [
+            f"--json entries --limit {self.size}",
+            "--json entries --tenant acme --run r",
+            "--json calls --tenant acme",
+        ]
+        commands += [f"prove {seq} --out out/{seq}" for seq in (self.first, self.first + 30)] + [f"show {self.first}"]
+        said = {command: self.ask(command) for command in commands}
         said["replay"] = self.program("assent-verify", "replay", "out/export", code=None)
         files = {str(path.relative_to(out)): path.read_bytes() for path in out.rglob("*") if path.is_file()}
+        # These two state when they were made. The verifier has rendered the page again from the other files.
+        del files["case/index.html"], files["case/contents"]
         return said | files
 
     def assert_same_outputs(self):
         # Nodes record reads from time to time, and a new checkpoint changes every proof.
         for _ in range(5):
             size = self.cluster.info()["size"]
-            pruned, whole = self.outputs(self.pruned), self.outputs(self.whole)
+            whole, pruned = self.outputs(self.whole), self.outputs(self.pruned)
             if self.cluster.info()["size"] == size:
                 break
         self.assertEqual([name for name in pruned | whole if pruned.get(name) != whole.get(name)], [])
@@ -97,31 +117,34 @@ class Pruning:
     def assert_reads_and_erasure(self):
         self.assertIn(b'"first"'.hex().encode(), self.assert_same_outputs()["export/payloads"])
         self.assertGreater(self.metric("cold_reads_total")[0], 0)
-        entry = json.loads(self.on(self.pruned, f"--json entries --from {self.first} --limit 1").splitlines()[0])
+        entry = json.loads(self.ask(f"--json entries --from {self.first} --limit 1").splitlines()[0])
         commitment = entry["leaf"]["payloads"][0]["commitment"]
-        self.on(self.pruned, f"payload erase --tenant acme --seq {self.first} --commitment {commitment} --yes --because x", None)
+        self.ask(f"payload erase --tenant acme --seq {self.first} --commitment {commitment} --yes --because x", None)
         self.anchored()
         self.assertNotIn(commitment.encode(), self.assert_same_outputs()["export/payloads"])
 
     def assert_refused(self, code):
-        said = self.on(self.pruned, "--deadline 8 entries --tenant acme --run r", code=None)
+        said = self.ask("--deadline 8 entries --tenant acme --run r", code=None)
         self.assertIn(code, said)
         self.assertNotIn("mail.send", said)
 
     def assert_decides_and_seals(self):
-        self.assent("cluster", "transfer", "n1", may_fail=True)
-        until("the pruned node leads", lambda: self.metric("raft_leader")[0] == 1)
-        self.assertIn("remembered", self.on(self.pruned, "memory read notes kept", "agent"))
-        self.assertIn("activated", self.on(self.pruned, "policy history --tenant acme"))
+        self.assertIn("remembered", self.ask("memory read notes kept", "agent"))
+        self.assertIn("activated", self.ask("policy history --tenant acme"))
         seq = self.call("third")
         until("the call is cosigned", lambda: min(self.metric("cosigned_size")) > seq)
         self.assertEqual(self.metric("fenced"), [0, 0, 0])
+        self.assertEqual(self.metric("raft_leader"), [1, 0, 0])
 
 
 class InDirectory(Pruning, Case):
     def test_only_what_reads_back_is_pruned_and_the_archive_cannot_be_abandoned(self):
         self.fill()
-        [pack] = [path for path in self.cluster.anchors.rglob("pack-0") if f'"seq":"{self.first}"'.encode() in path.read_bytes()]
+        [pack] = [
+            path
+            for path in self.cluster.anchors.rglob("pack-0")
+            if f'"seq":"{self.first}"'.encode() in path.read_bytes()
+        ]
         sound = pack.read_bytes()
         pack.write_bytes(sound[:-1] + bytes([sound[-1] ^ 1]))
         self.restart('[history]\nkeep = "1s"\nallow_short = true\nallow_unproven = true\n')
@@ -141,7 +164,7 @@ class InDirectory(Pruning, Case):
         self.cluster.anchors.mkdir()
         self.assert_decides_and_seals()
         self.troubled("lacks span")
-        self.assertIn("exist only in the archive", self.on(self.pruned, "cluster resume --because lost", None, None))
+        self.assertIn("exist only in the archive", self.ask("cluster resume --because lost", None, None))
 
 
 class OnMinio(Pruning, BucketCase):
@@ -173,4 +196,4 @@ class OnMinio(Pruning, BucketCase):
         self.assert_decides_and_seals()
         self.fault = self.forward
         self.anchored()
-        self.assertIn("mail.send", self.on(self.pruned, "entries --tenant acme --run r"))
+        self.assertIn("mail.send", self.ask("entries --tenant acme --run r"))
