@@ -4,8 +4,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use assent_ledger::hash::Hash;
+use futures::{StreamExt, stream};
 
-use super::limits::{SCRUB_BYTES, SCRUB_FILES};
+use super::limits::{READ_AHEAD, SCRUB_BYTES, SCRUB_FILES};
 use super::log::Piece;
 use super::medium::Stat;
 use super::vault::{Vault, WrittenUnder};
@@ -47,16 +48,19 @@ impl Scrubber {
         vault: &Vault,
         listing: impl Iterator<Item = (Object, Stat)>,
     ) -> Result<(), BackupError> {
-        for object in aside(|| self.select(listing)) {
+        let read = |object: Object| async move {
             let name = match object {
                 Object::Part(part) => copies::part_name(&part),
                 Object::Piece(piece) => piece.name(),
             };
             // Decryption authenticates the content and the name.
-            let read = unless_outage(vault.get_with_key(&name).await)?;
+            (object, vault.get_with_key(&name).await.map(|(_, key)| key))
+        };
+        let mut reads = stream::iter(aside(|| self.select(listing))).map(read).buffered(READ_AHEAD);
+        while let Some((object, read)) = reads.next().await {
+            let read = unless_outage(read)?;
             if let Some((_, verdict)) = self.files.get_mut(&object) {
-                *verdict =
-                    read.map_or_else(|error| Verdict::Damaged(error.to_string()), |(_, key)| Verdict::Intact(key));
+                *verdict = read.map_or_else(|error| Verdict::Damaged(error.to_string()), Verdict::Intact);
             }
         }
         Ok(())

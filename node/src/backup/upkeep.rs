@@ -132,6 +132,8 @@ impl Upkeep {
     ) -> Result<(), BackupError> {
         self.quiet_until = None;
         let vault = target.open(node, position.lineage).await?;
+        // Read before the listing, so that a piece that is shipped during the check is counted.
+        let shipped_bytes = node.backup().shipped_bytes();
         let mut report = self.checker.check(&vault, position.index, || last_index(node)).await?;
         if writing_term(node) != Some(self.term) {
             return Ok(());
@@ -146,8 +148,7 @@ impl Upkeep {
         let awaits_first = is_new && self.first_check.get_or_insert_with(Instant::now).elapsed() < LATE_AFTER;
         let defect = report.defect.clone().filter(|_| !awaits_first).or(fault);
         let bytes_left = config.copy_log_bytes.saturating_sub(report.log_bytes);
-        self.copy_at_bytes =
-            (config.copy_log_bytes > 0).then(|| node.backup().shipped_bytes().saturating_add(bytes_left));
+        self.copy_at_bytes = (config.copy_log_bytes > 0).then(|| shipped_bytes.saturating_add(bytes_left));
         let pause =
             bucket_pause(report.parts.len() + report.inventory.pieces.len(), node.config().erasure.batch_time());
         let quiet_until = target.is_bucket().then(|| Instant::now() + pause);
