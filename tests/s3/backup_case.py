@@ -67,7 +67,7 @@ class BackupCase(Case):
     def erase(self, text: str) -> None:
         plan = str(self.folder / f"{text}.jsonl")
         self.assertGreater(self.payloads(text, "--out", plan), 0)
-        self.assent("payload", "erase", "--tenant", "acme", "--receipt", plan, "--because", "test")
+        self.assent("payload", "erase", "--tenant", "acme", "--receipt", plan, "--yes")
 
     def erase_and_restore(self) -> None:
         """Exercises writing, listing, deleting and reading. The erasure deadline must be short."""

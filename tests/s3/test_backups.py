@@ -75,6 +75,33 @@ class Backups(BackupCase):
         self.warned(f"s3://{self.bucket}/{PREFIX}/0, a backup from before a restore")
         self.assertTrue(self.keys("1/copies"))
 
+    def test_a_pruned_ledger_is_restored_and_reads_its_history_from_the_archive(self) -> None:
+        self.create(", copy_log_bytes = 65536", '\n[history]\nkeep = "2s"\nallow_short = true')
+        self.decide(40, "early")
+        size = self.anchored()
+        listing = ("--json", "entries", "--limit", str(size))
+        entries = self.assent(*listing)
+        self.assertIn("not proven", self.cluster.info()["pruning_trouble"])
+        self.assertRegex(self.assent("doctor", may_fail=True), "!! .* history .* not proven")
+        self.assertIn("proven: in compliance mode", self.doctor())
+        until("every node has pruned", lambda: bool(self.anchored()) and min(self.metric("history_floor")) >= size)
+        self.backed_up()
+        copies = len(self.copy_reasons())
+        self.decide(50, "x" * 2000)
+        until("a copy of the pruned store", lambda: len(self.copy_reasons()) > copies)
+        self.decide(2)
+        lost, report = self.lose_all_nodes(), self.restore()
+        self.assertIn(lost, report)
+        self.assertIn("the archive matches the ledger", report)
+        # Without this table, the floor can only have come from the backup.
+        self.cluster.anchor = self.cluster.anchor.split("[history]")[0]
+        self.cluster.nodes[0].configure()
+        self.continue_ledger()
+        self.assertGreaterEqual(int(self.cluster.info()["history_floor"]), size)
+        self.assertEqual((self.assent(*listing), self.payloads("early")), (entries, 40))
+        self.assertGreater(max(self.metric("cold_reads_total")), 0)
+        self.assertRegex(self.assent("doctor", may_fail=True), "ok .* history .* are pruned")
+
     def test_a_bucket_with_object_lock_is_refused(self) -> None:
         self.create(locked=True)
         self.warned("the bucket has Object Lock")

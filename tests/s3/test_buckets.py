@@ -49,14 +49,17 @@ class AnyServer:
         seen = set()
         for span, group in itertools.groupby(objects, lambda version: version["Key"].split("/")[-2]):
             locks = {version["Key"].split("/")[-1]: self.s3.head_object(**version) for version in group}
-            classes = {name: int(name[5:]) for name in locks if name in ("pack-7", "pack-30")}
+            classes = {name: int(name[5:]) for name in locks if name.startswith("pack-")}
+            # The system's pack and the shared objects outlast the ledger's longest class by two days.
+            system = max(classes.values())
+            self.assertIn(system, (4, 32))
             seen |= set(classes)
             for name, lock in locks.items():
-                days = classes.get(name, max([2, *classes.values()]))
+                days = classes.get(name, system)
                 due = datetime.fromisoformat(sealed[int(span[21:])]) + timedelta(days)
                 self.assertTrue(due <= lock["ObjectLockRetainUntilDate"] <= due + timedelta(seconds=1), (name, lock))
                 self.assertEqual(lock["ObjectLockMode"], "GOVERNANCE" if name == "pack-7" else "COMPLIANCE")
-        self.assertEqual(seen, {"pack-7", "pack-30"})
+        self.assertEqual(seen - {"pack-2", "pack-4"}, {"pack-7", "pack-30", "pack-32"})
 
         # When one tenant's term is over and its packs are deleted, the others' evidence holds.
         ids = {
@@ -69,12 +72,16 @@ class AnyServer:
 
     def test_a_tenants_auditor_gets_the_tenants_part_only(self):
         self.two_tenants()
+        self.anchored()
+        # A change of the longest class marks a base.
+        self.assent("tenant", "retain", "zeta", "--days", "7")
         self.decide(20)
         size = self.anchored()
         fetch = ("assent", "--json", "--token-file", "auditor.token", "anchor", "fetch")
         fetched = json.loads(self.program(*fetch, "--tenant", "acme", "own", environment={}))
         report = self.verify("own", "--tenant", fetched["tenant_id"])
         self.assertRegex(report, rf"(?s)VALID up to size {size},.*acme: \d+ entries")
+        self.assertTrue(list(self.folder.glob("own/*/bases/*/base")) and "base-missing" not in report)
         packs = b"".join(pack.read_bytes() for pack in self.folder.glob("own/*/spans.2/*/pack-*"))
         self.assertTrue(b'"tenant":"acme"' in packs and b'"tenant":"zeta"' not in packs)
         self.assertEqual(json.loads(self.program(*fetch, "--tenant", "acme", "own"))["objects"], 0)
