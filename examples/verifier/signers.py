@@ -56,9 +56,16 @@ class Signers:
         self.keys: dict[str, dict[str, str]] = {}
         # The keys that no approver confirmed.
         self.notes: list[str] = []
+        self.has_ended = False
 
-    def learn(self, entry: dict[str, Any]) -> None:
+    def learn(self, entry: dict[str, Any], after_expiry: bool) -> None:
         body, scope = entry["body"], [entry["origin"], f"tenant {entry['tenant']}"]
+        if self.has_ended:
+            return
+        if after_expiry and body["previous" if entry["type"] == CHANGE else "signers"] != self.head:
+            self.has_ended = True
+            self.notes.append(f"not checked from entry {entry['seq']} on: a change of keys has expired")
+            return
         if entry["type"] == CHANGE:
             self.change(body, scope)
             return

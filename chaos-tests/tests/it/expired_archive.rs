@@ -46,6 +46,12 @@ async fn commit(node: &Node, body: CommandBody) {
     assert!(!matches!(answer, CommandAnswer::Refused(_)), "{answer:?}");
 }
 
+async fn anchored_beyond(node: &Node, size: TreeSize) {
+    let mut progress = node.store().progress();
+    let anchored = progress.wait_for(|progress| progress.anchored > size);
+    tokio::time::timeout(Duration::from_secs(60), anchored).await.unwrap().unwrap();
+}
+
 /// Six days in spans of 13 hours. `brief` has a class of one day, and the other tenants have the default of two. Each span endorses a key.
 async fn record(dir: &Path) -> (Arc<Node>, SecretKey) {
     let clock = Arc::new(PastClock(AtomicU64::new(START)));
@@ -57,6 +63,7 @@ async fn record(dir: &Path) -> (Arc<Node>, SecretKey) {
     config.anchor.retain_days = Some(2);
     let node = Node::start_with_clock(config, clock.clone()).await.unwrap();
     node.gate().opened().await;
+    anchored_beyond(&node, TreeSize(0)).await;
     let root = SecretKey::from_seed(&hex32(fs::read_to_string(dir.join("root.key")).unwrap().trim()).unwrap());
     for name in ["brief", "usual", "quiet"] {
         let new = NewTenant { tenant: tenant(name), tenant_key: random::bytes(), blind: random::bytes() };
@@ -73,11 +80,9 @@ async fn record(dir: &Path) -> (Arc<Node>, SecretKey) {
             Grant { role: keys::Role::Receipt, node: Some(NodeId(round)), from_size: TreeSize(0), to_size: None };
         let key = SecretKey::from_seed(&random::bytes()).public();
         commit(&node, CommandBody::EndorseKey(Box::new(endorse(node.origin(), &root, key, grant).unwrap()))).await;
-        let mut progress = node.store().progress();
-        let size = progress.borrow().size;
+        let size = node.store().progress().borrow().size;
         clock.0.fetch_add(13 * HOUR, Ordering::SeqCst);
-        let anchored = progress.wait_for(|progress| progress.anchored > size);
-        tokio::time::timeout(Duration::from_secs(60), anchored).await.unwrap().unwrap();
+        anchored_beyond(&node, size).await;
     }
     node.begin_stop();
     node.finish().await;
@@ -89,7 +94,8 @@ fn expired(node: &Node, anchors: &Path) -> Vec<PathBuf> {
     let (spans, mut files) = (forge::spans(anchors).unwrap(), Vec::new());
     let sealed = |size| node.store().seal(size).unwrap().unwrap().time.0;
     let last = sealed(spans.last().unwrap().0.end);
-    for (span, dir) in spans {
+    // The node may seal once before it restarts with a default class.
+    for (span, dir) in spans.into_iter().filter(|(_, dir)| !dir.join("pack-0").exists()) {
         let base = anchors.join(ledger_prefix(node.origin())).join(Base::path(span.end));
         for file in fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path()).chain(base.exists().then_some(base)) {
             let object = file.file_name().unwrap().to_str().unwrap().parse();
@@ -123,7 +129,7 @@ async fn an_archive_stays_valid_while_it_expires() {
         check(&anchors, Some(view), Verdict::Valid);
     }
     let coverage = check(&anchors, None, Verdict::Valid).coverage;
-    assert!(coverage.expired.gaps[0].start == 0 && coverage.expired.entries > 0);
+    assert!(coverage.expired.gaps.len() == 1 && coverage.expired.entries > 0);
 
     for _attempt in 0..2 {
         node.anchor().of_lineage(1).begin_with(node.anchor(), TreeSize(coverage.size)).await.unwrap();
