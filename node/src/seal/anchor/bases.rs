@@ -15,11 +15,14 @@ impl SpanUpload<'_> {
         self.target.write(&path, base.to_string().into(), self.shared).await
     }
 
-    /// Copies an object of this span's base from another archive.
+    /// Copies an object of this span's base from another archive. `state-<days>-<number>` keeps the lock of its class.
     pub(super) async fn copy_base(&self, from: &AnchorTarget, object: &StoredObject) -> Result<(), AnchorError> {
         let Some(bytes) = from.read_unless_deleted(object).await? else { return Ok(()) };
-        let path = format!("{}/{}", self.target.prefix, below(&from.prefix, object));
-        self.target.write(&path, bytes, self.shared).await
+        let path = below(&from.prefix, object);
+        match path.split('-').nth(1).and_then(|days| days.parse().ok()) {
+            Some(days) => self.target.put_state(path, bytes, days, self.sealed).await,
+            None => self.target.write(&format!("{}/{path}", self.target.prefix), bytes, self.shared).await,
+        }
     }
 }
 
