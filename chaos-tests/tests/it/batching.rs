@@ -206,7 +206,8 @@ async fn mixed_commands(real: &RealCluster, agent: &Client, node: usize) {
 #[tokio::test]
 #[ignore = "needs the programs of an older release: chaos-tests/mixed-versions.sh"]
 async fn clients_and_followers_fall_back_among_mixed_versions() {
-    let mut real = RealCluster::create_with("fallback", Binaries::in_folder(&old_programs()).unwrap(), |_| ()).await;
+    let old = Binaries::in_folder(&old_programs()).unwrap();
+    let mut real = RealCluster::create_with("fallback", old, |spec| spec.kernel_version = Some(1)).await;
     assert_eq!(submit(&real, 0, vec![command(0)]).await.unwrap_err().code(), tonic::Code::Unimplemented);
     all_allowed(&real.agent(TENANT), 0..50).await;
     real.cluster.use_programs(Binaries::find().unwrap());

@@ -47,13 +47,17 @@ test("denied, replaced, refused and oversized calls have their own results", asy
     () => call("pay_invoice", { invoiceId: "I", amount: 20000 }),
     () => call("send_mail", { to: "a@desk.example", body: "}]" }),
     () => call("send_mail", { to: "a@count.example", body: "" }),
-    () => assent.run("r".repeat(500), () => call("read_notes", {})),
+    () =>
+      assent
+        .tool("read_notes", assert.fail, { call: () => ({ idempotencyKey: "k".repeat(5000) }) })({})
+        .catch(error => error.code),
     () => call("read_notes", { text: "x".repeat(5 << 20) }),
   ];
   const [, ...together] = await Promise.all([
     crowd(assent, "good", 6),
     ...calls.map(each => assent.run("mixed", each)),
   ]);
+  assert.equal(together[3], "MALFORMED");
   for (const [index, each] of calls.entries()) assert.deepEqual(together[index], await assent.run("alone", each));
 });
 
