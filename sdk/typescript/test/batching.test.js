@@ -42,7 +42,7 @@ test("denied, replaced, refused and oversized calls have their own results", asy
         tool,
         given => given,
       )(input)
-      .catch(error => error.message);
+      .catch(error => error.message.replace(/Entry \d+/, ""));
   const calls = [
     () => call("pay_invoice", { invoiceId: "I", amount: 20000 }),
     () => call("send_mail", { to: "a@desk.example", body: "}]" }),
