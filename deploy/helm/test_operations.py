@@ -116,7 +116,9 @@ class Nodes(unittest.TestCase):
         self.assertNotRegex(one(render(ALL), "ConfigMap")["data"]["assentd.toml"], "history|retain_days")
         values = merged(BUCKET, {"anchor": {"retainDays": 0}, "settings": {"history": {"allow_short": True}}})
         config = one(render(values), "ConfigMap")["data"]["assentd.toml"]
-        self.assertIn('[history]\nallow_short = true\nallow_unproven = true\ncache_bytes = 268435456\nkeep = "7d"', config)
+        self.assertIn(
+            '[history]\nallow_short = true\nallow_unproven = true\ncache_bytes = 268435456\nkeep = "7d"', config
+        )
         self.assertIn("\nretain_days = 0\n", config)
 
     def test_the_erasure_time_can_be_set(self) -> None:

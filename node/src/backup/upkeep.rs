@@ -84,7 +84,8 @@ pub async fn keep_copies(node: Arc<Node>) {
             let begun = Instant::now();
             let checked = upkeep.round(&node, &mut target, position, &backup).await;
             node.backup().report(Task::Check, checked.err().map(|error| error.to_string()));
-            next_check = Instant::now() + pause_after(begun.elapsed());
+            // An erasure takes several checks, so slow storage must not stretch the pauses beyond its deadline.
+            next_check = Instant::now() + pause_after(begun.elapsed()).min(node.config().erasure.batch_time() / 3);
         }
     }
 }
@@ -206,9 +207,15 @@ impl Upkeep {
         if let Some(time) = remains.clean_to().filter(|time| Some(*time) > self.clean_to) {
             // No copy is being written, and the piece that is being shipped comes after the oldest copy.
             let copied = report.inventory.copies.first().map_or(0, |copy| copy.index);
-            remove_hidden(vault, copied).await?;
-            self.clean_to = Some(time);
-            node.erasure().backup_is_clean_to(time);
+            match remove_hidden(vault, copied).await {
+                // A missing permission must not stop new copies. The next deletion retries, and reports the error.
+                Err(BackupError::Bucket(..)) => self.is_purged = false,
+                Err(error) => return Err(error),
+                Ok(()) => {
+                    self.clean_to = Some(time);
+                    node.erasure().backup_is_clean_to(time);
+                }
+            }
         }
         let applied = node.store().progress().borrow().applied_index;
         Ok(remains.amend(plan, node.now(), applied))
