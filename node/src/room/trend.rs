@@ -30,7 +30,8 @@ pub fn trend(samples: &[u64]) -> Option<Trend> {
     let tooth = tooth_bytes(samples);
     let is_conclusive = |trend: &Trend| {
         let growth = trend.bytes_per_second * trend.window.as_secs_f64();
-        growth > 2.0 * tooth as f64 || (growth <= 0.0 && trend.window >= SAMPLE_EVERY * DAY as u32)
+        // Teeth that are longer than a block can add up to their depth to each slope.
+        growth > BLOCKS as f64 * tooth as f64 || (growth <= 0.0 && trend.window >= SAMPLE_EVERY * DAY as u32)
     };
     let mut recent = [HOUR, 6 * HOUR, DAY].into_iter().filter_map(|length| over(samples, length, tooth));
     recent.find(is_conclusive).or_else(|| over(samples, SAMPLES_MAX, tooth))
