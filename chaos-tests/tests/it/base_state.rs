@@ -13,6 +13,7 @@ use assent_kernel::verdict::Verdict;
 use assent_ledger::archive::SpanName;
 use assent_ledger::base_state::{BASELINE_PART, directory, object_path};
 use assent_ledger::ids::{Seq, TreeSize};
+use assent_testkit::commands::Program;
 
 use ledger::{AgedLedger, POLICY, tenant, until};
 
@@ -66,8 +67,14 @@ async fn a_recent_run_replays_after_the_first_span_has_expired() {
     for n in 0..3 {
         ledger.offer("borealis", &format!("# {n}{}\n", "x".repeat(100)).repeat(7000)).await;
     }
+    // A node keeps the hashes near permanent entries and open intents, and caches four spans. Denied calls lose theirs.
+    for _ in 0..6 {
+        futures::future::join_all((0..40).map(|_| ledger.call("borealis", "over-budget"))).await;
+        ledger.seal().await;
+    }
     let base = history(&ledger).await;
-    ledger.assent("ledger", "export all --payload-keys", &[]).await;
+    let end = ledger.node.store().seal(base).unwrap().unwrap().start.0;
+    until("old spans are pruned", || ledger.node.store().floor().0 + 16 > end).await;
     let old = |path: &PathBuf| {
         let span: SpanName = path.file_name().unwrap().to_str().unwrap().parse().unwrap();
         span.end < base
@@ -76,8 +83,15 @@ async fn a_recent_run_replays_after_the_first_span_has_expired() {
     let from_base = format!("started from base {base} ");
     // A lifecycle rule removes the tenants' packs first, and later whole spans.
     assert!(expired.iter().filter(|span| fs::remove_file(span.join("pack-3")).is_ok()).count() > 0);
+    ledger.assent("ledger", "export all --payload-keys", &["have expired"]).await;
     ledger.verify(&format!("replay {ARCHIVE} --run recent"), 0, &[&from_base, "1 decisions"]).await;
     expired.iter().for_each(|span| fs::remove_dir_all(span).unwrap());
+    ledger.run(Program::Assent, "--config client.toml --token-file acme.token export own", 1, &["--since"]).await;
+    for _ in ["new", "resumed"] {
+        ledger.assent("acme", "export late --payloads --since 1d", &["begins at entry"]).await;
+    }
+    ledger.verify("replay late --run long", 0, &[&from_base, "2 decisions"]).await;
+    ledger.assent("acme", &format!("{PREVIEW} --since 30d"), &["earlier entries have expired"]).await;
     ledger.verify(&format!("replay {ARCHIVE} --run long"), 0, &[&from_base, "2 decisions", "BUDGET"]).await;
     ledger
         .verify(&format!("what-if {ARCHIVE} --bundle draft.yaml --tenant acme"), 22, &["3 calls", "1 have a different"])

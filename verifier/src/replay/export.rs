@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::hash::{Hash, leaf_hash};
+use assent_ledger::ids::TreeSize;
 use assent_ledger::note::Note;
 use assent_ledger::tree::Frontier;
 
@@ -23,7 +24,7 @@ pub fn check(dir: &Path) -> Result<String, ReplayError> {
     };
     let checkpoint = read_checkpoint(&dir.join("checkpoint"))?;
     let ((path, mut lines), (hashes_path, mut hashes)) = (open("entries.jsonl")?, open("leaves")?);
-    let mut frontier = Frontier::new();
+    let mut frontier = read_start(&dir.join("start"))?;
     let (mut root, mut line, mut count) = (None, Vec::new(), 0u64);
     loop {
         line.clear();
@@ -41,7 +42,7 @@ pub fn check(dir: &Path) -> Result<String, ReplayError> {
         }
         frontier.append(Hash(hash));
         count += 1;
-        if count == checkpoint.size.0 {
+        if frontier.size() == checkpoint.size {
             root = Some(frontier.root());
         }
     }
@@ -52,6 +53,19 @@ pub fn check(dir: &Path) -> Result<String, ReplayError> {
         "the export agrees with its checkpoint of {} at size {}, whose signatures were not checked here",
         checkpoint.origin, checkpoint.size
     ))
+}
+
+/// The frontier before the first line. Only an export that begins at a base has the file.
+fn read_start(path: &Path) -> Result<Frontier, ReplayError> {
+    let bytes = match crate::layout::read_capped(path, 1 << 12) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Frontier::new()),
+        read => read.map_err(|source| ReplayError::Io { path: path.to_path_buf(), source })?.unwrap_or_default(),
+    };
+    let Some((size, (roots, []))) = bytes.split_first_chunk().map(|(size, rest)| (*size, rest.as_chunks())) else {
+        return Err(malformed(path, "it is not a size followed by hashes".to_owned()));
+    };
+    Frontier::from_parts(TreeSize(u64::from_be_bytes(size)), roots.iter().copied().map(Hash).collect())
+        .map_err(|error| malformed(path, error.to_string()))
 }
 
 fn read_checkpoint(path: &Path) -> Result<Checkpoint, ReplayError> {

@@ -1,4 +1,4 @@
-//! A real node whose ledger begins ten days ago, with a default retention of three days, and the programs that read it.
+//! A real, pruning node whose ledger begins ten days ago, with a default retention of three days, and the programs that read it.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
@@ -67,6 +67,9 @@ impl AgedLedger {
         drop(first);
         until("the node stops", || stopped.strong_count() == 0).await;
         config.anchor.retain_days = Some(3);
+        (config.history.keep, config.history.allow_unproven) = (Some(Duration::from_secs(2 * 86_400)), true);
+        // Reads must notice what the tests delete from the archive.
+        config.history.cache_bytes = 0;
         let node = Node::start_with_clock(config, clock.clone()).await.unwrap();
         let servers = server::start(Api::new(node.clone(), node.tls().clone())).await.unwrap();
         until("the node leads", || node.may_write()).await;
@@ -203,7 +206,7 @@ impl AgedLedger {
     }
 
     /// Runs a program, requires an exit code and some phrases, and returns its output.
-    async fn run(&self, program: Program, line: &str, code: i32, phrases: &[&str]) -> String {
+    pub async fn run(&self, program: Program, line: &str, code: i32, phrases: &[&str]) -> String {
         let commands = Commands::new(Binaries::find().unwrap(), self.dir.path(), None);
         let output = commands.output(program, &line.split(' ').collect::<Vec<_>>()).await.unwrap();
         let text = output.out + &output.err;

@@ -14,17 +14,19 @@ pub mod dare;
 mod gaps;
 mod hashes;
 mod payloads;
+mod start;
 
 use std::path::{Path, PathBuf};
 
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::hash::leaf_hash;
 use assent_ledger::ids::Time;
-use assent_sdk::{Client, v1};
+use assent_sdk::{Client, ClientError, v1};
 use clap::{Args, ValueEnum};
 use serde_json::json;
 
 use self::copy::{LedgerCopy, Tally};
+use self::gaps::Gaps;
 use self::hashes::LeafHashes;
 use crate::context::Context;
 use crate::output::{CliError, warn};
@@ -50,7 +52,7 @@ pub struct ExportArgs {
     /// DARE records of this run only
     #[arg(long, value_name = "ID")]
     run: Option<String>,
-    /// DARE records from this time on
+    /// Begin at the newest base before this time; with `--format dare`, at this time
     #[arg(long, value_name = "TIME", value_parser = crate::clock::time)]
     since: Option<Time>,
     /// DARE records before this time
@@ -80,8 +82,8 @@ pub async fn run(context: &Context, args: ExportArgs) -> Result<(), CliError> {
 }
 
 async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError> {
-    if args.run.is_some() || args.since.is_some() || args.until.is_some() || args.yaml {
-        return Err(CliError::Usage("--run, --since, --until and --yaml require --format dare".to_owned()));
+    if args.run.is_some() || args.until.is_some() || args.yaml {
+        return Err(CliError::Usage("--run, --until and --yaml require --format dare".to_owned()));
     }
     if args.tenant.is_some() && !args.payloads && !args.payload_keys {
         return Err(CliError::Usage("--tenant requires --payloads, --payload-keys or --format dare".to_owned()));
@@ -91,7 +93,11 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
     let checked = trust.checkpoint(&client, &note).await?;
     let checkpoint = checked.verified.checkpoint();
     std::fs::create_dir_all(&args.out).map_err(|e| failed(&args.out, &e))?;
-    let mut copy = LedgerCopy::open(&args.out, checkpoint.size.0)?;
+    start::write(context, &client, &args, checkpoint.size.0).await?;
+    let frontier = start::read(&args.out)?;
+    let start = frontier.size().0;
+    let gaps = Gaps::starting_at(context, &client, start).await?;
+    let mut copy = LedgerCopy::open(&args.out, checkpoint.size.0, frontier, gaps)?;
     let resumed = copy.tally().count;
     download(context, &client, &mut copy, checkpoint.size.0).await?;
     copy.tally().check_gaps()?;
@@ -100,7 +106,7 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
     let tmp = args.out.join("checkpoint.tmp");
     std::fs::write(&tmp, &note).and_then(|()| std::fs::rename(&tmp, &path)).map_err(|e| failed(&path, &e))?;
     let opened = match args.payloads || args.payload_keys {
-        true => Some(payloads::export(context, &client, &args).await?),
+        true => Some(payloads::export(context, &client, &args, start).await?),
         false => None,
     };
     for (file, is_rewritten) in [("payloads", args.payloads), ("payload-keys", args.payload_keys)] {
@@ -112,14 +118,19 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
     }
     let &Tally { count, hashes_only, .. } = copy.tally();
     let value = json!({
-        "entries": count.to_string(), "new": (count - resumed).to_string(), "hashes_only": hashes_only.to_string(),
+        "start": start.to_string(), "entries": (count - start).to_string(),
+        "new": (count - resumed).to_string(), "hashes_only": hashes_only.to_string(),
         "size": checkpoint.size.to_string(), "root": checkpoint.root.to_string(), "folder": args.out,
         "payloads": opened.as_ref().map(|opened| opened.written.to_string()),
         "payloads_gone": opened.as_ref().map(|opened| opened.gone.to_string()),
     });
     context.out().emit(&value, || {
         let (new, directory, Checkpoint { root, size, .. }) = (count - resumed, args.out.display(), checkpoint);
+        let count = count - start;
         let mut text = format!("{count} entries ({new} new) in {directory}; root {root} verified at size {size}");
+        if start > 0 {
+            text.push_str(&format!("; begins at entry {start}"));
+        }
         if hashes_only > 0 {
             let which = if copy.tally().gaps.exist { "that have expired or belong to" } else { "of" };
             text.push_str(&format!("; {hashes_only} entries {which} other tenants are hashes only"));
@@ -159,6 +170,16 @@ fn check_root(tally: &Tally, checkpoint: &Checkpoint) -> Result<(), CliError> {
         }
         None => format!("the node returned {} entries, fewer than the checkpoint's {size}; retry", tally.count),
     }))
+}
+
+/// Adds the remedy to the error for leaf hashes that neither the node nor the archive has any more.
+fn expired(error: ClientError) -> CliError {
+    match error {
+        ClientError::Refused { code, message } if code == "NOT_FOUND" => CliError::Failed(format!(
+            "{message}; export into a new directory, with a time within the retention as --since"
+        )),
+        error => error.into(),
+    }
 }
 
 fn failed(path: &Path, error: &dyn std::fmt::Display) -> CliError {

@@ -30,14 +30,16 @@ impl<'a> TenantBases<'a> {
         context: &Context,
         client: &'a Client,
         tenant: &'a str,
+        start: u64,
         with_keys: bool,
     ) -> Result<Self, CliError> {
-        let bases = match client.bases(tenant, with_keys, context.deadline()).await {
+        let mut bases = match client.bases(tenant, with_keys, context.deadline()).await {
             Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" || code.ends_with("UNIMPLEMENTED") => {
                 Vec::new()
             }
             bases => bases?,
         };
+        bases.retain(|base| base.size > start);
         Ok(TenantBases { client, tenant, bases })
     }
 

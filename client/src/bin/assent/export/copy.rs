@@ -26,6 +26,8 @@ pub struct LedgerCopy {
     /// Hashes that are not written yet. They must not reach the disk before their lines.
     pending: Vec<u8>,
     tally: Tally,
+    /// The position of the first line.
+    start: u64,
     /// Positions whose lines an earlier run left empty.
     kept_empty: Vec<Range<u64>>,
     /// Hashes that an earlier run wrote beyond the checkpoint, which no signature covers yet.
@@ -35,7 +37,7 @@ pub struct LedgerCopy {
 /// Running totals over all positions of an export.
 #[derive(Default)]
 pub struct Tally {
-    /// Number of positions.
+    /// The position after the last line.
     pub count: u64,
     /// Number of positions with only a hash.
     pub hashes_only: u64,
@@ -75,7 +77,7 @@ impl Tally {
 
 impl LedgerCopy {
     /// Creates or resumes an export. Every kept line is hashed again; lines without a hash, which a crash leaves, are truncated.
-    pub fn open(directory: &Path, checkpoint_size: u64) -> Result<Self, CliError> {
+    pub fn open(directory: &Path, checkpoint_size: u64, frontier: Frontier, gaps: Gaps) -> Result<Self, CliError> {
         let io = |error: std::io::Error| failed(directory, &error);
         let open = |name: &str| {
             let path = directory.join(name);
@@ -83,15 +85,16 @@ impl LedgerCopy {
             file.map_err(|e| failed(&path, &e))
         };
         let (lines, hashes) = (open(LINES)?, open(HASHES)?);
-        let mut tally = Tally { checkpoint_size, ..Tally::default() };
+        let start = frontier.size().0;
+        let mut tally = Tally { checkpoint_size, count: start, frontier, gaps, ..Tally::default() };
         let (mut kept_empty, mut kept_unsealed) = (Vec::<Range<u64>>::new(), Vec::new());
         let (mut line_reader, mut hash_reader) = (BufReader::new(&lines), BufReader::new(&hashes));
         let (mut line, mut hash, mut offset) = (Vec::new(), Hash([0; 32]), 0);
-        for seq in 0..hashes.metadata().map_err(io)?.len() / 32 {
+        for seq in start..start + hashes.metadata().map_err(io)?.len() / 32 {
             hash_reader.read_exact(&mut hash.0).map_err(io)?;
             line.clear();
             offset += line_reader.read_until(b'\n', &mut line).map_err(io)? as u64;
-            let leaf = check_line(&line, seq, hash)?;
+            let leaf = check_line(&line, seq, seq - start + 1, hash)?;
             match kept_empty.last_mut() {
                 _ if !leaf.is_empty() => {}
                 Some(range) if range.end == seq => range.end += 1,
@@ -100,9 +103,9 @@ impl LedgerCopy {
             kept_unsealed.extend((seq >= checkpoint_size).then_some(hash));
             tally.add(leaf, hash)?;
         }
-        truncate(&lines, offset).and_then(|()| truncate(&hashes, tally.count * 32)).map_err(io)?;
+        truncate(&lines, offset).and_then(|()| truncate(&hashes, (tally.count - start) * 32)).map_err(io)?;
         let (directory, lines) = (directory.to_owned(), BufWriter::new(lines));
-        Ok(LedgerCopy { directory, lines, hashes, pending: Vec::new(), tally, kept_empty, kept_unsealed })
+        Ok(LedgerCopy { directory, lines, hashes, pending: Vec::new(), tally, start, kept_empty, kept_unsealed })
     }
 
     pub const fn tally(&self) -> &Tally {
@@ -120,11 +123,17 @@ impl LedgerCopy {
         let next_empty = self.kept_empty.get(self.kept_empty.partition_point(|range| range.end <= seq));
         if next_empty.is_some_and(|range| range.contains(&seq)) {
             let cause = "it was removed, or exported with another credential";
-            return Err(not_valid(&format!("line {} of {LINES} (entry {seq}) is empty: {cause}", seq + 1)));
+            return Err(not_valid(&format!(
+                "line {} of {LINES} (entry {seq}) is empty: {cause}",
+                seq - self.start + 1
+            )));
         }
         let unsealed = seq.checked_sub(self.tally.checkpoint_size).and_then(|index| usize::try_from(index).ok());
         if unsealed.and_then(|index| self.kept_unsealed.get(index)).is_some_and(|kept| *kept != hash) {
-            return Err(not_valid(&format!("line {} of {LINES} (entry {seq}) differs from the ledger", seq + 1)));
+            return Err(not_valid(&format!(
+                "line {} of {LINES} (entry {seq}) differs from the ledger",
+                seq - self.start + 1
+            )));
         }
         Ok(())
     }
@@ -149,7 +158,7 @@ impl LedgerCopy {
 }
 
 /// The leaf in a kept line, which must be empty or match its hash.
-fn check_line(line: &[u8], seq: u64, hash: Hash) -> Result<&[u8], CliError> {
+fn check_line(line: &[u8], seq: u64, number: u64, hash: Hash) -> Result<&[u8], CliError> {
     let matches = |leaf: &&[u8]| leaf.is_empty() || leaf_hash(leaf) == hash;
     let problem = match line.strip_suffix(b"\n") {
         Some(leaf) if matches(&leaf) => return Ok(leaf),
@@ -157,7 +166,7 @@ fn check_line(line: &[u8], seq: u64, hash: Hash) -> Result<&[u8], CliError> {
         Some(_) => "was altered",
         None => "is missing or truncated",
     };
-    Err(not_valid(&format!("line {} of {LINES} (entry {seq}) {problem}", seq + 1)))
+    Err(not_valid(&format!("line {number} of {LINES} (entry {seq}) {problem}")))
 }
 
 fn not_valid(problem: &str) -> CliError {

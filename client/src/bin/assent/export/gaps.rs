@@ -5,8 +5,13 @@ use std::ops::Range;
 
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::{TenantId, Time};
+use assent_sdk::{Client, v1};
 use serde_json::Value;
 
+use crate::context::Context;
+use crate::output::CliError;
+
+const RETENTION_SET: &str = "assent.retention.set";
 const DAY_MICROS: u64 = 86_400_000_000;
 
 struct Gap {
@@ -33,15 +38,31 @@ struct Chain {
 #[derive(Default)]
 pub struct Gaps {
     chains: BTreeMap<String, Chain>,
+    /// The export's first position.
+    start: u64,
     /// Whether any entry is missing.
     pub exist: bool,
 }
 
 impl Gaps {
+    /// For an export that begins at `start`, with the retention classes that were set before it.
+    pub async fn starting_at(context: &Context, client: &Client, start: u64) -> Result<Gaps, CliError> {
+        let mut gaps = Gaps { start, ..Gaps::default() };
+        if start > 0 {
+            let request = v1::EntriesRequest { r#type: RETENTION_SET.to_owned(), ..Default::default() };
+            let mut entries = client.entries(request, context.deadline()).await?;
+            while let Some(record) = entries.next().await?.filter(|record| record.seq < start) {
+                gaps.add(&EntryView::parse(&record.leaf).map_err(|e| CliError::Failed(e.to_string()))?);
+            }
+        }
+        Ok(gaps)
+    }
+
     /// Takes the next visible entry.
     pub fn add(&mut self, entry: &EntryView<'_>) {
         let chain = self.chains.entry(entry.tenant.to_owned()).or_default();
-        if chain.next_tseq != entry.tseq.0 {
+        // A replay checks a chain's first line after a later start against the base.
+        if chain.next_tseq != entry.tseq.0 && (self.start == 0 || chain.next_seq > self.start) {
             self.exist = true;
             // A chain's first entry never expires from a node.
             let after = if chain.next_tseq == 0 { Time(u64::MAX) } else { chain.time };
@@ -49,7 +70,7 @@ impl Gaps {
         }
         (chain.next_tseq, chain.next_seq, chain.time) =
             (entry.tseq.0.saturating_add(1), entry.seq.0.saturating_add(1), entry.time);
-        if entry.kind == "assent.retention.set" {
+        if entry.kind == RETENTION_SET {
             let days = number(entry, "days").filter(|days| *days > 0);
             chain.has_own_class = days.is_some();
             chain.shortest_days = chain.shortest_days.into_iter().chain(days).min();

@@ -20,7 +20,10 @@ impl LeafHashes {
     /// The hash of entry `seq` in a ledger that is known to have `size` entries.
     pub async fn get(&mut self, context: &Context, client: &Client, seq: u64, size: u64) -> Result<Hash, CliError> {
         if self.cached(seq).is_none() {
-            self.hashes = client.leaf_hashes(seq, size.saturating_sub(seq).min(WINDOW), context.deadline()).await?;
+            self.hashes = client
+                .leaf_hashes(seq, size.saturating_sub(seq).min(WINDOW), context.deadline())
+                .await
+                .map_err(super::expired)?;
             self.start = seq;
         }
         self.cached(seq).ok_or_else(|| CliError::Failed(format!("the node returned no hash for entry {seq}")))

@@ -41,7 +41,7 @@ struct Lines {
 
 /// Fetches the payloads of all exported entries, or of one tenant's and the ledger's own, and writes them and their keys into the folder, as far as
 /// they are asked for.
-pub async fn export(context: &Context, client: &Client, args: &ExportArgs) -> Result<Opened, CliError> {
+pub async fn export(context: &Context, client: &Client, args: &ExportArgs, start: u64) -> Result<Opened, CliError> {
     let entries = args.out.join("entries.jsonl");
     let mut lines = BufReader::new(File::open(&entries).map_err(|e| failed(&entries, &e))?);
     let mut batch = Batch {
@@ -82,7 +82,7 @@ pub async fn export(context: &Context, client: &Client, args: &ExportArgs) -> Re
         }
     }
     batch.write().await?;
-    batch.write_bases(&args.out, &tenants).await?;
+    batch.write_bases(&args.out, &tenants, start).await?;
     batch.payloads.into_iter().chain(batch.keys).try_for_each(Lines::finish)?;
     Ok(batch.opened)
 }
@@ -102,11 +102,11 @@ struct Batch<'a> {
 }
 
 impl Batch<'_> {
-    async fn write_bases(&mut self, out: &Path, tenants: &BTreeSet<String>) -> Result<(), CliError> {
+    async fn write_bases(&mut self, out: &Path, tenants: &BTreeSet<String>, start: u64) -> Result<(), CliError> {
         let mut lists = Vec::new();
         for tenant in tenants {
             let client = if tenant == LocalNode::TENANT { &self.local } else { self.client };
-            lists.push(TenantBases::list(self.context, client, tenant, self.keys.is_some()).await?);
+            lists.push(TenantBases::list(self.context, client, tenant, start, self.keys.is_some()).await?);
         }
         if let Some(keys) = &mut self.keys {
             bases::keys(&lists).into_iter().try_for_each(|(id, key)| keys.add(&[id, key]))?;
