@@ -11,8 +11,10 @@ use crate::state::{Record, StateKey, StateRead, StateWrite};
 /// The class of a tenant's pack in the span that begins at `span_start`; 0 never expires. It never changes once the span is sealed.
 pub fn signed_days(state: &impl StateRead, tenant: &TenantId, span_start: Seq) -> u32 {
     if tenant.is_system() {
-        let longest = days_at(state, StateKey::LongestClass, span_start);
-        return if longest == 0 { 0 } else { longest + SHARED_EXTRA_DAYS };
+        // The system's entries also confirm the previous span's manifest, and must last as long as that span.
+        let spans = [Seq(span_start.0.saturating_sub(1)), span_start];
+        let [before, own] = spans.map(|at| days_at(state, StateKey::LongestClass, at));
+        return if before == 0 || own == 0 { 0 } else { before.max(own) + SHARED_EXTRA_DAYS };
     }
     match retention_days(state, tenant, span_start) {
         0 => retention_days(state, &TenantId::system(), span_start),

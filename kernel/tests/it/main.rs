@@ -82,6 +82,7 @@ mod observe;
 mod orchestration;
 mod outcomes;
 mod own_tenant;
+mod partitions;
 mod permanent_fields;
 mod pipeline;
 mod readers;
