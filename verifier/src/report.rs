@@ -105,15 +105,6 @@ impl Report {
         Report { verdict: verdict.unwrap_or(Verdict::Valid), coverage, findings }
     }
 
-    /// The start of the first span from which no entry has expired: of the system and the named tenant, or of all verified tenants.
-    /// Earlier spans may contain objects that were not verified.
-    pub fn contiguous_from(&self, tenant: Option<&str>) -> Seq {
-        let Coverage { expired, names, .. } = &self.coverage;
-        let is_selected = |id| tenant.is_none_or(|tenant| names.get(id).is_some_and(|name| name == tenant));
-        let packs = expired.tenants.iter().filter(|(id, _)| is_selected(*id)).map(|(_, end)| *end);
-        Seq(packs.chain(expired.gaps.last().map(|gap| gap.end)).max().unwrap_or(0))
-    }
-
     /// The finding that decides, if any does.
     pub fn decisive(&self) -> Option<&Finding> {
         self.findings.iter().find(|f| f.kind.verdict() == self.verdict && self.verdict != Verdict::Valid)

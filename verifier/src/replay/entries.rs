@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::fs::File;
 use std::io::{BufRead, BufReader};
+use std::ops::Range;
 use std::path::PathBuf;
 
 use assent_kernel::event::EventBody;
@@ -34,9 +35,13 @@ enum Source {
 
 impl<'a> Entries<'a> {
     /// Opens a record. A first pass finds the erased payloads and the start, and checks that the filters name something in the record.
-    pub fn open(task: &'a Task, payloads: &'a Payloads) -> Result<(Entries<'a>, Start), ReplayError> {
+    pub fn open(
+        task: &'a Task,
+        payloads: &'a Payloads,
+        skipped: &[Range<u64>],
+    ) -> Result<(Entries<'a>, Start), ReplayError> {
         let (mut names, mut survey) = (Names::default(), Survey::default());
-        for recorded in Entries::start(task, payloads)? {
+        for recorded in Entries::start(task, payloads, skipped)? {
             let recorded = recorded?;
             names.add(task, &recorded);
             if is_selected(task.tenant.as_deref(), &recorded) {
@@ -47,14 +52,14 @@ impl<'a> Entries<'a> {
             }
         }
         names.check(task)?;
-        let entries = Entries::start(task, payloads)?;
+        let entries = Entries::start(task, payloads, skipped)?;
         let root = if let Source::Archive { ledger, .. } = &entries.source { &ledger.dir } else { &task.dir };
         let start = start::choose(task, root, &survey)?;
         let tenant = start.tenant.as_ref().map(ToString::to_string).or_else(|| task.tenant.clone());
         Ok((Entries { tenant, from: start.state.start(), ..entries }, start))
     }
 
-    fn start(task: &'a Task, payloads: &'a Payloads) -> Result<Entries<'a>, ReplayError> {
+    fn start(task: &'a Task, payloads: &'a Payloads, skipped: &[Range<u64>]) -> Result<Entries<'a>, ReplayError> {
         let source = match &task.verify {
             Some(options) => {
                 let found = layout::find_ledger(&task.dir, options.origin.as_ref(), &options.root_key)?;
@@ -62,7 +67,9 @@ impl<'a> Entries<'a> {
                     path: task.dir.clone(),
                     reason: "the directory contains no such ledger".to_owned(),
                 })?;
-                let (folders, _) = layout::list_spans(&ledger)?;
+                let (mut folders, _) = layout::list_spans(&ledger)?;
+                // What remains of the spans that verification skipped is unverified.
+                folders.retain(|folder| !skipped.iter().any(|gap| gap.contains(&folder.span.start.0)));
                 Source::Archive { ledger, folders: folders.into_iter() }
             }
             None => {

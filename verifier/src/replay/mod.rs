@@ -97,19 +97,19 @@ pub struct ReplayOutput {
 
 /// Verifies what can be verified, then replays it.
 pub fn run(task: &Task) -> Result<ReplayOutput, ReplayError> {
-    let verified = match &task.verify {
+    let (verified, skipped) = match &task.verify {
         Some(options) => {
             let report = verify(options)?;
             if report.verdict != Verdict::Valid {
                 let text = if task.json { format!("{}\n", report.to_json()) } else { report.to_text() };
                 return Ok(ReplayOutput { text, code: report.verdict.exit_code() });
             }
-            report.headline()
+            (report.headline(), report.coverage.expired.gaps)
         }
-        None => export::check(&task.dir)?,
+        None => (export::check(&task.dir)?, Vec::new()),
     };
     let payloads = Payloads::load(task)?;
-    let entries = Entries::open(task, &payloads)?;
+    let entries = Entries::open(task, &payloads, &skipped)?;
     match (&task.bundle, task.preset, &task.selection.run) {
         (Some(path), ..) => {
             let source = std::fs::read(path).map_err(|source| ReplayError::Io { path: path.clone(), source })?;

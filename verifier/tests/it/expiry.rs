@@ -39,16 +39,16 @@ fn says(report: &Report, verdict: Verdict, text: &str) {
 #[test]
 fn expired_packs_are_one_notice_and_kept_records_are_still_compared() {
     let world = ten_days();
-    assert_eq!(world.verify().contiguous_from(None), Seq(0));
+    assert_eq!(world.verify().coverage.expired.entries, 0);
     world.delete(0..3, "pack-2");
     world.delete(4..8, "pack-2");
     for report in both_views(&world) {
         says(&report, Verdict::Valid, "pack-2 is missing from 7 spans");
-        assert_eq!((report.coverage.expired.entries, report.contiguous_from(None)), (14, Seq(world.end(7))));
+        assert_eq!(report.coverage.expired.entries, 14);
     }
     let report = against(&world, &world, 1);
     assert_eq!((report.coverage.anchors.len(), report.coverage.receipts.confirmed), (1, 1));
-    assert_eq!(["acme", "borealis"].map(|name| report.contiguous_from(Some(name)).0), [world.end(7), 0]);
+    assert_eq!(Vec::from_iter(report.coverage.expired.tenants.values().copied()), [world.end(7)]);
     assert!(report.to_json().contains(r#""expired":{"entries":"14""#));
     let fork = against(&world, &AgedArchive::new(PAST + 1).days(2, 2, 4).world, 1);
     says(&fork, Verdict::Diverged, "receipt-contradicts");
