@@ -1,6 +1,6 @@
 //! A node whose clock is ahead by the seconds in a file in its cluster's directory.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,6 +10,11 @@ use assent_node::node::Node;
 
 pub const FILE: &str = "clock";
 pub const READ_EVERY: Duration = Duration::from_millis(20);
+
+/// This program, or the other build of it that `ASSENT_WINDOWS_NODE` names.
+pub fn program() -> PathBuf {
+    std::env::var_os("ASSENT_WINDOWS_NODE").map_or_else(|| std::env::current_exe().unwrap(), PathBuf::from)
+}
 
 pub async fn serve(config: &Path) {
     tracing_subscriber::fmt().with_env_filter("warn,assent_node=info").with_writer(std::io::stderr).init();

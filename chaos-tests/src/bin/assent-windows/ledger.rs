@@ -68,7 +68,7 @@ impl Ledger {
         let history = if prunes { "[history]\nkeep = '2d'" } else { "" };
         let anchor = format!("url = '{url}'\nlock = {{ mode = 'compliance', days = 365 }}\n{history}");
         cluster.edit_config(0, |text| text.replace("directory = \"../worm\"", &anchor)).unwrap();
-        cluster.use_programs(Binaries { assentd: std::env::current_exe().unwrap(), ..Binaries::find().unwrap() });
+        cluster.use_programs(Binaries { assentd: clocked::program(), ..Binaries::find().unwrap() });
         cluster.start_all().unwrap();
         cluster.found(&spec).await.unwrap();
         // Proves the lock. It also objects to a single node, so its exit code says nothing.
@@ -157,7 +157,7 @@ impl Ledger {
         fs::write(dir.join("assentd.toml"), text).unwrap();
         let init = ["init", "--config", "n2/assentd.toml", "--out", "n2/identity.json"];
         self.commands.run(Program::Assentd, &init).await.unwrap();
-        let mut command = Command::new(std::env::current_exe().unwrap());
+        let mut command = Command::new(clocked::program());
         command.args(["run", "--config"]).arg(dir.join("assentd.toml"));
         let mut process = Process::start(command, "n2", &dir.with_extension("log"), false).unwrap();
         until("the new node listens", 10, async || listens(new[0])).await;

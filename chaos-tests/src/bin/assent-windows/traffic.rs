@@ -31,7 +31,7 @@ pub async fn run(agent: &Client, clock: &WrongClock, number: u64) {
             request_id: request_id(clock),
             run_id: run_id.clone(),
             inputs: payload.clone(),
-            redeem: Some(Default::default()),
+            redeem: Some(v1::Redemption { request_id: request_id(clock), ..Default::default() }),
             context: (call == 0)
                 .then(|| v1::CallContext { tool_idempotency_key: run_id.clone(), ..Default::default() }),
             ..allowed_call(0)
