@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use assent_chaos_tests::support::hosted_node::HostedNode;
-use assent_chaos_tests::support::real_cluster::RealCluster;
+use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster};
 use assent_kernel::decide::expired_ranges;
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::entry::Entry;
@@ -11,7 +11,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId};
 use assent_node::node::Node;
 use assent_node::random;
-use assent_sdk::RequestId;
+use assent_sdk::{Deadline, RequestId};
 use serde_json::{Value, json};
 
 use super::every_command::play::{BUNDLE, Play, call, with_id};
@@ -127,6 +127,13 @@ async fn expiry_spares_what_is_live_held_or_of_another_class() {
     assert!(live.into_iter().all(is_expired) && !is_expired(held) && !is_expired(long));
     until("the keys to be destroyed", || !has_key(early) && !has_key(late)).await;
     assert_eq!((live.map(has_key), has_key(held), has_key(long)), ([true; 3], true, true));
+    let is_listed =
+        |(seq, _): (u64, Hash)| node.store().lister(None).unwrap().leaves(&[Seq(seq)], None).unwrap()[0].1.is_some();
+    assert_eq!((live.map(is_listed), is_listed(held), is_listed(early)), ([true; 3], true, false));
+    let hash = node.store().leaf_hash_at(Seq(early.0)).unwrap().unwrap().to_string();
+    let operator = real.cluster.client().unwrap();
+    let has_expired = async |hash: &str| operator.has_expired(early.0, hash, Deadline::after(CALL_MAX)).await.unwrap();
+    assert!(has_expired(&hash).await && !has_expired("another history").await);
 
     play.ok("Control.ReleaseHold", "operator", dated(node, json!({"tenant": name, "name": "case"}))).await;
     span_with_call(&mut play, node, "busy").await;

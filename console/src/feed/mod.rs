@@ -147,6 +147,9 @@ async fn check_history(client: &Client, mark: &Mark) -> Result<(), FeedError> {
         let request = EntriesRequest { from_seq: mark.seq, limit: 1, ..EntriesRequest::default() };
         match client.entries(request, deadline()).await?.next().await? {
             Some(record) if hex::encode(&record.leaf_hash) == mark.hash => return Ok(()),
+            Some(record) if record.seq > mark.seq && client.has_expired(mark.seq, &mark.hash, deadline()).await? => {
+                return Ok(());
+            }
             // After a failover, the node may not have applied the entry yet.
             None if started.elapsed() < LAGGING_NODE_WAIT => tokio::time::sleep(RECONNECT_DELAY).await,
             _ => return Err(FeedError::HistoryChanged),

@@ -117,6 +117,18 @@ impl Client {
         Ok(response)
     }
 
+    /// For an entry that was read earlier and is no longer listed: whether it has expired, as opposed to being lost in a restore.
+    pub async fn has_expired(&self, seq: u64, leaf_hash: &str, deadline: Deadline) -> Result<bool, ClientError> {
+        if self.cluster_info(deadline).await?.size <= seq {
+            return Ok(false);
+        }
+        match self.leaf_hashes(seq, 1, deadline).await {
+            // Its whole span has expired.
+            Err(error) if is_refusal(&error, "NOT_FOUND") => Ok(true),
+            hashes => Ok(hashes?.iter().any(|hash| hash.to_string() == leaf_hash)),
+        }
+    }
+
     /// The leaf hashes of `count` entries of any tenant. Each request may take as long as the deadline allows the first.
     pub async fn leaf_hashes(&self, from_seq: u64, count: u64, deadline: Deadline) -> Result<Vec<Hash>, ClientError> {
         let (timeout, end, mut hashes) = (deadline.remaining(), from_seq.saturating_add(count), Vec::new());

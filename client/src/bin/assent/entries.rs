@@ -183,7 +183,10 @@ pub async fn show(context: &Context, args: ShowArgs) -> Result<(), CliError> {
     let mut entries = client.entries(request, context.deadline()).await?;
     let record = entries.next().await?.filter(|record| record.seq == args.seq);
     let Some(record) = record else {
-        return Err(CliError::Failed(format!("there is no entry {} that this credential may read", args.seq)));
+        return Err(CliError::Failed(format!(
+            "there is no entry {} that this credential may read, or it has expired",
+            args.seq
+        )));
     };
     let value = to_json(&record)?;
     if record.leaf.is_empty() {

@@ -2,12 +2,13 @@
 
 use assent_kernel::decide::{expired_ranges, is_held};
 use assent_ledger::entry::EntryView;
+use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId, Time, TreeSize};
 
 use super::{is_permanent, is_permanent_kind};
 use crate::store::cold::ColdError;
 use crate::store::columns::{Column, entry_key, last_u64, meta};
-use crate::store::{Store, StoreError, View};
+use crate::store::{Store, StoreError, View, payloads};
 
 /// A position, and its leaf unless the listing leaves it out.
 type Listed = (Seq, Option<Vec<u8>>);
@@ -94,9 +95,16 @@ impl Lister<'_> {
 
     fn unexpired(&self, seq: Seq, leaf: Vec<u8>) -> Option<Vec<u8>> {
         let has_expired = |entry: EntryView<'_>| {
-            !is_permanent(&entry) && TenantId::new(entry.tenant).is_ok_and(|tenant| self.has_ended(&tenant, seq))
+            !is_permanent(&entry)
+                && TenantId::new(entry.tenant).is_ok_and(|tenant| self.has_ended(&tenant, seq))
+                && !entry.payloads().any(|payload| self.has_key(&payload.commitment))
         };
         (!self.has_expiry || !EntryView::parse(&leaf).is_ok_and(has_expired)).then_some(leaf)
+    }
+
+    /// An entry whose payload was spared stays listed, or a search for a person's data could not find and erase it.
+    fn has_key(&self, commitment: &Hash) -> bool {
+        payloads::key_row(&self.view.db, commitment).map_or(true, |row| row.wrapped.is_some())
     }
 
     fn has_ended(&self, tenant: &TenantId, seq: Seq) -> bool {

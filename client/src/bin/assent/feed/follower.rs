@@ -121,8 +121,14 @@ impl<'a> Follower<'a> {
         for (index, record) in page.records.iter().enumerate() {
             let malformed = |error| fatal(format!("entry {} is malformed: {error}", record.seq));
             let entry = EntryView::parse(&record.leaf).map_err(malformed)?;
-            if cursor.last_entry.as_ref().is_some_and(|last| !position.scope.is_next(last, &entry)) {
-                return Err(gap(record.seq));
+            if let Some(last) = cursor.last_entry.as_ref().filter(|last| !position.scope.is_next(last, &entry)) {
+                if record.seq <= last.seq + 1 || !source.may_skip_after(&position.scope, last).await? {
+                    return Err(gap(record.seq));
+                }
+                warn(&format!(
+                    "warning: entries between {} and {} have expired, and are not sent",
+                    last.seq, record.seq
+                ));
             }
             if index == 0 {
                 self.metrics.complete_until(entry.time);

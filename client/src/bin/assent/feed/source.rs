@@ -15,6 +15,7 @@ use crate::output::CliError;
 
 /// The tenant of the ledger's own entries.
 const SYSTEM: &str = "-";
+const SHORTEST_CLASS_MICROS: u64 = 86_400 * 1_000_000;
 
 /// A connection to the ledger.
 pub struct Source<'a> {
@@ -78,6 +79,12 @@ impl<'a> Source<'a> {
         let mut records = self.list(request).await?;
         let is_last = (records.len() as u64) < PAGE_ENTRIES;
         if let Some(last) = last {
+            if records.first().is_none_or(|first| first.seq > last.seq)
+                && self.may_skip_after(&position.scope, last).await?
+                && self.client.has_expired(last.seq, &last.leaf_hash, self.context.deadline()).await?
+            {
+                return Ok(Page { records, is_last });
+            }
             match records.first() {
                 Some(first) if leaf_hash(&first.leaf).to_string() == last.leaf_hash => records.remove(0),
                 Some(first) if first.seq > last.seq && position.scope.tenant.is_none() => return Err(gap(last.seq)),
@@ -86,6 +93,12 @@ impl<'a> Source<'a> {
             };
         }
         Ok(Page { records, is_last })
+    }
+
+    /// Whether expiry can explain a gap in the listing at or after an entry. A tenant's credential has gaps in the whole ledger anyway.
+    pub async fn may_skip_after(&self, scope: &Scope, last: &Mark) -> Result<bool, Failure> {
+        let is_old = crate::clock::now().0.saturating_sub(last.time.0) >= SHORTEST_CLASS_MICROS;
+        Ok(is_old && (scope.tenant.is_some() || self.client.whoami(self.context.deadline()).await?.tenant == SYSTEM))
     }
 
     /// Times never decrease along a ledger, so a newer entry at or before the position of `last` proves another history.
