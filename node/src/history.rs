@@ -20,6 +20,8 @@ const ROUNDS_PER_WINDOW: u32 = 24;
 /// Most spans of one round, so that the first pruning of a large ledger frees space early.
 const ROUND_SPANS_MAX: usize = 1_024;
 
+const UNPROVEN: &str = "the archive is not proven to be write-once; prove its Object Lock with `assent doctor`, or set history.allow_unproven = true";
+
 /// What health checks report about pruning.
 #[derive(Default)]
 pub struct HistoryStatus(Mutex<Option<String>>);
@@ -40,6 +42,11 @@ impl HistoryStatus {
 }
 
 impl Node {
+    /// Why old data is not being removed, counting a proof of the lock that `assent doctor` has only just recorded.
+    pub(crate) fn history_trouble(&self) -> Option<String> {
+        self.history.trouble().filter(|trouble| trouble != UNPROVEN || obstacle(self).is_some())
+    }
+
     /// The state of pruning.
     pub const fn history(&self) -> &HistoryStatus {
         &self.history
@@ -80,9 +87,7 @@ fn obstacle(node: &Node) -> Option<&'static str> {
     let is_locked = config.anchor.lock.as_ref().is_some_and(|lock| lock.mode.0.is_some());
     let check = view.storage_check().filter(|check| check.storage == node.anchor().location().name());
     let is_proven = is_locked && check.is_some_and(|check| check.write_once == WriteOnce::Proven);
-    (!is_proven && !config.history.allow_unproven).then_some(
-        "the archive is not proven to be write-once; prove its Object Lock with `assent doctor`, or set history.allow_unproven = true",
-    )
+    (!is_proven && !config.history.allow_unproven).then_some(UNPROVEN)
 }
 
 /// Migrates the key rows of older kernel versions; false if that is not finished.

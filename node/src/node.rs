@@ -231,7 +231,6 @@ impl Node {
             _folder: folder,
         });
         node.begin();
-        tracing::info!(node = %node.id, name = node.config.name, origin = %node.config.origin, "started");
         Ok(node)
     }
 
@@ -264,6 +263,7 @@ impl Node {
         tokio::spawn(cluster::run(self.clone()));
         tokio::spawn(cluster::hand_over_while_unendorsed(self.clone()));
         tokio::spawn(cluster::lineage::watch(self.clone()));
+        tracing::info!(node = %self.id, name = self.config.name, origin = %self.config.origin, "started");
     }
 
     /// The configuration.

@@ -166,9 +166,13 @@ impl ApiError {
     pub fn cold(error: &ColdError) -> Self {
         let pruned = format!("this node has pruned the requested data, and {error}");
         match error {
-            ColdError::Unavailable(_) => {
-                Self::new("ARCHIVE_UNAVAILABLE", Code::Unavailable, WriteOutcome::NotAccepted, pruned, 1000)
-            }
+            ColdError::Unavailable(_) => Self::new(
+                "ARCHIVE_UNAVAILABLE",
+                Code::Unavailable,
+                WriteOutcome::NotAccepted,
+                pruned + "; a listing that starts later (--since) may not need it",
+                1000,
+            ),
             ColdError::Damaged { .. } => ApiError { code: "ARCHIVE_DAMAGED", ..Self::internal(pruned) },
             ColdError::Expired(_) => Self::not_found(error.to_string()),
         }

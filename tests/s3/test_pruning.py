@@ -154,6 +154,7 @@ class InDirectory(Pruning, Case):
         self.prune()
         pack.write_bytes(sound.replace(b"mail.send", b"mail.sent"))
         self.assert_refused("ARCHIVE_DAMAGED")
+        self.troubled("the archive is damaged")
         pack.unlink()
         self.assert_refused("is missing although its retention has not ended")
         pack.write_bytes(sound)

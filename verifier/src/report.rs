@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use assent_evidence::SignatureSummary;
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::{Origin, Seq, Time};
+use assent_ledger::ids::{Origin, Time};
 
 use crate::approvers;
 use crate::attested::Attested;

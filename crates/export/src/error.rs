@@ -19,6 +19,12 @@ pub enum ExportError {
 
 impl From<EvidenceError> for ExportError {
     fn from(error: EvidenceError) -> Self {
-        ExportError::Failed(format!("NOT VALID: {error}"))
+        ExportError::Failed(match error {
+            EvidenceError::Gap { .. } => format!(
+                "{error}. Proving a period needs its entries and the one before it. If those have expired (`assent tenant retention`), \
+                 set --since more than ten minutes after the tenant's first entry that follows them"
+            ),
+            _ => format!("NOT VALID: {error}"),
+        })
     }
 }

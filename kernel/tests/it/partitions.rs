@@ -7,6 +7,7 @@ use assent_kernel::machine::Machine;
 use assent_kernel::state::{MemoryState, PartitionSums, StateKey, StateRead};
 use assent_ledger::ids::{NodeId, TenantId};
 
+use crate::support::calls::{decide, in_run, run_record};
 use crate::support::random::random_world;
 use crate::support::*;
 

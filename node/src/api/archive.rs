@@ -93,6 +93,7 @@ pub(super) fn troubles(node: &Node) -> Vec<String> {
         .trouble()
         .into_iter()
         .chain(failed)
+        .chain(node.store().archive_damage())
         .chain(node.archive().expiry_trouble())
         .chain(node.archive().unattested())
         .collect()

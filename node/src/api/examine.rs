@@ -89,7 +89,7 @@ impl Api {
 
     /// The floor is in the database, so it is not reported while the disk hangs.
     fn history(&self) -> Option<Finding> {
-        if let Some(trouble) = self.node.history().trouble() {
+        if let Some(trouble) = self.node.history_trouble() {
             return Some(finding("history", false, format!("old data is not being removed: {trouble}")));
         }
         let floor = (!self.node.sickness().is_disk_suspect()).then(|| self.node.store().floor().0)?;

@@ -73,6 +73,37 @@ pub fn is_unfinished(data_dir: &Path) -> bool {
     data_dir.join(UNFINISHED).exists()
 }
 
+/// What the restored ledger lacks of the archive, and the comparison in words.
+async fn check_archive(
+    config: &Config,
+    archive: &AnchorTarget,
+    store: &Store,
+) -> Result<(Option<Lost>, String), RestoreError> {
+    let floor = store.floor().0;
+    Ok(match compare(archive, store).await {
+        Ok(Finding::Later { archived, root, own }) => (
+            Some(Lost { size: archived, root }),
+            format!(
+                "the archive has entries up to size {archived}: those from {own} on are lost, and the ledger continues without them"
+            ),
+        ),
+        Ok(Finding::Agrees) if floor > 0 => (
+            None,
+            format!(
+                "{}; entries before {floor} are pruned and were not read: check them with assent-verify",
+                Finding::Agrees
+            ),
+        ),
+        Ok(lack @ Finding::Lacks(_)) if floor > 0 && !config.history.allow_lost => {
+            return Err(failed(format!(
+                "{lack}. Entries before {floor} exist only there; if it is lost, set history.allow_lost = true"
+            )));
+        }
+        Ok(finding) => (None, finding.to_string()),
+        Err(error) => (None, format!("cannot read the archive: {error}")),
+    })
+}
+
 /// Restores a ledger into an empty data folder, and writes to `out` what the root key has to sign.
 ///
 /// `from` is a path or a bucket's URL. A gap in the backup's log is an error unless `accept_loss` is set.
@@ -115,16 +146,7 @@ pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool
     // An interrupted second step may have published this very lineage.
     let is_this = |it: &Lineage| it.was_begun_by(identity.id) && (it.size, it.root) == (progress.size, progress.root);
     let published = notes.first().is_some_and(|note| is_this(&note.lineage)).then(|| notes.remove(0).lineage);
-    let (lost, anchors) = match compare(&archive_of(&anchor, &notes), &store).await {
-        Ok(Finding::Later { archived, root, own }) => (
-            Some(Lost { size: archived, root }),
-            format!(
-                "the archive has entries up to size {archived}: those from {own} on are lost, and the ledger continues without them"
-            ),
-        ),
-        Ok(finding) => (None, finding.to_string()),
-        Err(error) => (None, format!("cannot read the archive: {error}")),
-    };
+    let (lost, anchors) = check_archive(config, &archive_of(&anchor, &notes), &store).await?;
     let lineage = published.unwrap_or(Lineage {
         origin: config.origin.clone(),
         number: free_number(&anchor, &notes).await?,

@@ -4,7 +4,7 @@ mod cache;
 mod fetch;
 mod span;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use assent_ledger::archive::SpanName;
 use assent_ledger::hash::Hash;
@@ -44,16 +44,28 @@ pub enum ColdError {
 pub struct ColdReader {
     pub(super) fetcher: Fetcher,
     cache: Cache,
+    /// The first damage that a read found.
+    damage: OnceLock<String>,
 }
 
 impl ColdReader {
     /// `archive` must not share connections with the uploader, because they belong to the runtime that opened them.
     pub fn new(archive: AnchorTarget, cache_bytes: usize) -> Self {
-        ColdReader { fetcher: Fetcher::new(archive), cache: Cache::new(cache_bytes) }
+        ColdReader { fetcher: Fetcher::new(archive), cache: Cache::new(cache_bytes), damage: OnceLock::new() }
+    }
+
+    /// Tells the operator of damage, which otherwise only the reader would see.
+    pub(super) fn noted(&self, error: StoreError) -> StoreError {
+        if matches!(error, StoreError::Cold(ColdError::Damaged { .. })) && self.damage.set(error.to_string()).is_ok() {
+            tracing::error!(%error, "pruned history cannot be read");
+        }
+        error
     }
 
     fn span(&self, view: &Generation, seal: &SealRow) -> Result<Arc<ArchivedSpan>, StoreError> {
-        self.cache.get_or_load(seal.size, None, || ArchivedSpan::read(&self.fetcher, view, seal))
+        self.cache
+            .get_or_load(seal.size, None, || ArchivedSpan::read(&self.fetcher, view, seal))
+            .map_err(|error| self.noted(error))
     }
 
     /// One tenant's part of the span with an entry, or all tenants'.
@@ -65,7 +77,9 @@ impl ColdReader {
         read: fn(&ArchivedSpan, &Fetcher, &Generation, Option<Hash>) -> Result<T, StoreError>,
     ) -> Result<Arc<T>, StoreError> {
         let (seal, tenant) = (view.seal_of(seq)?, tenant.and_then(|tenant| view.opaque_id(tenant)));
-        self.cache.get_or_load(seal.size, tenant, || read(&*self.span(view, &seal)?, &self.fetcher, view, tenant))
+        self.cache
+            .get_or_load(seal.size, tenant, || read(&*self.span(view, &seal)?, &self.fetcher, view, tenant))
+            .map_err(|error| self.noted(error))
     }
 
     /// A leaf. Knowing its tenant spares reading the other tenants' parts.
@@ -107,6 +121,11 @@ impl Store {
 
     pub(super) fn cold(&self) -> Result<&ColdReader, ColdError> {
         self.cold.get().ok_or_else(|| ColdError::Unavailable("this store was opened without it".to_owned()))
+    }
+
+    /// The first damage to pruned history that this process has found.
+    pub fn archive_damage(&self) -> Option<String> {
+        self.cold.get()?.damage.get().cloned()
     }
 
     /// The counters of cold reads.

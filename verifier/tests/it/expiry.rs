@@ -4,7 +4,7 @@ use std::fs;
 
 use assent_ledger::archive::{Base, SpanMap};
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::{Seq, Time};
+use assent_ledger::ids::Time;
 use assent_ledger::keys::{Role, cosigner_key_name};
 use assent_ledger::tree::Frontier;
 use assent_verifier::show::{self, Task, Wanted};

@@ -95,6 +95,16 @@ async fn place(context: &Context, args: PlaceArgs) -> Result<(), CliError> {
         justification: because.into(),
     };
     let answer = client.place_hold(request, context.deadline()).await?;
+    let request = v1::RetentionRequest { tenant: tenant.clone(), size_min: answer.first_seq + 1 };
+    let known = client.retention(request, context.deadline()).await.unwrap_or_default();
+    let overlaps = |range: &v1::ExpiredRange| {
+        range.through_seq >= args.from && args.through.is_none_or(|last| last >= range.from_seq)
+    };
+    if !known.offboarded.is_empty() || known.expired.iter().any(overlaps) {
+        warn(&format!(
+            "warning: payloads in this range were already destroyed; see `assent tenant retention {tenant}`"
+        ));
+    }
     let protect = async {
         if args.no_bucket
             || (storage.is_none() && !client.archive_status(context.deadline()).await?.storage.starts_with("s3:"))

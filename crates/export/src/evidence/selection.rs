@@ -39,7 +39,10 @@ impl TenantEntries<'_> {
         };
         let selected = self.selected(selector).await?;
         let Some(first) = selected.first().or(after.as_ref()) else {
-            return Err(ExportError::Failed(format!("no entry of tenant {} matches", self.tenant)));
+            return Err(ExportError::Failed(format!(
+                "no entry of tenant {} matches; expired entries are not listed",
+                self.tenant
+            )));
         };
         let before = if is_period && first.tseq > 0 { self.predecessor(first).await? } else { None };
         let mut erasures = self.erasures(&selected).await?;

@@ -1,6 +1,8 @@
 //! Entries as listings return them: from the node or the archive, and without those that have expired.
 
-use assent_kernel::decide::{expired_ranges, is_held};
+use assent_kernel::decide::{expired_ranges, holds_on, is_held, signed_days};
+use assent_kernel::limits::DAY_MICROS;
+use assent_ledger::archive::SpanName;
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId, Time, TreeSize};
@@ -64,11 +66,31 @@ impl Lister<'_> {
             None if seq >= self.floor && seq >= self.view.floor()? => return Err(StoreError::Malformed("entry index")),
             None if self.is_local || tenant.is_some_and(|tenant| self.has_ended(tenant, seq)) => return Ok(None),
             None => match self.store.cold()?.leaf(&self.view, seq, tenant) {
-                Err(StoreError::Cold(ColdError::Expired(_))) => return Ok(None),
+                Err(StoreError::Cold(ColdError::Expired(_))) => {
+                    return tenant.map_or(Ok(()), |tenant| self.check_unheld(tenant, seq)).map(|()| None);
+                }
                 read => read?,
             },
         };
         Ok(self.unexpired(seq, leaf))
+    }
+
+    /// A deleted entry is a loss if a hold covered it before its class ended.
+    fn check_unheld(&self, tenant: &TenantId, seq: Seq) -> Result<(), StoreError> {
+        let state = self.view.as_ref();
+        let covering = holds_on(state, tenant)
+            .into_iter()
+            .filter(|hold| hold.from <= seq && hold.through.is_none_or(|last| seq <= last));
+        let Some(placed) = covering.map(|hold| hold.placed).min() else { return Ok(()) };
+        let seal = state.seal_of(seq)?;
+        if placed.0 >= seal.time.0 + u64::from(signed_days(state, tenant, seal.start)) * DAY_MICROS {
+            return Ok(());
+        }
+        let (span, object) = (SpanName { start: seal.start, end: seal.size }, format!("entry {seq}"));
+        Err(self
+            .store
+            .cold()?
+            .noted(ColdError::Damaged { span, object, fault: "was deleted despite a legal hold" }.into()))
     }
 
     /// The first position from `from` on at which the listing can have an entry.

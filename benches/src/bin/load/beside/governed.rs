@@ -37,7 +37,7 @@ struct Load {
 impl Load {
     async fn run(&mut self, time: Duration) -> Result<Count> {
         let count = pace::run(&mut self.callers, self.subject.phase(), time).await?;
-        count.check().map_err(|e| e.during(&self.subject.name())).map(|()| count)
+        count.check().map_err(|e| e.during(self.subject.name())).map(|()| count)
     }
 }
 

@@ -6,6 +6,8 @@ use assent_storage::{Location, Mode, Proof, Storage, StorageError, has_credentia
 use crate::context::Context;
 use crate::output::CliError;
 
+const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(30);
+
 /// What was found; nothing where the nodes have no bucket.
 pub async fn run(
     context: &Context,
@@ -51,7 +53,13 @@ pub async fn run(
     Ok(findings)
 }
 
+/// The storage's own retries would keep the nodes' findings back for minutes.
 async fn prove(location: &Location, mode: Mode) -> Result<Proof, StorageError> {
+    let silent = |_| Err(StorageError::Failed(format!("the test did not finish in {} seconds", TIMEOUT.as_secs())));
+    tokio::time::timeout(TIMEOUT, test_locks(location, mode)).await.unwrap_or_else(silent)
+}
+
+async fn test_locks(location: &Location, mode: Mode) -> Result<Proof, StorageError> {
     let storage = Storage::open(location).await?;
     if let Some(s3) = storage.s3() {
         return s3.prove(mode).await;

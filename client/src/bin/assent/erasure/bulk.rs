@@ -15,6 +15,7 @@ use super::findings::{Findings, Reason};
 use super::limits::REQUESTS_MAX;
 use super::receipt::{Contents, Planned, Receipt};
 use super::search::{self, SearchOptions};
+use crate::anchor::holds::recorded_holds;
 use crate::calls::parse;
 use crate::context::Context;
 use crate::output::{CliError, counted, table, warn};
@@ -72,6 +73,7 @@ pub async fn erase(context: &Context, tenant: &str, args: &BulkArgs, because: &s
         }
     };
     let preview = Preview::new(findings.as_ref(), receipt.as_ref().map(|receipt| &receipt.contents));
+    preview.warn_of_holds(&recorded_holds(context, tenant, 0).await.unwrap_or_default());
     let Some((mut receipt, path)) = receipt.zip(args.receipt.as_deref()).filter(|_| !args.dry_run) else {
         let value =
             json!({"dry_run": true, "to_erase": preview.count(), "found": findings.as_ref().map(Findings::to_json)});
@@ -131,6 +133,22 @@ impl<'a> Preview<'a> {
         (self.earlier.len() + self.findings.map_or(0, |findings| findings.selected.len())) as u64
     }
 
+    fn warn_of_holds(&self, holds: &[v1::HoldInfo]) {
+        for hold in holds {
+            let found = self.findings.iter().flat_map(|findings| findings.selected.keys().map(|(seq, _)| *seq));
+            let covered = hold.from_seq..=hold.through_seq.unwrap_or(u64::MAX);
+            let count =
+                found.chain(self.earlier.iter().map(|payload| payload.seq)).filter(|seq| covered.contains(seq)).count();
+            if count > 0 {
+                warn(&format!(
+                    "warning: legal hold {} prevents erasing {}",
+                    hold.name,
+                    counted(count as u64, "payload")
+                ));
+            }
+        }
+    }
+
     /// Warns of what the flags do not show.
     fn warn(&self, because: &str) {
         let earlier = counted(self.earlier.len() as u64, "payload");
@@ -185,8 +203,9 @@ async fn complete(context: &Context, client: &Client, receipt: &mut Receipt, bec
         receipt.record(&erasures)?;
         failure.map_or(Ok(()), Err)?;
     }
-    record_earlier_erasures(context, client, receipt).await?;
-    Ok(held.map_or(Ok(()), Err)?)
+    // Held payloads have no erasure to find, so the hold is the cause to report.
+    let recorded = record_earlier_erasures(context, client, receipt).await;
+    held.map_or(recorded, |refusal| Err(refusal.into()))
 }
 
 /// Looks up the entries of the payloads that were already erased.

@@ -114,7 +114,8 @@ impl Findings {
             match (self.erased, self.unopened - self.erased) {
                 (0, 0) => String::new(),
                 (_, 0) => " (already erased)".to_owned(),
-                (erased, missing) => format!(" ({erased} already erased, {missing} MISSING on the node)"),
+                (erased, missing) =>
+                    format!(" ({erased} already erased, {missing} expired, off-boarded or MISSING on the node)"),
             }
         )];
         let mut remains: Vec<String> = self.permanent.lines().collect();

@@ -124,7 +124,7 @@ fn heading(change: &Change) -> String {
 
 fn body(change: &Change, files: Option<&[FileDiff]>, is_full: bool) -> String {
     let Some(files) = files else {
-        return "  (no diff: a source was erased, or this credential may not read it)".to_owned();
+        return "  (no diff: a source was erased or has expired, or this credential may not read it)".to_owned();
     };
     if files.is_empty() && change.kind != ChangeKind::Settings {
         return "  (no line changed)".to_owned();

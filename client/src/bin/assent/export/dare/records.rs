@@ -93,7 +93,7 @@ impl<'a> Records<'a> {
 
     /// What the records so far lack.
     pub fn notes(&self) -> Vec<String> {
-        let payloads = "note: some payloads could not be read (see `assent.missing`); use an auditor's credential";
+        let payloads = "note: some payloads could not be read (see `assent.missing`); unless they were erased or have expired, use an auditor's credential";
         let count = self.partial_traces;
         let partial = format!(
             "note: the period cuts through {count} of the runs (see `assent.partial`); --run exports a whole run"
