@@ -34,7 +34,7 @@ servers() {
 [ -x "$work/venv/bin/pip" ] || "${PYTHON:-python3}" -m venv "$work/venv"
 export PATH=$work/venv/bin:$work/bin:$work/node_modules/.bin:$PATH
 pip install --quiet --no-compile -r requirements.txt
-if [ "${1:-}" = --quick ]; then set -- test_buckets.OnMoto test_outsiders; else servers "$@"; fi
+if [ "${1:-}" = --quick ]; then set -- test_buckets.OnMoto test_outsiders test_pruning.InDirectory; else servers "$@"; fi
 
 # No credential or setting of whoever runs this reaches a test, and nothing asks a cloud's metadata service.
 unset "${!AWS_@}" "${!AZURE_@}" "${!GOOGLE_@}"

@@ -1,10 +1,11 @@
-//! A payload's row in `Column::PayloadKeys`: the wrapped key unless it was erased, and then one of three endings.
+//! A payload's row in `Column::PayloadKeys`: the wrapped key unless it was erased, and then one of four endings.
 //!
 //! | From kernel version | Bytes | Fields, in bits |
 //! |---|---|---|
 //! | 1 | 0 | |
 //! | 10 | 16 | row 64, start 32, length 32 |
 //! | 12 | 18 | entry 56, distance back to the row 24, start 26, length 22 (0 without a place), tenant tag 16 |
+//! | 12 | 12 | the same in 38, 10, 15 and 17 bits, where they fit. These rows are most of what a pruned node keeps |
 
 use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::Seq;
@@ -12,6 +13,25 @@ use assent_ledger::payload::WRAPPED_KEY_BYTES;
 
 use super::columns::Column;
 use super::db::{Batch, DbError};
+
+const PLACE_ONLY: [u32; 3] = [64, 32, 32];
+const WIDE: [u32; 4] = [56, 24, 26, 22];
+const NARROW: [u32; 4] = [38, 10, 15, 17];
+
+fn pack<const N: usize>(fields: [u64; N], widths: [u32; N]) -> impl Iterator<Item = u8> {
+    let number = fields.into_iter().zip(widths).fold(0, |number, (field, width)| number << width | u128::from(field));
+    number.to_be_bytes().into_iter().skip((u128::BITS - widths.iter().sum::<u32>()) as usize / 8)
+}
+
+/// `None` if the bytes have another length.
+fn unpack<const N: usize>(bytes: &[u8], widths: [u32; N]) -> Option<[u64; N]> {
+    let mut left = Some(widths.iter().sum::<u32>()).filter(|bits| *bits as usize == 8 * bytes.len())?;
+    let number = bytes.iter().fold(0, |number, byte| number << 8 | u128::from(*byte));
+    Some(widths.map(|width| {
+        left -= width;
+        (number >> left & ((1 << width) - 1)) as u64
+    }))
+}
 
 /// Narrows down whose payload a row is.
 pub(super) type TenantTag = [u8; 2];
@@ -46,29 +66,36 @@ pub(super) struct KeyRow {
 impl KeyRow {
     pub(super) fn decode(bytes: &[u8]) -> Self {
         let (wrapped, rest) = bytes.split_first_chunk().map_or((None, bytes), |(wrapped, rest)| (Some(*wrapped), rest));
-        let Some((number, tag)) = rest.split_first_chunk() else {
-            return KeyRow { wrapped, place: None, source: None };
+        let place = |row, start: u64, length: u64| {
+            (length > 0).then_some(Place { row: Seq(row), start: start as u32, length: length as u32 })
         };
-        let bits = |from: u32, count: u32| (u128::from_be_bytes(*number) << from >> (128 - count)) as u64;
-        let source = tag.try_into().ok().map(|tenant| Source { entry: Seq(bits(0, 56)), tenant });
-        let (row, start, length) = match source {
-            Some(source) => (source.entry.0.saturating_sub(bits(56, 24)), bits(80, 26), bits(106, 22)),
-            None => (bits(0, 64), bits(64, 32), bits(96, 32)),
-        };
-        let place = (length > 0).then_some(Place { row: Seq(row), start: start as u32, length: length as u32 });
-        KeyRow { wrapped, place, source }
+        let tagged = rest
+            .split_last_chunk()
+            .and_then(|(fields, tag)| Some((unpack(fields, NARROW).or(unpack(fields, WIDE))?, *tag)));
+        match (tagged, unpack(rest, PLACE_ONLY)) {
+            (Some(([entry, back, start, length], tenant)), _) => KeyRow {
+                wrapped,
+                place: place(entry.saturating_sub(back), start, length),
+                source: Some(Source { entry: Seq(entry), tenant }),
+            },
+            (None, fields) => KeyRow {
+                wrapped,
+                place: fields.and_then(|[row, start, length]| place(row, start, length)),
+                source: None,
+            },
+        }
     }
 
     fn encode(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(WRAPPED_KEY_BYTES + 18);
         bytes.extend(self.wrapped.iter().flatten());
-        let place = self.place.map(|place| [place.row.0, place.start.into(), place.length.into()].map(u128::from));
-        if let Some(source) = self.source {
-            let entry = u128::from(source.entry.0);
-            let place = place.map_or(0, |[row, start, length]| (entry - row) << 48 | start << 22 | length);
-            bytes.extend((entry << 72 | place).to_be_bytes().into_iter().chain(source.tenant));
-        } else if let Some([row, start, length]) = place {
-            bytes.extend((row << 64 | start << 32 | length).to_be_bytes());
+        let place = self.place.map(|place| [place.row.0, place.start.into(), place.length.into()]);
+        if let Some(Source { entry: Seq(entry), tenant }) = self.source {
+            let fields = place.map_or([entry, 0, 0, 0], |[row, start, length]| [entry, entry - row, start, length]);
+            let fits = fields.iter().zip(NARROW).all(|(field, width)| field >> width == 0);
+            bytes.extend(pack(fields, if fits { NARROW } else { WIDE }).chain(tenant));
+        } else if let Some(fields) = place {
+            bytes.extend(pack(fields, PLACE_ONLY));
         }
         bytes
     }
@@ -91,6 +118,16 @@ mod tests {
     use assent_kernel::limits::{COMMANDS_PER_BATCH_MAX, ENTRIES_PER_COMMAND_MAX};
 
     use super::*;
+
+    #[test]
+    fn a_row_is_narrow_as_long_as_it_fits() {
+        for (length, bytes) in [((1 << 17) - 1, 12), (1 << 17, 18)] {
+            let (place, source) =
+                (Place { row: Seq(7), start: 16_000, length }, Source { entry: Seq(1_030), tenant: [1, 2] });
+            let row = KeyRow { wrapped: None, place: Some(place), source: Some(source) };
+            assert_eq!((row.encode().len(), KeyRow::decode(&row.encode())), (bytes, row));
+        }
+    }
 
     #[test]
     fn every_form_holds_the_largest_values() {

@@ -38,6 +38,8 @@ impl Store {
         // Including the last kept entry merges the small tables that earlier rounds left.
         let keys = [Seq(compacted.saturating_sub(1)), floor].map(entry_key);
         view.db.compact_between(Column::Entries, Some(keys))?;
+        // Each flush leaves a tiny table of seals that overlaps no other, and a start would open them all.
+        view.db.compact_between(Column::Seals, Some(keys))?;
         view.db.compact_between(Column::Payloads, None)?;
         let mut batch = view.db.batch();
         batch.put(Column::Meta, meta::COMPACTED, &entry_key(floor))?;
