@@ -11,21 +11,23 @@ mod bases;
 mod copy;
 #[cfg(feature = "policy")]
 pub mod dare;
+mod errors;
 mod gaps;
 mod hashes;
 mod payloads;
 mod start;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::hash::leaf_hash;
 use assent_ledger::ids::Time;
-use assent_sdk::{Client, ClientError, v1};
+use assent_sdk::{Client, v1};
 use clap::{Args, ValueEnum};
 use serde_json::json;
 
 use self::copy::{LedgerCopy, Tally};
+use self::errors::failed;
 use self::gaps::Gaps;
 use self::hashes::LeafHashes;
 use crate::context::Context;
@@ -170,18 +172,4 @@ fn check_root(tally: &Tally, checkpoint: &Checkpoint) -> Result<(), CliError> {
         }
         None => format!("the node returned {} entries, fewer than the checkpoint's {size}; retry", tally.count),
     }))
-}
-
-/// Adds the remedy to the error for leaf hashes that neither the node nor the archive has any more.
-fn expired(error: ClientError) -> CliError {
-    match error {
-        ClientError::Refused { code, message } if code == "NOT_FOUND" => CliError::Failed(format!(
-            "{message}; export into a new directory, with a time within the retention as --since"
-        )),
-        error => error.into(),
-    }
-}
-
-fn failed(path: &Path, error: &dyn std::fmt::Display) -> CliError {
-    CliError::Failed(format!("{}: {error}", path.display()))
 }

@@ -10,7 +10,7 @@ use assent_ledger::base_state::directory;
 use assent_ledger::ids::TreeSize;
 use assent_sdk::{Client, ClientError, v1};
 
-use super::failed;
+use super::errors::failed;
 use crate::context::Context;
 use crate::output::{CliError, warn};
 

@@ -9,7 +9,7 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, leaf_hash};
 use assent_ledger::tree::Frontier;
 
-use super::failed;
+use super::errors::failed;
 use super::gaps::Gaps;
 use crate::output::CliError;
 

@@ -14,7 +14,8 @@ use assent_sdk::v1;
 use serde_json::json;
 
 pub use self::records::Records;
-use super::{ExportArgs, failed};
+use super::ExportArgs;
+use super::errors::failed;
 use crate::context::Context;
 use crate::output::{CliError, warn};
 use crate::{files, tenant_scope};

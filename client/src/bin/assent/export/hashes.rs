@@ -23,7 +23,7 @@ impl LeafHashes {
             self.hashes = client
                 .leaf_hashes(seq, size.saturating_sub(seq).min(WINDOW), context.deadline())
                 .await
-                .map_err(super::expired)?;
+                .map_err(super::errors::expired)?;
             self.start = seq;
         }
         self.cached(seq).ok_or_else(|| CliError::Failed(format!("the node returned no hash for entry {seq}")))

@@ -10,8 +10,9 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_sdk::Client;
 
+use super::ExportArgs;
 use super::bases::{self, TenantBases};
-use super::{ExportArgs, failed};
+use super::errors::failed;
 use crate::context::Context;
 use crate::local_node::LocalNode;
 use crate::output::CliError;

@@ -7,7 +7,8 @@ use assent_ledger::ids::{Time, TreeSize};
 use assent_ledger::tree::Frontier;
 use assent_sdk::Client;
 
-use super::{ExportArgs, failed};
+use super::ExportArgs;
+use super::errors::failed;
 use crate::context::Context;
 use crate::output::{CliError, warn};
 
@@ -37,7 +38,7 @@ pub async fn write(context: &Context, client: &Client, args: &ExportArgs, sealed
         bases.iter().filter(|base| base.size <= sealed && base.time.parse().is_ok_and(|time: Time| time < since));
     let marker = earlier.max_by_key(|base| (!base.destroyed, base.size)).map_or(0, |base| base.size.saturating_sub(2));
     // The path of a tree's last leaf consists of the subtrees before it, the smallest first.
-    let proof = client.inclusion_proof(marker, marker + 1, context.deadline()).await.map_err(super::expired)?;
+    let proof = client.inclusion_proof(marker, marker + 1, context.deadline()).await.map_err(super::errors::expired)?;
     let bytes: Vec<u8> = marker.to_be_bytes().into_iter().chain(proof.path.into_iter().rev().flatten()).collect();
     let path = args.out.join("start");
     std::fs::write(&path, bytes).and_then(|()| std::fs::File::open(&path)?.sync_all()).map_err(|e| failed(&path, &e))
