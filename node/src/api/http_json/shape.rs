@@ -32,6 +32,8 @@ const SHAPES: &[(&str, Shape)] = &[
     ("genesis", Shape::Text),
     ("inputs", Shape::Raw),
     ("justification", Shape::Text),
+    ("key", Shape::Hex),
+    ("key_id", Shape::Hex),
     ("leaf", Shape::Text),
     ("leaf_hash", Shape::Hex),
     ("leaf_hashes", Shape::Hex),
