@@ -187,6 +187,7 @@ async fn previews_and_exports_start_from_a_base_after_retention_has_ended() {
     let end = ledger.node.store().seal(base).unwrap().unwrap().start.0;
     let ranges = || expired_ranges(ledger.node.store().view().as_ref(), &tenant("acme"));
     until("retention ends", || ranges().last().is_some_and(|range| range.end >= end)).await;
+    until("the keys are destroyed", || !ledger.node.store().is_sweep_due(ledger.node.now()).unwrap()).await;
     ledger.seal().await;
     let after = preview("30d").await;
     assert!(after["groups"] == before["groups"] && after["caveats"][0]["code"] == "expired", "{after}");
