@@ -8,9 +8,10 @@ use std::time::{Duration, Instant};
 use assent_chaos_tests::support::hosted_node::WrongClock;
 use assent_kernel::bundle::bundle_hash;
 use assent_kernel::command::{
-    Agent, Caller, Command, CommandBody, Evaluate, ExecutionCommand, NewCredential, NewTenant, OfferedSource,
-    RequestId, Role,
+    Agent, Caller, Command, CommandBody, Complete, Completion, Evaluate, ExecutionCommand, NewCredential, NewTenant,
+    OfferedSource, RequestId, Role,
 };
+use assent_kernel::decide::retention_days;
 use assent_kernel::machine::CommandAnswer;
 use assent_kernel::verdict::Verdict;
 use assent_ledger::base_state::index_path;
@@ -73,6 +74,8 @@ impl AgedLedger {
         let node = Node::start_with_clock(config, clock.clone()).await.unwrap();
         let servers = server::start(Api::new(node.clone(), node.tls().clone())).await.unwrap();
         until("the node leads", || node.may_write()).await;
+        let class = || retention_days(node.store().view().as_ref(), &TenantId::system(), Seq(u64::MAX));
+        until("the default class is recorded", || class() == 3).await;
         let ledger = AgedLedger { node, servers, clock, dir };
         ledger.credential("-", "ledger", Role::Auditor).await;
         for name in ["acme", "borealis"] {
@@ -167,10 +170,26 @@ impl AgedLedger {
         };
         let agent = (of, "agents", Role::Agent);
         let (evaluated, answer) = self.submit_with_id(agent, CommandBody::Evaluate(Box::new(call))).await;
-        let CommandAnswer::Decided { seq, verdict, .. } = answer else { panic!("{answer:?}") };
+        let CommandAnswer::Decided { seq, verdict, decision_id, .. } = answer else { panic!("{answer:?}") };
         // An unredeemed call would be refunded.
         let redeem = ExecutionCommand::RedeemEvaluated { evaluated, subject: Some("agent".into()), audience: None };
         self.submit(agent, CommandBody::Execution(Box::new(redeem))).await;
+        // An open intent would not expire.
+        let (output, redacted, taint, fulfilled, usage) = Default::default();
+        let (status, content_type) = (Completion::Success, "text/plain".into());
+        let outcome = Complete {
+            decision_id,
+            seq,
+            status,
+            duration_ms: 1,
+            content_type,
+            output,
+            redacted,
+            taint,
+            fulfilled,
+            usage,
+        };
+        self.submit(agent, CommandBody::Execution(Box::new(ExecutionCommand::Complete(outcome)))).await;
         (seq, verdict)
     }
 
