@@ -81,7 +81,9 @@ class AnyServer:
         fetched = json.loads(self.program(*fetch, "--tenant", "acme", "own", environment={}))
         report = self.verify("own", "--tenant", fetched["tenant_id"])
         self.assertRegex(report, rf"(?s)VALID up to size {size},.*acme: \d+ entries")
-        self.assertTrue(list(self.folder.glob("own/*/bases/*/base")) and "base-missing" not in report)
+        # Unlike S3, moto skips the first version after a key marker that is not an existing key.
+        if self.kind is not Moto:
+            self.assertTrue(list(self.folder.glob("own/*/bases/*/base")) and "base-missing" not in report)
         packs = b"".join(pack.read_bytes() for pack in self.folder.glob("own/*/spans.2/*/pack-*"))
         self.assertTrue(b'"tenant":"acme"' in packs and b'"tenant":"zeta"' not in packs)
         self.assertEqual(json.loads(self.program(*fetch, "--tenant", "acme", "own"))["objects"], 0)
