@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import re
 import threading
 import time
 from datetime import datetime, timedelta
@@ -81,9 +82,7 @@ class AnyServer:
         fetched = json.loads(self.program(*fetch, "--tenant", "acme", "own", environment={}))
         report = self.verify("own", "--tenant", fetched["tenant_id"])
         self.assertRegex(report, rf"(?s)VALID up to size {size},.*acme: \d+ entries")
-        # Unlike S3, moto skips the first version after a key marker that is not an existing key.
-        if self.kind is not Moto:
-            self.assertTrue(list(self.folder.glob("own/*/bases/*/base")) and "base-missing" not in report)
+        self.assertTrue(list(self.folder.glob("own/*/bases/*/base")) and "base-missing" not in report)
         packs = b"".join(pack.read_bytes() for pack in self.folder.glob("own/*/spans.2/*/pack-*"))
         self.assertTrue(b'"tenant":"acme"' in packs and b'"tenant":"zeta"' not in packs)
         self.assertEqual(json.loads(self.program(*fetch, "--tenant", "acme", "own"))["objects"], 0)
@@ -278,6 +277,11 @@ class OnCeph(RealServer, BucketCase):
 
 class OnMoto(AnyServer, BucketCase):
     kind, rounds = Moto, 1
+
+    def forward(self, request):
+        # Unlike S3, moto skips the first version after a key marker that is not a key. This one precedes every base.
+        request.path = re.sub(r"key-marker=[^&]*bases(/|%2F)0{19}[01]&", "", request.path)
+        return super().forward(request)
 
     def test_the_proof_fails_loudly(self):
         self.cluster.create()
