@@ -28,7 +28,7 @@ impl core::fmt::Debug for SetHash {
 }
 
 impl SetHash {
-    /// Adds a record. Whoever checks a set must reject repeated keys, because 65,536 copies of a record sum to zero.
+    /// Adds a record. A verifier must reject repeated keys, because 65,536 copies of a record sum to zero.
     pub fn insert(&mut self, key: &[u8], value: &[u8]) {
         self.combine(key, value, |sum, lanes| sum + lanes);
     }

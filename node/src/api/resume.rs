@@ -73,7 +73,7 @@ impl Api {
         match tokio::time::timeout(self.request_timeout() / 2, holds).await {
             Ok(Ok(false)) => Err(ApiError::conflict(format!(
                 "entries before {floor} were pruned and exist only in the archive, but this archive lacks span {span}; mount or copy the \
-                 ledger's archive, or if it is lost for good, set history.allow_lost = true on the nodes and resume again"
+                 ledger's archive, or if it is permanently lost, set history.allow_lost = true on the nodes and resume again"
             ))),
             found => Ok(matches!(found, Ok(Ok(true)))),
         }

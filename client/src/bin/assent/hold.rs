@@ -19,7 +19,7 @@ pub enum Hold {
     Release {
         #[command(flatten)]
         hold: HoldArgs,
-        /// Also lift the S3 legal holds, whoever set them, on its objects that no other recorded hold covers
+        /// Also lift the S3 legal holds, regardless of who set them, on its objects that no other recorded hold covers
         #[arg(long)]
         bucket: bool,
     },
