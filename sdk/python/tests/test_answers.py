@@ -32,6 +32,8 @@ def drive(steps: Any, *replies: object) -> tuple[Any, list[Attempt]]:
                 attempts.append(steps.throw(reply))
             else:
                 status = 503 if isinstance(reply, dict) and "write" in reply else 200
+                if isinstance(reply, dict) and attempts[-1].path == "/v1/evaluate":
+                    reply = {"request_id": json.loads(attempts[-1].body).get("request_id"), **reply}
                 body = reply if isinstance(reply, bytes) else json.dumps(reply).encode()
                 attempts.append(steps.send(Reply(status, body)))
     except StopIteration as end:
@@ -45,7 +47,7 @@ def problem(write: str) -> dict[str, object]:
 def test_a_question_is_repeated_as_it_was_until_there_is_an_answer() -> None:
     lost = [httpx.ReadTimeout("late"), problem("not-accepted"), b"<html>", problem("outcome-unknown")]
     answer, attempts = drive(ask("/v1/evaluate", {"request_id": "r"}, 5), *lost, {"verdict": "allow"})
-    assert answer == {"verdict": "allow"}
+    assert answer == {"request_id": "r", "verdict": "allow"}
     assert {attempt.body for attempt in attempts} == {b'{"request_id":"r"}'} and len(attempts) == 5
 
 

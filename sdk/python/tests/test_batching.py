@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import re
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -124,3 +125,51 @@ def test_calls_outlive_a_failed_batch(
     asyncio.run(crowd(assent, 8))
     assert tried > 0 and (len(batches) == tried) == (fault == "unknown path")
     assert node.statuses(run_name) == ["success"] * 16
+
+
+@pytest.mark.parametrize("fault", ["swapped results", "no response"])
+def test_calls_get_their_own_results_when_every_batch_fails(
+    assent: Assent, monkeypatch: pytest.MonkeyPatch, fault: str
+) -> None:
+    send, paid, sizes = httpx.Client.request, [], []
+
+    def faulty(client: httpx.Client, **request: Any) -> httpx.Response:
+        response = send(client, **request)
+        if not request["url"].endswith("/batch"):
+            return response
+        sizes.append(len(results := response.json()["results"]))
+        if fault == "no response":
+            raise httpx.ReadTimeout("timed out")
+        return httpx.Response(200, json={"results": results[::-1]})
+
+    async def pay(arguments: dict[str, Any]) -> None:
+        paid.append(arguments["amount"])
+
+    async def main() -> list[object]:
+        calls = [assent.call_async("pay_invoice", {"invoice_id": "I", "amount": n}, pay) for n in [1, 2, 3, 4, 20000]]
+        return await asyncio.gather(*calls, return_exceptions=True)
+
+    asyncio.run(crowd(assent, 1))
+    monkeypatch.setattr(httpx.Client, "request", faulty)
+    *allowed, denied = asyncio.run(main())
+    assert (sorted(paid), allowed, type(denied)) == ([1, 2, 3, 4], [None] * 4, Denied)
+    assert max(sizes) > 1
+
+
+@pytest.mark.parametrize("stated", ["earlier", "missing", "rewritten"])
+def test_a_replayed_allow_runs_nothing(node: Node, monkeypatch: pytest.MonkeyPatch, stated: str) -> None:
+    send, cached, assent = httpx.Client.request, {}, node.assent(patience=2)
+
+    def caching(client: httpx.Client, **request: Any) -> httpx.Response:
+        if not request["url"].endswith("/evaluate"):
+            return send(client, **request)
+        if not cached:
+            cached.update(send(client, **request).json())
+        elif stated != "earlier":
+            cached["request_id"] = json.loads(request["content"])["request_id"] if stated == "rewritten" else None
+        return httpx.Response(200, json=cached)
+
+    monkeypatch.setattr(httpx.Client, "request", caching)
+    assert assent.call("look_up", {"n": 1}, lambda _: "ran") == "ran"
+    with pytest.raises(Undecided, match="NOT_PROVEN"):
+        assent.call("look_up", {"n": 2}, lambda _: pytest.fail("the tool ran"))

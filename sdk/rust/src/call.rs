@@ -64,6 +64,12 @@ pub(crate) fn call_batched<Q: Batchable>(
     Box::pin(retry(endpoints, kind, deadline, message.clone(), move |connection: Connection, request, time| {
         batch::send(connection.batcher.filter(|_| batches), connection.channel, request, time)
     }))
+    .map(|result| match result {
+        Ok(response) if Q::is_foreign(message.request_id(), &response) => {
+            Err(ClientError::Protocol("the response belongs to a different request id".to_owned()))
+        }
+        result => result,
+    })
 }
 
 /// The response or the failure of one request.

@@ -19,6 +19,10 @@ export interface Command {
   /** The deadline by `Date.now`, at which `signal` aborts. */
   until: number;
   signal: AbortSignal;
+  /** Withdraws the command while its batch waits. Once it is sent, the caller needs its result. */
+  cancel?: AbortSignal | undefined;
+  /** Keeps it out of batches, one of which may have lost the previous response. */
+  isAlone?: boolean | undefined;
 }
 
 interface Member {
@@ -44,6 +48,7 @@ const COMMAND_BYTES_MAX = 64 << 10;
 const BATCH_BYTES_MAX = 1 << 20;
 const FALLBACK_MS = 60_000;
 const PATHS = ["/v1/evaluate", "/v1/redeem", "/v1/complete"];
+const WITHDRAWN = { status: 409, text: '{"code":"ABORTED","write":"refused","message":"the call was aborted"}' };
 const STATUSES: Record<string, number> = { UNAUTHENTICATED: 401, CREDENTIAL_NOT_VALID: 401, OVERLOADED: 429 };
 
 /** Which commands may join batches. It outlives a connection. */
@@ -83,8 +88,9 @@ export class Batcher {
 
   /** Sends a request, in a batch if it would otherwise be the third in flight. */
   async send(command: Command): Promise<Reply> {
+    if (command.cancel?.aborted) return WITHDRAWN;
     const isUrgent = command.until - Date.now() <= 2 * WAIT_MAX_MS;
-    if (isUrgent || !this.#policy.accepts(command.path, command.body)) return this.#post(command);
+    if (isUrgent || command.isAlone || !this.#policy.accepts(command.path, command.body)) return this.#post(command);
     if (this.#inFlight < IN_FLIGHT_MAX) return this.#counted(command);
     return (await this.#join(command)) ?? this.#post(command);
   }
@@ -118,7 +124,8 @@ export class Batcher {
   #dispatchOldest(): void {
     const batch = this.#waiting.shift();
     clearTimeout(batch?.timer);
-    const members = batch?.members.filter(({ command }) => !command.signal.aborted) ?? [];
+    for (const { command, resolve } of batch?.members ?? []) if (command.cancel?.aborted) resolve(WITHDRAWN);
+    const members = batch?.members.filter(({ command }) => !command.signal.aborted && !command.cancel?.aborted) ?? [];
     if (members.length === 0) return;
     this.#exchange(members).then(
       replies => members.forEach((member, index) => member.resolve(replies[index])),

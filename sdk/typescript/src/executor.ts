@@ -116,8 +116,9 @@ export class Executor {
   async #permit(job: Job): Promise<Permit> {
     const isAtHand = (name: string) => name === job.call.tool || job.instead.includes(name);
     try {
-      return await permit(this.#ledger, job.call, job.request, isAtHand);
+      return await permit(this.#ledger, job.call, job.request, isAtHand, job.signal);
     } catch (error) {
+      job.signal?.throwIfAborted();
       if (!(error instanceof WaitsForApproval) || !this.#successes.includes(identity(job))) throw error;
       throw new WaitsForApproval(error.approvalId, options => error.wait(options), true);
     }

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Agent, fetch } from "undici";
-import { Batcher, BatchPolicy, COMMANDS_MAX, IN_FLIGHT_MAX, type Reply } from "./batching.js";
+import { Batcher, BatchPolicy, COMMANDS_MAX, IN_FLIGHT_MAX, type Command, type Reply } from "./batching.js";
 import { NotDecided } from "./errors.js";
 import { type DecisionEvent, Hooks, type OutcomeEvent } from "./hooks.js";
 import { Exchanger, type Identity, UnreadableToken, UnsettledFile } from "./identity.js";
@@ -47,7 +47,8 @@ export interface Answer<A> {
   text: string;
 }
 
-type Request = { method: "GET" } | { method: "POST"; body: string };
+type Request =
+  { method: "GET" } | ({ method: "POST"; id?: string | undefined } & Pick<Command, "body" | "cancel" | "isAlone">);
 
 interface Deadline {
   until: number;
@@ -102,7 +103,7 @@ export class Ledger {
     patience = 1,
     at: string = path,
   ): Promise<Answer<Calls[P]["answer"]>> {
-    return this.#repeat(at, { method: "POST", body: JSON.stringify(request) }, patience);
+    return this.#repeat(at, posted(request), patience);
   }
 
   /** `behindMax` limits the attempts for an entry that no node has, and that may not exist. */
@@ -112,7 +113,7 @@ export class Ledger {
 
   /** Sends a request that has its id already. */
   async post(path: string, request: Json): Promise<Json> {
-    return (await this.#repeat<Json>(path, { method: "POST", body: JSON.stringify(request) })).answer;
+    return (await this.#repeat<Json>(path, posted(request))).answer;
   }
 
   /** The ledger's name: the pinned one or, without one, the one that a node reports. */
@@ -144,16 +145,16 @@ export class Ledger {
   }
 
   /** Has a call decided and redeemed in one step. A ledger of an older kernel only decides it. */
-  async decide(request: EvaluateRequest, redeem: Redemption): Promise<Answer<EvaluateResponse>> {
+  async decide(request: EvaluateRequest, redeem: Redemption, cancel?: AbortSignal): Promise<Answer<EvaluateResponse>> {
     if (!this.#older || this.#older !== this.#connection) {
       try {
-        return await this.ask("/v1/evaluate", { ...request, redeem });
+        return await this.#repeat("/v1/evaluate", posted({ ...request, redeem }, cancel));
       } catch (error) {
         if (!(error instanceof NotDecided && error.code === "NEEDS_KERNEL")) throw error;
         this.#older = this.#connection;
       }
     }
-    return this.ask("/v1/evaluate", request);
+    return this.#repeat("/v1/evaluate", posted(request, cancel));
   }
 
   /** Verifies what an answer's receipt says, where a root key is pinned. */
@@ -200,13 +201,17 @@ export class Ledger {
     let until = Date.now() + patience * this.#deadlineMs;
     let [inDoubt, waits, behind] = [false, 0, 0];
     for (let pause = PAUSE_FIRST_MS; ; pause = Math.min(2 * pause, PAUSE_LONGEST_MS)) {
-      const isBatched = request.method === "POST" && this.#batching.accepts(path, request.body);
+      // A request that may have been recorded cannot be withdrawn.
+      if (inDoubt && request.method === "POST") request = { ...request, cancel: undefined, isAlone: true };
+      const isBatched = request.method === "POST" && !inDoubt && this.#batching.accepts(path, request.body);
       const turns = isBatched ? this.#batchTurns : this.#turns;
       until += await turns.take();
       try {
         const text = await this.#attempt(path, request, Math.max(until - Date.now(), 1));
         turns.answered();
-        return { answer: JSON.parse(text) as A, text };
+        const answer: Json = JSON.parse(text);
+        if (request.method === "POST") assertResponseTo(path, request.id, answer);
+        return { answer: answer as A, text };
       } catch (error) {
         const failure = Failure.of(error);
         const wait = Math.max(pause * (0.5 + Math.random() / 2), Math.min(failure.retryAfterMs, PAUSE_LONGEST_MS));
@@ -266,7 +271,7 @@ export class Ledger {
     deadline: Deadline,
   ): Promise<string> {
     const { status, text } = await (request.method === "POST"
-      ? connection.batcher.send({ path, body: request.body, token, ...deadline })
+      ? connection.batcher.send({ ...request, path, token, ...deadline })
       : this.#request(connection, path, request, token, deadline.signal));
     if (status >= 200 && status < 300) return text;
     throw Failure.answered(status, text);
@@ -366,6 +371,16 @@ class Failure extends Error {
     }
     return new Failure(`HTTP_${status}`, "outcome-unknown", "the response did not come from an Assent node");
   }
+}
+
+function posted(request: Json, cancel?: AbortSignal): Request {
+  return { method: "POST", body: JSON.stringify(request), id: request.request_id, cancel };
+}
+
+/** A receipt proves the request id that its response states. Only this check ties that id to the caller's request. */
+function assertResponseTo(path: string, sent: string | undefined, { request_id: stated }: Json): void {
+  if (!sent || stated === sent || (!stated && path !== "/v1/evaluate")) return;
+  throw new Failure("NOT_PROVEN", "outcome-unknown", "the response has the request_id of another request");
 }
 
 function after(timeMs: number): Deadline {

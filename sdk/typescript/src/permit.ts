@@ -19,9 +19,10 @@ export async function permit(
   call: Call,
   request: EvaluateRequest,
   isAtHand: (tool: string) => boolean,
+  signal?: AbortSignal,
 ): Promise<Permit> {
   // Whoever knows this id is told again that the call may run: it must not outlive the process.
-  const answer = await ledger.decide(request, { request_id: requestId() });
+  const answer = await ledger.decide(request, { request_id: requestId() }, signal);
   observe(ledger, call, answer.answer);
   try {
     const decision = new Decision(ledger, call, answer);

@@ -97,3 +97,34 @@ test("a node without batches gets each command alone, and no second batch", asyn
   const replies = [...(await Promise.all([send("1"), send("2")])), await send("3")];
   assert.deepEqual([replies.map(({ text }) => text).join(), batches], ["1,2,3", 1]);
 });
+
+test("calls that are aborted before they are sent leave no entry", async t => {
+  const [assent, controller, send] = [node.client(), new AbortController(), Batcher.prototype.send];
+  let commands = 0;
+  t.mock.method(Batcher.prototype, "send", function (command) {
+    if (++commands === 10) controller.abort("stop");
+    return send.call(this, command);
+  });
+  const call = id => assent.call("read_notes", { id }, assert.fail, { signal: controller.signal }).catch(String);
+  const reasons = await assent.run("aborted", () => Promise.all([...Array(250).keys()].map(call)));
+  assert.deepEqual(reasons, Array(250).fill("stop"));
+  assert.deepEqual(await node.statuses("aborted"), ["failure", "failure"]);
+});
+
+for (const stated of ["earlier", "missing"]) {
+  test(`a replayed allow (${stated} request id) runs nothing, and the call is retried alone`, async t => {
+    const [assent, send] = [node.client(), Batcher.prototype.send];
+    let cached;
+    t.mock.method(Batcher.prototype, "send", async function (command) {
+      if (command.path !== "/v1/evaluate" || command.isAlone) return send.call(this, command);
+      if (!cached) return (cached = await send.call(this, command));
+      const withoutId = JSON.stringify({ ...JSON.parse(cached.text), request_id: undefined });
+      return stated === "earlier" ? cached : { status: 200, text: withoutId };
+    });
+    const paid = [];
+    const pay = assent.tool("pay_invoice", ({ amount }) => paid.push(amount));
+    await pay({ invoiceId: "I", amount: 1 });
+    await assert.rejects(pay({ invoiceId: "I", amount: 20000 }), /was denied/);
+    assert.deepEqual(paid, [1]);
+  });
+}

@@ -38,13 +38,12 @@ test("an inner tool that did nothing is no failure of the outer one", async () =
   assert.deepEqual(await node.statuses("not-done"), ["failure", "unknown"]);
 });
 
-test("a call that is aborted before its body has failed", async () => {
+test("a call that is aborted before its body has failed", async t => {
   const archive = assent.tool("archive_file", () => assert.fail("it ran"));
   const stop = new AbortController();
   const call = () => assent.run("aborted", () => archive({ path: "/a" }, { abortSignal: stop.signal }));
-  const onItsWay = call();
-  stop.abort(new Error("stopped"));
-  await assert.rejects(onItsWay, /stopped/);
+  t.after(assent.onDecision(() => stop.abort(new Error("stopped"))));
+  await assert.rejects(call(), /stopped/);
   await assert.rejects(call(), /stopped/);
   assert.deepEqual(await node.statuses("aborted"), ["failure"]);
 });

@@ -36,6 +36,8 @@ class Attempt:
     until: float
     """When nobody waits for an answer any more, by `time.monotonic`."""
     pause: float = 0.0
+    is_alone: bool = False
+    """Whether to keep it out of batches, one of which may have lost the previous response."""
 
 
 @dataclass(frozen=True)
@@ -76,23 +78,32 @@ def ask(
     until = time.monotonic() + pause + patience
     longest = PAUSE_FIRST_SECONDS
     before: Failure | None = None
-    behind = 0
+    behind, is_alone = 0, False
     while True:
         try:
-            read = answer(path, (yield Attempt(path, body, until, pause)), exact)
+            read = answer(path, (yield Attempt(path, body, until, pause, is_alone)), exact)
         except httpx.PoolTimeout as error:
             # There was no time for another attempt: the one before says why there is no answer.
             read = before or lost(error)
         except httpx.RequestError as error:
             read = lost(error)
         if not isinstance(read, Failure):
-            return read
+            if is_response_to(path, message or {}, read):
+                return read
+            read = Failure("NOT_PROVEN", "the response has the request_id of another request")
+        is_alone |= read.code in ("NO_ANSWER", "NOT_PROVEN")
         pause, longest = max(random.uniform(longest / 2, longest), read.retry_after), longest * 2
         longest = min(longest, PAUSE_LONGEST_SECONDS)
         behind += read.code == "BEHIND"
         if read.is_final or behind == behind_max or time.monotonic() + pause >= until:
             raise Undecided(read.code, read.message)
         before = read
+
+
+def is_response_to(path: str, request: Mapping[str, Any], response: Mapping[str, Any]) -> bool:
+    """A receipt proves the request id that its response states. Only this check ties that id to the caller's request."""
+    sent, stated = request.get("request_id"), response.get("request_id")
+    return not sent or stated == sent or (not stated and path != "/v1/evaluate")
 
 
 def text(value: object) -> str:

@@ -121,7 +121,8 @@ class Batcher:
     def turn(self, key: Hashable, attempt: Attempt, traceparent: str, send: Sender) -> Iterator[Member | None]:
         """A place in a batch of attempts with the same `key`, or `None` if the caller sends the attempt itself, inside the block."""
         fits = attempt.path == KEYRING or (attempt.path in FIELDS and len(attempt.body or b"") <= COMMAND_BYTES_MAX)
-        if not (self.is_on and fits and self._resumes <= time.monotonic() < attempt.until - 2 * WAIT_SECONDS):
+        may_batch = self.is_on and fits and not attempt.is_alone
+        if not (may_batch and self._resumes <= time.monotonic() < attempt.until - 2 * WAIT_SECONDS):
             yield None
         elif not self._open and self._slots.acquire(blocking=False):
             try:

@@ -14,6 +14,8 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, Generic, Protocol, TypeVar
 
+# httpx would import it during the first call, and a process that is forked then would deadlock on the import lock.
+import httpcore  # noqa: F401
 import httpx
 
 from .asking import Attempt, Reply, Steps
@@ -181,7 +183,7 @@ class Connection:
         token = self._token(target) or self._obtain(target, until)
         if isinstance(token, Reply):
             return token
-        attempt, since = Attempt(attempt.path, attempt.body, until), time.monotonic()
+        attempt, since = Attempt(attempt.path, attempt.body, until, is_alone=attempt.is_alone), time.monotonic()
         with self._turn(target, token, attempt, since, progress) as member:
             reply = (member.wait() if member else None) or self._request(target, token, since, progress, attempt)
         return self._heard(target, token, reply)
@@ -207,7 +209,7 @@ class Connection:
             token = await asyncio.to_thread(self._obtain, target, until)
         if isinstance(token, Reply):
             return token
-        attempt, since = Attempt(attempt.path, attempt.body, until), time.monotonic()
+        attempt, since = Attempt(attempt.path, attempt.body, until, is_alone=attempt.is_alone), time.monotonic()
         with self._turn(target, token, attempt, since, progress) as member:
             reply = await member.wait_async() if member else None
             reply = reply or await self._request_async(target, token, since, progress, attempt)

@@ -20,6 +20,9 @@ pub(crate) trait Batchable: prost::Message + Clone {
     /// The response in a result, if it belongs to this request.
     fn response(&self, result: BatchResult) -> Option<Self::Response>;
 
+    /// Whether a response states the id of another request.
+    fn is_foreign(id: &str, response: &Self::Response) -> bool;
+
     fn send_alone(
         channel: Channel,
         request: Request<Self>,
@@ -41,6 +44,10 @@ macro_rules! batchable {
 
             fn response(&self, result: BatchResult) -> Option<v1::$response> {
                 result.$field.filter(|response| response.request_id == self.request_id)
+            }
+
+            fn is_foreign(id: &str, response: &v1::$response) -> bool {
+                !response.request_id.is_empty() && response.request_id != id
             }
 
             fn send_alone(channel: Channel, request: Request<Self>) -> BoxFuture<'static, Result<Response<v1::$response>, Status>> {
