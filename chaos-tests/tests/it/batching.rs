@@ -73,10 +73,14 @@ async fn callers_share_requests_and_nothing_else() {
     all_allowed(&agent, 0..1).await;
     all_allowed(&agent.clone().with_batching(false), 1..20).await;
     assert_eq!(batched(&real, 0), 0, "neither a lone call nor a client without batching sends a batch");
-    all_allowed(&agent, 100..400).await;
-    assert!(batched(&real, 0) > 256);
     failing_neighbours(&real, &agent).await;
     cancelled_neighbours(&agent).await;
+    let before = batched(&real, 0);
+    all_allowed(&agent, 100..400).await;
+    assert!(batched(&real, 0) - before > 256);
+    let before = batched(&real, 0);
+    all_allowed(&agent, 400..401).await;
+    assert_eq!(batched(&real, 0), before, "a lone call after a burst is sent alone");
 }
 
 async fn failing_neighbours(real: &RealCluster, agent: &Client) {

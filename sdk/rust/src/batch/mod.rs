@@ -1,11 +1,12 @@
 //! Automatic batching on one connection. A command is sent immediately, with its own method, unless two requests are in flight. The
-//! commands that arrive meanwhile go out together when one of those returns.
+//! commands that arrive meanwhile go out together when one of those returns. Under high load, the two requests are kept about equally large.
 //!
 //! A batch carries single attempts: credentials, deadlines and retries stay with each caller. It runs in its own task, so a cancelled
 //! caller takes nothing with it.
 
 mod command;
 mod limits;
+mod load;
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -13,7 +14,7 @@ use std::time::{Duration, Instant};
 use assent_proto::v1::batch_client::BatchClient;
 use assent_proto::v1::{BatchCommand, BatchRequest, BatchResult};
 use prost::Message;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::timeout;
 use tonic::transport::Channel;
 use tonic::{Request, Response};
@@ -22,7 +23,8 @@ pub(crate) use command::Batchable;
 
 use crate::deadline::Deadline;
 use crate::error::{ClientError, Effect, Failure};
-use limits::{BATCH_BYTES_MAX, COMMAND_BYTES_MAX, COMMANDS_MAX, FALLBACK, IN_FLIGHT_MAX, WAIT_MAX};
+use limits::{BATCH_BYTES_MAX, COMMAND_BYTES_MAX, FALLBACK, IN_FLIGHT_MAX, WAIT_MAX};
+use load::Load;
 
 /// Largest response that the client accepts, in bytes: a thousand decisions with long receipts.
 pub(crate) const ANSWER_BYTES_MAX: usize = 128 << 20;
@@ -47,6 +49,23 @@ pub(crate) struct Batcher {
 struct State {
     newest: Option<OpenBatch>,
     refused_at: Option<Instant>,
+    load: Load,
+}
+
+/// Counts a command in the connection's load until it is dropped.
+struct Pending<'a>(&'a Batcher);
+
+impl<'a> Pending<'a> {
+    fn new(batcher: &'a Batcher) -> Self {
+        batcher.state().load.enter(Instant::now());
+        Pending(batcher)
+    }
+}
+
+impl Drop for Pending<'_> {
+    fn drop(&mut self) {
+        self.0.state().load.leave();
+    }
 }
 
 /// A batch that accepts commands until its task closes the queue.
@@ -54,6 +73,8 @@ struct OpenBatch {
     queue: mpsc::UnboundedSender<Box<Member>>,
     commands: usize,
     bytes: usize,
+    /// Notified when the batch is large enough to go out beside another request.
+    filled: Arc<Notify>,
 }
 
 struct Member {
@@ -82,7 +103,8 @@ pub(crate) async fn send<Q: Batchable>(
     request: Request<Q>,
     time: Duration,
 ) -> Result<Q::Response, Failure> {
-    let reply = match batcher {
+    let _pending = batcher.as_deref().map(Pending::new);
+    let reply = match &batcher {
         Some(batcher) => batcher.submit(&channel, &request, time).await,
         None => Reply::SendAlone(None),
     };
@@ -101,13 +123,15 @@ impl Batcher {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn submit<Q: Batchable>(self: Arc<Self>, channel: &Channel, request: &Request<Q>, time: Duration) -> Reply {
+    async fn submit<Q: Batchable>(self: &Arc<Self>, channel: &Channel, request: &Request<Q>, time: Duration) -> Reply {
         let is_refused = self.state().refused_at.is_some_and(|at| at.elapsed() < FALLBACK);
         // A command whose deadline is near could spend all of its time waiting.
         if is_refused || time <= 2 * WAIT_MAX || request.get_ref().encoded_len() > COMMAND_BYTES_MAX {
             return Reply::SendAlone(None);
         }
-        if let Ok(slot) = self.slots.clone().try_acquire_owned() {
+        if !self.state().load.is_high()
+            && let Ok(slot) = self.slots.clone().try_acquire_owned()
+        {
             return Reply::SendAlone(Some(slot));
         }
         let reply = self.join(channel, command_of(request), Deadline::after(time));
@@ -124,11 +148,15 @@ impl Batcher {
         let ((reply, receiver), bytes) = (oneshot::channel(), command.encoded_len());
         let mut member = Box::new(Member { command, deadline, reply });
         let mut state = self.state();
+        let (min, max) = (state.load.batch_min(), state.load.batch_max());
         if let Some(open) = &mut state.newest
-            && open.commands < COMMANDS_MAX
+            && open.commands < max
             && open.bytes + bytes <= BATCH_BYTES_MAX
         {
             (open.commands, open.bytes) = (open.commands + 1, open.bytes + bytes);
+            if open.commands >= min {
+                open.filled.notify_one();
+            }
             match open.queue.send(member) {
                 Ok(()) => return receiver,
                 Err(closed) => member = closed.0,
@@ -136,14 +164,39 @@ impl Batcher {
         }
         let (queue, members) = mpsc::unbounded_channel();
         let _ = queue.send(member);
-        state.newest = Some(OpenBatch { queue, commands: 1, bytes });
-        tokio::spawn(self.clone().dispatch(channel.clone(), members));
+        let filled = Arc::new(Notify::new());
+        if let Some(previous) = state.newest.replace(OpenBatch { queue, commands: 1, bytes, filled: filled.clone() }) {
+            previous.filled.notify_one();
+        }
+        tokio::spawn(self.clone().dispatch(channel.clone(), members, filled));
         receiver
     }
 
+    /// Under high load, a small batch does not take the second slot: the commands right behind it would wait a whole round trip.
+    async fn slot(&self, filled: &Notify) -> Option<OwnedSemaphorePermit> {
+        if self.state().load.is_high() {
+            tokio::select! {
+                biased;
+                () = filled.notified() => {}
+                all = self.slots.clone().acquire_many_owned(IN_FLIGHT_MAX as u32) => {
+                    let slot = all.ok()?.split(1);
+                    // Lets the callers that are ready to run join first.
+                    tokio::task::yield_now().await;
+                    return slot;
+                }
+            }
+        }
+        self.slots.clone().acquire_owned().await.ok()
+    }
+
     /// Waits for a slot, sends the commands whose callers still wait, and distributes the results.
-    async fn dispatch(self: Arc<Self>, channel: Channel, mut queue: mpsc::UnboundedReceiver<Box<Member>>) {
-        let mut slot = timeout(WAIT_MAX, self.slots.clone().acquire_owned()).await.ok().and_then(Result::ok);
+    async fn dispatch(
+        self: Arc<Self>,
+        channel: Channel,
+        mut queue: mpsc::UnboundedReceiver<Box<Member>>,
+        filled: Arc<Notify>,
+    ) {
+        let mut slot = timeout(WAIT_MAX, self.slot(&filled)).await.ok().flatten();
         queue.close();
         let (mut commands, mut callers, mut longest) = (Vec::new(), Vec::new(), Duration::ZERO);
         while let Some(member) = queue.recv().await {
