@@ -1,14 +1,18 @@
 //! The gateway's connection to the ledger, with its own credential or a caller's.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
 
 use assent_sdk::guard::{Connection, Guard, Ledger};
 use assent_sdk::settings::ReloadingClient;
-use assent_sdk::{Client, ForwardedToken, v1};
+use assent_sdk::{Client, Deadline, ForwardedToken, v1};
 use futures::future::BoxFuture;
 
 use crate::metrics::Metrics;
 use crate::traced;
+
+/// The calls of a batch arrive together, and share one check of the credential files.
+const FILES_CHECKED_FOR: Duration = Duration::from_millis(1);
 
 /// The ledger, whose decisions are counted and added to the call's trace. Clones share their connections.
 #[derive(Clone)]
@@ -18,13 +22,20 @@ pub struct TracedLedger {
     /// The gateway's metrics.
     pub metrics: Arc<Metrics>,
     own: Arc<ReloadingClient>,
+    checked: Arc<Mutex<Option<(Instant, Client, Deadline)>>>,
     forwarded: Option<ForwardedToken>,
 }
 
 impl TracedLedger {
     /// The ledger with the gateway's own credential, if it has one.
     pub fn new(executor: &str, own: ReloadingClient) -> TracedLedger {
-        TracedLedger { executor: executor.into(), metrics: Arc::default(), own: Arc::new(own), forwarded: None }
+        TracedLedger {
+            executor: executor.into(),
+            metrics: Arc::default(),
+            own: Arc::new(own),
+            checked: Arc::default(),
+            forwarded: None,
+        }
     }
 
     /// The same ledger with the credential that a caller's token is exchanged for.
@@ -50,7 +61,16 @@ impl TracedLedger {
 
 impl Ledger for TracedLedger {
     fn connect(&self) -> BoxFuture<'_, Connection> {
-        Box::pin(async { self.own.connect().await.map(|(own, deadline)| (self.authorized(own), deadline)) })
+        Box::pin(async {
+            let checked = || self.checked.lock().unwrap_or_else(PoisonError::into_inner);
+            let (now, recent) = (Instant::now(), checked().clone());
+            if let Some((_, own, deadline)) = recent.filter(|(at, ..)| now < *at + FILES_CHECKED_FOR) {
+                return Ok((self.authorized(own), deadline));
+            }
+            let (own, deadline) = self.own.connect().await?;
+            *checked() = Some((now, own.clone(), deadline));
+            Ok((self.authorized(own), deadline))
+        })
     }
 
     fn decided(&self, tool: &str, response: &v1::EvaluateResponse) {

@@ -36,6 +36,12 @@ impl Limits {
     }
 
     fn launch(&self) -> GatewayError {
+        let Some((program, arguments)) = self.command.split_first() else {
+            return GatewayError("no program specified".to_owned());
+        };
+        // Built first, because this process may already exceed the memory limit.
+        let mut command = Command::new(program);
+        command.args(arguments);
         let limits =
             [(Resource::Cpu, self.cpu), (Resource::As, self.memory), (Resource::Fsize, self.file), (Resource::Core, 0)];
         for (resource, most) in limits {
@@ -45,10 +51,7 @@ impl Limits {
                 return GatewayError(format!("cannot limit {resource:?} to {most}: {error}"));
             }
         }
-        let Some((program, arguments)) = self.command.split_first() else {
-            return GatewayError("no program specified".to_owned());
-        };
-        let error = Command::new(program).args(arguments).exec();
+        let error = command.exec();
         GatewayError(format!("cannot start {}: {error}", program.display()))
     }
 }

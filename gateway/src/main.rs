@@ -48,6 +48,11 @@ use error::GatewayError;
 use log::LogFormat;
 use secrets::Secrets;
 
+/// The system allocator would take a fifth of the gateway's CPU time.
+#[cfg(all(feature = "jemalloc", target_os = "linux", target_env = "gnu"))]
+#[global_allocator]
+static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
+
 /// Holds the credentials of tools and runs only the calls that the ledger authorizes.
 #[derive(Debug, Parser)]
 #[command(name = "assent-gateway", version)]

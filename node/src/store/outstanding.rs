@@ -10,6 +10,8 @@ use super::generation::Generation;
 /// A tick walks over the positions in their order. After so many neighbours the database is asked for a stretch at once.
 const WALK_FROM: u64 = 8;
 const STRETCH: u64 = 64;
+/// Batches whose changes stay in memory even when they are written: most outcomes follow their decision closely.
+const RECENT_BATCHES: usize = 6;
 
 /// `None` where there is no decision.
 type Decision = Option<Arc<Record>>;
@@ -17,15 +19,15 @@ type Decision = Option<Arc<Record>>;
 #[derive(Default)]
 pub(super) struct Outstanding {
     /// What the latest batches have changed, the newest first; each by ascending position.
-    unwritten: VecDeque<Vec<(u64, Decision)>>,
-    /// What this batch has read from the database. It may be stale where `unwritten` knows better.
+    recent: VecDeque<Vec<(u64, Decision)>>,
+    /// What this batch has read from the database. It may be stale where `recent` knows better.
     read: BTreeMap<u64, Decision>,
 }
 
 impl Outstanding {
     /// Forgets all but the changes of the newest batches: the database has the others.
     pub(super) fn keep(&mut self, batches: usize) {
-        self.unwritten.truncate(batches);
+        self.recent.truncate(batches.max(RECENT_BATCHES));
         self.read.clear();
     }
 
@@ -34,12 +36,12 @@ impl Outstanding {
             StateKey::Outstanding(seq) => Some((*seq, record.clone())),
             _ => None,
         });
-        self.unwritten.push_front(decisions.collect());
+        self.recent.push_front(decisions.collect());
     }
 
     pub(super) fn get(&mut self, generation: &Generation, seq: u64) -> Option<Arc<Record>> {
         let mut changed =
-            self.unwritten.iter().filter_map(|batch| batch.get(batch.binary_search_by_key(&seq, |(at, _)| *at).ok()?));
+            self.recent.iter().filter_map(|batch| batch.get(batch.binary_search_by_key(&seq, |(at, _)| *at).ok()?));
         if let Some(known) = changed.next().map(|(_, known)| known).or_else(|| self.read.get(&seq)) {
             return known.clone();
         }
