@@ -75,10 +75,10 @@ pub fn commit(
         batch.put(Column::Meta, meta::RETENTION_ENDED, &log_id.index.to_be_bytes())?;
     }
     if rules.entries_share_rows {
-        indexes::put(&mut batch, &applied.entries)?;
+        indexes::put(&mut batch, &applied.entries, rules)?;
         tree::put(&mut batch, &applied.nodes, tree::READ_FROM_LEVEL)?;
     } else {
-        applied.entries.chunks(1).try_for_each(|entry| indexes::put(&mut batch, entry))?;
+        applied.entries.chunks(1).try_for_each(|entry| indexes::put(&mut batch, entry, rules))?;
         tree::put(&mut batch, &applied.nodes, 0)?;
     }
     for (tenant, head) in &applied.tenant_heads {

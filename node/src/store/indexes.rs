@@ -1,19 +1,23 @@
 //! The indexes of tenants and runs: where their entries lie in the ledger.
 //!
 //! A row stands under the last of its entries, so that a search for any of them finds it. From kernel version 9 on, a batch's entries of
-//! one tenant or run share a row. An older row is one with a single entry.
+//! one tenant or run share a row. An older row is one with a single entry. From version 12 on, rows are delta-encoded, because pruning
+//! keeps them.
 
 use std::collections::BTreeMap;
 
 use assent_kernel::machine::AppliedEntry;
+use assent_kernel::rules::Rules;
 use assent_ledger::ids::{Seq, TenantId, TenantSeq};
+use prost::Message;
 
 use super::StoreError;
 use super::columns::{Column, last_u64, run_index_key, run_prefix, tenant_index_key, tenant_prefix};
 use super::db::{Batch, Db, DbError};
 
 /// Writes one row for each tenant and each run of these entries.
-pub(super) fn put(batch: &mut Batch<'_>, entries: &[AppliedEntry]) -> Result<(), DbError> {
+pub(super) fn put(batch: &mut Batch<'_>, entries: &[AppliedEntry], rules: Rules) -> Result<(), DbError> {
+    let encode = if rules.history_can_be_pruned { encode_deltas } else { encode_fixed };
     let mut tenants: BTreeMap<_, (TenantSeq, Vec<Seq>)> = BTreeMap::new();
     let mut runs: BTreeMap<_, Vec<Seq>> = BTreeMap::new();
     for entry in entries {
@@ -91,11 +95,54 @@ pub(super) fn of_run_before(
     Ok(found)
 }
 
-fn encode(seqs: &[Seq]) -> Vec<u8> {
+/// Ascending positions, each as its distance from the previous one.
+#[derive(Message)]
+struct Deltas {
+    #[prost(uint64, repeated, tag = "1")]
+    deltas: Vec<u64>,
+}
+
+fn encode_fixed(seqs: &[Seq]) -> Vec<u8> {
     seqs.iter().flat_map(|seq| seq.0.to_be_bytes()).collect()
 }
 
-fn decode(value: &[u8]) -> Option<impl ExactSizeIterator<Item = Seq> + DoubleEndedIterator> {
-    let (seqs, rest) = value.as_chunks();
-    rest.is_empty().then(|| seqs.iter().map(|seq| Seq(u64::from_be_bytes(*seq))))
+fn encode_deltas(seqs: &[Seq]) -> Vec<u8> {
+    let deltas = seqs.iter().scan(0, |last, seq| Some(seq.0 - std::mem::replace(last, seq.0)));
+    Deltas { deltas: deltas.collect() }.encode_to_vec()
+}
+
+fn decode(value: &[u8]) -> Option<std::vec::IntoIter<Seq>> {
+    // Positions are below 2^56, and no protobuf tag is zero.
+    let seqs: Vec<Seq> = if value.first().is_none_or(|first| *first == 0) {
+        let (seqs, []) = value.as_chunks() else { return None };
+        seqs.iter().map(|seq| Seq(u64::from_be_bytes(*seq))).collect()
+    } else {
+        let Deltas { deltas } = Deltas::decode(value).ok().filter(|row| row.encoded_len() == value.len())?;
+        let mut last = 0u64;
+        let seqs = deltas.into_iter().map(|delta| last.checked_add(delta).inspect(|next| last = *next).map(Seq));
+        seqs.collect::<Option<_>>()?
+    };
+    Some(seqs.into_iter())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_encodings_round_trip_and_a_truncated_row_is_refused() {
+        let seqs = [0, 1, 2, 300, (1 << 56) - 1].map(Seq);
+        for encode in [encode_fixed, encode_deltas] {
+            for part in (0..=seqs.len()).map(|from| &seqs[from..]) {
+                assert_eq!(decode(&encode(part)).unwrap().as_slice(), part);
+            }
+            assert!(decode(encode(&seqs).split_last().unwrap().1).is_none());
+        }
+    }
+
+    #[test]
+    fn a_neighbouring_entry_takes_one_byte() {
+        let row = |count| encode_deltas(&(1 << 30..).take(count).map(Seq).collect::<Vec<_>>());
+        assert_eq!(row(101).len() - row(1).len(), 100);
+    }
 }
