@@ -1,5 +1,7 @@
 //! Records the configured default retention class before a span is sealed, so that every replica builds the same packs.
 
+use std::time::Duration;
+
 use assent_kernel::command::{CommandBody, ControlCommand};
 use assent_kernel::decide::retention_days;
 use assent_kernel::rules::{Rules, version_in_force};
@@ -9,13 +11,30 @@ use super::sealer::{SealError, submit};
 use crate::node::Node;
 use crate::store::generation::Generation;
 
+/// Longest time that a manual seal waits for the sealer to record the class.
+const WAIT_MAX: Duration = Duration::from_secs(2);
+
+/// The configured class, if the ledger does not have it yet.
+fn unrecorded(node: &Node, view: &Generation) -> Option<u32> {
+    let days = node.config().anchor.default_days();
+    let is_signed = Rules::of(version_in_force(view)).classes_are_signed;
+    (is_signed && retention_days(view, &TenantId::system(), Seq(u64::MAX)) != days).then_some(days)
+}
+
 /// A full span refuses the command, and is sealed with the class that it has.
 pub(super) async fn record(node: &Node, view: &Generation) -> Result<(), SealError> {
-    let days = node.config().anchor.default_days();
-    if Rules::of(version_in_force(view)).classes_are_signed
-        && retention_days(view, &TenantId::system(), Seq(u64::MAX)) != days
-    {
+    if let Some(days) = unrecorded(node, view) {
         submit(node, CommandBody::Control(Box::new(ControlCommand::SetDefaultRetention { days }))).await?;
     }
     Ok(())
+}
+
+/// Waits briefly for [`record`] on the leader. A span that is sealed before the first class would never expire.
+pub(crate) async fn await_recorded(node: &Node) {
+    let mut progress = node.store().progress();
+    let recorded = async {
+        while node.may_write() && unrecorded(node, &node.store().view()).is_some() && progress.changed().await.is_ok() {
+        }
+    };
+    let _ = tokio::time::timeout(WAIT_MAX, recorded).await;
 }

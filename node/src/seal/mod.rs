@@ -9,7 +9,7 @@ mod base;
 mod collected;
 pub mod compare;
 pub mod cosigner;
-mod default_class;
+pub(crate) mod default_class;
 pub mod gate;
 pub mod recent;
 pub mod sealer;
