@@ -6,6 +6,7 @@ use quick_xml::escape::escape;
 use serde::Deserialize;
 
 use super::S3;
+use super::versions::Version;
 use crate::{Result, StorageError, join};
 
 /// Most objects in a DeleteObjects request.
@@ -19,26 +20,6 @@ struct Settings {
     status: Option<String>,
     mfa_delete: Option<String>,
     object_lock_enabled: Option<String>,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Page {
-    is_truncated: bool,
-    next_key_marker: Option<String>,
-    next_version_id_marker: Option<String>,
-    #[serde(default)]
-    version: Vec<Version>,
-    #[serde(default)]
-    delete_marker: Vec<Version>,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Version {
-    key: String,
-    version_id: String,
-    is_latest: bool,
 }
 
 #[derive(Deserialize)]
@@ -77,13 +58,9 @@ impl S3 {
         }
         let start = join(&self.prefix, &join(directory, ""));
         let (mut position, mut markers) = (Default::default(), Vec::new());
-        let mut next: Option<Page> = Some(self.page(&start, &position).await?);
+        let mut next = Some(self.page(&start, &position).await?);
         while let Some(mut page) = next.take() {
-            if page.is_truncated {
-                let end = (page.next_key_marker.unwrap_or_default(), page.next_version_id_marker.unwrap_or_default());
-                if end.0.is_empty() || end == position {
-                    return Err(StorageError::Failed("a truncated listing has no continuation marker".to_owned()));
-                }
+            if let Some(end) = page.continuation(&position)? {
                 position = end;
                 // Fetched first, because a listing cannot continue from a version that has been deleted.
                 next = Some(self.page(&start, &position).await?);

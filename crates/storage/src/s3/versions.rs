@@ -11,21 +11,38 @@ use crate::{Result, StorageError, StoredObject, join, time_of};
 /// An answer of ListObjectVersions: names ascend, and the versions of a name come newest first.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Page {
+pub(super) struct Page {
     is_truncated: bool,
     next_key_marker: Option<String>,
     next_version_id_marker: Option<String>,
     #[serde(default)]
-    version: Vec<Version>,
+    pub version: Vec<Version>,
+    #[serde(default)]
+    pub delete_marker: Vec<Version>,
+}
+
+impl Page {
+    /// The key and version after which the next page begins, if this page began after `previous` and is not the last.
+    pub fn continuation(&self, previous: &(String, String)) -> Result<Option<(String, String)>> {
+        let [key, version] =
+            [&self.next_key_marker, &self.next_version_id_marker].map(|it| it.clone().unwrap_or_default());
+        match self.is_truncated.then_some((key, version)) {
+            Some(next) if next.0.is_empty() || next == *previous => {
+                Err(StorageError::Failed("a truncated listing has no continuation marker".to_owned()))
+            }
+            next => Ok(next),
+        }
+    }
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Version {
-    key: String,
-    version_id: String,
-    is_latest: bool,
-    size: u64,
+pub(super) struct Version {
+    pub key: String,
+    pub version_id: String,
+    pub is_latest: bool,
+    /// A delete marker has none.
+    size: Option<u64>,
     last_modified: String,
 }
 
@@ -64,11 +81,7 @@ impl S3 {
     }
 
     /// The page after a key and version.
-    pub(super) async fn page<T: serde::de::DeserializeOwned>(
-        &self,
-        start: &str,
-        marker: &(String, String),
-    ) -> Result<T> {
+    pub(super) async fn page(&self, start: &str, marker: &(String, String)) -> Result<Page> {
         let (key, version) = marker;
         let mut query = vec![("prefix", start), ("key-marker", key), ("version-id-marker", version)];
         query.retain(|(_, value)| !value.is_empty());
@@ -80,6 +93,7 @@ impl S3 {
 impl Cursor {
     /// The names that end on this page, and where to go on.
     fn read(self, page: Page, root: &str) -> Result<(Vec<StoredObject>, Option<Cursor>)> {
+        let marker = page.continuation(&self.marker)?;
         let mut objects: Vec<StoredObject> = self.open.into_iter().collect();
         for version in page.version {
             let Some(path) = version.key.strip_prefix(root) else { continue };
@@ -87,18 +101,12 @@ impl Cursor {
             objects.push(StoredObject {
                 path: path.to_owned(),
                 version: id(&version.version_id),
-                length: version.size,
+                length: version.size.ok_or_else(|| StorageError::Failed("a listed version has no size".to_owned()))?,
                 written: chrono::DateTime::parse_from_rfc3339(&version.last_modified).map(time_of).unwrap_or_default(),
                 covered: !version.is_latest,
             });
         }
-        if !page.is_truncated {
-            return Ok((objects, None));
-        }
-        let marker = (page.next_key_marker.unwrap_or_default(), page.next_version_id_marker.unwrap_or_default());
-        if marker.0.is_empty() || marker == self.marker {
-            return Err(StorageError::Failed("a truncated listing has no continuation marker".to_owned()));
-        }
+        let Some(marker) = marker else { return Ok((objects, None)) };
         let open = objects.pop();
         Ok((objects, Some(Cursor { marker, open })))
     }
@@ -112,7 +120,8 @@ mod tests {
         let version = |(key, id, latest): &(&str, &str, bool)| {
             format!(
                 "<Version><Key>p/{key}</Key><VersionId>{id}</VersionId><IsLatest>{latest}</IsLatest><Size>1</Size>\
-                 <LastModified>2026-01-02T03:04:05.000Z</LastModified></Version><DeleteMarker><Key>p/{key}</Key></DeleteMarker>"
+                 <LastModified>2026-01-02T03:04:05.000Z</LastModified></Version><DeleteMarker><Key>p/{key}</Key>\
+                 <VersionId>m</VersionId><IsLatest>false</IsLatest><LastModified>2026-01-02T03:04:05.000Z</LastModified></DeleteMarker>"
             )
         };
         let (versions, more) = (versions.iter().map(version).collect::<String>(), next.is_some());
