@@ -60,6 +60,18 @@ async fn history(ledger: &AgedLedger) -> TreeSize {
     base
 }
 
+/// Has the payloads of `acme` before a base destroyed.
+async fn end_retention(ledger: &AgedLedger, base: TreeSize) {
+    let opt_in =
+        RetentionCommand::Configure { tenant: tenant("acme"), destroy_expired: Some(true), close_idle_seconds: None };
+    ledger.administer(opt_in.into()).await;
+    let end = ledger.node.store().seal(base).unwrap().unwrap().start.0;
+    let ranges = || expired_ranges(ledger.node.store().view().as_ref(), &tenant("acme"));
+    until("retention ends", || ranges().last().is_some_and(|range| range.end >= end)).await;
+    until("the keys are destroyed", || !ledger.node.store().is_sweep_due(ledger.node.now()).unwrap()).await;
+    ledger.seal().await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_recent_run_replays_after_the_first_span_has_expired() {
     let ledger = AgedLedger::start().await;
@@ -181,18 +193,58 @@ async fn previews_and_exports_start_from_a_base_after_retention_has_ended() {
         "{before}"
     );
 
-    let opt_in =
-        RetentionCommand::Configure { tenant: tenant("acme"), destroy_expired: Some(true), close_idle_seconds: None };
-    ledger.administer(opt_in.into()).await;
-    let end = ledger.node.store().seal(base).unwrap().unwrap().start.0;
-    let ranges = || expired_ranges(ledger.node.store().view().as_ref(), &tenant("acme"));
-    until("retention ends", || ranges().last().is_some_and(|range| range.end >= end)).await;
-    until("the keys are destroyed", || !ledger.node.store().is_sweep_due(ledger.node.now()).unwrap()).await;
-    ledger.seal().await;
+    end_retention(&ledger, base).await;
     let after = preview("30d").await;
     assert!(after["groups"] == before["groups"] && after["caveats"][0]["code"] == "expired", "{after}");
     ledger.assent("acme", "export own --payloads", &["have expired"]).await;
     assert_eq!(children(&ledger.path("own/bases")).len(), 1, "the expired base has lost its key");
     ledger.verify("replay own", 0, &[&format!("started from base {base} "), "including 3 calls"]).await;
+    ledger.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_feed_continues_across_expiry_and_says_what_it_skips() {
+    const FEED: &str = "feed --tenant acme --once --state feed";
+    let ledger = AgedLedger::start().await;
+    ledger.call("acme", "delivered-run").await;
+    ledger.assent("acme", FEED, &["delivered-run"]).await;
+    ledger.call("acme", "missed-run").await;
+    end_retention(&ledger, history(&ledger).await).await;
+    ledger.call("acme", "newest-run").await;
+    for feed in [FEED, "feed --tenant acme --once"] {
+        let text = ledger.assent("acme", feed, &["have expired, and are not sent", "newest-run"]).await;
+        assert!(!text.contains("delivered-run") && !text.contains("missed-run"), "{text}");
+    }
+    ledger.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn listings_and_exports_say_when_entries_have_expired() {
+    const NOTE: &str = "have expired and are omitted";
+    let ledger = AgedLedger::start().await;
+    ledger.call("acme", "gone").await;
+    end_retention(&ledger, history(&ledger).await).await;
+    for command in ["entries", "calls", "export --format dare -"] {
+        for selection in ["--run long", "--since 30d"] {
+            ledger.assent("acme", &format!("{command} {selection}"), &[NOTE]).await;
+        }
+        assert!(
+            !ledger.assent("acme", &format!("{command} --since 3d --run recent"), &[]).await.contains("expired"),
+            "{command}"
+        );
+        assert!(!ledger.assent("borealis", command, &[]).await.contains(NOTE), "{command}");
+    }
+    let first = ledger.assent("acme", "entries --run long --limit 1", &[NOTE]).await;
+    assert_eq!(first.matches("dare.").count(), 1, "{first}");
+    for period in ["", " --since 3d"] {
+        let text = ledger.assent("acme", &format!("export --format dare -{period}"), &[]).await;
+        let records = text.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
+        let partial: Vec<_> = records.filter_map(|record| record["assent"]["partial"].as_bool()).collect();
+        assert_eq!(partial, [true, false], "the runs are long and recent");
+    }
+    let gone = "--config client.toml --token-file acme.token export --format dare - --run gone";
+    ledger.run(Program::Assent, gone, 1, &["its entries have expired"]).await;
+    ledger.assent("acme", "keys log --out other.key", &[]).await;
+    ledger.assent("acme", "evidence --tenant acme --run long --because test --sign-with other.key case", &[NOTE]).await;
     ledger.stop().await;
 }

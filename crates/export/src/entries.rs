@@ -1,5 +1,6 @@
 //! Lists one tenant's entries on a node.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use assent_evidence::{FILES_MAX, Record};
@@ -12,6 +13,8 @@ pub struct TenantEntries<'a> {
     pub client: &'a Client,
     pub timeout: Duration,
     pub tenant: &'a str,
+    /// Whether [`Self::list`] has skipped expired entries of a run.
+    pub run_has_expired: AtomicBool,
 }
 
 impl TenantEntries<'_> {
@@ -26,6 +29,7 @@ impl TenantEntries<'_> {
         request: v1::EntriesRequest,
         mut filter: impl FnMut(&Record) -> bool,
     ) -> Result<Vec<Record>, ExportError> {
+        let is_run = !request.run_id.is_empty();
         let (mut found, mut entries) = (Vec::new(), self.stream(request).await?);
         while let Some(entry) = entries.next().await? {
             let record = parse(&entry)?;
@@ -34,6 +38,7 @@ impl TenantEntries<'_> {
             }
             check_size(found.len())?;
         }
+        self.run_has_expired.fetch_or(is_run && entries.first_expired().is_some(), Ordering::Relaxed);
         Ok(found)
     }
 

@@ -1,5 +1,6 @@
 //! The ledger that an export reads: its checkpoints, proofs, keys and payloads.
 
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use assent_evidence::{Record, kind};
@@ -61,7 +62,7 @@ impl Source {
     }
 
     pub(crate) const fn entries<'a>(&'a self, tenant: &'a str) -> TenantEntries<'a> {
-        TenantEntries { client: &self.client, timeout: self.timeout, tenant }
+        TenantEntries { client: &self.client, timeout: self.timeout, tenant, run_has_expired: AtomicBool::new(false) }
     }
 
     /// Waits for a checkpoint that covers an entry, and returns the newest even if it does not. The ledger seals new entries within seconds.

@@ -25,6 +25,7 @@ use super::access::RECHECK_INTERVAL;
 use super::scans::{SLICE_ROWS, Scan};
 use super::{Api, convert, errors, sees_everything};
 use crate::outcome::ApiError;
+use crate::store::history::is_permanent_kind;
 use crate::store::{Store, StoreError};
 
 /// Entries read at once.
@@ -33,6 +34,8 @@ const PAGE_ENTRIES: usize = SLICE_ROWS;
 const AHEAD_ENTRIES: usize = 64;
 /// Response metadata with the ledger's size when the stream was opened. A client that resumes a listing uses it to avoid a node that is behind.
 const SIZE_KEY: &str = "assent-size";
+/// Request metadata that asks for one record without leaf or hash in place of the first expired entry.
+const MARK_EXPIRED_KEY: &str = "assent-mark-expired";
 
 /// A position that was examined, and its leaf unless the listing leaves it out.
 type Leaf = (Seq, Option<Vec<u8>>);
@@ -124,6 +127,8 @@ struct Query {
     /// Entries still to be given; `None` is without limit.
     left: Option<u64>,
     follow: bool,
+    /// Whether the next expired entry is to be marked.
+    marks_expired: bool,
 }
 
 impl Query {
@@ -155,7 +160,7 @@ impl Query {
             (true, None) => Source::Tenants(vec![TenantId::system(), caller.tenant.clone()]),
         };
         let left = (request.limit > 0).then_some(request.limit);
-        Ok(Query { source, wanted, from: Seq(request.from_seq), left, follow: request.follow })
+        Ok(Query { source, wanted, from: Seq(request.from_seq), left, follow: request.follow, marks_expired: false })
     }
 
     /// The positions below `end` that are within the query's bounds. Time never decreases along the ledger, so a period is one range of
@@ -229,11 +234,18 @@ fn page(store: &Store, query: &Query, end: u64) -> Result<(Vec<Leaf>, Seq), Stor
     }
     // Entries that are applied during this read are left for the next page.
     seqs.retain(|seq| seq.0 < end);
-    let entries = lister.leaves(&seqs, query.source.tenant())?;
+    let mut entries = lister.leaves(&seqs, query.source.tenant())?;
     let next = match entries.last() {
         Some((last, _)) if entries.len() < seqs.len() || seqs.len() == PAGE_ENTRIES => Seq(last.0.saturating_add(1)),
         _ => Seq(end.max(query.from.0)),
     };
+    if query.marks_expired && from > query.from {
+        let skipped = match &query.source {
+            Source::Run(tenant, run) => store.run_entries(tenant, run, query.from, 1)?,
+            other => other.tenant().map_or(Ok(Vec::new()), |tenant| store.tenant_entries(tenant, query.from, 1))?,
+        };
+        entries.splice(..0, skipped.into_iter().filter(|seq| *seq < from).map(|seq| (seq, None)));
+    }
     Ok((entries, next))
 }
 
@@ -241,15 +253,17 @@ fn page(store: &Store, query: &Query, end: u64) -> Result<(Vec<Leaf>, Seq), Stor
 fn matching(api: &Api, query: &Query, end: u64) -> Result<(Vec<EntryRecord>, Seq), ApiError> {
     let (entries, next) = page(api.node.store(), query, end).map_err(errors::storage)?;
     api.metrics.entries_examined.inc_by(entries.len() as u64);
-    let mut records = Vec::new();
+    let (mut records, mut is_marked) = (Vec::new(), false);
     for (seq, leaf) in entries {
-        if query.left == Some(records.len() as u64) {
+        if query.left == Some(records.len() as u64 - u64::from(is_marked)) {
             break;
         }
-        if let Some(leaf) = leaf
-            && query.wanted.admits(&leaf)?
-        {
-            records.push(record(seq, leaf));
+        match leaf {
+            Some(leaf) if query.wanted.admits(&leaf)? => records.push(record(seq, leaf)),
+            None if query.marks_expired && !std::mem::replace(&mut is_marked, true) => {
+                records.push(EntryRecord { seq: seq.0, ..EntryRecord::default() });
+            }
+            _ => {}
         }
     }
     Ok((records, next))
@@ -277,7 +291,8 @@ impl Api {
         let needs_leader = request.follow || request.tenant != TenantId::system().as_str();
         let scan =
             if needs_leader { Scan::current(self, metadata).await? } else { Scan::local(self, metadata).await? };
-        let query = Query::new(request, &scan.caller)?;
+        let marks_expired = metadata.contains_key(MARK_EXPIRED_KEY) && !is_permanent_kind(&request.r#type);
+        let query = Query { marks_expired, ..Query::new(request, &scan.caller)? };
         let size = self.node.store().progress().borrow().size.0;
         let (records, receiver) = mpsc::channel(AHEAD_ENTRIES);
         let task = tokio::spawn(Listing { scan, query, records }.run(size));
@@ -337,10 +352,12 @@ impl Listing {
             () = self.records.closed() => return Ok(false),
         };
         for record in records {
+            let is_marker = record.leaf_hash.is_empty();
             if self.records.send(record).await.is_err() {
                 return Ok(false);
             }
-            self.query.left = self.query.left.map(|left| left - 1);
+            self.query.marks_expired &= !is_marker;
+            self.query.left = self.query.left.map(|left| left - u64::from(!is_marker));
             if self.query.left == Some(0) {
                 return Ok(false);
             }

@@ -48,7 +48,7 @@ const SYSTEM: [&str; 8] = [
 ];
 
 /// Whether every entry of a type stays on the node.
-fn is_permanent_kind(kind: &str) -> bool {
+pub(crate) fn is_permanent_kind(kind: &str) -> bool {
     ADMINISTRATIVE.iter().chain(&SYSTEM).any(|prefix| kind.starts_with(prefix))
 }
 

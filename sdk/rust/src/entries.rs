@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use assent_proto::v1;
+use tonic::metadata::MetadataValue;
 use tonic::{Response, Status, Streaming};
 
 use crate::call::{authorized, call, jitter};
@@ -18,6 +19,8 @@ const FOLLOW_MAX: Duration = Duration::from_secs(86_400);
 const RECOVERED_AFTER: Duration = Duration::from_secs(1);
 /// Response metadata with the node's ledger size when it opened the stream. Older nodes do not send it.
 const SIZE_KEY: &str = "assent-size";
+/// Request metadata that asks for a record without a hash in place of the first expired entry. Older nodes ignore it.
+const MARK_EXPIRED_KEY: &str = "assent-mark-expired";
 
 /// Entries as they come.
 pub struct Entries {
@@ -32,6 +35,7 @@ pub struct Entries {
     resume_timeout: Duration,
     state: State,
     outage: Option<Outage>,
+    first_expired: Option<u64>,
 }
 
 enum State {
@@ -64,6 +68,7 @@ impl Client {
             resume_timeout: deadline.remaining(),
             state: State::Interrupted,
             outage: None,
+            first_expired: None,
         };
         entries.open(deadline).await?;
         Ok(entries)
@@ -77,7 +82,13 @@ impl Entries {
         loop {
             let (message, since, repeats) = match &mut self.state {
                 State::Complete => return Ok(None),
-                State::Open { stream, since, repeats } => (stream.message().await, *since, std::mem::take(repeats)),
+                State::Open { stream, since, repeats } => match stream.message().await {
+                    Ok(Some(marker)) if marker.leaf.is_empty() && marker.leaf_hash.is_empty() => {
+                        self.first_expired.get_or_insert(marker.seq);
+                        continue;
+                    }
+                    message => (message, *since, std::mem::take(repeats)),
+                },
                 State::Interrupted => {
                     let deadline = self.outage().deadline;
                     self.open(deadline).await.inspect_err(|_| self.outage = None)?;
@@ -105,6 +116,12 @@ impl Entries {
             }
             self.pause(Failure::from_status(&status)).await.inspect_err(|_| self.outage = None)?;
         }
+    }
+
+    /// The position of the first entry that the listing has skipped so far because it has expired. That entry is of the selected tenant or
+    /// run, and its span overlaps the period; the other filters cannot be applied to it.
+    pub const fn first_expired(&self) -> Option<u64> {
+        self.first_expired
     }
 
     /// Removes a returned entry from the rest of the listing.
@@ -167,7 +184,9 @@ impl Entries {
             // A stream lives longer than one attempt: the node must not cut it at the attempt's time.
             let life = if follow { FOLLOW_MAX } else { deadline.remaining() };
             let token = message.metadata().get("authorization").cloned();
-            let response = ledger(channel).entries(authorized(message.into_inner(), token.as_ref(), life)).await?;
+            let mut request = authorized(message.into_inner(), token.as_ref(), life);
+            request.metadata_mut().insert(MARK_EXPIRED_KEY, MetadataValue::from_static("1"));
+            let response = ledger(channel).entries(request).await?;
             let size = response.metadata().get(SIZE_KEY).and_then(|size| size.to_str().ok()?.parse::<u64>().ok());
             if let Some(size) = size.filter(|size| *size < size_min) {
                 return Err(Status::unavailable(format!(

@@ -12,7 +12,7 @@ use crate::calls::verdict_text;
 use crate::clock;
 use crate::context::Context;
 use crate::feed::known_types;
-use crate::output::{CliError, fields, plain, warn};
+use crate::output::{CliError, EXPIRED_NOTE, fields, plain, warn};
 
 /// Which entries.
 #[derive(Debug, Args)]
@@ -158,6 +158,9 @@ pub async fn list(context: &Context, args: EntriesArgs) -> Result<(), CliError> 
         let text = if record.leaf.is_empty() { hidden(&record) } else { line(&record.leaf)? };
         context.out().emit(&value, || text)?;
         note = None;
+    }
+    if matches!(&entries, Listing::OldestFirst(entries) if entries.first_expired().is_some()) {
+        note = Some(EXPIRED_NOTE.to_owned());
     }
     note.inspect(|note| warn(note));
     Ok(())

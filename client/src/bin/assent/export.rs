@@ -21,6 +21,7 @@ use std::path::PathBuf;
 
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::hash::leaf_hash;
+use assent_ledger::ids::Origin;
 use assent_ledger::ids::Time;
 use assent_sdk::{Client, v1};
 use clap::{Args, ValueEnum};
@@ -95,13 +96,18 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
     let checked = trust.checkpoint(&client, &note).await?;
     let checkpoint = checked.verified.checkpoint();
     std::fs::create_dir_all(&args.out).map_err(|e| failed(&args.out, &e))?;
+    let kept = std::fs::read_to_string(args.out.join("checkpoint")).unwrap_or_default();
+    let kept = kept.lines().next().and_then(|line| line.parse::<Origin>().ok());
+    if let Some(other) = kept.filter(|origin| *origin != checkpoint.origin) {
+        return Err(failed(&args.out, &format!("it is an export of the ledger {other}, not {}", checkpoint.origin)));
+    }
     start::write(context, &client, &args, checkpoint.size.0).await?;
     let frontier = start::read(&args.out)?;
     let start = frontier.size().0;
     let gaps = Gaps::starting_at(context, &client, start).await?;
     let mut copy = LedgerCopy::open(&args.out, checkpoint.size.0, frontier, gaps)?;
     let resumed = copy.tally().count;
-    download(context, &client, &mut copy, checkpoint.size.0).await?;
+    let has_expired = download(context, &client, &mut copy, checkpoint.size.0).await?;
     copy.tally().check_gaps()?;
     check_root(copy.tally(), checkpoint)?;
     let path = args.out.join("checkpoint");
@@ -134,7 +140,7 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
             text.push_str(&format!("; begins at entry {start}"));
         }
         if hashes_only > 0 {
-            let which = if copy.tally().gaps.exist { "that have expired or belong to" } else { "of" };
+            let which = if has_expired || copy.tally().gaps.exist { "that have expired or belong to" } else { "of" };
             text.push_str(&format!("; {hashes_only} entries {which} other tenants are hashes only"));
         }
         if let Some(opened) = &opened {
@@ -144,7 +150,8 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
     })
 }
 
-async fn download(context: &Context, client: &Client, copy: &mut LedgerCopy, sealed: u64) -> Result<(), CliError> {
+/// Returns whether the node skipped expired entries.
+async fn download(context: &Context, client: &Client, copy: &mut LedgerCopy, sealed: u64) -> Result<bool, CliError> {
     let mut hashes = LeafHashes::default();
     let request = v1::EntriesRequest { from_seq: copy.resume_from(), ..Default::default() };
     let mut entries = client.entries(request, context.deadline()).await?;
@@ -160,7 +167,7 @@ async fn download(context: &Context, client: &Client, copy: &mut LedgerCopy, sea
         }
         copy.append(&record.leaf, hash)?;
     }
-    copy.flush()
+    copy.flush().map(|()| entries.first_expired().is_some())
 }
 
 fn check_root(tally: &Tally, checkpoint: &Checkpoint) -> Result<(), CliError> {

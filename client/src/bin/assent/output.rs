@@ -46,6 +46,10 @@ impl From<assent_kms::KmsError> for CliError {
     }
 }
 
+/// For a listing or an export that skipped expired entries.
+pub const EXPIRED_NOTE: &str =
+    "note: some entries have expired and are omitted; `assent tenant retention` shows the retention classes";
+
 /// The exit code of a call that is not allowed.
 pub const NOT_ALLOWED: u8 = 3;
 /// What a shell reports of a program that SIGPIPE ended.

@@ -74,7 +74,9 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
     let listed = files.iter().map(|(path, bytes)| Listed::new(path.clone(), bytes)).collect();
     files.insert(CONTENTS.to_owned(), directory::sign(origin, statement.to_lines(), listed, key)?);
     let (payloads, size) = (proven.payloads.len(), proven.checkpoint.size.0);
-    Ok(Evidence { files, page, payloads, size, warnings: warning.into_iter().collect() })
+    let expired =
+        entries.run_has_expired.into_inner().then(|| "some entries of the run have expired and are omitted".to_owned());
+    Ok(Evidence { files, page, payloads, size, warnings: warning.into_iter().chain(expired).collect() })
 }
 
 fn statement(request: &EvidenceRequest) -> Result<Statement, ExportError> {

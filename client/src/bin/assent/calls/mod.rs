@@ -19,7 +19,7 @@ pub use assent_calls::{Call, Outcome, verdict_text};
 use clap::{Args, Subcommand, ValueEnum};
 
 use crate::context::Context;
-use crate::output::{CliError, Out, warn};
+use crate::output::{CliError, EXPIRED_NOTE, Out, warn};
 use crate::tenant_scope;
 use csv::ArgumentColumns;
 pub use detail::with_results;
@@ -123,6 +123,9 @@ pub async fn run(context: &Context, args: CallsArgs) -> Result<(), CliError> {
     }
     let mut query = Query::new(&history, &args.filter);
     let count = query.print(limit, &mut listing).await?;
+    if query.has_expired && Some(count) != limit {
+        warn(EXPIRED_NOTE);
+    }
     if let Some(environment) = args.filter.selection.environment.as_ref().filter(|_| count == 0) {
         crate::activation::list_environments(context, &args.tenant, environment).await;
     }

@@ -24,11 +24,20 @@ pub struct Query<'a> {
     pub names: Names<'a>,
     /// The state from which to follow the ledger.
     pub tracker: Tracker,
+    /// Whether entries of the searched period have expired.
+    pub has_expired: bool,
 }
 
 impl<'a> Query<'a> {
     pub fn new(history: &'a History<'a>, filter: &'a Filter) -> Self {
-        Query { history, filter, judge: Judge::new(filter), names: Names::new(filter), tracker: Tracker::default() }
+        Query {
+            history,
+            filter,
+            judge: Judge::new(filter),
+            names: Names::new(filter),
+            tracker: Tracker::default(),
+            has_expired: false,
+        }
     }
 
     /// Prints the newest `limit` calls, or all, oldest first, and returns their number.
@@ -52,16 +61,20 @@ impl<'a> Query<'a> {
 
     async fn next_batch(&mut self, scan: &mut Scan<'_>) -> Result<Option<Vec<Call>>, CliError> {
         let batch = scan.next_batch(&mut self.names).await?;
+        self.has_expired |= scan.has_expired;
         if batch.is_empty() { Ok(None) } else { self.judge.select(self.history, batch).await.map(Some) }
     }
 
     /// The position of the first entry at or after a time. The node finds it by bisection.
-    async fn position(&self, time: Option<Time>) -> Result<Option<u64>, CliError> {
+    async fn position(&mut self, time: Option<Time>) -> Result<Option<u64>, CliError> {
         let Some(time) = time else { return Ok(None) };
         let History { client, context, tenant } = self.history;
         let request =
             v1::EntriesRequest { tenant: tenant.clone(), from_time: time.to_string(), limit: 1, ..Default::default() };
-        Ok(client.entries(request, context.deadline()).await?.next().await?.map(|record| record.seq))
+        let mut entries = client.entries(request, context.deadline()).await?;
+        let listed = entries.next().await?.map(|record| record.seq);
+        self.has_expired |= Some(time) == self.filter.since && entries.first_expired().is_some();
+        Ok(listed)
     }
 
     /// Scans ever wider windows, from the period's end backwards, until it has enough calls.
@@ -106,7 +119,7 @@ impl<'a> Query<'a> {
             before_seq: range.end,
             limit: 1,
             tenant: tenant.clone(),
-            run_id,
+            run_id: run_id.clone(),
             r#type: "dare.policy.decision".to_owned(),
             ..Default::default()
         };
@@ -116,6 +129,13 @@ impl<'a> Query<'a> {
             entries => entries?.next().await?,
         };
         self.names.clear();
+        if newest.is_none() {
+            let (from_seq, tenant) = (range.start, tenant.clone());
+            let request = v1::EntriesRequest { from_seq, limit: 1, tenant, run_id, ..Default::default() };
+            let mut oldest = client.entries(request, context.deadline()).await?;
+            oldest.next().await?;
+            self.has_expired |= oldest.first_expired().is_some();
+        }
         Ok(newest.map_or(range.start, |record| record.seq + 1))
     }
 }

@@ -34,6 +34,8 @@ pub struct Scan<'a> {
     /// The keys in `open` of the calls that have not started.
     unstarted: BTreeSet<u64>,
     ready: BTreeMap<u64, Call>,
+    /// Whether an entry of the range has expired.
+    pub has_expired: bool,
 }
 
 impl<'a> Scan<'a> {
@@ -50,6 +52,7 @@ impl<'a> Scan<'a> {
             keys: BTreeMap::new(),
             unstarted: BTreeSet::new(),
             ready: BTreeMap::new(),
+            has_expired: false,
         })
     }
 
@@ -82,7 +85,9 @@ impl<'a> Scan<'a> {
     /// Returns whether there was anything left to do.
     async fn read_entry(&mut self, names: &mut Names<'_>) -> Result<bool, CliError> {
         let Some(entries) = &mut self.entries else { return Ok(false) };
-        let Some(record) = entries.next().await? else {
+        let record = entries.next().await?;
+        self.has_expired = entries.first_expired().is_some_and(|seq| seq < self.range.end);
+        let Some(record) = record else {
             self.finish();
             return Ok(true);
         };

@@ -8,7 +8,7 @@ use assent_sdk::{Client, Entries, v1};
 
 use super::batch::{BatchEvidence, next};
 use crate::context::Context;
-use crate::output::CliError;
+use crate::output::{CliError, EXPIRED_NOTE};
 
 /// A batch ends at this many entries, or this many bytes of payloads.
 const BATCH_ENTRIES: usize = 512;
@@ -39,7 +39,8 @@ impl<'a> Records<'a> {
             let v1::EntriesRequest { tenant, run_id, from_time, until_time, .. } = &selection;
             let what = if run_id.is_empty() { "entry".to_owned() } else { format!("run {run_id:?}") };
             let period = if from_time.is_empty() && until_time.is_empty() { "" } else { " in this period" };
-            return Err(CliError::Failed(format!("tenant {tenant} has no {what}{period}; nothing was written")));
+            let cause = if entries.first_expired().is_some() { ", because its entries have expired" } else { "" };
+            return Err(CliError::Failed(format!("tenant {tenant} has no {what}{period}{cause}; nothing was written")));
         };
         let evidence = BatchEvidence::open(context, client, selection.tenant.clone(), first.entry.seq.0).await?;
         Ok(Records { selection, entries, upcoming: Some(first), evidence, traces: BTreeMap::new(), partial_traces: 0 })
@@ -78,17 +79,32 @@ impl<'a> Records<'a> {
 
     async fn next_trace(&mut self) -> Result<Option<Vec<Record>>, CliError> {
         let Some((run_id, mut trace)) = self.traces.pop_first() else { return Ok(None) };
-        let of_run = v1::EntriesRequest { run_id, limit: 1, ..Default::default() };
-        let before = v1::EntriesRequest { until_time: self.selection.from_time.clone(), ..of_run.clone() };
-        let after = v1::EntriesRequest { from_time: self.selection.until_time.clone(), ..of_run.clone() };
-        for outside in [before, after] {
-            if outside != of_run && self.evidence.list(outside).await?.next().await?.is_some() {
-                trace.mark_partial();
-                self.partial_traces += 1;
-                break;
-            }
+        if self.is_cut_by_period(&run_id).await? {
+            trace.mark_partial();
+            self.partial_traces += 1;
+        } else if self.entries.first_expired().is_some() && self.has_expired_entries(run_id).await? {
+            trace.mark_partial();
         }
         Ok(Some(trace.finish().map(|trace| ("ReplayTrace", trace)).into_iter().collect()))
+    }
+
+    async fn has_expired_entries(&self, run_id: String) -> Result<bool, CliError> {
+        let mut entries = self.evidence.list(v1::EntriesRequest { run_id, ..Default::default() }).await?;
+        while entries.first_expired().is_none() && entries.next().await?.is_some() {}
+        Ok(entries.first_expired().is_some())
+    }
+
+    async fn is_cut_by_period(&self, run_id: &str) -> Result<bool, CliError> {
+        let of_run = v1::EntriesRequest { run_id: run_id.to_owned(), limit: 1, ..Default::default() };
+        let before = v1::EntriesRequest { until_time: self.selection.from_time.clone(), ..of_run.clone() };
+        let after = v1::EntriesRequest { from_time: self.selection.until_time.clone(), ..of_run.clone() };
+        for outside in [before, after].into_iter().filter(|outside| *outside != of_run) {
+            let mut entries = self.evidence.list(outside).await?;
+            if entries.next().await?.is_some() || entries.first_expired().is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// What the records so far lack.
@@ -103,6 +119,7 @@ impl<'a> Records<'a> {
             .then(|| payloads.to_owned())
             .into_iter()
             .chain((count > 0).then_some(partial))
+            .chain(self.entries.first_expired().map(|_| EXPIRED_NOTE.to_owned()))
             .collect()
     }
 }
