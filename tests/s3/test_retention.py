@@ -75,6 +75,22 @@ class OnMinio(BucketCase):
         self.assertEqual(["pack-1" in self.held(seq) for seq in calls], [False, False, True])
         self.assertIn("manifest", self.held(second))
 
+    def test_a_bulk_erasure_stops_at_a_hold_and_resumes_after_its_release(self) -> None:
+        self.cluster.create()
+        self.decide(2, "Ann Example")
+        _, held = (entry["seq"] for entry in self.entries("dare.policy.decision"))
+        self.assent("hold", "place", "case", "--tenant", "acme", f"--from={held}", "--no-bucket")
+        self.assent(
+            "credential", "issue", "--tenant=acme", "--name=dpo", "--role=auditor", "--out", self.folder / "dpo"
+        )
+        self.program("assent", "--token-file=dpo", "payload", "find", "--tenant=acme", "Ann Example", "--out=plan")
+        erase = ("assent", "payload", "erase", "--tenant=acme", "--receipt=plan", "--because=asked", "--yes")
+        self.assertIn("legal hold case prevents erasing 1 payload", self.program(*erase, code=1))
+        self.assertEqual(len(self.entries("assent.payload.erased")), 1)
+        self.assent("hold", "release", "case", "--tenant", "acme")
+        self.program(*erase)
+        self.assertEqual(len(self.entries("assent.payload.erased")), 2)
+
     def test_offboarding_needs_a_bucket_without_holds(self) -> None:
         calls = self.spans(17)
         self.hold_in_bucket(calls[-1])
