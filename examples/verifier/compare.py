@@ -47,6 +47,9 @@ def changes(worm: Path) -> Iterator[tuple[str, Change, list[str]]]:
     yield "another root key", lambda copy: None, ["--root-key", str(worm.parent / "keys/log.pub")]
     yield "an empty folder", shutil.rmtree, []
     yield "a span in another's place", partial(replace, spans[0], spans[1]), []
+    ledger, origin = spans[0].parents[1], (worm / spans[0] / "checkpoint").read_text().partition("\n")[0]
+    for pin in ([], ["--origin", origin], ["--origin", "other/ledger"], ["--origin", "absent/ledger"]):
+        yield f"a second ledger, with {pin}", partial(replace, ledger, Path("other_ledger")), pin
     for span in spans:
         yield f"without {span}", partial(remove, span), []
         yield f"without {span}, whose checkpoint is known", partial(remove, span), known

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A second verifier of sealed archives, written from docs/formats alone: read it, or write your own, instead of trusting ours.
 
-    verify.py ARCHIVE --root-key KEY [--known-checkpoint FILE]...
+    verify.py ARCHIVE --root-key KEY [--origin ORIGIN] [--known-checkpoint FILE]...
 
 Prints one verdict and ends with its exit code, both as `assent-verify` has them. It needs Python 3.9 and the package `cryptography`, opens no
 connection, and reads a whole span into memory. What it leaves out: receipts, contents of payloads, one tenant's view alone, and consistency proofs,
@@ -34,6 +34,10 @@ DEBRIS = re.compile(r"(^|/)(\.DS_Store|Thumbs\.db|desktop\.ini|\._[^/]*|@eaDir/.
 
 class Wrong(Exception):
     """Why an archive is not valid."""
+
+
+class SeveralArchives(Exception):
+    """The arguments do not select one archive."""
 
 
 def sha256(*parts: bytes) -> bytes:
@@ -374,15 +378,25 @@ class Archive:
         self.spans[end], self.checkpoint = (digest, sha256(files["manifest"]).hex()), digest
 
 
-def verify(folder: Path, root_key: bytes, known: list[Path]) -> str:
+def find_spans(folder: Path, origin: str | None) -> list[Path]:
+    """The span directories of one ledger."""
+    prefix = re.sub(r"[^A-Za-z0-9_.-]", "_", origin or "")
+    for pattern in (f"{prefix if prefix.strip('.') else '*'}/spans*/*-*", "from-*/spans*/*-*", "spans*/*-*"):
+        if places := [path for path in folder.glob(pattern) if re.fullmatch(r"\d{20}-\d{20}", path.name)]:
+            break
+    if len(names := sorted({path.parent.parent.name for path in places})) > 1:
+        raise SeveralArchives(f"{folder} has several archives ({', '.join(names)}); give --origin, or one of these directories")
+    return places
+
+
+def verify(folder: Path, root_key: bytes, known: list[Path], origin: str | None = None) -> str:
     """Gives the headline of a valid archive."""
     notes = [(path, read_note(path.read_bytes())[0].split("\n")) for path in known]
-    places = [path for path in folder.glob("*/spans*/*-*") if re.fullmatch(r"\d{20}-\d{20}", path.name)]
-    spans = sorted((int(path.name[:20]), int(path.name[21:]), path) for path in places)
+    spans = sorted((int(path.name[:20]), int(path.name[21:]), path) for path in find_spans(folder, origin))
     if not spans:
         raise Wrong("INCOMPLETE" if known else "UNANCHORED", 0, "there is no span")
     first = next((path.read_text() for _, _, place in spans for path in place.iterdir() if path.name in ("checkpoint", "manifest")), "")
-    archive = Archive(first.split("\n")[0].removesuffix("/span"), root_key, {int(text[1]) for _, text in notes})
+    archive = Archive(origin or first.split("\n")[0].removesuffix("/span"), root_key, {int(text[1]) for _, text in notes})
     archive.horizon = min(now(), next(filter(None, (read_tail(place, archive.system)[0] for _, _, place in reversed(spans))), ""))
     while spans:
         start, end, place = spans[0]
@@ -423,11 +437,14 @@ def main() -> int:
     parser.add_argument("archive", type=Path)
     parser.add_argument("--root-key", required=True, help="64 hexadecimal digits, or the file that has them")
     parser.add_argument("--known-checkpoint", type=Path, action="append", default=[])
+    parser.add_argument("--origin", help="the name of the ledger; needed if several share the root key")
     args = parser.parse_args()
     key = args.root_key if re.fullmatch(r"[0-9a-f]{64}", args.root_key) else Path(args.root_key).read_text()
     try:
-        print(verify(args.archive, bytes.fromhex(key), args.known_checkpoint))
+        print(verify(args.archive, bytes.fromhex(key), args.known_checkpoint, args.origin))
         return 0
+    except SeveralArchives as error:
+        parser.error(str(error))
     except Wrong as found:
         print("{} at entry {} or later: {}".format(*found.args))
         return CODES[found.args[0]]

@@ -105,4 +105,20 @@ async fn times_select_the_same_entries_in_every_spelling() {
         let other = assent(real, &format!("{flag} other.example/ledger checkpoint")).await;
         assert!(other.code == Some(1) && other.err.contains("other.example/ledger"), "{other:?}");
     }
+    another_ledger_is_refused(real).await;
+}
+
+async fn another_ledger_is_refused(real: &RealCluster) {
+    const OTHER: &str = "other.example/ledger";
+    std::fs::write(real.dir().join("other.yaml"), format!("origin: {OTHER}\ntenants: {{misplaced: }}")).unwrap();
+    std::fs::create_dir(real.dir().join("other-export")).unwrap();
+    std::fs::write(real.dir().join("other-export/checkpoint"), OTHER).unwrap();
+    let fetch = format!("anchor fetch one-ledger --storage file://{}/worm --origin", real.dir().display());
+    let (create, fetch_other) = (format!("--origin {OTHER} tenant create misplaced"), format!("{fetch} {OTHER}"));
+    for line in [&create, "apply -f other.yaml", "export other-export", &fetch_other] {
+        let refused = assent(real, line).await;
+        assert!(refused.code == Some(1) && refused.err.contains(OTHER), "{line}: {refused:?}");
+    }
+    assert!(!assent(real, "tenant list").await.out.contains("misplaced"));
+    done(real, &format!("{fetch} {}", real.cluster.origin())).await;
 }

@@ -23,6 +23,7 @@ fn an_invalid_file_is_named_with_its_cause() {
     };
     for (text, cause) in [
         ("", "declare no tenant"),
+        ("origin:\ntenants: {a: {}}", "origin has no value"),
         ("tenants: {}", "declare no tenant"),
         ("tenants: {Acme: {}}", "lower-case"),
         ("tenants: {'-': {}}", "system tenant"),

@@ -111,9 +111,10 @@ impl Client {
     }
 
     /// Makes the client verify every receipt. Without this, decisions are believed because the connection is
-    /// authenticated.
+    /// authenticated. It also sends nothing to a node that reports another origin.
     #[must_use]
     pub fn with_trust(mut self, trust: Arc<Trust>) -> Self {
+        self.endpoints = Arc::new(self.endpoints.with_origin(trust.origin().as_str()));
         self.trust = Some(trust);
         self
     }

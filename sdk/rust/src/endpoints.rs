@@ -39,6 +39,8 @@ pub(crate) struct Endpoints {
     /// Replaces `token`.
     exchanger: Option<Arc<Exchanger>>,
     batches: bool,
+    /// The pinned origin.
+    origin: Option<Arc<str>>,
 }
 
 /// What clients with different credentials can share.
@@ -57,6 +59,8 @@ struct State {
     find_leader_at: Option<Instant>,
     /// The address whose connection failed last: a leader hint that names it is not followed before the next look-up.
     avoid: Option<String>,
+    /// The origin that the last look-up reported.
+    origin: Option<String>,
 }
 
 struct Target {
@@ -99,18 +103,26 @@ impl Endpoints {
                 targets.push(Target { address, connection: None });
             }
         }
-        let state = State { targets, current: 0, find_leader_at: Some(Instant::now()), avoid: None };
+        let state = State { targets, current: 0, find_leader_at: Some(Instant::now()), avoid: None, origin: None };
         let certificate = OwnCertificate::of(&config.cert_pem);
         let nodes = Arc::new(Nodes { embedded: None, tls, certificate, state: Mutex::new(state) });
-        Ok(Endpoints { nodes, policy: config.retry, token, exchanger: None, batches: batch::is_enabled()? })
+        Ok(Endpoints {
+            nodes,
+            policy: config.retry,
+            token,
+            exchanger: None,
+            batches: batch::is_enabled()?,
+            origin: None,
+        })
     }
 
     /// A ledger in this process, without a credential.
     pub(crate) fn embedded(connector: Connector) -> Self {
-        let state = Mutex::new(State { targets: Vec::new(), current: 0, find_leader_at: None, avoid: None });
+        let state =
+            Mutex::new(State { targets: Vec::new(), current: 0, find_leader_at: None, avoid: None, origin: None });
         let (tls, certificate) = (ClientTlsConfig::new(), OwnCertificate::of(&[]));
         let nodes = Arc::new(Nodes { embedded: Some(connector), tls, certificate, state });
-        Endpoints { nodes, policy: RetryPolicy::default(), token: None, exchanger: None, batches: false }
+        Endpoints { nodes, policy: RetryPolicy::default(), token: None, exchanger: None, batches: false, origin: None }
     }
 
     fn embedded_connection(&self) -> Option<Result<Connection, Failure>> {
@@ -134,6 +146,11 @@ impl Endpoints {
 
     pub(crate) fn with_batching(&self, batches: bool) -> Self {
         Endpoints { batches, ..self.clone() }
+    }
+
+    /// Refuses nodes of any other ledger.
+    pub(crate) fn with_origin(&self, origin: &str) -> Self {
+        Endpoints { origin: Some(origin.into()), ..self.clone() }
     }
 
     pub(crate) const fn batches(&self) -> bool {
@@ -176,7 +193,7 @@ impl Endpoints {
         let mut found = self.any(&mut state, deadline).await?;
         if state.find_leader_at.is_some_and(|at| at <= Instant::now()) {
             state.find_leader_at = Some(Instant::now() + RECHECK_AFTER);
-            if let Some(leader) = self.leader(&state, &found, deadline).await {
+            if let Some(leader) = self.leader(&mut state, &found, deadline).await {
                 if leader == found.address {
                     state.find_leader_at = None;
                 } else if state.avoid.as_ref() != Some(&leader) {
@@ -184,6 +201,14 @@ impl Endpoints {
                 }
             }
             state.avoid = None;
+        }
+        if let Some((pinned, other)) = self.origin.as_deref().zip(state.origin.as_deref()).filter(|(a, b)| a != b) {
+            let failure =
+                Failure::other_origin(format!("{} serves the ledger {other}, not the pinned {pinned}", found.address));
+            drop(state);
+            // The address may have been reassigned, so the next call asks another node.
+            self.lost(&found.address).await;
+            return Err(failure);
         }
         Ok(found)
     }
@@ -263,8 +288,10 @@ impl Endpoints {
 
     /// Asks one node who leads; gives the leader's client address when it is known. A node that belongs to no cluster may have lost its data,
     /// so the other endpoints are asked then.
-    async fn leader(&self, state: &State, connection: &Connection, deadline: Deadline) -> Option<String> {
+    async fn leader(&self, state: &mut State, connection: &Connection, deadline: Deadline) -> Option<String> {
+        state.origin = None;
         let mut info = self.info(connection.channel.clone(), deadline).await?;
+        state.origin = Some(info.origin.clone()).filter(|origin| !origin.is_empty());
         let mut others = state.targets.iter().filter(|other| other.address != connection.address);
         let probe = Deadline::after(deadline.attempt(INFO_MAX));
         while info.members.is_empty() && !probe.has_passed() {

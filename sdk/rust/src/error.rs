@@ -129,6 +129,11 @@ impl Failure {
         Failure { effect: Effect::Refused, code, message, retry_after: Duration::ZERO, answered: false }
     }
 
+    /// The node belongs to another ledger, so nothing was sent.
+    pub(crate) fn other_origin(message: String) -> Self {
+        Failure { code: "OTHER_ORIGIN".to_owned(), ..Failure::certificate(message) }
+    }
+
     /// An embedded ledger was closed, so nothing was sent, and a retry cannot succeed.
     pub(crate) fn closed() -> Self {
         let (code, message) = ("CLOSED".to_owned(), "the embedded ledger was closed or dropped".to_owned());

@@ -162,6 +162,11 @@ impl Context {
         }
     }
 
+    /// The origin on the command line.
+    pub fn origin_flag(&self) -> Option<String> {
+        self.global.ledger.clone().or_else(|| self.global.origin.clone())
+    }
+
     /// Where results go.
     pub const fn out(&self) -> Out {
         Out::new(self.global.json)
@@ -274,7 +279,7 @@ impl Context {
             *key = flag.clone().or_else(|| key.take());
         }
         settings.root_key = global.root_key.clone().or(settings.root_key.take());
-        settings.origin = global.ledger.clone().or_else(|| global.origin.clone()).or(settings.origin.take());
+        settings.origin = self.origin_flag().or(settings.origin.take());
     }
 }
 

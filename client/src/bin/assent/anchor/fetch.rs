@@ -1,9 +1,12 @@
 //! `assent anchor fetch`: the first version of each object into a folder. A plain copy of the bucket would take whatever was laid over them.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use assent_ledger::archive::ledger_prefix;
+use assent_ledger::ids::Origin;
 use assent_ledger::witness::AttestationName;
 use assent_storage::{Location, Storage, StoredObject};
 use clap::Args;
@@ -49,35 +52,43 @@ pub struct Fetched {
 }
 
 pub async fn run(context: &Context, args: FetchArgs) -> Result<(), CliError> {
+    let origin =
+        context.origin_flag().map(Origin::new).transpose().map_err(|e| CliError::Usage(format!("--origin: {e}")))?;
+    let ledger = origin.as_ref().map(ledger_prefix).unwrap_or_default();
     let Fetched { size, objects, bytes, covered, tenant_id } = match args.tenant {
         Some(tenant) => links::fetch(context, tenant, &args.out).await?,
-        None => everything(&super::open(context, args.storage).await?, &args.out).await?,
+        None => everything(&super::open(context, args.storage).await?, &ledger, &args.out).await?,
     };
     if covered > WARNINGS_MAX {
         warn(&format!("{} more objects were overwritten or deleted", covered - WARNINGS_MAX));
     }
     if size == 0 {
-        return Err(CliError::Failed("the storage contains no anchored span".to_owned()));
+        let of = origin.map(|origin| format!(" of {origin}")).unwrap_or_default();
+        return Err(CliError::Failed(format!("the storage contains no anchored span{of}")));
     }
     let value = json!({
         "folder": args.out, "size": size.to_string(), "objects": objects, "bytes": bytes, "covered": covered, "tenant_id": tenant_id,
     });
     context.out().emit(&value, || {
         let (out, only) = (args.out.display(), tenant_id.map(|id| format!(" --tenant {id}")).unwrap_or_default());
-        format!("{out} has the archive up to size {size}; {objects} objects with {bytes} bytes are new\ncheck it with: assent-verify {out} --root-key FILE{only}")
+        let pin = origin.map(|origin| format!(" --origin {origin}")).unwrap_or_default();
+        format!("{out} has the archive up to size {size}; {objects} objects with {bytes} bytes are new\ncheck it with: assent-verify {out} --root-key FILE{pin}{only}")
     })
 }
 
-async fn everything(storage: &Storage, out: &Path) -> Result<Fetched, CliError> {
+/// `ledger` is the directory of one ledger, or empty for all.
+async fn everything(storage: &Storage, ledger: &str, out: &Path) -> Result<Fetched, CliError> {
     links::keep_for(out, "everybody")?;
     let (began, mut fetched) = (assent_storage::now(), Fetched::default());
-    let (mut objects, mut span) = (storage.list("", ""), Vec::<StoredObject>::new());
+    let (mut objects, mut span) = (storage.list(ledger, ""), Vec::<StoredObject>::new());
+    let mut ledgers = BTreeSet::new();
     while let Some(object) = objects.try_next().await? {
         if span.first().is_some_and(|first| span_of(&first.path) != span_of(&object.path)) {
             fetched.span(storage, &std::mem::take(&mut span), out).await?;
         }
         let attested = object.path.rsplit('/').next().and_then(AttestationName::parse).map_or(0, |name| name.size.0);
         if span_of(&object.path).is_some() {
+            ledgers.extend(object.path.split('/').next().map(str::to_owned));
             span.push(object);
         } else if attested <= fetched.size || object.written < began {
             // The attestation of a span that came after the listing would make the copy look cut.
@@ -85,6 +96,12 @@ async fn everything(storage: &Storage, out: &Path) -> Result<Fetched, CliError> 
         }
     }
     fetched.span(storage, &span, out).await?;
+    if ledgers.len() > 1 {
+        let names = Vec::from_iter(ledgers).join(", ");
+        warn(&format!(
+            "note: the storage has several ledgers ({names}), and the size is the largest; select one with --origin"
+        ));
+    }
     Ok(fetched)
 }
 

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 
 use assent_bundles::text::{decode, paste_hint};
 use assent_ledger::ids::TenantId;
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
 use super::tenants::Tenant;
@@ -23,12 +23,26 @@ const EXTENSIONS: [&str; 3] = ["yaml", "yml", "json"];
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Document<T> {
+    /// The only ledger to which the file applies. A blank value must not count as absent.
+    #[serde(default, deserialize_with = "present")]
+    origin: Option<String>,
     tenants: BTreeMap<String, Option<T>>,
 }
 
-/// The tenants of these files and directories, by name. `is_complete`: every tenant that they omit will be disabled.
-pub fn read(paths: &[PathBuf], is_complete: bool) -> Result<BTreeMap<String, Tenant>, CliError> {
-    let mut tenants = BTreeMap::new();
+fn present<'de, D: Deserializer<'de>>(value: D) -> Result<Option<String>, D::Error> {
+    Ok(Some(Option::deserialize(value)?.unwrap_or_default()))
+}
+
+/// The content of all files.
+pub struct Declaration {
+    pub tenants: BTreeMap<String, Tenant>,
+    /// The origins that files require, each with one such file.
+    pub origins: BTreeMap<String, PathBuf>,
+}
+
+/// Reads these files and directories. `is_complete`: every tenant that they omit will be disabled.
+pub fn read(paths: &[PathBuf], is_complete: bool) -> Result<Declaration, CliError> {
+    let (mut tenants, mut origins) = (BTreeMap::new(), BTreeMap::new());
     let mut sources: BTreeMap<String, PathBuf> = BTreeMap::new();
     for path in paths {
         for file in files_of(path)? {
@@ -37,6 +51,7 @@ pub fn read(paths: &[PathBuf], is_complete: bool) -> Result<BTreeMap<String, Ten
             if is_complete && documents.iter().all(|document| document.tenants.is_empty()) {
                 return Err(invalid("the file declares no tenant; if that is intended, delete it".to_owned()));
             }
+            origins.extend(documents.iter().filter_map(|document| Some((document.origin.clone()?, file.clone()))));
             for (name, tenant) in documents.into_iter().flat_map(|document| document.tenants) {
                 check_name(&name).map_err(invalid)?;
                 if let Some(first) = sources.insert(name.clone(), file.clone()) {
@@ -54,7 +69,7 @@ pub fn read(paths: &[PathBuf], is_complete: bool) -> Result<BTreeMap<String, Ten
         return Err(CliError::Usage("the files declare no tenant".to_owned()));
     }
     super::credentials::check_token_files(tenants.values().flat_map(Tenant::credentials)).map_err(CliError::Usage)?;
-    Ok(tenants)
+    Ok(Declaration { tenants, origins })
 }
 
 fn check_name(name: &str) -> Result<(), String> {
@@ -93,7 +108,10 @@ fn parse(file: &Path) -> Result<Vec<Document<Tenant>>, String> {
     }
     let (text, _) = decode(&bytes).map_err(|error| error.to_string())?;
     let documents = deserialize(&text)?;
-    for Document::<Value> { tenants } in deserialize(&text)? {
+    for Document::<Value> { origin, tenants } in deserialize(&text)? {
+        if origin.as_deref() == Some("") {
+            return Err("origin has no value; set one, or remove the key".to_owned());
+        }
         if let Some(path) =
             tenants.iter().find_map(|(name, tenant)| Some(format!("{name}{}", blank(tenant.as_ref()?)?)))
         {

@@ -48,8 +48,16 @@ pub async fn run(context: &Context, args: ApplyArgs) -> Result<ExitCode, CliErro
     context.must_be_fresh("each change is a separate request")?;
     let declared = documents::read(&args.files, args.all_tenants)?;
     let client = context.client()?;
+    for (required, file) in &declared.origins {
+        let (origin, file) = (client.cluster_info(context.deadline()).await?.origin, file.display());
+        if origin != *required {
+            return Err(CliError::Failed(format!(
+                "{file} is for the ledger {required}, not {origin}; nothing was changed"
+            )));
+        }
+    }
     let mut plan = Plan::new(Ledger { context, client: &client }, args.prune);
-    tenants::plan(&mut plan, &declared, args.all_tenants).await?;
+    tenants::plan(&mut plan, &declared.tenants, args.all_tenants).await?;
     let Plan { mut changes, conflicts, notes, .. } = plan;
     // Removals come last, so that a replacement exists before its predecessor stops working.
     // After the caller's own credential, nothing else could be revoked.

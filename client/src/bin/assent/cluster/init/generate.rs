@@ -89,7 +89,10 @@ pub fn files(
     ]);
     // The user may have brought their own.
     if !Path::new("tenants.yaml").exists() {
-        set.push(OutputFile::public("tenants.yaml", starter_tenants(&manifest.spec.tenant)));
+        set.push(OutputFile::public(
+            "tenants.yaml",
+            starter_tenants(manifest.spec.origin.as_str(), &manifest.spec.tenant),
+        ));
         set.push(OutputFile::public("policies/starter.yaml", STARTER_POLICY));
     }
     set.extend(match &manifest.spec.platform {
@@ -135,9 +138,10 @@ origin = {}
     )
 }
 
-fn starter_tenants(tenant: &str) -> String {
+fn starter_tenants(origin: &str, tenant: &str) -> String {
     format!(
         r#"# Apply this file with `assent apply -f tenants.yaml`.
+origin: {origin:?}
 tenants:
   "{tenant}":
     observe: false
