@@ -14,8 +14,6 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, Generic, Protocol, TypeVar
 
-# httpx would import it during the first call, and a process that is forked then would deadlock on the import lock.
-import httpcore  # noqa: F401
 import httpx
 
 from .asking import Attempt, Reply, Steps
