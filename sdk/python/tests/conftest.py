@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import json
 import os
+import random
 import re
 import signal
+import socket
 import subprocess
 import time
 import uuid
 from collections.abc import Iterator
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +23,16 @@ from assent_ledger import Assent
 PROGRAMS = Path(os.environ.get("ASSENT_PROGRAMS", "")).resolve()
 POLICY = Path(__file__).with_name("policy.yaml")
 EXAMPLES = Path(__file__).parents[3] / "examples/agents/python"
+
+
+def free_ports() -> int:
+    """The first of four consecutive free ports. They are below the ephemeral range, so no connection takes one during a restart."""
+    for first in random.SystemRandom().sample(range(20_000, 32_000, 4), 100):
+        with suppress(OSError), ExitStack() as held:
+            for port in range(first, first + 4):
+                held.enter_context(socket.socket()).bind(("127.0.0.1", port))
+            return first
+    raise OSError("no four consecutive ports are free")
 
 
 class Node:
@@ -35,7 +48,7 @@ class Node:
         log = self.folder / "node.log"
         # An address stays for good: a node that comes back is found where it was.
         port = self.http_api.rpartition(":")[2]
-        where = ["--port", str(int(port) - 3) if port else "0"]
+        where = ["--port", str(int(port) - 3 if port else free_ports())]
         with log.open("w") as out:
             command = [PROGRAMS / "assentd", "--dev", "--data", self.folder / "data", *where]
             self._process = subprocess.Popen(command, stdout=out, stderr=out, text=True)
