@@ -119,6 +119,7 @@ async fn another_ledger_is_refused(real: &RealCluster) {
         let refused = assent(real, line).await;
         assert!(refused.code == Some(1) && refused.err.contains(OTHER), "{line}: {refused:?}");
     }
-    assert!(!assent(real, "tenant list").await.out.contains("misplaced"));
+    let tenants = assent(real, "tenant list").await;
+    assert!(tenants.code == Some(0) && !tenants.out.contains("misplaced"), "{tenants:?}");
     done(real, &format!("{fetch} {}", real.cluster.origin())).await;
 }
