@@ -110,8 +110,8 @@ impl Client {
         Client { endpoints: Arc::new(self.endpoints.with_exchanger(exchanger)), trust: self.trust.clone(), tenant }
     }
 
-    /// Makes the client verify every receipt. Without this, decisions are believed because the connection is
-    /// authenticated. It also sends nothing to a node that reports another origin.
+    /// Makes the client verify each decision's receipt. Without this, decisions are believed because the connection is
+    /// authenticated. It also refuses a node that reports another origin when asked for the leader; that look-up carries the token.
     #[must_use]
     pub fn with_trust(mut self, trust: Arc<Trust>) -> Self {
         self.endpoints = Arc::new(self.endpoints.with_origin(trust.origin().as_str()));
