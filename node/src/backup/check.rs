@@ -21,7 +21,7 @@ pub struct Report {
     pub copies: Vec<Copy>,
     /// The parts in the directory.
     pub parts: Vec<Hash>,
-    /// Bytes of log after the newest copy, which a restore has to replay.
+    /// Bytes of the log pieces that a restore reads after the newest copy, including one that begins before it.
     pub log_bytes: u64,
     /// The first loss or damage that the check before had not found.
     pub new_fault: Option<String>,
@@ -72,7 +72,7 @@ impl Checker {
         let mut report = aside(|| self.assess(found, pieces.iter().map(|(piece, _)| *piece), shipped));
         report.parts = parts.into_iter().map(|(part, _)| part).collect();
         let copied = report.inventory.copies.last().map_or(0, |copy| copy.index);
-        report.log_bytes = pieces.iter().filter(|(piece, _)| piece.first > copied).map(|(_, stat)| stat.length).sum();
+        report.log_bytes = pieces.iter().filter(|(piece, _)| piece.last > copied).map(|(_, stat)| stat.length).sum();
         if let Some(foreign) = listed_end.filter(|listed| *listed > end) {
             report.inventory.has_foreign = true;
             report.defect = Some(format!(
