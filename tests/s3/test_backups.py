@@ -146,6 +146,7 @@ class Backups(BackupCase):
         self.backed_up()
         self.fault = lambda _: BUSY
         self.decide(5)
+        self.assertGreater(max(self.metric("backup_behind_seconds")), 0, "the lag shows at once")
         self.warned("the backup cannot be written")
         self.assent("cluster", "transfer")
         self.anchored()

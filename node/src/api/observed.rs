@@ -202,6 +202,7 @@ impl Observed {
         self.clock_ahead.set(node.clock().ahead_micros(node.is_leader()) as f64 / 1e6);
         self.certificate_ends.set(node.tls().ends().unwrap_or(0));
         self.unendorsed_voters.set(node.unendorsed_voters().len() as u64);
+        crate::backup::sample(node);
         self.backup_behind.set(node.backup().behind().as_secs_f64());
         self.backup_broken.set(u64::from(node.backup().is_broken()));
     }

@@ -34,7 +34,7 @@ mod vault;
 mod void;
 
 pub use restore::{RestoreError, Restored, begin_lineage, is_unfinished, restore};
-pub use ship::{keep_log, watch};
+pub use ship::{keep_log, sample, watch};
 pub use status::BackupStatus;
 pub use upkeep::keep_copies;
 

@@ -39,7 +39,14 @@ pub async fn keep_log(node: Arc<Node>) {
 /// Measures the lag and logs problems; runs until the node stops. It never touches the directory, so it continues while that hangs.
 pub async fn watch(node: Arc<Node>) {
     while node.config().backup.is_some() && pause(&node, SHIP_EVERY / 4).await.is_ok() {
-        node.backup().tick(applied_index(&node), node.is_leader(), writing_term(&node).is_some());
+        sample(&node);
+    }
+}
+
+/// Brings the status up to date, so that a lag of zero covers every applied entry.
+pub fn sample(node: &Node) {
+    if node.config().backup.is_some() {
+        node.backup().tick(applied_index(node), node.is_leader(), writing_term(node).is_some());
     }
 }
 
