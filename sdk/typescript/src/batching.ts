@@ -126,7 +126,11 @@ export class Batcher {
     clearTimeout(batch?.timer);
     for (const { command, resolve } of batch?.members ?? []) if (command.cancel?.aborted) resolve(WITHDRAWN);
     const members = batch?.members.filter(({ command }) => !command.signal.aborted && !command.cancel?.aborted) ?? [];
-    if (members.length === 0) return;
+    if (members.length === 0) {
+      // No response will come to send the next one.
+      if (batch && this.#inFlight < IN_FLIGHT_MAX) this.#dispatchOldest();
+      return;
+    }
     this.#exchange(members).then(
       replies => members.forEach((member, index) => member.resolve(replies[index])),
       (error: unknown) => members.forEach(member => member.reject(error)),

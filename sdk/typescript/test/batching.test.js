@@ -128,3 +128,17 @@ for (const stated of ["earlier", "missing"]) {
     assert.deepEqual(paid, [1]);
   });
 }
+
+test("batches whose calls were all withdrawn do not delay the next", async t => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const [paths, withdrawal, { signal }] = [[], new AbortController(), new AbortController()];
+  const batcher = new Batcher(new BatchPolicy(), async ({ path }) => (paths.push(path), { status: 503, text: "" }));
+  const command = { path: "/v1/evaluate", body: "{}", token: "t", until: Date.now() + 9000 };
+  for (let n = 0; n < 200; n++) {
+    batcher.send({ ...command, signal: new AbortController().signal, cancel: withdrawal.signal });
+  }
+  batcher.send({ ...command, signal });
+  withdrawal.abort();
+  await new Promise(setImmediate);
+  assert.deepEqual(paths, ["/v1/evaluate", "/v1/evaluate", "/v1/batch"]);
+});

@@ -174,19 +174,20 @@ impl Batcher {
 
     /// Under high load, a small batch does not take the second slot: the commands right behind it would wait a whole round trip.
     async fn slot(&self, filled: &Notify) -> Option<OwnedSemaphorePermit> {
+        // First, so that the batch keeps its place in the queue.
+        let slot = self.slots.clone().acquire_owned().await.ok();
         if self.state().load.is_high() {
             tokio::select! {
                 biased;
                 () = filled.notified() => {}
-                all = self.slots.clone().acquire_many_owned(IN_FLIGHT_MAX as u32) => {
-                    let slot = all.ok()?.split(1);
+                others = self.slots.acquire_many(IN_FLIGHT_MAX as u32 - 1) => {
+                    drop(others);
                     // Lets the callers that are ready to run join first.
                     tokio::task::yield_now().await;
-                    return slot;
                 }
             }
         }
-        self.slots.clone().acquire_owned().await.ok()
+        slot
     }
 
     /// Waits for a slot, sends the commands whose callers still wait, and distributes the results.
@@ -245,5 +246,35 @@ fn reply_of(result: BatchResult) -> Reply {
         Some(failure) if failure.code == "SEND_ALONE" => Reply::SendAlone(None),
         Some(failure) => Reply::Failure(Failure::from_item(failure)),
         None => Reply::Result(Box::new(result)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::pin::pin;
+
+    use futures::poll;
+
+    use super::*;
+
+    fn busy() -> (Batcher, OwnedSemaphorePermit) {
+        let batcher = Batcher::default();
+        (0..64).for_each(|_| batcher.state().load.enter(Instant::now()));
+        let in_flight = batcher.slots.clone().try_acquire_owned().unwrap();
+        (batcher, in_flight)
+    }
+
+    #[tokio::test]
+    async fn a_full_batch_takes_the_second_slot_and_a_small_one_waits_for_both() {
+        let ((batcher, in_flight), first_filled, second_filled) = (busy(), Notify::new(), Notify::new());
+        let (mut first, mut second) = (pin!(batcher.slot(&first_filled)), pin!(batcher.slot(&second_filled)));
+        assert!(poll!(&mut first).is_pending() && poll!(&mut second).is_pending());
+        first_filled.notify_one();
+        let sent = poll!(&mut first);
+        assert!(sent.is_ready(), "the later batch must not take its slot");
+        drop(in_flight);
+        assert!(poll!(&mut second).is_pending() && poll!(&mut second).is_pending());
+        drop(sent);
+        assert!(second.await.is_some());
     }
 }
