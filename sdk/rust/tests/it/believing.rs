@@ -40,6 +40,13 @@ async fn a_verdict_other_than_the_recorded_one_is_an_error() {
 }
 
 #[tokio::test]
+async fn the_response_to_another_request_is_an_error_even_without_a_root_key() {
+    let (pki, double) = one([Step::RecordAndForge(|_, answer| answer.request_id = "other".to_owned())]).await;
+    let error = pki.client(&[&double.address]).evaluate(request("mail"), soon()).await.unwrap_err();
+    assert!(error.to_string().contains("a different request id"), "{error}");
+}
+
+#[tokio::test]
 async fn missing_foreign_and_stale_receipts_are_errors() {
     let none = forged(|_, answer| answer.receipt = Vec::new().into()).await;
     assert!(matches!(none, ClientError::Untrusted(e) if matches!(*e, TrustError::NoReceipt)));
