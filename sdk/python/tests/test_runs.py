@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+import gc
 import inspect
 import multiprocessing
 from collections.abc import AsyncIterator, Callable, Iterator
@@ -14,6 +15,7 @@ import pytest
 from conftest import Node
 
 from assent_ledger import Assent, Denied, Undecided
+from assent_ledger.locks import ProcessLock
 
 pytestmark = pytest.mark.filterwarnings("error::RuntimeWarning")
 
@@ -251,3 +253,22 @@ def test_a_run_that_is_inherited_through_fork_has_to_be_bound(node: Node) -> Non
             child.join()
     assert "by a forked process" in results.get()
     assert results.get() == "forks"
+
+
+def test_a_child_does_not_inherit_the_locks_of_a_call_in_progress(node: Node) -> None:
+    assent, results = node.assent(), []
+
+    def call() -> None:
+        with assent.run("locked-fork"):
+            assent.call("look_up", {"n": 1}, results.append)
+        assert results
+
+    child = multiprocessing.get_context("fork").Process(target=call)
+    with ExitStack() as held:
+        locks = [each.current for each in gc.get_objects() if type(each) is ProcessLock]
+        for lock in locks:
+            held.enter_context(lock)
+        child.start()
+    child.join(30)
+    child.kill()
+    assert locks and child.exitcode == 0

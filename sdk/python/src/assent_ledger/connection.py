@@ -19,6 +19,7 @@ import httpx
 from .asking import Attempt, Reply, Steps
 from .batching import Batcher, Member, is_enabled
 from .identity import Identity
+from .locks import ProcessLock
 from .trust import Pinned
 
 ATTEMPT_SECONDS = 3.0
@@ -82,7 +83,7 @@ class Connection:
 
     def __init__(self, source: Source) -> None:
         self._source = source
-        self._lock = threading.Lock()
+        self._lock = ProcessLock()
         self._answered = 0.0
         self._batcher = Batcher(is_enabled())
         self._threads: tuple[tuple[int, ssl.SSLContext], Clients[httpx.Client, threading.Semaphore]] | None = None
@@ -281,7 +282,7 @@ class Connection:
 
     def _of_process(self, target: Target) -> Clients[httpx.Client, threading.Semaphore]:
         """Those of this process: connections do not survive a fork."""
-        with self._lock:
+        with self._lock.current:
             key = (os.getpid(), target.tls)
             if self._threads is None or self._threads[0] != key:
                 free = threading.Semaphore(CONNECTIONS_MAX)
@@ -294,7 +295,7 @@ class Connection:
     def _of_loop(self, target: Target) -> Clients[httpx.AsyncClient, asyncio.Semaphore]:
         """Those of the running event loop: connections do not survive their loop."""
         loop = asyncio.get_running_loop()
-        with self._lock:
+        with self._lock.current:
             known = self._loops.get(loop)
             if known is None or known[0] is not target.tls:
                 # Connections keep their loop alive, and a closed one keeps its connections open.

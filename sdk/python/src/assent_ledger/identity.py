@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import json
-import os
 import secrets
 import threading
 import time
@@ -17,6 +16,7 @@ from urllib.parse import quote
 import httpx
 
 from .asking import Attempt, Failure, Reply, answer, text
+from .locks import ProcessLock
 from .request_id import fresh
 from .svid import Svid
 
@@ -43,12 +43,8 @@ class Identity:
         self._path = f"/v1/tenants/{quote(tenant, safe='')}/credentials/exchange"
         self._role = role
         self._credential: Credential | None = None
-        self._locks: dict[int, threading.Lock] = {}
-
-    @property
-    def _exchanging(self) -> threading.Lock:
-        """Held during an exchange, so that concurrent calls share one. A forked process must not inherit it locked."""
-        return self._locks.setdefault(os.getpid(), threading.Lock())
+        self._exchanging = ProcessLock()
+        """Held during an exchange, so that concurrent calls share one."""
 
     def current(self, send: Send) -> str | None:
         """The valid token, if there is one. It is renewed in the background, so that an unreachable issuer delays no call."""
@@ -64,7 +60,7 @@ class Identity:
 
     def obtain(self, send: Send, until: float) -> str | Reply:
         """A valid token, or the reply that explains why there is none."""
-        lock = self._exchanging
+        lock = self._exchanging.current
         if not lock.acquire(timeout=max(until - time.monotonic(), 0)):
             raise httpx.PoolTimeout("the token exchange got no response in time")
         try:
@@ -79,7 +75,7 @@ class Identity:
 
     def _renew(self, send: Send) -> None:
         """A failure is not reported here: the call that finds the credential expired gets the cause."""
-        lock = self._exchanging
+        lock = self._exchanging.current
         if lock.acquire(blocking=False):
             try:
                 with suppress(httpx.RequestError):

@@ -6,12 +6,12 @@ import os
 import shutil
 import subprocess
 import sysconfig
-import threading
 from pathlib import Path
 
 from .config import Nodes, read
 from .connection import Target
 from .errors import Undecided
+from .locks import ProcessLock
 from .trust import Pinned
 
 WAKES_WITHIN_SECONDS = 60
@@ -22,7 +22,7 @@ class LocalNode:
 
     def __init__(self, environment: str) -> None:
         self._environment = environment
-        self._lock = threading.Lock()
+        self._lock = ProcessLock()
         self._nodes: Nodes | None = None
         self._pinned: Pinned | None = None
 
@@ -37,7 +37,7 @@ class LocalNode:
 
     def find(self) -> Target:
         """Wakes the node; of many that ask at once one does."""
-        with self._lock:
+        with self._lock.current:
             if self._nodes is None:
                 self._wake()
                 try:

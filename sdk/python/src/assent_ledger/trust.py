@@ -5,7 +5,6 @@ from __future__ import annotations
 import hashlib
 import json
 import math
-import threading
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import lru_cache
@@ -17,6 +16,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 
 from .asking import Steps, ask
 from .errors import Undecided
+from .locks import ProcessLock
 
 FIELDS = ["@v", "count", "first_seq", "index", "key_name", "leaf", "origin", "path", "root", "signature"]
 PAGE = 1000
@@ -59,7 +59,7 @@ class Trust:
         self._pinned = pinned
         self._patience = patience
         self._keys: list[ReceiptKey] = []
-        self._lock = threading.Lock()
+        self._lock = ProcessLock()
 
     def prove(self, receipt: str | None, entry: Stated, body: Stated) -> Steps[None]:
         """Raises unless the receipt proves an entry that says what is stated."""
@@ -93,7 +93,7 @@ class Trust:
 
     def _add(self, keys: list[ReceiptKey]) -> None:
         """Keeps the shortest interval of each key: a lagging node must not undo a retirement."""
-        with self._lock:
+        with self._lock.current:
             longest_first = sorted([*self._keys, *keys], key=lambda key: -key.until)
             self._keys = list({(key.name, key.public_key, key.since): key for key in longest_first}.values())
 
