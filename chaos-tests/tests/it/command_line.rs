@@ -110,6 +110,8 @@ async fn times_select_the_same_entries_in_every_spelling() {
 
 async fn another_ledger_is_refused(real: &RealCluster) {
     const OTHER: &str = "other.example/ledger";
+    let own = assent(real, "whoami").await;
+    assert!(own.out.contains(&real.cluster.origin().to_string()), "{own:?}");
     std::fs::write(real.dir().join("other.yaml"), format!("origin: {OTHER}\ntenants: {{misplaced: }}")).unwrap();
     std::fs::create_dir(real.dir().join("other-export")).unwrap();
     std::fs::write(real.dir().join("other-export/checkpoint"), OTHER).unwrap();

@@ -160,8 +160,9 @@ pub async fn logout(context: &Context) -> Result<(), CliError> {
 }
 
 pub async fn whoami(context: &Context) -> Result<(), CliError> {
+    let client = context.client()?;
     let v1::WhoamiResponse { tenant, name, role, subject, expires, issuer, claims, disabled } =
-        context.client()?.whoami(context.deadline()).await?;
+        client.whoami(context.deadline()).await?;
     let mut pairs = vec![
         ("subject", subject),
         ("tenant", tenant),
@@ -169,6 +170,7 @@ pub async fn whoami(context: &Context) -> Result<(), CliError> {
         ("name", name),
         ("issuer", issuer),
         ("expires", expires),
+        ("origin", client.cluster_info(context.deadline()).await?.origin),
     ];
     let others = [("claims", crate::issuer::claims_json(&claims)), ("disabled", disabled.into())];
     let value = pairs.iter().map(|(key, text)| (*key, text.as_str().into())).chain(others).collect();
