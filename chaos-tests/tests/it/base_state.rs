@@ -224,7 +224,7 @@ async fn listings_and_exports_say_when_entries_have_expired() {
     let ledger = AgedLedger::start().await;
     ledger.call("acme", "gone").await;
     end_retention(&ledger, history(&ledger).await).await;
-    for command in ["entries", "calls", "export --format dare -"] {
+    for command in ["entries", "entries --newest-first", "calls", "export --format dare -"] {
         for selection in ["--run long", "--since 30d"] {
             ledger.assent("acme", &format!("{command} {selection}"), &[NOTE]).await;
         }
@@ -233,6 +233,14 @@ async fn listings_and_exports_say_when_entries_have_expired() {
             "{command}"
         );
         assert!(!ledger.assent("borealis", command, &[]).await.contains(NOTE), "{command}");
+    }
+    for route in ["/v1/entries", "/v1/entries/newest"] {
+        for (run, omits, is_empty) in [("gone", true, true), ("long", true, false), ("recent", false, false)] {
+            let page = ledger.get("acme", &format!("{route}?run_id={run}")).await;
+            let entries = page["entries"].as_array().cloned().unwrap_or_default();
+            assert_eq!((page["omits_expired"] == true, entries.is_empty()), (omits, is_empty), "{route}: {page}");
+            assert!(entries.iter().all(|entry| entry["leaf"].is_string()), "{page}");
+        }
     }
     let first = ledger.assent("acme", "entries --run long --limit 1", &[NOTE]).await;
     assert_eq!(first.matches("dare.").count(), 1, "{first}");

@@ -35,7 +35,7 @@ const AHEAD_ENTRIES: usize = 64;
 /// Response metadata with the ledger's size when the stream was opened. A client that resumes a listing uses it to avoid a node that is behind.
 const SIZE_KEY: &str = "assent-size";
 /// Request metadata that asks for one record without leaf or hash in place of the first expired entry.
-const MARK_EXPIRED_KEY: &str = "assent-mark-expired";
+pub(super) const MARK_EXPIRED_KEY: &str = "assent-mark-expired";
 
 /// A position that was examined, and its leaf unless the listing leaves it out.
 type Leaf = (Seq, Option<Vec<u8>>);

@@ -11644,6 +11644,9 @@ pub struct NewestEntriesResponse {
     /// The next page's before_seq; 0 on the last page.
     #[prost(uint64, tag = "2")]
     pub next_before_seq: u64,
+    /// Whether the page omits expired entries of the selected tenant or run.
+    #[prost(bool, tag = "3")]
+    pub omits_expired: bool,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LeafHashesRequest {

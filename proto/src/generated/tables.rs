@@ -1802,6 +1802,7 @@ pub static NEWEST_ENTRIES_RESPONSE: Message = Message {
 name: "NewestEntriesResponse", doc: "", fields: &[
 Field { name: "entries", number: 1, kind: Kind::Message(&ENTRY_RECORD), label: Label::Repeated, choice: None, doc: "In descending order. The work per page is bounded, so a short or empty page need not be the last." },
 Field { name: "next_before_seq", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The next page's before_seq; 0 on the last page." },
+Field { name: "omits_expired", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Whether the page omits expired entries of the selected tenant or run." },
 ] };
 /// `LeafHashesRequest`.
 pub static LEAF_HASHES_REQUEST: Message = Message {

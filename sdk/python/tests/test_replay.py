@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass
 
+import httpx
 import pytest
 from pydantic import BaseModel
 
@@ -259,3 +260,15 @@ def test_a_call_parallel_to_a_tool_with_many_inner_calls(node, run_name):
         assert asyncio.run(agent()) == [None, 7]
     with assent.replay(run_name):
         assert asyncio.run(agent()) == [None, 7]
+
+
+def test_a_run_with_expired_entries_has_no_recording(assent, run_name, monkeypatch):
+    send = httpx.Client.request
+
+    def expiring(client, **request):
+        return httpx.Response(200, json={**send(client, **request).json(), "omits_expired": True})
+
+    assent.call("look_up", {"n": 1}, lambda _: "ran")
+    monkeypatch.setattr(httpx.Client, "request", expiring)
+    with pytest.raises(sdk.ReplayError, match="have expired"):
+        assent.recording(run_name)

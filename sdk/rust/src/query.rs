@@ -40,6 +40,7 @@ pub struct NewestEntries {
     rest: Option<v1::NewestEntriesRequest>,
     page: std::vec::IntoIter<v1::EntryRecord>,
     page_timeout: std::time::Duration,
+    omits_expired: bool,
 }
 
 impl Client {
@@ -51,7 +52,13 @@ impl Client {
         deadline: Deadline,
     ) -> Result<NewestEntries, ClientError> {
         let (client, page_timeout) = (self.clone(), deadline.remaining());
-        let mut entries = NewestEntries { client, rest: Some(request), page: Vec::new().into_iter(), page_timeout };
+        let mut entries = NewestEntries {
+            client,
+            rest: Some(request),
+            page: Vec::new().into_iter(),
+            page_timeout,
+            omits_expired: false,
+        };
         entries.fetch().await?;
         Ok(entries)
     }
@@ -199,6 +206,11 @@ impl NewestEntries {
         Ok(self.page.next())
     }
 
+    /// Whether the pages so far omit expired entries.
+    pub const fn omits_expired(&self) -> bool {
+        self.omits_expired
+    }
+
     async fn fetch(&mut self) -> Result<(), ClientError> {
         let Some(rest) = &mut self.rest else { return Ok(()) };
         let limit = if rest.limit == 0 { PAGE_ENTRIES_MAX } else { rest.limit.min(PAGE_ENTRIES_MAX) };
@@ -213,6 +225,7 @@ impl NewestEntries {
         } else {
             (rest.before_seq, rest.limit) = (page.next_before_seq, rest.limit.saturating_sub(count));
         }
+        self.omits_expired |= page.omits_expired;
         self.page = page.entries.into_iter();
         Ok(())
     }

@@ -77,6 +77,9 @@ export async function fetchRecording(ledger: Ledger, subject: string, runId: str
   try {
     for (let from: number | undefined = 0; from !== undefined;) {
       const { answer }: Json = await ledger.get("/v1/entries", { run_id: runId, from_seq: from, limit: 1000 });
+      if (answer.omits_expired) {
+        throw new ReplayError(`entries of the run ${runId} have expired, so its recording would be incomplete`);
+      }
       leaves.push(...answer.entries.flatMap(({ leaf }: Json) => (leaf ? [JSON.parse(leaf)] : [])));
       from = answer.next_from_seq;
     }

@@ -169,6 +169,8 @@ export interface EntriesPage {
   entries: Array<EntryRecord>;
   /** The start of the next page; absent on the last page. */
   next_from_seq?: number;
+  /** Present if the page omits expired entries of the selected tenant or run. */
+  omits_expired?: boolean;
 }
 
 export interface EvaluateResponse {

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Denied, Recording, ReplayDifference, SigningKey } from "assent-ledger";
+import { Ledger } from "../dist/ledger.js";
 import { TestNode } from "./support/node.js";
 
 let node, assent;
@@ -234,4 +235,13 @@ test("an unknown option of an older method gives a warning", async () => {
   const warned = new Promise(resolve => process.once("warning", resolve));
   assent.tool("read_notes", () => 1, { only_reads: true });
   assert.match((await warned).message, /has no option only_reads/);
+});
+
+test("a run with expired entries has no recording", async t => {
+  const get = Ledger.prototype.get;
+  await assent.run("expiring", () => assent.call("read_notes", { id: 1 }, () => "ran"));
+  t.mock.method(Ledger.prototype, "get", async function (...request) {
+    return { answer: { ...(await get.apply(this, request)).answer, omits_expired: true } };
+  });
+  await assert.rejects(assent.recording("expiring"), /have expired/);
 });

@@ -26,6 +26,8 @@ use assent_node::{dev, random};
 use assent_testkit::binaries::Binaries;
 use assent_testkit::commands::{Commands, Program};
 
+use crate::every_command::doors::HttpClient;
+
 /// Allows three calls in a run, so that a replay without the run's earlier calls contradicts the fourth.
 pub const POLICY: &str = "\
 name: bases
@@ -239,6 +241,15 @@ impl AgedLedger {
 
     pub async fn assent(&self, token: &str, line: &str, phrases: &[&str]) -> String {
         self.run(Program::Assent, &format!("--config client.toml --token-file {token}.token {line}"), 0, phrases).await
+    }
+
+    /// The response to a tenant's auditor over HTTP/JSON.
+    pub async fn get(&self, of: &str, path: &str) -> serde_json::Value {
+        let http = HttpClient::of(self.dir.path(), self.servers.http_api().unwrap().port(), true);
+        let token = std::fs::read_to_string(self.path(&format!("{of}.token"))).unwrap();
+        let (status, body) = http.request("GET", path, token.trim(), None).await;
+        assert_eq!(status, 200, "{body}");
+        body
     }
 
     pub async fn verify(&self, line: &str, code: i32, phrases: &[&str]) -> String {

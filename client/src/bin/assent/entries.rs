@@ -134,6 +134,13 @@ impl Listing {
         client.entries(request, context.deadline()).await.map(Listing::OldestFirst)
     }
 
+    const fn omits_expired(&self) -> bool {
+        match self {
+            Listing::OldestFirst(entries) => entries.first_expired().is_some(),
+            Listing::NewestFirst(entries) => entries.omits_expired(),
+        }
+    }
+
     async fn next(&mut self) -> Result<Option<v1::EntryRecord>, ClientError> {
         match self {
             Listing::OldestFirst(entries) => entries.next().await,
@@ -159,7 +166,7 @@ pub async fn list(context: &Context, args: EntriesArgs) -> Result<(), CliError> 
         context.out().emit(&value, || text)?;
         note = None;
     }
-    if matches!(&entries, Listing::OldestFirst(entries) if entries.first_expired().is_some()) {
+    if entries.omits_expired() {
         note = Some(EXPIRED_NOTE.to_owned());
     }
     note.inspect(|note| warn(note));

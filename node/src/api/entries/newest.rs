@@ -10,6 +10,7 @@ use crate::api::limits::{EXAMINED_MAX, PAGE_BYTES_MAX};
 use crate::api::scans::Scan;
 use crate::api::{Api, errors, state};
 use crate::outcome::ApiError;
+use crate::store::history::is_permanent_kind;
 use crate::store::{Store, StoreError};
 
 /// Pruned spans that one page reads, so that it ends within the caller's deadline.
@@ -26,6 +27,7 @@ struct Page {
     examined: usize,
     /// Slices that ended at the edge of a pruned span.
     cold_slices: usize,
+    omits_expired: bool,
 }
 
 /// One page of the entries that the caller may see.
@@ -48,16 +50,17 @@ pub(in crate::api) async fn read(
     let limit = state::page_size(limit)?;
     let filters =
         EntriesRequest { from_seq, tenant, run_id, r#type, verdict, tool, from_time, until_time, ..Default::default() };
-    let query = Query::new(filters, &scan.caller)?;
+    let query = Query { marks_expired: !is_permanent_kind(&filters.r#type), ..Query::new(filters, &scan.caller)? };
     // A node that is behind would skip the entries that it lacks.
     let size = scan.api.reach(before_seq).await?;
     let rest = query.positions(scan, if before_seq == 0 { size } else { before_seq }).await?;
-    let mut page = Page { query, limit, rest, entries: Vec::new(), bytes: 0, examined: 0, cold_slices: 0 };
+    let mut page =
+        Page { query, limit, rest, entries: Vec::new(), bytes: 0, examined: 0, cold_slices: 0, omits_expired: false };
     while !page.rest.is_empty() && !page.is_full() && page.cold_slices < COLD_SLICES_MAX {
         page = scan.slice(move |api| page.step(api).map(|()| page)).await?;
     }
     let next_before_seq = if page.rest.is_empty() { 0 } else { page.rest.end };
-    Ok(NewestEntriesResponse { entries: page.entries, next_before_seq })
+    Ok(NewestEntriesResponse { entries: page.entries, next_before_seq, omits_expired: page.omits_expired })
 }
 
 impl Page {
@@ -80,6 +83,7 @@ impl Page {
             }
             self.examined += 1;
             self.rest.end = seq.0;
+            self.omits_expired |= self.query.marks_expired && leaf.is_none();
             if let Some(leaf) = leaf
                 && self.query.wanted.admits(&leaf)?
             {

@@ -38,14 +38,18 @@ impl Services {
         answer.map(tonic::Response::into_inner)
     }
 
-    /// One message in, many out.
+    /// One message in, many out. `flag` is a metadata key to set.
     pub async fn many(
         &self,
         method: &Method,
         message: Vec<u8>,
         token: Option<&str>,
+        flag: Option<&'static str>,
     ) -> Result<Streaming<Bytes>, Status> {
-        let request = asked(Bytes::from(message), token)?;
+        let mut request = asked(Bytes::from(message), token)?;
+        if let Some(flag) = flag {
+            request.metadata_mut().insert(flag, MetadataValue::from_static("1"));
+        }
         let answer = self.client().server_streaming(request, path(method), Verbatim).await;
         answer.map(tonic::Response::into_inner)
     }

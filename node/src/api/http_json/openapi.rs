@@ -248,6 +248,7 @@ fn entries_page() -> Value {
         "required": ["entries"],
         "properties": {
             "entries": {"type": "array", "items": reference("EntryRecord")},
+            "omits_expired": {"type": "boolean", "description": "Present if the page omits expired entries of the selected tenant or run."},
             "next_from_seq": {"type": "integer", "minimum": 0, "description": "The start of the next page; absent on the last page."}}
     })
 }

@@ -18,6 +18,7 @@ use super::problem::Problem;
 use super::routes::Route;
 use super::{EVENTS, Gateway, LINES, Refused, json, must_be, number_in, parse, read, wire, write, written};
 use crate::api::convert::wrong;
+use crate::api::entries::MARK_EXPIRED_KEY;
 use crate::api::server::MESSAGE_BYTES_MAX;
 
 /// Entries of a page that does not say how many it wants.
@@ -50,7 +51,7 @@ pub async fn entries(
         if let Some(last) = last_event(headers)? {
             wire::put_number(&mut message, from.number, last.saturating_add(1));
         }
-        let records = gateway.services.many(route.method, message, token.as_deref()).await?;
+        let records = gateway.services.many(route.method, message, token.as_deref(), None).await?;
         return Ok(events(records));
     }
     let asked = match number_in(&message, limit) {
@@ -61,14 +62,20 @@ pub async fn entries(
         asked => asked,
     };
     wire::put_number(&mut message, limit.number, asked);
-    let records = gateway.services.many(route.method, message, token.as_deref()).await?;
+    let records = gateway.services.many(route.method, message, token.as_deref(), Some(MARK_EXPIRED_KEY)).await?;
     page(records, asked).await
 }
 
 async fn page(mut records: Streaming<Bytes>, asked: u64) -> Result<Response, Refused> {
     let seq = field(&ENTRY_RECORD, "seq")?;
     let (mut text, mut count, mut last) = (String::from("{\"entries\":["), 0u64, 0u64);
+    let mut omits_expired = false;
     while let Some(record) = records.message().await? {
+        // The marker has nothing but a position.
+        if wire::fields(&record).is_some_and(|fields| fields.iter().all(|(number, _)| *number == seq.number)) {
+            omits_expired = true;
+            continue;
+        }
         if count > 0 {
             text.push(',');
         }
@@ -76,6 +83,9 @@ async fn page(mut records: Streaming<Bytes>, asked: u64) -> Result<Response, Ref
         (count, last) = (count + 1, number_in(&record, seq));
     }
     text.push(']');
+    if omits_expired {
+        text.push_str(",\"omits_expired\":true");
+    }
     if count == asked {
         text.push_str(&format!(",\"next_from_seq\":{}", last.saturating_add(1)));
     }

@@ -86,6 +86,8 @@ def fetch(caller: Caller, run_id: str) -> Steps[Recording]:
         while start is not None:
             query = urlencode({"run_id": run_id, "from_seq": start, "limit": 1000})
             page = yield from ask(f"/v1/entries?{query}", None, caller.patience)
+            if page.get("omits_expired"):
+                raise ReplayError(f"entries of the run {run_id} have expired, so its recording would be incomplete")
             leaves += [json.loads(entry["leaf"]) for entry in page["entries"] if entry.get("leaf")]
             start = page.get("next_from_seq")
         if not leaves:
