@@ -69,7 +69,7 @@ async fn measure(dir: &Path, url: &str, windows: u64, calls: u64) {
     let unpruned = (whole.database_bytes() - before) / calls;
     let pruned = compared[1][4].saturating_sub(compared[0][4]) / ((windows - 2) * calls);
     println!(
-        "disk growth per call: {pruned} bytes, and {unpruned} without pruning: 1 ÷ {:.1}",
+        "disk growth per call: {pruned} bytes, and {unpruned} without pruning: 1 ÷ {:.2}",
         unpruned as f64 / pruned as f64
     );
 }
