@@ -82,8 +82,8 @@ export class Runs {
   confirm(what: string): Promise<void> | undefined {
     const scope = this.current;
     if (!scope || !this.#isInherited(scope) || !this.#other(scope)) return undefined;
-    const checked = setImmediate().then(() => this.#checkInherited(scope, what));
-    return this.#strict ? checked : undefined;
+    // The call waits for the check: a response that came first would end the runs that it compares.
+    return setImmediate().then(() => this.#checkInherited(scope, what));
   }
 
   /** Whether the code may be a reused worker, which keeps the run in which it was started. */
