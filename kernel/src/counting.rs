@@ -83,6 +83,16 @@ pub fn add<'a>(counts: &mut RunCountsRecord, additions: impl IntoIterator<Item =
     room
 }
 
+/// Takes an amount or a call back. A sum that the run has dropped stays dropped.
+pub(crate) fn subtract(counts: &mut RunCountsRecord, text: &str, addend: &Addend) {
+    let Some(of) = SumOfRun::of_text(text) else { return };
+    match (counts.get_mut(of.environment, kind_of(addend), of.key), addend) {
+        (Some(Counted::Calls(calls)), Addend::Count) => *calls = calls.saturating_sub(1),
+        (Some(Counted::Sum(sum)), Addend::Sum(number)) => add_number(sum, &number.negated()),
+        _ => {}
+    }
+}
+
 fn add_one(counts: &mut RunCountsRecord, of: &SumOfRun<'_>, addend: &Addend) -> bool {
     let new = match addend {
         Addend::Count => Counted::Calls(0),

@@ -50,7 +50,8 @@ use crate::{idempotency, rules};
 pub use crate::classes::signed_days;
 pub(crate) use approvals::policy_hash;
 pub use approvals::{
-    DecisionState, counting_votes, decision_state, denial_after_vote, successor, successor_of_answered, with_conditions,
+    DecisionState, counting_votes, decision_state, denial_after_vote, grant_deadline, successor, successor_of_answered,
+    with_conditions,
 };
 pub use budgets::{ChargedCall, Charges, charges};
 pub use check::{CheckAnswer, check};
@@ -92,11 +93,23 @@ pub fn decide(state: &impl StateRead, command: &Command) -> Result<Decision, Ref
 /// What comes before every decision: shape, time, caller, and whether the request was decided before.
 pub fn prepare(state: &impl StateRead, command: &Command) -> Result<Option<RequestRecord>, Refusal> {
     command.check()?;
-    prepare_checked(state, command)
+    Ok(match prepare_checked(state, command)? {
+        Novelty::Repeat(row) => Some(*row),
+        Novelty::New | Novelty::Start => None,
+    })
 }
 
-/// The same for a command whose shape was checked.
-pub(crate) fn prepare_checked(state: &impl StateRead, command: &Command) -> Result<Option<RequestRecord>, Refusal> {
+/// Whether a request was decided before.
+pub(crate) enum Novelty {
+    New,
+    /// It was, and gets this response.
+    Repeat(Box<RequestRecord>),
+    /// It was escalated, and now starts its approved call. Its record stays as it is: retries find the new decision through the approval.
+    Start,
+}
+
+/// [`prepare`] for a command whose shape was checked.
+pub(crate) fn prepare_checked(state: &impl StateRead, command: &Command) -> Result<Novelty, Refusal> {
     let now = now(state, command);
     if now > Time::MAX {
         return Err(Refusal::TimeOutOfRange);
@@ -113,7 +126,13 @@ pub(crate) fn prepare_checked(state: &impl StateRead, command: &Command) -> Resu
         retention::refuse_offboarded(state, command)?;
     }
     let tenant = &command.caller.tenant;
-    Ok(row.map(|row| approvals::current(state, tenant, with_conditions(state, tenant, row), now)))
+    Ok(match row {
+        None => Novelty::New,
+        Some(row) if approvals::starts(&Context { state, command, now }, &row) => Novelty::Start,
+        Some(row) => {
+            Novelty::Repeat(Box::new(approvals::current(state, tenant, with_conditions(state, tenant, row), now)))
+        }
+    })
 }
 
 /// Decides a command that `prepare` let pass as new.
@@ -154,6 +173,7 @@ pub(crate) fn decide_read(
         CommandBody::Control(asked) => control::control(&ctx, asked),
         CommandBody::Grant(asked) => grants::grant(&ctx, asked),
         CommandBody::Approval(asked) => approvals::resolve(&ctx, asked, None),
+        CommandBody::AnswerQuestion(answer) => approvals::answer(&ctx, answer),
         CommandBody::Signing(asked) => match &**asked {
             SigningCommand::RequestKey { key } => signers::request(&ctx, key),
             SigningCommand::EnrolFirstKey { tenant, change } | SigningCommand::ChangeSigners { tenant, change } => {

@@ -5,7 +5,7 @@ use assent_ledger::ids::{TenantId, Time};
 
 use crate::bundle::{DeniedCall, Limits};
 use crate::command::CallContext;
-use crate::event::{CONTEXT_ROLE, DETAIL_ROLE, INPUT_ROLE, PolicyDecision, PolicyDetail};
+use crate::event::{CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, INPUT_ROLE, PolicyDecision, PolicyDetail};
 use crate::limits::{REFUSAL_MICROS, REPEATS_CEILING_FACTOR};
 use crate::reason::ReasonCode;
 use crate::refusal::beginning;
@@ -41,8 +41,8 @@ impl Denial<'_> {
         if has(ReasonCode::ArgumentsInvalid) && !has(ReasonCode::ComputeRejected) && !reasons.is_empty() {
             return reasons.pop();
         }
-        let context =
-            (self.payload)(CONTEXT_ROLE).and_then(|bytes| CallContext::decode(&bytes).ok()).unwrap_or_default();
+        let [context, end_user] = [CONTEXT_ROLE, END_USER_ROLE].map(self.payload);
+        let context = CallContext::from_payloads(context.as_deref(), end_user.as_deref()).unwrap_or_default();
         let bundle = self.decision.bundle.and_then(|hash| state.bundle(&hash));
         let baseline = effects.baseline.and_then(|hash| state.bundle(&hash));
         let runtime = effects.runtime.and_then(|hash| {
@@ -68,6 +68,10 @@ impl Denial<'_> {
         }
         said.extend((!reasons.is_empty()).then(|| beginning(&reasons.join("; "), REASONS_BYTES_MAX).into_owned()));
         said.extend(codes.iter().filter_map(|code| self.limit(*code, limits)));
+        if let Some(bundle) = bundle.as_ref().filter(|_| has(ReasonCode::TooManyWaiting)) {
+            let most = bundle.approvals().max_waiting;
+            said.push(format!("{} (`approvals.max_waiting` is {most})", ReasonCode::TooManyWaiting.description()));
+        }
         let of_run = self.of_run(state, limits);
         if said.is_empty() && !(has(ReasonCode::RunRestricted) && of_run.is_some()) {
             // Nothing about this call in particular: what the main reason means for every call.

@@ -25,11 +25,11 @@ mod run;
 mod signal;
 mod signing;
 
-pub use crate::terms::approval::VoidReason;
+pub use crate::terms::approval::{Binding, VoidReason};
 pub use crate::terms::execution::{Obligation, Reservation};
 pub use crate::terms::memory::MemoryOp;
 pub use crate::terms::run::{ModeTrigger, RunCloseReason, StepKind};
-pub use approval::{ApprovalExpired, ApprovalRequested, ApprovalVoid, HitlDecision};
+pub use approval::{ApprovalExpired, ApprovalRequested, ApprovalVoid, HitlDecision, QuestionAnswered};
 pub use archive::{RetentionSet, StorageChecked};
 pub use assent_ledger::seal::BodyError;
 pub use bodies::{
@@ -51,10 +51,10 @@ pub use memory::{MemoryAccess, MemoryAsked, MemoryValue};
 pub use message::{AgentKeyRegistered, AgentKeyRotated, AgentMessageChecked};
 pub use orchestration::OrchestrationAdjusted;
 pub use payload::{
-    ACCUMULATE_ROLE, BUNDLE_ROLE, CONDITIONS_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, ENVELOPE_ROLE,
-    INPUT_ROLE, ITEMS_ROLE, JUSTIFICATION_ROLE, KEY_ROLE, MESSAGE_ROLE, MODIFIED_ROLE, OUTPUT_REDACTED_ROLE,
-    OUTPUT_ROLE, PAYLOAD_ROLES, PayloadIntent, QUERY_ROLE, REFUSAL_ROLE, REPLACEMENT_ROLE, SALT_ROLE, STEP_ROLE,
-    VALUE_ROLE,
+    ACCUMULATE_ROLE, ANSWER_ROLE, BUNDLE_ROLE, CONDITIONS_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, DETAIL_ROLE,
+    END_USER_ROLE, ENVELOPE_ROLE, INPUT_ROLE, ITEMS_ROLE, JUSTIFICATION_ROLE, KEY_ROLE, MESSAGE_ROLE, MODIFIED_ROLE,
+    OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, PAYLOAD_ROLES, PayloadIntent, QUERY_ROLE, QUESTION_ROLE, REFUSAL_ROLE,
+    REPLACEMENT_ROLE, SALT_ROLE, STEP_ROLE, VALUE_ROLE,
 };
 pub use payload_reads::PayloadsRead;
 pub use recovery::{LedgerRestored, OperatorRecovered};
@@ -248,6 +248,7 @@ event_bodies! {
         OrchestrationAdjusted(OrchestrationAdjusted),
         SignatureDemandSet(SignatureDemandSet),
         VoteSigned(VoteSigned),
+        QuestionAnswered(QuestionAnswered),
     }
 }
 
@@ -301,6 +302,11 @@ impl EventBody {
 }
 
 impl Event {
+    /// The bytes of its payload of a role.
+    pub(crate) fn payload(&self, role: &str) -> Option<&[u8]> {
+        self.payloads.iter().find(|payload| payload.role == role).map(|payload| payload.bytes.as_slice())
+    }
+
     /// An event without run, trace and payloads.
     pub fn new(tenant: TenantId, actor: Option<String>, body: impl Into<EventBody>) -> Event {
         Event { tenant, actor, run_id: None, trace_id: None, body: body.into(), payloads: Vec::new() }

@@ -24,6 +24,8 @@ mod salted_keys;
 mod scoped;
 pub(crate) mod signing;
 mod standing;
+mod sums;
+mod suspension;
 mod tally;
 mod tenant;
 
@@ -32,6 +34,7 @@ pub(crate) use decided::digest_of_inputs;
 pub use entry::EntryFacts;
 pub(crate) use execution::end_unredeemed;
 pub use offboarding::keys_to_sweep;
+pub(crate) use standing::of_approval as standing_of;
 
 use assent_ledger::ids::TenantId;
 
@@ -80,7 +83,10 @@ pub(crate) fn evolve_read(state: &mut impl StateWrite, at: &EntryFacts, event: &
             decided::decided(state, at, event, body, call);
             orchestration::decided(state, event, body);
             standing::decided(state, at, tenant, body);
-            execution::decided(state, at, event, body, call);
+            match body.effects.resumes {
+                Some(before) => suspension::resumed(state, at, event, body, before),
+                None => execution::decided(state, at, event, body, call),
+            }
             grants::decided(state, tenant, body);
             approvals::decided(state, at, event, body);
         }
@@ -93,6 +99,7 @@ pub(crate) fn evolve_read(state: &mut impl StateWrite, at: &EntryFacts, event: &
         EventBody::CapabilityExpired(body) => grants::expired(state, tenant, body),
         EventBody::ApprovalRequested(body) => approvals::requested(state, event, body),
         EventBody::HitlDecision(body) => approvals::answered(state, at, event, body),
+        EventBody::QuestionAnswered(body) => approvals::question_answered(state, at, tenant, body),
         EventBody::VoteSigned(body) => signing::vote_signed(state, at, tenant, body),
         EventBody::SignatureDemandSet(body) => signing::demand_set(state, tenant, body),
         EventBody::ApprovalExpired(body) => approvals::expired(state, at, tenant, body),
@@ -117,6 +124,7 @@ pub(crate) fn evolve_read(state: &mut impl StateWrite, at: &EntryFacts, event: &
 /// Removes what the state holds of an erased payload.
 pub(crate) fn payload_erased(state: &mut impl StateWrite, tenant: &TenantId, body: &PayloadErased) {
     pending_calls::payload_erased(state, tenant, body.commitment);
+    suspension::payload_erased(state, body.entry);
     conditions::erased(state, tenant, (body.entry, body.commitment));
     salted_keys::erased(state, tenant, &body.commitment);
 }

@@ -138,8 +138,20 @@ pub const LEASE_ACTIONS_MAX: usize = 32;
 pub const LEASE_CONSTRAINTS_BYTES_MAX: usize = 4_096;
 /// Longest life of a lease, in seconds; a bundle allows less.
 pub const LEASE_SECONDS_MAX: u32 = 7 * 24 * 3_600;
-/// Most approvals that the calls of one subject wait for at a time.
+/// Most approvals that the calls of one subject wait for at a time, unless the bundle sets `approvals.max_waiting`.
 pub const APPROVALS_PER_SUBJECT_MAX: usize = 64;
+/// The highest value of `approvals.max_waiting`.
+pub(crate) const WAITING_CALLS_MAX: usize = 1_000;
+/// Most approvals that an index lists: waiting, granted and recently refused ones.
+pub(crate) const INDEXED_APPROVALS_MAX: usize = 2 * WAITING_CALLS_MAX;
+/// Longest name of an end user, in bytes.
+pub const END_USER_BYTES_MAX: usize = 256;
+/// How long a suspended call can be resumed, in microseconds.
+pub const SUSPENSION_MICROS: u64 = 24 * 3_600 * 1_000_000;
+/// How often one call can be suspended.
+pub const SUSPENSIONS_MAX: u32 = 64;
+/// Most suspended calls of one run.
+pub const SUSPENDED_CALLS_MAX: usize = 1_024;
 /// Most people that one approval needs or hears.
 pub const APPROVERS_MAX: usize = 16;
 /// Most roles that one approval asks for, and most arguments that it leaves open.

@@ -103,6 +103,7 @@ reason_codes! {
     CapabilityNotGrantable = 207, "CAPABILITY_NOT_GRANTABLE", "the bundle gives the subject no capability that covers the lease";
     DelegationTooDeep = 208, "DELEGATION_TOO_DEEP", "the delegation chain is longer than allowed";
     RateExceeded = 210, "RATE_EXCEEDED", "the call rate exceeds its limit";
+    TooManyWaiting = 211, "TOO_MANY_WAITING", "too many calls of the subject are waiting for approval";
     BudgetExceeded = 220, "BUDGET_EXCEEDED", "the call would exceed a policy budget";
     CallerBudgetExceeded = 221, "CALLER_BUDGET_EXCEEDED", "the call would exceed a budget that the caller set for itself";
     ContractViolated = 300, "CONTRACT_VIOLATED", "a hard contract rule is violated";
@@ -146,6 +147,7 @@ reason_codes! {
     MemoryAllowed = 908, "MEMORY_ALLOWED", "the memory access is allowed";
     MessageAccepted = 909, "MESSAGE_ACCEPTED", "the message was verified and recorded";
     CapabilityGranted = 910, "CAPABILITY_GRANTED", "the capability was granted as a lease";
+    Resumed = 911, "RESUMED", "the call continues an identical call that was suspended";
 }
 
 impl ReasonCode {
@@ -238,9 +240,9 @@ mod tests {
         let frozen = [
             100, 105, 110, 111, 112, 113, 120, 121, 122, 123, 124, 130, 131, 132, 133, 134, 140, 150, 151, 160, 161,
             170, 171, 172, 173, 174, 175, 180, 181, 182, 183, 184, 190, 191, 192, 193, 194, 195, 196, 197, 198, 199,
-            200, 201, 202, 203, 204, 205, 206, 207, 208, 210, 220, 221, 300, 301, 305, 310, 315, 316, 320, 330, 331,
-            335, 336, 400, 401, 402, 403, 404, 405, 500, 600, 601, 602, 603, 604, 605, 800, 801, 802, 803, 850, 851,
-            900, 901, 902, 903, 904, 905, 906, 907, 908, 909, 910,
+            200, 201, 202, 203, 204, 205, 206, 207, 208, 210, 211, 220, 221, 300, 301, 305, 310, 315, 316, 320, 330,
+            331, 335, 336, 400, 401, 402, 403, 404, 405, 500, 600, 601, 602, 603, 604, 605, 800, 801, 802, 803, 850,
+            851, 900, 901, 902, 903, 904, 905, 906, 907, 908, 909, 910, 911,
         ];
         assert!(ReasonCode::ALL.iter().map(|c| c.number()).eq(frozen));
     }

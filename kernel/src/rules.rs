@@ -158,6 +158,22 @@ impl Version {
     pub(crate) const fn checks_stored_limits(self) -> bool {
         self.0 >= 13
     }
+
+    /// A call has one id and one state from its request to its outcome. An approval is a grant that is decided and charged when the call
+    /// starts; before version 13 the last vote decided and charged the call, and so did every repetition.
+    pub(crate) const fn has_call_lifecycle(self) -> bool {
+        self.0 >= 13
+    }
+
+    /// A negative amount does not lower a capped sum, and a call that did not run returns its amount.
+    pub(crate) const fn has_safe_sums(self) -> bool {
+        self.0 >= 13
+    }
+
+    /// Whether a policy can be accepted that needs this version.
+    pub(crate) const fn admits(self, version: u32) -> Result<(), Refusal> {
+        if self.0 < version { Err(Refusal::NeedsKernel { version }) } else { Ok(()) }
+    }
 }
 
 /// Refuses what the version in force does not know. Older programs cannot even read it, so that it is asked before a command is proposed, too.

@@ -94,6 +94,8 @@ pub struct Node {
     raft_log: RaftLogStore,
     clock: LedgerClock,
     leaving: AtomicBool,
+    /// Whether this is the local development node, `assentd --dev`.
+    pub(crate) is_local: AtomicBool,
     room: Arc<Room>,
     sickness: Sickness,
     traces: Traces,
@@ -198,6 +200,7 @@ impl Node {
         )
         .map_err(failed)?;
         let node = Arc::new(Node {
+            is_local: AtomicBool::new(false),
             last_uses: LastUses::open(&config.data_dir),
             backup: BackupStatus::new(config.backup.is_some()),
             erasure: ErasureStatus::new(config.erasure.within()),

@@ -1,6 +1,8 @@
 //! A call that is to be decided, and the envelope around it.
 
-use assent_kernel::command::{Agent, CallContext, CallerBudgets, ClaimedTool, CommandBody, Evaluate, Usage};
+use assent_kernel::command::{
+    Agent, CallContext, CallerBudgets, ClaimedTool, CommandBody, Conversation, Evaluate, Usage,
+};
 use assent_kernel::taint::{TaintLabel, TaintSource};
 use assent_proto::v1;
 
@@ -74,8 +76,12 @@ fn context(context: v1::CallContext) -> Result<CallContext, Malformed> {
         idempotency_key: text_opt(context.tool_idempotency_key),
         claims: claims.collect::<Result<_, Malformed>>()?,
         fulfils: context.fulfils.map(|fulfils| fulfils.types),
+        conversation: Conversation::default(),
         cooperative: context.cooperative,
     };
+    read.conversation.end_user = text_opt(context.end_user);
+    read.conversation.hidden_parameters = context.hidden_parameters;
+    read.conversation.new_process = context.new_process;
     if read.path_roots().next().is_some() {
         return Err(wrong("context.fulfils", "lists a path root", "names of obligations"));
     }

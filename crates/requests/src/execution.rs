@@ -83,7 +83,7 @@ impl Ask for v1::SettleRequest {
         decisions_seq(self.seq)?;
         let status = match completion(self.status())? {
             // That nobody knows is said already.
-            Completion::Unknown | Completion::NotObserved => {
+            Completion::Unknown | Completion::NotObserved | Completion::Suspended => {
                 return Err(wrong("status", "is not known", "success or failure"));
             }
             known => known,
@@ -108,6 +108,7 @@ fn completion(status: v1::Completion) -> Result<Completion, Malformed> {
         v1::Completion::Failure => Ok(Completion::Failure),
         v1::Completion::Unknown => Ok(Completion::Unknown),
         v1::Completion::NotObserved => Ok(Completion::NotObserved),
+        v1::Completion::Suspended => Ok(Completion::Suspended),
         v1::Completion::Unspecified => Err(wrong("status", "is missing", "success, failure or unknown")),
     }
 }

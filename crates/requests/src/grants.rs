@@ -1,6 +1,6 @@
 //! Capabilities and approvals.
 
-use assent_kernel::command::{ApprovalAction, ApprovalCommand, CommandBody, GrantCommand, GrantTerms};
+use assent_kernel::command::{ApprovalAction, ApprovalCommand, CommandBody, GrantCommand, GrantTerms, QuestionAnswer};
 use assent_proto::v1;
 
 use crate::field::{request_id, tenant, text_opt, wrong};
@@ -60,6 +60,13 @@ impl Ask for v1::ResolveApprovalRequest {
         let id = request_id(&self.request_id);
         let command = vote(self)?;
         Ok((id?, CommandBody::Approval(Box::new(command))))
+    }
+}
+
+impl Ask for v1::AnswerQuestionRequest {
+    fn ask(self) -> CommandParts {
+        let answer = QuestionAnswer::new(self.approval_id, text_opt(self.subject), self.answer.into_bytes());
+        Ok((request_id(&self.request_id)?, CommandBody::AnswerQuestion(Box::new(answer))))
     }
 }
 

@@ -1,5 +1,6 @@
 //! Predicates across steps: the sum, the number or the number of distinct values that would hold after this call.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use assent_ledger::hash::{Hash, sha256};
@@ -7,7 +8,7 @@ use assent_ledger::hash::{Hash, sha256};
 use super::condition::{NumberTest, Order};
 use super::error::{BundleErrorKind, Diagnostics};
 use super::facts::Facts;
-use super::fields::{Fields, number, text};
+use super::fields::{Fields, number, one_of, text};
 use super::limits::DISTINCT_MAX;
 use super::outcome::{Accumulate, Addend, Per};
 use super::select::Selector;
@@ -36,6 +37,8 @@ pub(super) struct Across {
     key: Arc<str>,
     /// How many distinct values are told apart: with one more than the bound no further value changes the answer.
     told_apart: u64,
+    /// Whether a negative amount lowers the sum.
+    subtracts: bool,
 }
 
 impl Across {
@@ -59,7 +62,14 @@ impl Across {
             },
             None => None,
         };
-        let Some(add) = self.addend(value, work) else { return (false, None) };
+        let Some(mut add) = self.addend(value, work) else { return (false, None) };
+        if let Addend::Sum(amount) = &mut add
+            && *amount < Number::default()
+            && !self.subtracts
+            && facts.ignores_negative_amounts()
+        {
+            *amount = Number::default();
+        }
         let digest = match &add {
             Addend::Distinct(hash) => Some(hash),
             Addend::Count | Addend::Sum(_) => None,
@@ -130,7 +140,29 @@ impl Across {
         let (per, op, value) = (per?, op?, value?);
         let key = key(owner, *quantity, selector.as_ref(), per);
         let told_apart = told_apart(&value);
-        Some(Across { quantity: *quantity, selector, per, test: NumberTest::new(op, value), key, told_apart })
+        let negative = fields.since(13, "negative", d);
+        if let Some(node) = negative.filter(|_| *quantity != Quantity::Sum) {
+            d.error(node.at, BundleErrorKind::InvalidValue, "`negative` needs `sum`");
+        }
+        // Ignoring negative amounts would loosen any other comparison than a cap.
+        let subtracts = negative.and_then(|node| one_of(node, "negative", &["ignore", "subtract"], d))
+            == Some("subtract")
+            || !matches!(op, Order::Less | Order::LessOrEqual);
+        Some(Across {
+            quantity: *quantity,
+            selector,
+            per,
+            test: NumberTest::new(op, value),
+            key,
+            told_apart,
+            subtracts,
+        })
+    }
+
+    /// Makes the predicates of a rule that share a sum treat negative amounts alike: if one subtracts them, all do.
+    pub(super) fn align(predicates: &mut [&mut Across]) {
+        let net: BTreeSet<_> = predicates.iter().filter(|one| one.subtracts).map(|one| one.key.clone()).collect();
+        predicates.iter_mut().for_each(|one| one.subtracts = net.contains(&one.key));
     }
 
     /// What a run keeps for it: the name, and the most bytes under a name of that many. Nothing for what is added up by the day.

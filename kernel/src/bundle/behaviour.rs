@@ -225,11 +225,12 @@ fn read_step(node: &Node, d: &mut Diagnostics) -> Vec<Matcher> {
     one_or_many(node, "a step", ALTERNATIVES_MAX, d).iter().filter_map(|item| Matcher::read(item, d)).collect()
 }
 
-/// Reads the section `limits`.
-pub(super) fn read_limits(node: &Node, d: &mut Diagnostics) -> Limits {
-    const KNOWN: [&str; 6] = ["strikes", "strike_burst", "repeats", "generation", "depth", "fan_out"];
+/// Reads the section `limits`, and its key `strikes_per_process`.
+pub(super) fn read_limits(node: &Node, d: &mut Diagnostics) -> (Limits, bool) {
+    const KNOWN: [&str; 7] =
+        ["strikes", "strike_burst", "strikes_per_process", "repeats", "generation", "depth", "fan_out"];
     let mut limits = Limits::default();
-    let Some(fields) = Fields::open(node, "limits", &KNOWN, &[], d) else { return limits };
+    let Some(fields) = Fields::open(node, "limits", &KNOWN, &[], d) else { return (limits, false) };
     let (mut depth, mut fan_out) = (0, 0);
     let places = [
         ("strikes", &mut limits.strikes),
@@ -252,5 +253,7 @@ pub(super) fn read_limits(node: &Node, d: &mut Diagnostics) -> Limits {
     }
     // Zero is refused above, so that it can stand for a limit that is not set.
     let said = |limit: u32| Some(limit).filter(|limit| *limit > 0);
-    Limits { depth: said(depth), fan_out: said(fan_out), ..limits }
+    let per_process =
+        fields.since(13, "strikes_per_process", d).and_then(|node| boolean(node, "strikes_per_process", d));
+    (Limits { depth: said(depth), fan_out: said(fan_out), ..limits }, per_process.unwrap_or(false))
 }

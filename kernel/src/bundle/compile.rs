@@ -115,7 +115,8 @@ fn read_bundle(root: &Node, source: &[u8], files: &Files, d: &mut Diagnostics) -
     let rule_items = fields.items("rules", RULES_MAX, d);
     let mut rules: Vec<Rule> = rule_items.iter().filter_map(|item| Rule::read(item, &mut patterns, d)).collect();
     let behaviour = behaviour::read(fields.items("behaviour", RULES_MAX, d), d);
-    let limits = fields.get("limits").map(|node| behaviour::read_limits(node, d)).unwrap_or_default();
+    let (limits, strikes_per_process) =
+        fields.get("limits").map(|node| behaviour::read_limits(node, d)).unwrap_or_default();
     let orchestration = orchestration::read(&fields, limits, d);
     let leases = fields.get("leases").map(|node| LeaseSettings::read(node, d)).unwrap_or_default();
     let approvals = fields.get("approvals").map(|node| ApprovalSettings::read(node, d)).unwrap_or_default();
@@ -148,6 +149,8 @@ fn read_bundle(root: &Node, source: &[u8], files: &Files, d: &mut Diagnostics) -
         behaviour,
         budgets,
         limits,
+        strikes_per_process,
+        since: d.since,
         orchestration,
         leases,
         approvals,

@@ -53,6 +53,10 @@ pub struct CompiledBundle {
     pub(super) memory: MemorySpaces,
     pub(super) behaviour: Vec<Behaviour>,
     pub(super) limits: Limits,
+    /// Whether a new process starts its implicit run without strikes.
+    pub(crate) strikes_per_process: bool,
+    /// The kernel version that its newest key needs, if that is 13 or later.
+    pub(crate) since: u32,
     pub(super) orchestration: Vec<OrchestrationRule>,
     pub(super) leases: LeaseSettings,
     pub(super) approvals: ApprovalSettings,

@@ -157,7 +157,12 @@ impl Contract {
             );
         }
         let id = id?;
-        let predicates = items.iter().filter_map(|item| read_predicate(item, &id, patterns, d)).collect();
+        let mut predicates: Vec<_> = items.iter().filter_map(|item| read_predicate(item, &id, patterns, d)).collect();
+        let across = predicates.iter_mut().filter_map(|predicate| match &mut predicate.test {
+            Test::Across(across) => Some(across),
+            Test::On(..) => None,
+        });
+        Across::align(&mut across.collect::<Vec<_>>());
         let classes = classes.into_iter().map(|(_, class)| class).collect();
         let (strength, shadow) = (strength?, shadow?);
         Some(Contract { at: node.at, id, reason, tools, classes, strength, shadow, predicates, obligations })
@@ -211,11 +216,14 @@ fn read_threshold(node: &Node, d: &mut Diagnostics) -> Option<Strength> {
 }
 
 fn read_predicate(node: &Node, owner: &str, patterns: &mut Patterns, d: &mut Diagnostics) -> Option<Predicate> {
-    const KNOWN: [&str; 7] = ["argument", "op", "value", "sum", "count", "distinct", "per"];
+    const KNOWN: [&str; 8] = ["argument", "op", "value", "sum", "count", "distinct", "per", "negative"];
     let fields = Fields::open(node, "a predicate", &KNOWN, &[], d)?;
     if Across::is_meant(&fields) {
         let across = Across::read(&fields, owner, d)?;
         return Some(Predicate { at: node.at, test: Test::Across(across) });
+    }
+    if let Some(node) = fields.get("negative") {
+        d.error(node.at, BundleErrorKind::InvalidValue, "`negative` needs `sum`");
     }
     if let Some(per) = fields.get("per") {
         let message = "`per` needs sum, count or distinct";

@@ -177,6 +177,9 @@ impl DeniedCall<'_> {
                 (true, _) if rule.identity.is_some() => {
                     format!("{} applies only to callers with certain verified claims", rule.id)
                 }
+                (true, _) if rule.end_users.is_some() => {
+                    format!("{} applies only to calls for certain end users", rule.id)
+                }
                 (true, Some(_)) => format!("the condition of {} is false", rule.id),
                 (true, None) => format!("{} applies only to tainted calls", rule.id),
             }

@@ -124,6 +124,8 @@ impl fmt::Display for Lint {
 pub(super) struct Diagnostics {
     /// How it is to be read.
     pub(super) meaning: Meaning,
+    /// The kernel version that its newest key needs, if that is 13 or later.
+    pub(super) since: u32,
     pub(super) errors: Vec<BundleError>,
     pub(super) lints: Vec<Lint>,
 }
@@ -131,6 +133,11 @@ pub(super) struct Diagnostics {
 impl Diagnostics {
     pub(super) fn of(meaning: Meaning) -> Diagnostics {
         Diagnostics { meaning, ..Diagnostics::default() }
+    }
+
+    /// Notes a key that programs before this kernel version do not know.
+    pub(super) fn needs_version(&mut self, version: u32) {
+        self.since = self.since.max(version);
     }
 
     pub(super) fn error(&mut self, at: Position, kind: BundleErrorKind, message: impl Into<String>) {

@@ -55,6 +55,8 @@ pub struct Situation<'a> {
     pub adjusted: Option<&'a Adjustment>,
     /// The caller's issuer and claims, if it exchanged a token.
     pub identity: Option<&'a VerifiedIdentity>,
+    /// The end user that the caller claims to serve.
+    pub end_user: Option<&'a str>,
 }
 
 /// What the calls before this one added up to under one key.
@@ -87,6 +89,11 @@ pub trait Facts {
 
     /// Whether [`Rules::disjoint_fields_lock`](crate::rules::Rules::disjoint_fields_lock) applies.
     fn disjoint_fields_lock(&self) -> bool {
+        true
+    }
+
+    /// Whether a negative amount leaves a capped sum as it is, as it does from kernel version 13 on.
+    fn ignores_negative_amounts(&self) -> bool {
         true
     }
 

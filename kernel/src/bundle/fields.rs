@@ -85,6 +85,11 @@ impl<'n> Fields<'n> {
     pub(super) fn items(&self, key: &str, max: usize, d: &mut Diagnostics) -> &'n [Node] {
         self.get(key).map_or(&[], |node| list(node, key, max, d))
     }
+
+    /// The value of a key that programs before a kernel version do not know.
+    pub(super) fn since(&self, version: u32, key: &str, d: &mut Diagnostics) -> Option<&'n Node> {
+        self.get(key).inspect(|_| d.needs_version(version))
+    }
 }
 
 /// The items of a list node; a null stands for an empty list, as YAML authors leave it.

@@ -54,7 +54,7 @@ impl IdentityMatch {
 fn read_claims(node: &Node, d: &mut Diagnostics) -> Vec<(String, Vec<SubjectPattern>)> {
     match &node.kind {
         NodeKind::Map(members) if (1..=CLAIM_VALUES_MAX).contains(&members.len()) => {
-            members.iter().map(|(key, node)| (key.text.clone(), read_patterns(node, d))).collect()
+            members.iter().map(|(key, node)| (key.text.clone(), read_patterns(node, "a claim", d))).collect()
         }
         _ => {
             wrong_type(node, "claims", "a mapping from 1 to 32 claim names to patterns", d);
@@ -63,17 +63,14 @@ fn read_claims(node: &Node, d: &mut Diagnostics) -> Vec<(String, Vec<SubjectPatt
     }
 }
 
-fn read_patterns(node: &Node, d: &mut Diagnostics) -> Vec<SubjectPattern> {
+/// Reads exact values and prefixes that end in `*`.
+pub(super) fn read_patterns(node: &Node, what: &str, d: &mut Diagnostics) -> Vec<SubjectPattern> {
     let mut patterns = Vec::new();
-    for item in one_or_many(node, "a claim", PATTERNS_MAX, d) {
-        let Some(written) = text(item, "a claim's pattern", d) else { continue };
+    for item in one_or_many(node, what, PATTERNS_MAX, d) {
+        let Some(written) = text(item, &format!("{what}'s pattern"), d) else { continue };
         let prefix = written.strip_suffix('*');
         if prefix.unwrap_or(written).contains('*') {
-            d.error(
-                item.at,
-                BundleErrorKind::InvalidValue,
-                "a claim's pattern has at most one *, at its end".to_owned(),
-            );
+            d.error(item.at, BundleErrorKind::InvalidValue, format!("{what}'s pattern has at most one *, at its end"));
         }
         patterns
             .push(prefix.map_or_else(|| SubjectPattern::Exact(written.into()), |it| SubjectPattern::Prefix(it.into())));

@@ -39,6 +39,8 @@ pub struct RuntimeRules {
     pub(super) rules: Vec<Rule>,
     /// The argument names that the rules use.
     pub(super) spellings: Spellings,
+    /// The kernel version that its newest key needs, if that is 13 or later.
+    pub(crate) since: u32,
     lints: Vec<Lint>,
 }
 
@@ -116,7 +118,14 @@ pub fn compile_runtime(source: &[u8], bundle: &CompiledBundle) -> Result<Runtime
     rules.sort_by_key(|rule| rule.priority);
     d.lints.sort_by_key(|lint| (lint.line, lint.column, lint.kind));
     let spellings = Spellings::of_policy(&rules, &[], &Principals::default());
-    Ok(RuntimeRules { hash: runtime_hash(source), meaning: bundle.meaning, rules, spellings, lints: d.lints })
+    Ok(RuntimeRules {
+        hash: runtime_hash(source),
+        meaning: bundle.meaning,
+        rules,
+        spellings,
+        since: d.since,
+        lints: d.lints,
+    })
 }
 
 /// Facts as the baseline sees them: what it adds up is kept apart from what the tenant's bundle adds up.
@@ -133,6 +142,10 @@ impl<F: Facts> Facts for BaselineFacts<'_, F> {
 
     fn written(&self) -> Option<&Object> {
         self.0.written()
+    }
+
+    fn ignores_negative_amounts(&self) -> bool {
+        self.0.ignores_negative_amounts()
     }
 }
 

@@ -11,7 +11,7 @@ use super::contract::open_host_message;
 use super::error::{BundleErrorKind, Diagnostics, LintKind, Position, nearest_hint};
 use super::facts::Situation;
 use super::fields::{Fields, boolean, count, list, name, names, one_or_many, text, wrong_type};
-use super::identity::IdentityMatch;
+use super::identity::{IdentityMatch, read_patterns};
 use super::limits::{PRIORITY_DEFAULT, PRIORITY_MAX};
 use super::obligation::{Obligation, read_obligations};
 use super::outcome::ApprovalNeed;
@@ -52,6 +52,7 @@ pub(super) struct Rule {
     pub(super) tools: Option<Vec<(Position, Arc<str>)>>,
     pub(super) subjects: Option<Vec<SubjectPattern>>,
     pub(super) identity: Option<IdentityMatch>,
+    pub(super) end_users: Option<Vec<SubjectPattern>>,
     pub(super) taint: Option<TaintMatch>,
     pub(super) parameters: Vec<Parameter>,
     /// Asked last, when everything else matches.
@@ -113,6 +114,12 @@ impl Rule {
         if !self.identity.as_ref().is_none_or(|wanted| wanted.holds(situation.identity, against_caller)) {
             return Ok(false);
         }
+        let is_for = |patterns: &Vec<SubjectPattern>| {
+            situation.end_user.map_or(against_caller, |user| patterns.iter().any(|pattern| pattern.matches(user)))
+        };
+        if !self.end_users.as_ref().is_none_or(is_for) {
+            return Ok(false);
+        }
         let odd_matches = |check: Check| check == Check::Holds || (check == Check::Odd && against_caller);
         let fits = self.parameters.iter().all(|parameter| {
             let value = parameter.selector.find(call.args);
@@ -140,7 +147,7 @@ impl Rule {
     /// Whether the rule matches every call of the tools it concerns, and ends the search there.
     pub(super) fn is_unconditional(&self) -> bool {
         let matches_all = self.subjects.is_none() && self.parameters.is_empty() && self.taint.is_none();
-        matches_all && self.identity.is_none() && self.condition.is_none() && !self.shadow
+        matches_all && self.identity.is_none() && self.end_users.is_none() && self.condition.is_none() && !self.shadow
     }
 
     /// Reads one item of `rules`.
@@ -183,6 +190,9 @@ impl Rule {
         let obligations = fields.get("obligations").map(|node| read_obligations(node, d)).unwrap_or_default();
         let ((approval, signed), compute) = read_outcome(&fields, verdict, d);
         let condition = fields.get("condition").map(|node| Cel::read(node, patterns, d));
+        if condition.iter().flatten().any(Cel::reads_end_user) {
+            d.needs_version(13);
+        }
         let mut rule = Rule {
             at: node.at,
             id: id?,
@@ -196,6 +206,7 @@ impl Rule {
             tools: None,
             subjects: None,
             identity: None,
+            end_users: None,
             taint: None,
             parameters: Vec::new(),
             condition: match condition {
@@ -212,7 +223,7 @@ impl Rule {
     }
 
     fn read_match(&mut self, node: &Node, patterns: &mut Patterns, d: &mut Diagnostics) {
-        const KNOWN: [&str; 13] = [
+        const KNOWN: [&str; 14] = [
             "toolClass",
             "tool_class",
             "action",
@@ -226,6 +237,7 @@ impl Rule {
             "parameters",
             "issuer",
             "claims",
+            "end_user",
         ];
         let Some(fields) = Fields::open(node, "match", &KNOWN, &[], d) else { return };
         let bare = |names: Vec<(Position, Arc<str>)>| names.into_iter().map(|(_, name)| name).collect();
@@ -238,6 +250,7 @@ impl Rule {
             items.iter().filter_map(|item| SubjectPattern::read(item, d)).collect()
         });
         self.identity = IdentityMatch::read(&fields, d);
+        self.end_users = fields.since(13, "end_user", d).map(|node| read_patterns(node, "an end user", d));
         self.taint = read_taint(&fields, d);
         let Some(parameters) = fields.get("parameters") else { return };
         let NodeKind::Map(members) = &parameters.kind else {

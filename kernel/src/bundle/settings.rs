@@ -10,7 +10,7 @@ use super::limits::{APPROVAL_SECONDS_MAX, LEASE_CALLS_MAX, LEASE_SECONDS_MAX};
 use super::outcome::ApprovalNeed;
 use super::rules::Rule;
 use super::source::{Node, NodeKind};
-use crate::limits::{APPROVED_TOKEN_MICROS, CHAIN_MAX};
+use crate::limits::{APPROVALS_PER_SUBJECT_MAX, APPROVED_TOKEN_MICROS, CHAIN_MAX, WAITING_CALLS_MAX};
 
 /// Most classes that a bundle can call risky.
 const CLASSES_MAX: usize = 64;
@@ -130,6 +130,10 @@ pub struct ApprovalSettings {
     token_seconds: u64,
     /// Whether all approvals need signed votes, if the bundle specifies it.
     pub(super) signed: Option<bool>,
+    /// Whether approvals without an end user are restricted to their named run.
+    pub(crate) bind_to_run: bool,
+    /// Most waiting calls of one subject.
+    pub(crate) max_waiting: usize,
 }
 
 impl Default for ApprovalSettings {
@@ -140,6 +144,8 @@ impl Default for ApprovalSettings {
             expires_seconds_max: u32::try_from(APPROVAL_SECONDS_MAX).unwrap_or(u32::MAX),
             token_seconds: TOKEN_SECONDS_MAX,
             signed: None,
+            bind_to_run: false,
+            max_waiting: APPROVALS_PER_SUBJECT_MAX,
         }
     }
 }
@@ -162,7 +168,15 @@ impl ApprovalSettings {
 
     /// Reads the section.
     pub(super) fn read(node: &Node, d: &mut Diagnostics) -> ApprovalSettings {
-        const KNOWN: [&str; 5] = ["conditions", "expires_seconds", "expires_seconds_max", "token_seconds", "signed"];
+        const KNOWN: [&str; 7] = [
+            "conditions",
+            "expires_seconds",
+            "expires_seconds_max",
+            "token_seconds",
+            "signed",
+            "bind_to_run",
+            "max_waiting",
+        ];
         let mut settings = ApprovalSettings::default();
         let Some(fields) = Fields::open(node, "approvals", &KNOWN, &[], d) else { return settings };
         if let Some(node) = fields.get("conditions") {
@@ -181,6 +195,12 @@ impl ApprovalSettings {
             *place = seconds.and_then(|seconds| u32::try_from(seconds).ok()).unwrap_or(*place);
         }
         settings.signed = fields.get("signed").and_then(|node| boolean(node, "signed", d));
+        settings.bind_to_run =
+            fields.since(13, "bind_to_run", d).and_then(|node| boolean(node, "bind_to_run", d)).unwrap_or(false);
+        let most = fields
+            .since(13, "max_waiting", d)
+            .and_then(|node| positive(node, "max_waiting", WAITING_CALLS_MAX as u64, d));
+        settings.max_waiting = most.and_then(|most| usize::try_from(most).ok()).unwrap_or(settings.max_waiting);
         if let Some(node) = fields.get("token_seconds") {
             settings.token_seconds =
                 positive(node, "token_seconds", TOKEN_SECONDS_MAX, d).unwrap_or(settings.token_seconds);

@@ -1,6 +1,6 @@
 //! Answers of people to calls that wait for them.
 
-use super::field::{FieldRule, Inputs, Name, Reason, RefusalMessage, is_name, part};
+use super::field::{FieldRule, Inputs, Name, Reason, RefusalMessage, Stated, is_name, part};
 use crate::codec::{CodecError, Form, List, Plain, Reader, Text, Writer, choice};
 use crate::limits::{CONDITION_BYTES_MAX, CONDITIONS_MAX, NAME_BYTES_MAX};
 use crate::refusal::Refusal;
@@ -20,6 +20,42 @@ part! {
     }
 }
 
+part! {
+    /// An agent's answer to an approver's question.
+    #[derive(Clone, PartialEq, Eq)]
+    #[non_exhaustive]
+    pub struct QuestionAnswer {
+        /// The approval.
+        pub approval: String as Name = "approval_id",
+        /// The asserted subject; only honoured for tenant-wide credentials.
+        pub subject: Option<String> as Stated,
+        /// The answer; a payload of the entry.
+        pub answer: Vec<u8> as Reason,
+    }
+    where is_not_empty;
+}
+
+fn is_not_empty(command: &QuestionAnswer) -> Result<(), Refusal> {
+    if command.answer.is_empty() {
+        Err(Refusal::Malformed { field: "answer", expected: "1 byte to 16 KiB" })
+    } else {
+        Ok(())
+    }
+}
+
+impl QuestionAnswer {
+    /// The answer to the open question of an approval.
+    pub const fn new(approval: String, subject: Option<String>, answer: Vec<u8>) -> QuestionAnswer {
+        QuestionAnswer { approval, subject, answer }
+    }
+}
+
+impl core::fmt::Debug for QuestionAnswer {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        write!(f, "QuestionAnswer({})", self.approval)
+    }
+}
+
 choice! {
     /// What a person answers.
     #[derive(Clone, PartialEq, Eq)]
@@ -30,7 +66,7 @@ choice! {
         2 => Deny,
         /// Yes to the same tool with these arguments: all of them, byte for byte. What others agreed to before counts no more.
         3 => Modify(Vec<u8> as Inputs),
-        /// Neither; the reason says what is missing.
+        /// Neither; the reason is a question, which the agent and other approvers read from kernel version 13 on.
         4 => RequestMoreInfo,
         /// No, with a message that the agent reads; from kernel version 12 on.
         5 => DenyWithMessage(Vec<u8> as RefusalMessage),

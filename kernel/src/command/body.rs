@@ -4,9 +4,10 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::{TenantId, TreeSize};
 use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated, SealReason, SpanAnchored, SpanCosigned};
 
-use super::approval::{ApprovalAction, ApprovalCommand};
+use super::approval::{ApprovalAction, ApprovalCommand, QuestionAnswer};
 use super::call::Evaluate;
 use super::control::ControlCommand;
+use super::conversation::Conversation;
 use super::execution::ExecutionCommand;
 use super::field::{Name, NameOrAny, Source, Stated, Subject, part};
 use super::grant::GrantCommand;
@@ -96,6 +97,8 @@ commands! {
         28 "report-signal" [Reporter] Signal(Box<ReportSignal>);
         /// Makes an entry of what has ended: unredeemed decisions, approvals, leases, memory.
         39 "tick" [Node] Tick;
+        /// Answers an approver's question about a waiting call.
+        69 "answer-question" since 13 [Agent] AnswerQuestion(Box<QuestionAnswer>);
     }
     areas {
         /// Sets a switch or a setting, erases a payload, changes the kernel's version.
@@ -248,6 +251,13 @@ impl Coded for CommandBody {
 impl CommandBody {
     /// The first kernel version that knows it.
     pub(crate) fn since_version(&self) -> u32 {
+        match self {
+            CommandBody::Evaluate(call) if call.context.conversation != Conversation::default() => {
+                return Conversation::SINCE;
+            }
+            CommandBody::Execution(asked) if asked.outcome() == Some(Completion::Suspended) => return 13,
+            _ => {}
+        }
         if let CommandBody::Control(control) = self
             && matches!(&**control, ControlCommand::ConfigureTenant { settings, .. } if settings.opened_runs)
         {
@@ -278,12 +288,17 @@ impl CommandBody {
         Some(count)
     }
 
-    /// The same request without what the leader drew at random.
+    /// The same request without what may differ between its retries: the leader's randomness, and hints.
     pub(super) fn without_randomness(&self) -> std::borrow::Cow<'_, CommandBody> {
         match self {
             CommandBody::CreateTenant(new) => {
                 let plain = NewTenant { tenant: new.tenant.clone(), tenant_key: [0; 32], blind: [0; 32] };
                 std::borrow::Cow::Owned(CommandBody::CreateTenant(Box::new(plain)))
+            }
+            CommandBody::Evaluate(call) if call.context.conversation.has_hints() => {
+                let mut plain = call.clone();
+                plain.context.conversation.clear_hints();
+                std::borrow::Cow::Owned(CommandBody::Evaluate(plain))
             }
             other => std::borrow::Cow::Borrowed(other),
         }

@@ -3,6 +3,7 @@
 
 use assent_ledger::hash::Hash;
 
+use super::conversation::{Conversation, Marked};
 use super::field::{Inputs, MediaType, Milli, Name, Stated, Subject, part};
 use super::path_roots::{ObligationOrRoot, check_root_count};
 use crate::codec::{CodecError, Coded, List, Pair, Plain, Reader, Writer};
@@ -74,6 +75,8 @@ part! {
         pub claims: Vec<(String, Hash)> as List<Pair<Name, Plain>, CLAIMS_MAX>,
         /// Obligations that the enforcement point can fulfil, then its [path roots](CallContext::path_roots); `None` when it specified neither.
         pub fulfils: Option<Vec<String>> as List<ObligationOrRoot, LABELS_MAX>,
+        /// The end user, and what else identifies the conversation.
+        pub conversation: Conversation as Marked,
         /// Whether the agent enforces in its own process.
         pub cooperative: bool,
     }
@@ -123,6 +126,18 @@ impl core::fmt::Debug for Evaluate {
 const VERSION: u8 = 1;
 
 impl CallContext {
+    /// The end user that the caller names.
+    pub fn end_user(&self) -> Option<&str> {
+        self.conversation.end_user.as_deref()
+    }
+
+    /// The context of a recorded call, from its payloads `context` and `end_user`. `None` if one is malformed.
+    pub fn from_payloads(context: Option<&[u8]>, end_user: Option<&[u8]>) -> Option<CallContext> {
+        let mut context = context.map(CallContext::decode).transpose().ok()?.unwrap_or_default();
+        context.conversation.end_user = end_user.map(|bytes| String::from_utf8(bytes.to_vec())).transpose().ok()?;
+        Some(context)
+    }
+
     /// The context's bytes, as commands and payloads of role `context` carry it.
     pub fn encode(&self) -> Vec<u8> {
         let mut w = Writer::versioned(VERSION);

@@ -8,6 +8,7 @@ use super::field::{MediaType, Name, Payload, Reason, Stated, part};
 use super::rows::commands;
 use crate::codec::{List, Plain};
 use crate::limits::OBLIGATIONS_MAX;
+use crate::refusal::Refusal;
 use crate::taint::{Labels, TaintLabel};
 use crate::terms::execution::{Completion, Ended, Fulfilled, Usage};
 use crate::terms::request_id::RequestId;
@@ -47,6 +48,16 @@ commands! {
             /// Which executor it is.
             audience: Option<String> as Name,
         };
+    }
+    where settles_with_an_end;
+}
+
+const fn settles_with_an_end(command: &ExecutionCommand) -> Result<(), Refusal> {
+    match command {
+        ExecutionCommand::Settle { status: Completion::Suspended, .. } => {
+            Err(Refusal::Malformed { field: "status", expected: "success or failure" })
+        }
+        _ => Ok(()),
     }
 }
 

@@ -10,7 +10,7 @@ use assent_ledger::seal::{KeyEndorsed, KeyRetired, LedgerCreated, SealReason, Sp
 
 use crate::codec::{Bytes, CodecError, Form, List, Pair, Plain, Reader, Text, Writer};
 use crate::limits::{
-    BUNDLE_BYTES_MAX, INPUTS_BYTES_MAX, JUSTIFICATION_BYTES_MAX, NAME_BYTES_MAX, PAYLOAD_BYTES_MAX,
+    BUNDLE_BYTES_MAX, END_USER_BYTES_MAX, INPUTS_BYTES_MAX, JUSTIFICATION_BYTES_MAX, NAME_BYTES_MAX, PAYLOAD_BYTES_MAX,
     REFUSAL_MESSAGE_BYTES_MAX, RETENTION_DAYS_MAX, SUBJECT_BYTES_MAX, TEXT_BYTES_MAX,
 };
 use crate::refusal::Refusal;
@@ -64,6 +64,8 @@ pub struct Reason;
 pub struct RefusalMessage;
 /// The arguments of a call.
 pub struct Inputs;
+/// The name of an end user: any text without control characters.
+pub struct EndUser;
 /// The source of a bundle.
 pub struct Source;
 /// The share of something, in thousandths.
@@ -109,6 +111,8 @@ forms! {
         "1 to 1000 bytes";
     Inputs(Vec<u8>) as Bytes<INPUTS_BYTES_MAX>: |bytes| bytes.len() <= INPUTS_BYTES_MAX, "at most 256 KiB";
     Source(Vec<u8>) as Bytes<BUNDLE_BYTES_MAX>: |bytes| (1..=BUNDLE_BYTES_MAX).contains(&bytes.len()), "1 byte to 1 MiB";
+    EndUser(String) as Text<TEXT_BYTES_MAX>: |text| (1..=END_USER_BYTES_MAX).contains(&text.len()) && !text.contains(char::is_control),
+        "1 to 256 bytes of text without control characters";
     Milli(u32) as Plain: |share| *share <= 1_000, "0 to 1000";
     Days(u32) as Plain: |days| *days <= RETENTION_DAYS_MAX, "0 to 36500";
 }

@@ -21,8 +21,13 @@ pub fn tool_response_envelope(recorded: &Recorded, evidence: &impl Evidence) -> 
     let decision = decided.as_ref().and_then(decision_of);
     let hash = gone.digest(recorded, OUTPUT_ROLE, "hashes.response_hash", evidence);
     let outputs = outputs(recorded, &mut gone, evidence);
-    // DARE has no status for an outcome that the enforcement point does not see.
-    let status = if response.status == Completion::NotObserved { Completion::Unknown } else { response.status }.name();
+    // DARE has no status for a suspension, or for an outcome that the enforcement point does not see.
+    let status = if matches!(response.status, Completion::NotObserved | Completion::Suspended) {
+        Completion::Unknown
+    } else {
+        response.status
+    }
+    .name();
     let obligations = response.fulfilled.iter().map(|item| item.kind.as_str());
     Some(Json::object([
         ("schema_version", Json::text(Some(SCHEMA_VERSION))),

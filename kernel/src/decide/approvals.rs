@@ -1,13 +1,16 @@
 //! Approvals: calls that wait for people, and what their answers come to.
 //!
-//! An approval is bound to what the call says, to the policy that asked for it and to a time, and it is used once: when the call is redeemed.
-//! Enough agreement does not let the call pass by itself: the call is decided anew, under what holds then, with only this one requirement
-//! satisfied. That happens at once, for the request that waited, and again whenever the same call is asked for before it was redeemed.
+//! An approval is a grant for one call, and is used when that call is redeemed. It does not let the call pass by itself: when the agent repeats the
+//! call, it is decided under the policy in force, with only this requirement satisfied. Before kernel version 13 the last vote decided it, too.
 
 mod anew;
+mod binding;
 mod conditions;
 mod consent;
+mod eligibility;
 mod open;
+mod policy_change;
+mod questions;
 mod resolve;
 mod signatures;
 mod standing;
@@ -18,15 +21,16 @@ use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::TenantId;
 
 use super::context::Context;
-use crate::event::{ApprovalExpired, Event};
+use crate::event::{ApprovalExpired, ApprovalVoid, Event, VoidReason};
 use crate::state::keys::{ApprovalRecord, ApprovalStatus};
 use crate::state::{Record, StateKey, StateRead};
 
 pub(super) use conditions::are_met;
-pub use consent::counting_votes;
+pub use consent::{counting_votes, grant_deadline};
 pub(super) use open::{attach, held, wait_in};
+pub(super) use questions::answer;
 pub(super) use resolve::resolve;
-pub(super) use standing::{decide_approved, decide_still_waiting};
+pub(super) use standing::{decide_approved, decide_still_waiting, refusal, starts};
 pub(super) use status::current;
 pub use status::{DecisionState, decision_state, denial_after_vote, successor, successor_of_answered, with_conditions};
 
@@ -66,4 +70,15 @@ pub(super) fn expired<S: StateRead>(ctx: &Context<'_, S>, key: &StateKey) -> Opt
     }
     let body = ApprovalExpired { approval: id.clone(), decision: known.decision, subject: known.subject };
     Some(Event { run_id: known.run_id, ..ctx.event(tenant, body) })
+}
+
+/// The entry that makes an approval void.
+fn voided<S: StateRead>(ctx: &Context<'_, S>, id: &str, known: &ApprovalRecord, reason: VoidReason) -> Event {
+    let body = ApprovalVoid {
+        approval: id.to_owned(),
+        decision: known.decision.clone(),
+        reason,
+        subject: known.subject.clone(),
+    };
+    Event { run_id: known.run_id.clone(), ..ctx.event(&ctx.command.caller.tenant, body) }
 }

@@ -2,6 +2,7 @@
 
 use crate::bundle::Granted;
 use crate::command::{Caller, Command, Evaluate, RequestId, VerifiedIdentity};
+use crate::state::keys::PendingCall;
 use crate::value::Object;
 
 /// A call that is to be decided. It need not be the command's own: an approval decides the call that it was asked for.
@@ -47,6 +48,15 @@ pub(super) struct GrantedApproval<'a> {
     pub(super) conditions: &'a [String],
     /// Whether the approval demanded signed votes.
     pub(super) signed: bool,
+    /// Whether the call was added to the contract's sums before kernel version 13, which cannot be undone.
+    pub(super) is_charged: bool,
+}
+
+impl<'a> EarlierAttempt<'a> {
+    /// The attempt that opened an approval.
+    pub(super) fn of(pending: &'a PendingCall) -> Self {
+        EarlierAttempt { latches: &pending.latches, rates: &pending.rates, modified: false, still_waits: false }
+    }
 }
 
 impl<'a> CallRequest<'a> {
@@ -62,6 +72,11 @@ impl<'a> CallRequest<'a> {
             again: None,
             approved_by: None,
         }
+    }
+
+    /// Whether the contract's sums already include the call.
+    pub(super) fn is_charged(&self) -> bool {
+        self.approved_by.is_some_and(|given| given.is_charged)
     }
 
     /// The credential's subject, or the one that a tenant-wide credential states.

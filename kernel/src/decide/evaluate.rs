@@ -9,11 +9,13 @@ pub(super) mod identity;
 mod judgement;
 mod layers;
 mod nesting;
+mod new_process;
 mod obligations;
 mod orchestration;
 mod policy;
 mod record;
 mod rego;
+mod resume;
 mod room;
 mod run_mode;
 mod runaway;
@@ -30,11 +32,11 @@ use crate::accumulator::{self, Scope};
 use crate::bundle::Outcome;
 use crate::bundle::rego::limits::BUDGET_DEFAULT as REGO_UNITS_PER_CALL_MAX;
 use crate::command::{Command, CommandBody, Evaluate};
-use crate::event::{Event, RunModeChanged, ShadowVote};
+use crate::event::{Event, EventBody, RunModeChanged, ShadowVote};
 use crate::limits::{RULES_SHOWN_MAX, TOKEN_MICROS};
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
-use crate::rules::{Rules, version_in_force};
+use crate::rules::{Rules, Version, version_in_force};
 use crate::stamp::Purpose;
 use crate::state::StateRead;
 use crate::value::Object;
@@ -52,7 +54,9 @@ pub(super) fn evaluate<S: StateRead>(
     let identity = credentials::identity(ctx.state, &ctx.command.caller);
     let asked = CallRequest { arguments, identity: identity.as_ref(), ..CallRequest::of(ctx.command, evaluate) };
     let mut events = Vec::with_capacity(1);
-    if !approvals::decide_approved(ctx.state, (ctx.command, ctx.now), &asked, &mut events)?
+    if let Some(decision) = resume::decide(ctx, &asked) {
+        events.push(decision);
+    } else if !approvals::decide_approved(ctx.state, (ctx.command, ctx.now), &asked, &mut events)?
         && !approvals::decide_still_waiting(ctx, &asked, &mut events)?
     {
         decide_call(ctx, &asked, &mut events)?;
@@ -70,16 +74,40 @@ pub(super) fn decide_call<S: StateRead>(
     let need = judged.outcome.approval.take();
     let mut decision = record::decision(&ctx.command.stamp, asked, judged);
     approvals::attach(ctx, asked, need, &mut decision, events);
-    if let Some(change) = change {
-        // The mode's entry comes first, so that the decision stays the last; its id is known already.
-        let number = u32::try_from(events.len().saturating_add(1)).unwrap_or(u32::MAX);
-        let id = Some(ctx.command.stamp.derive_uuid(Purpose::Event, number));
-        let body = RunModeChanged { decision: id, ..change };
-        let event = Event::new(asked.caller.tenant.clone(), Some(body.subject.clone()), body);
-        events.push(Event { run_id: decision.run_id.clone(), trace_id: decision.trace_id.clone(), ..event });
+    // A mode's entry comes first, so that the decision stays the last.
+    events.extend(change.map(|change| mode_event(asked, decision.run_id.clone(), change)));
+    if !events.is_empty() {
+        name_decision(ctx, events);
     }
     events.push(decision);
     Ok(())
+}
+
+/// The entry of a change of mode that a call causes.
+fn mode_event(asked: &CallRequest<'_>, run_id: Option<String>, change: RunModeChanged) -> Event {
+    let event = Event::new(asked.caller.tenant.clone(), Some(change.subject.clone()), change);
+    Event { run_id, trace_id: asked.evaluate.trace_id.clone(), ..event }
+}
+
+/// Puts the id of the decision that follows into the events that refer to it.
+fn name_decision<S: StateRead>(ctx: &Context<'_, S>, events: &mut [Event]) {
+    let number = u32::try_from(events.len()).unwrap_or(u32::MAX);
+    let id = || Some(ctx.command.stamp.derive_uuid(Purpose::Event, number));
+    for event in events {
+        match &mut event.body {
+            EventBody::RunModeChanged(body) => body.decision = id(),
+            EventBody::ApprovalRequested(body) if Version::in_force(ctx.state).has_call_lifecycle() => {
+                body.decision = id()
+            }
+            _ => {}
+        }
+    }
+}
+
+/// The enforced verdict and the policy's outcome for a call, which is not recorded.
+pub(super) fn try_call<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Option<(Verdict, Outcome)> {
+    let (judged, _) = judge(ctx, asked, &mut Vec::new()).ok()?;
+    Some((judged.effective(), judged.outcome))
 }
 
 /// The recorded deny of a call on which the kernel failed, or whose decision cannot be recorded; `None` for commands of other kinds.
@@ -116,6 +144,11 @@ fn judge<S: StateRead>(
     taint::receive(ctx, asked, &of_subject, &run_id, &mut run, events);
     let mut judged = Judgement::deny(ReasonCode::KernelFault);
     judged.run_id = Some(run_id.clone());
+    if new_process::applies(ctx, asked, &run) {
+        events.extend(new_process::release(&run).map(|change| mode_event(asked, judged.run_id.clone(), change)));
+        run.to_mut().forget_strikes();
+        judged.effects.new_process = true;
+    }
     judged.effects.mode = run_mode::of_call(&run, &of_subject);
     judged.effects.taint.clone_from(&asked.evaluate.context.taint);
     let who = ActingSubject { subject, run_id: &run_id, run: &run, of_subject: &of_subject };
@@ -162,7 +195,7 @@ fn settle<S: StateRead>(
         let longest = Time(ctx.now.0.saturating_add(TOKEN_MICROS));
         let leased = judged.effects.lease.as_ref().map(|lease| grants::until(ctx, &asked.caller.tenant, lease));
         judged.effects.token_expires = Some(leased.map_or(longest, |end| longest.min(end)));
-        if !judged.outcome.accumulate.is_empty() {
+        if !judged.outcome.accumulate.is_empty() && !asked.is_charged() {
             let ActingSubject { subject, run_id, .. } = *who;
             let scope = Scope {
                 tenant: &asked.caller.tenant,

@@ -12,11 +12,11 @@ use super::subjects::of_subject;
 use crate::command::{Complete, Completion, Ended, ExecutionCommand, Redeem, RequestId};
 use crate::event::{Event, OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, PayloadIntent, ToolRequest, ToolResponse};
 use crate::idempotency::{may_be_known, request_key};
-use crate::limits::CHAIN_MAX;
+use crate::limits::{CHAIN_MAX, SUSPENDED_CALLS_MAX, SUSPENSIONS_MAX};
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
 use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{Lapse, OutstandingRecord, RestoredRecord, RunMode};
+use crate::state::keys::{Lapse, OutstandingRecord, RestoredRecord, RunMode, SuspendedCallsRecord};
 use crate::state::{Record, StateKey, StateRead};
 use crate::terms::issuer::is_exchanged_by;
 use crate::verdict::Verdict;
@@ -97,6 +97,7 @@ fn redeemed<S: StateRead>(
     };
     let body = ToolRequest {
         audience: asked.audience.clone(),
+        call: found.as_ref().and_then(OutstandingRecord::other_call_id),
         codes: vec![refused.unwrap_or(ReasonCode::Redeemed)],
         decision: asked.seq,
         decision_id: asked.decision_id.clone(),
@@ -117,6 +118,9 @@ fn not_redeemable<S: StateRead>(
     if caller.subject.as_ref().is_some_and(|own| *own != found.subject) {
         return Some(ReasonCode::SubjectMismatch);
     }
+    if found.progress.executor.as_ref().is_some_and(|executor| !may_report(ctx, &found.tenant, executor)) {
+        return Some(ReasonCode::AudienceMismatch);
+    }
     if found.redeemed.is_some() {
         return Some(ReasonCode::AlreadyRedeemed);
     }
@@ -130,6 +134,11 @@ fn not_redeemable<S: StateRead>(
         return Some(ReasonCode::AudienceMismatch);
     }
     not_permitted(ctx, found).or_else(|| not_open(ctx.state, asked.seq, found))
+}
+
+/// Whether nothing has stopped a suspended call since its decision.
+pub(super) fn may_continue<S: StateRead>(ctx: &Context<'_, S>, decision: Seq, found: &OutstandingRecord) -> bool {
+    not_permitted(ctx, found).or_else(|| not_open(ctx.state, decision, found)).is_none()
 }
 
 /// The subject and everybody on whose behalf it acts.
@@ -198,9 +207,9 @@ fn is_revoked(state: &impl StateRead, tenant: &TenantId, lease: &str) -> bool {
     next.is_some()
 }
 
-/// Whether a decision that waits to be redeemed has been voided since: by its run's mode, a revocation, a kill switch or a restore.
+/// Whether a decision that waits to be redeemed or resumed has been voided since: by its run's mode, a revocation, a kill switch or a restore.
 pub fn is_void(state: &impl StateRead, decision: Seq, found: &OutstandingRecord) -> bool {
-    found.redeemed.is_none() && not_open(state, decision, found).is_some()
+    (found.redeemed.is_none() || found.is_suspended()) && not_open(state, decision, found).is_some()
 }
 
 /// An outcome is taken in whatever has happened since: the effect cannot be undone by not recording it.
@@ -209,7 +218,7 @@ fn completed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, complete: &C
     let refused = match found.as_ref().map(|found| found.redeemed.as_ref()) {
         None | Some(None) => Some(ReasonCode::DecisionUnknown),
         Some(Some(redeemed)) if !may_report(ctx, tenant, &redeemed.redeemer) => Some(ReasonCode::SubjectMismatch),
-        Some(Some(_)) => None,
+        Some(Some(_)) => found.as_ref().and_then(|found| not_suspendable(ctx, found, complete.status)),
     };
     let missing = match &found {
         Some(found) if refused.is_none() => missing_obligations(found, complete),
@@ -220,6 +229,7 @@ fn completed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, complete: &C
         codes.insert(0, ReasonCode::ObligationUnsupported);
     }
     let body = ToolResponse {
+        call: found.as_ref().and_then(OutstandingRecord::other_call_id),
         codes,
         decision: complete.seq,
         decision_id: complete.decision_id.clone(),
@@ -237,6 +247,24 @@ fn completed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, complete: &C
     Event { run_id: found.map(|found| found.run_id), payloads, ..ctx.event(tenant, body) }
 }
 
+/// Why a running call cannot be suspended. It then stays open, and its executor reports another outcome.
+fn not_suspendable<S: StateRead>(
+    ctx: &Context<'_, S>,
+    found: &OutstandingRecord,
+    status: Completion,
+) -> Option<ReasonCode> {
+    if status != Completion::Suspended {
+        return None;
+    }
+    // A decision from before version 13 has not kept the terms on which it would resume.
+    if found.progress.id.is_empty() || found.is_suspended() {
+        return Some(ReasonCode::DecisionUnknown);
+    }
+    let is_full = found.progress.suspensions >= SUSPENSIONS_MAX
+        || SuspendedCallsRecord::of(ctx.state, &found.tenant, &found.run_id).calls.len() >= SUSPENDED_CALLS_MAX;
+    is_full.then_some(ReasonCode::RateExceeded)
+}
+
 /// What an admin has found out about an execution is recorded as its outcome, with the reason in place of an output.
 fn settled<S: StateRead>(
     ctx: &Context<'_, S>,
@@ -251,6 +279,7 @@ fn settled<S: StateRead>(
         None => (ReasonCode::DecisionUnknown, Verdict::Deny),
     };
     let body = ToolResponse {
+        call: found.as_ref().and_then(OutstandingRecord::other_call_id),
         codes: vec![code],
         decision,
         decision_id: decision_id.to_owned(),
@@ -296,7 +325,9 @@ fn may_report<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, redeemer: &
 
 /// Required obligations without a proof. A failed execution has nothing that they could have been done to.
 fn missing_obligations(found: &OutstandingRecord, complete: &Complete) -> Vec<String> {
-    if complete.status == Completion::Failure {
+    if complete.status == Completion::Failure
+        || (complete.status == Completion::Suspended && complete.output.is_empty())
+    {
         return Vec::new();
     }
     let done = |kind: &str| complete.fulfilled.iter().any(|item| item.kind == kind);

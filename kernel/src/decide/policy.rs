@@ -14,7 +14,7 @@ use crate::command::OfferedSource;
 use crate::event::{BUNDLE_ROLE, BundleActivated, BundleOffered, Event, PayloadIntent, RuntimeRulesSet};
 use crate::limits::{BUNDLE_ERRORS_SHOWN_MAX, ENVIRONMENTS_MAX};
 use crate::refusal::Refusal;
-use crate::rules::{Rules, version_in_force};
+use crate::rules::{Rules, Version, version_in_force};
 use crate::state::keys::EnvironmentsRecord;
 use crate::state::{Record, StateKey, StateRead};
 
@@ -39,6 +39,7 @@ pub(super) fn offer<S: StateRead>(ctx: &Context<'_, S>, offer: &OfferedSource) -
         {
             return Err(Refusal::NeedsKernel { version: 12 });
         }
+        Version::in_force(ctx.state).admits(compiled.since)?;
         if baseline {
             compiled.check_baseline().map_err(|errors| invalid(&errors))?;
         }
@@ -98,6 +99,7 @@ pub(super) fn set_runtime<S: StateRead>(
     if rules.matches_identities() && !Rules::of(version_in_force(ctx.state)).rules_match_identities {
         return Err(Refusal::NeedsKernel { version: 12 });
     }
+    Version::in_force(ctx.state).admits(rules.since)?;
     let known = ctx.state.get(&StateKey::RuntimeRules(tenant.clone(), environment.to_owned()));
     let same = matches!(known.as_deref(), Some(Record::RuntimeRules(known)) if known.hash == rules.hash());
     if same || (known.is_none() && rules.is_empty()) {

@@ -165,7 +165,8 @@ fn implicit<S: StateRead>(
     let known = ctx.state.get(&StateKey::ImplicitRun(tenant.clone(), subject.to_owned()));
     if let Some(Record::ImplicitRun(known)) = known.as_deref() {
         let idle = ctx.now.0.saturating_sub(known.last.0) > IMPLICIT_RUN_IDLE_MICROS;
-        if !idle || approvals::wait_in(ctx, tenant, subject, &known.run_id) {
+        let has_suspended = || ctx.state.named(StateKey::SuspendedCalls, tenant, &[&known.run_id]).is_some();
+        if !idle || approvals::wait_in(ctx, tenant, subject, &known.run_id) || has_suspended() {
             return known.run_id.clone();
         }
         let event = closed(tenant, subject, &known.run_id, RunCloseReason::Idle);

@@ -12,6 +12,7 @@ use crate::limits::{
     TICK_EVENTS_MAX, TICK_ITEMS_MAX, TICK_POSITIONS_MAX, TICK_TENANTS_MAX, TICK_TOKENS_MAX, TOKENS_PER_ENTRY_MAX,
 };
 use crate::refusal::Refusal;
+use crate::state::keys::OutstandingRecord;
 use crate::state::{Record, StateKey, StateRead};
 
 /// Walks over what is due.
@@ -44,8 +45,21 @@ fn expired<S: StateRead>(ctx: &Context<'_, S>, item: &StateKey) -> Option<Event>
     match item {
         StateKey::Lease(..) => grants::expired(ctx, item),
         StateKey::Approval(..) => approvals::expired(ctx, item),
+        StateKey::Outstanding(seq) => abandoned(ctx, Seq(*seq)),
         _ => None,
     }
+}
+
+/// The end of a suspended call that nobody resumed in time.
+fn abandoned<S: StateRead>(ctx: &Context<'_, S>, decision: Seq) -> Option<Event> {
+    let found = ctx.state.get(&StateKey::Outstanding(decision.0))?;
+    let Record::Outstanding(found) = &*found else { return None };
+    found.progress.suspended_until.filter(|until| *until <= ctx.now)?;
+    Some(ctx.event(&found.tenant, TokenExpired { tokens: vec![token(decision, found)] }))
+}
+
+fn token(decision: Seq, found: &OutstandingRecord) -> ExpiredToken {
+    ExpiredToken { call: found.other_call_id(), decision, decision_id: found.decision_id.clone() }
 }
 
 /// Decisions that nobody redeemed in time. They lie in the order of their positions, and so, but for terms that an approver has
@@ -69,8 +83,7 @@ impl Tokens {
                 if found.expires > ctx.now || crowded {
                     break;
                 }
-                let token = ExpiredToken { decision: tokens.next, decision_id: found.decision_id.clone() };
-                tokens.expired.entry(found.tenant.clone()).or_default().push(token);
+                tokens.expired.entry(found.tenant.clone()).or_default().push(token(tokens.next, found));
                 count += 1;
             }
             tokens.next = Seq(tokens.next.0 + 1);

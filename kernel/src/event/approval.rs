@@ -1,14 +1,14 @@
 //! Bodies of events about calls that wait for people: what was asked, what was answered, and why it came to nothing.
 
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::Time;
+use assent_ledger::ids::{Seq, Time};
 
 use super::parts::{ActionName, Codes};
 use super::{Ruling, ruling_details};
 use crate::codec::json::{Between, List, Plain, body};
 use crate::limits::APPROVERS_MAX;
 use crate::reason::ReasonCode;
-use crate::terms::approval::{ApprovalStatus, VoidReason};
+use crate::terms::approval::{ApprovalStatus, Binding, VoidReason};
 use crate::verdict::Verdict;
 
 body! {
@@ -16,9 +16,11 @@ body! {
     "assent.approval.requested" => struct ApprovalRequested {
         /// The approval.
         approval: String,
+        /// The conversation that it is restricted to; absent if an identical call in any run can use it.
+        binding: Option<Binding>,
         /// On whose behalf the call is made, from the nearest to the origin.
         chain: Vec<String> as List<Plain>,
-        /// The decision that the caller got first; absent when it is the one that follows.
+        /// The call's id, which is that of its first decision. Before kernel version 13 it is absent if that decision follows.
         decision: Option<String>,
         /// The environment.
         environment: String,
@@ -58,6 +60,8 @@ body! {
         credential: String,
         /// The decision that waits.
         decision: String,
+        /// In the vote that grants the approval, from kernel version 13 on: the deadline for starting the call.
+        expires: Option<Time>,
         /// How many have to agree.
         required: u32,
         /// The roles in which the person agreed.
@@ -72,6 +76,18 @@ body! {
         verdict: Verdict,
         /// How many agree to the call as it stands now.
         votes: u32,
+    }
+
+    /// An agent answered an approver's question. The answer is a payload.
+    "assent.approval.answered" => struct QuestionAnswered {
+        /// The approval.
+        approval: String,
+        /// The decision that waits.
+        decision: String,
+        /// Position of the question's entry.
+        question: Seq,
+        /// Whose call it is.
+        subject: String,
     }
 
     /// Nobody answered in time.
@@ -105,6 +121,7 @@ impl HitlDecision {
             ("counted", Some(self.counted.to_string())),
             ("votes", Some(self.votes.to_string())),
             ("required", Some(self.required.to_string())),
+            ("expires", self.expires.map(|time| time.to_string())),
         ];
         Ruling { verdict: self.verdict, codes: self.codes.clone(), details: ruling_details(details) }
     }

@@ -26,6 +26,8 @@ pub struct Effects {
     pub baseline: Option<Hash>,
     /// The only executor that can redeem the decision.
     pub audience: Option<String>,
+    /// The call's id, from kernel version 13 on, if this is not its first decision.
+    pub call: Option<String>,
     /// On whose behalf, from the nearest to the origin.
     pub chain: Vec<String>,
     /// What an approver tied the decision to: names and values, such as `max_amount` and `5000`. From kernel version 12 on they are in the
@@ -49,6 +51,8 @@ pub struct Effects {
     pub lease: Option<String>,
     /// The run's mode when it was decided.
     pub mode: RunMode,
+    /// Whether a new process made the implicit run forget its strikes and repetitions.
+    pub new_process: bool,
     /// What the enforcement point has to do besides.
     pub obligations: Vec<Obligation>,
     /// Labels of what the tool returns; the run takes them on when the decision is redeemed.
@@ -71,6 +75,8 @@ pub struct Effects {
     pub replaces: Option<String>,
     /// What is set aside until the outcome is known.
     pub reserved: Vec<Reservation>,
+    /// Position of the decision of the suspended call that this one resumes.
+    pub resumes: Option<Seq>,
     /// Hash of the runtime layer that was asked too.
     pub runtime: Option<Hash>,
     /// Rules that are tried without being enforced.
@@ -111,6 +117,7 @@ object! {
         approved_by: Option<String>,
         baseline: Option<Hash>,
         audience: Option<String>,
+        call: Option<String>,
         chain: Vec<String> as List<Plain>,
         constraints: Vec<(String, String)> as List<Named>,
         cooperative: bool as Rare,
@@ -122,6 +129,7 @@ object! {
         latches: Vec<(String, u8)> as Latches,
         lease: Option<String>,
         mode: RunMode as Rare,
+        new_process: bool as Rare,
         obligations: Vec<Obligation> as List<Nested>,
         output_labels: Vec<TaintLabel> as Labels,
         parent: Option<String>,
@@ -133,6 +141,7 @@ object! {
         replacement_tool: Option<String>,
         replaces: Option<String>,
         reserved: Vec<Reservation> as List<Nested>,
+        resumes: Option<Seq>,
         runtime: Option<Hash>,
         shadow: Vec<ShadowVote> as List<Nested>,
         span_id: Option<String>,

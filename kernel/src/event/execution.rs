@@ -16,6 +16,8 @@ body! {
     "dare.tool.request" => struct ToolRequest {
         /// The executor that it says it is, if it says so.
         audience: Option<String>,
+        /// The call's id, if it is not `decision_id`.
+        call: Option<String>,
         /// Why, by ascending number, each once, at least one.
         codes: Vec<ReasonCode> as Codes,
         /// Position of the decision, as the executor states it.
@@ -32,6 +34,8 @@ body! {
 
     /// What came of an execution.
     "dare.tool.response" => struct ToolResponse {
+        /// The call's id, if it is not `decision_id`.
+        call: Option<String>,
         /// Why it was taken in or not, by ascending number, each once, at least one.
         codes: Vec<ReasonCode> as Codes,
         /// Position of the decision, as the executor states it.
@@ -58,7 +62,7 @@ body! {
         verdict: Verdict as Ruled,
     }
 
-    /// Decisions that nobody redeemed in time.
+    /// Decisions that nobody redeemed in time, and suspended calls that nobody resumed.
     "assent.token.expired" => struct TokenExpired {
         /// They, by ascending position, at least one, at most 64.
         tokens: Vec<ExpiredToken> as List<Nested>,
@@ -69,6 +73,8 @@ body! {
 /// A decision that nobody redeemed in time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExpiredToken {
+    /// The call's id, if it is not `decision_id`.
+    pub call: Option<String>,
     /// Its position.
     pub decision: Seq,
     /// Its event id.
@@ -76,7 +82,7 @@ pub struct ExpiredToken {
 }
 
 object! {
-    "a token" ExpiredToken { decision: Seq, decision_id: String }
+    "a token" ExpiredToken { call: Option<String>, decision: Seq, decision_id: String }
 }
 
 fn has_tokens(body: &TokenExpired) -> Result<(), BodyError> {

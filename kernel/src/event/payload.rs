@@ -70,6 +70,13 @@ pub const CONDITIONS_ROLE: &str = "conditions";
 /// Role of the payload that holds a salted memory key.
 pub const KEY_ROLE: &str = "key";
 
+/// Role of the payload that holds the name of a call's end user.
+pub const END_USER_ROLE: &str = "end_user";
+/// Role of the payload that holds an approver's question.
+pub const QUESTION_ROLE: &str = "question";
+/// Role of the payload that holds an agent's answer to a question.
+pub const ANSWER_ROLE: &str = "answer";
+
 /// Every role. A replay hands `evolve` the payloads of these roles, so that one that is missing here would not be replayed.
 pub const PAYLOAD_ROLES: &[&str] = &[
     INPUT_ROLE,
@@ -94,4 +101,7 @@ pub const PAYLOAD_ROLES: &[&str] = &[
     CONDITIONS_ROLE,
     KEY_ROLE,
     assent_ledger::signing::VOTE_SALT_ROLE,
+    END_USER_ROLE,
+    QUESTION_ROLE,
+    ANSWER_ROLE,
 ];

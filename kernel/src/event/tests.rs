@@ -114,7 +114,7 @@ fn controlled() -> Vec<EventBody> {
         KernelActivated { previous: 1, supports: vec![NodeId(1), NodeId(2)], version: 2 }.into(),
         tool_request().into(),
         tool_response().into(),
-        TokenExpired { tokens: vec![ExpiredToken { decision: Seq(4), decision_id: "d".into() }] }.into(),
+        TokenExpired { tokens: vec![ExpiredToken { call: None, decision: Seq(4), decision_id: "d".into() }] }.into(),
         ExpirySwept { minute: 7, row: 1, tokens: Seq(9) }.into(),
     ]
 }
@@ -148,6 +148,7 @@ fn an_adjustment_is_the_same_while_rules_and_values_are() {
 
 fn tool_request() -> ToolRequest {
     ToolRequest {
+        call: None,
         audience: Some("gw".into()),
         codes: vec![ReasonCode::Redeemed],
         decision: Seq(4),
@@ -160,6 +161,7 @@ fn tool_request() -> ToolRequest {
 
 fn tool_response() -> ToolResponse {
     ToolResponse {
+        call: None,
         codes: vec![ReasonCode::ObligationUnsupported, ReasonCode::Redeemed],
         decision: Seq(4),
         decision_id: "d".into(),
@@ -261,6 +263,7 @@ fn ruled(verdict: Verdict) -> GrantRuled {
 
 fn requested() -> ApprovalRequested {
     ApprovalRequested {
+        binding: None,
         approval: "a".into(),
         chain: vec!["s0".into()],
         decision: Some("d".into()),
@@ -278,6 +281,7 @@ fn requested() -> ApprovalRequested {
 
 fn hitl() -> HitlDecision {
     HitlDecision {
+        expires: None,
         action: "approve",
         approval: "a".into(),
         approver: "alice".into(),

@@ -7,15 +7,16 @@ use super::grants::{index_of, put_index};
 use super::{conditions, pending_calls, signing, standing};
 use crate::command::{CallContext, Evaluate};
 use crate::event::{
-    ApprovalExpired, ApprovalRequested, ApprovalVoid, CONTEXT_ROLE, Event, HitlDecision, INPUT_ROLE, MODIFIED_ROLE,
-    PayloadIntent, PolicyDecision, SALT_ROLE, VoidReason,
+    ApprovalExpired, ApprovalRequested, ApprovalVoid, CONTEXT_ROLE, END_USER_ROLE, Event, HitlDecision, INPUT_ROLE,
+    MODIFIED_ROLE, PayloadIntent, PolicyDecision, QUESTION_ROLE, QuestionAnswered, SALT_ROLE, VoidReason,
 };
 use crate::expiry;
-use crate::limits::{APPROVALS_PER_SUBJECT_MAX, APPROVERS_MAX, REQUEST_WINDOW_SECONDS};
+use crate::limits::{APPROVALS_PER_SUBJECT_MAX, APPROVERS_MAX, INDEXED_APPROVALS_MAX, REQUEST_WINDOW_SECONDS};
 use crate::reason::ReasonCode;
+use crate::rules::Version;
 use crate::state::keys::{
-    ApprovalRecord, ApprovalStatus, DecidedRecord, DecisionStatusRecord, DecisionTerms, PendingCall, ReplacedDecision,
-    Vote,
+    ApprovalDetailsRecord, ApprovalRecord, ApprovalStatus, DecidedRecord, DecisionStatusRecord, DecisionTerms,
+    PendingCall, ReplacedDecision, Vote,
 };
 use crate::state::{Record, StateKey, StateRead, StateWrite};
 use crate::verdict::Verdict;
@@ -41,15 +42,43 @@ pub(super) fn requested(state: &mut impl StateWrite, event: &Event, body: &Appro
     let key = StateKey::Approval(tenant.clone(), body.approval.clone());
     state.put(key.clone(), Record::Approval(record));
     expiry::schedule(state, body.expires, key);
+    if body.binding.is_some() {
+        change_details(state, tenant, &body.approval, |details| details.binding = body.binding);
+    }
     let mut index = index_of(state, tenant, &body.subject);
-    if index.approvals.len() >= APPROVALS_PER_SUBJECT_MAX {
+    let most = if has_lifecycle(state) { INDEXED_APPROVALS_MAX } else { APPROVALS_PER_SUBJECT_MAX };
+    if index.approvals.len() >= most {
         // What was given and is not used yet gives way to what waits.
         index.approvals.retain(|id| pending(state, tenant, id).is_some());
     }
-    if index.approvals.len() < APPROVALS_PER_SUBJECT_MAX {
+    if index.approvals.len() < most {
         index.approvals.push(body.approval.clone());
         put_index(state, tenant, &body.subject, index);
     }
+}
+
+fn has_lifecycle(state: &impl StateRead) -> bool {
+    Version::in_force(state).has_call_lifecycle()
+}
+
+fn change_details(
+    state: &mut impl StateWrite,
+    tenant: &TenantId,
+    id: &str,
+    change: impl FnOnce(&mut ApprovalDetailsRecord),
+) {
+    let mut details = ApprovalDetailsRecord::of(state, tenant, id);
+    change(&mut details);
+    state.put(StateKey::ApprovalDetails(tenant.clone(), id.to_owned()), Record::ApprovalDetails(details));
+}
+
+pub(super) fn question_answered(
+    state: &mut impl StateWrite,
+    at: &EntryFacts,
+    tenant: &TenantId,
+    body: &QuestionAnswered,
+) {
+    change_details(state, tenant, &body.approval, |details| details.answer = Some(at.seq));
 }
 
 /// A decision that waits for an approval, or one that takes the place of an earlier one.
@@ -78,7 +107,7 @@ fn waits(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &Pol
     let tenant = &event.tenant;
     let key = StateKey::Approval(tenant.clone(), id.to_owned());
     let Some(Record::Approval(known)) = state.get(&key).as_deref().cloned() else { return };
-    if !known.decision.is_empty() && body.effects.replaces.is_none() {
+    if !known.decision.is_empty() && known.decision != at.event_id && body.effects.replaces.is_none() {
         // The same call was asked for again. What people are looking at stays.
         return;
     }
@@ -88,17 +117,18 @@ fn waits(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &Pol
     state.put(key, Record::Approval(ApprovalRecord { decision: decision.clone(), ..known }));
     let status = DecisionStatusRecord { approval: id.to_owned(), replaced: None };
     state.put(StateKey::DecisionStatus(tenant.clone(), decision), Record::DecisionStatus(status));
-    let parts =
-        || [INPUT_ROLE, CONTEXT_ROLE, MODIFIED_ROLE].into_iter().filter_map(|role| Some((role, at.commitment(role)?)));
+    let parts = || {
+        [INPUT_ROLE, CONTEXT_ROLE, END_USER_ROLE, MODIFIED_ROLE]
+            .into_iter()
+            .filter_map(|role| Some((role, at.commitment(role)?)))
+    };
     // The call is decided again from these payloads: if one is missing, it would be another call than the one that people see.
     if parts().any(|(role, _)| payload(event, role).is_none()) {
         return;
     }
     let Some(input) = payload(event, INPUT_ROLE) else { return };
-    let context = match payload(event, CONTEXT_ROLE).map(|payload| CallContext::decode(&payload.bytes)) {
-        Some(Err(_)) => return,
-        Some(Ok(context)) => context,
-        None => CallContext::default(),
+    let Some(context) = CallContext::from_payloads(event.payload(CONTEXT_ROLE), event.payload(END_USER_ROLE)) else {
+        return;
     };
     let call = PendingCall {
         evaluate: Evaluate {
@@ -133,8 +163,19 @@ pub(super) fn answered(state: &mut impl StateWrite, at: &EntryFacts, event: &Eve
     let tenant = &event.tenant;
     let key = StateKey::Approval(tenant.clone(), body.approval.clone());
     let Some(Record::Approval(known)) = state.get(&key).as_deref().cloned() else { return };
-    if known.status != ApprovalStatus::Pending {
+    // Only a withdrawal counts once an approval is granted.
+    if known.status != ApprovalStatus::Pending && !body.counted {
         return;
+    }
+    standing::withdraw(state, tenant, &body.approval);
+    if at.commitment(QUESTION_ROLE).is_some() {
+        change_details(state, tenant, &body.approval, |details| {
+            (details.question, details.answer) = (Some(at.seq), None)
+        });
+    }
+    if let Some(expires) = body.expires {
+        change_details(state, tenant, &body.approval, |details| details.is_grant = true);
+        standing::granted(state, tenant, &body.approval, expires);
     }
     let mut record = known;
     if body.counted && matches!(body.action, "approve" | "modify") {
@@ -154,7 +195,6 @@ pub(super) fn answered(state: &mut impl StateWrite, at: &EntryFacts, event: &Eve
     }
     match body.status {
         ApprovalStatus::Pending => state.put(key, Record::Approval(record)),
-        // The decision that follows says what became of the call.
         ApprovalStatus::Used => end(state, at, tenant, &body.approval, (record, ApprovalStatus::Used), None),
         ApprovalStatus::Denied => {
             standing::refused(state, at, tenant, &body.approval, record.policy);
@@ -190,17 +230,27 @@ pub(super) fn expired(state: &mut impl StateWrite, at: &EntryFacts, tenant: &Ten
 }
 
 pub(super) fn voided(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, body: &ApprovalVoid) {
-    if let Some(record) = pending(state, tenant, &body.approval) {
-        // Under another policy the call is decided anew, and that decision follows.
-        let code = (body.reason != VoidReason::Policy).then_some(ReasonCode::ApprovalVoid);
-        end(state, at, tenant, &body.approval, (record, ApprovalStatus::Void), code);
-    }
+    // For these reasons the call is decided anew, and that decision follows.
+    let is_continued = matches!(body.reason, VoidReason::Policy | VoidReason::Votes);
+    void(state, at, tenant, &body.approval, (!is_continued).then_some(ReasonCode::ApprovalVoid));
 }
 
-/// The subject was quarantined.
+/// The subject was stopped, disabled or quarantined.
 pub(super) fn stopped(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, id: &str) {
-    if let Some(record) = pending(state, tenant, id) {
-        end(state, at, tenant, id, (record, ApprovalStatus::Void), Some(ReasonCode::ApprovalVoid));
+    void(state, at, tenant, id, Some(ReasonCode::ApprovalVoid));
+}
+
+/// Ends an approval that waits, or from kernel version 13 on one that is granted and unused.
+fn void(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, id: &str, denied: Option<ReasonCode>) {
+    let Some(Record::Approval(known)) = state.named(StateKey::Approval, tenant, &[id]).as_deref().cloned() else {
+        return;
+    };
+    if known.status == ApprovalStatus::Pending || (known.status == ApprovalStatus::Used && has_lifecycle(state)) {
+        // A stopped subject's decision is void, and ends with an entry when it expires.
+        if denied.is_none() {
+            standing::withdraw(state, tenant, id);
+        }
+        end(state, at, tenant, id, (known, ApprovalStatus::Void), denied);
     }
 }
 
@@ -224,6 +274,9 @@ fn end(
     let until = Time(at.time.0.saturating_add(REQUEST_WINDOW_SECONDS * 1_000_000));
     if status == ApprovalStatus::Used && standing::given(state, at, tenant, id, &record.conditions) {
         record.expires = record.expires.max(until);
+    } else if status == ApprovalStatus::Denied && has_lifecycle(state) {
+        record.expires = until;
+        standing::keep_refused(state, tenant, id);
     } else {
         record.expires = until;
         standing::forget(state, tenant, id, &record.subject);
@@ -255,6 +308,9 @@ fn replace(state: &mut impl StateWrite, tenant: &TenantId, decision: &str, repla
 pub(super) fn forget(state: &mut impl StateWrite, tenant: &TenantId, id: &str, known: &ApprovalRecord) {
     conditions::discard(state, tenant, id);
     signing::forget(state, tenant, id);
+    if state.named(StateKey::ApprovalDetails, tenant, &[id]).is_some() {
+        state.delete(StateKey::ApprovalDetails(tenant.clone(), id.to_owned()));
+    }
     let key = StateKey::DecisionStatus(tenant.clone(), known.decision.clone());
     if matches!(state.get(&key).as_deref(), Some(Record::DecisionStatus(status)) if status.approval == id) {
         state.delete(key);

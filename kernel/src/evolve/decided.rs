@@ -1,21 +1,17 @@
 //! What a decided call changes in its run, and in what holds for all runs of its subject.
 
 use assent_ledger::hash::sha256;
-use assent_ledger::ids::Time;
 
 use super::entry::EntryFacts;
 use super::run::change_subject;
 use super::tenant::is_implicit_run;
-use super::{counts, tally};
-use crate::accumulator::{self, Addition, DAY_MICROS};
-use crate::bundle::{Addend, limits::DISTINCT_MAX};
+use super::{sums, tally};
 use crate::event::{ACCUMULATE_ROLE, Event, INPUT_ROLE, PolicyDecision};
 use crate::limits::{LATCHES_MAX, PRINCIPAL_LATCH_PREFIX};
 use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{AccumulatorRecord, CallDigest, ImplicitRunRecord, RunRecord, call_digest};
+use crate::state::keys::{CallDigest, ImplicitRunRecord, RunRecord, call_digest};
 use crate::state::{Record, StateKey, StateWrite};
-use crate::value::{Number, Object, parse_object};
-use crate::{counting, expiry};
+use crate::value::{Object, parse_object};
 
 /// Takes a decision into the state.
 pub(super) fn decided(
@@ -30,6 +26,9 @@ pub(super) fn decided(
     let key = StateKey::Run(event.tenant.clone(), run_id.clone());
     if let Some(Record::Run(known)) = state.get(&key).as_deref() {
         let mut run = known.clone();
+        if body.effects.new_process {
+            run.forget_strikes();
+        }
         advance(&mut run, at, body);
         if Rules::of(version_in_force(state)).progress_is_no_loop {
             tally::decided(&mut run, at.time, body, call);
@@ -40,11 +39,8 @@ pub(super) fn decided(
         state.put(key, Record::Run(run));
     }
     across_runs(state, event, subject, &body.effects.latches);
-    if let Some(payload) = event.payloads.iter().find(|payload| payload.role == ACCUMULATE_ROLE) {
-        let additions = accumulator::decode(&payload.bytes).unwrap_or_default();
-        add_in_run(state, event, &additions);
-        let daily = additions.into_iter().filter(|(_, daily, _)| *daily);
-        daily.for_each(|addition| add(state, at, event, addition));
+    if let Some(additions) = event.payload(ACCUMULATE_ROLE) {
+        sums::charge(state, at, (&event.tenant, run_id), additions);
     }
 }
 
@@ -94,48 +90,6 @@ fn set_latch(latches: &mut std::collections::BTreeMap<String, u8>, rule: &str, s
         latches.remove(rule);
     } else if latches.len() < LATCHES_MAX || latches.contains_key(rule) {
         latches.insert(rule.to_owned(), step);
-    }
-}
-
-/// Adds to what the calls of the run add up to.
-fn add_in_run(state: &mut impl StateWrite, event: &Event, additions: &[Addition]) {
-    let of_run = || additions.iter().filter(|(_, daily, _)| !daily).map(|(text, _, addend)| (text.as_str(), addend));
-    if of_run().next().is_some() {
-        counts::change(state, &event.tenant, event.run_id.as_deref(), |counts| {
-            counting::add(counts, of_run());
-        });
-    }
-}
-
-/// Adds to what the calls of a day add up to.
-fn add(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, (text, _, addend): Addition) {
-    let key = StateKey::Accumulator(event.tenant.clone(), text);
-    let mut record = match state.get(&key).as_deref() {
-        Some(Record::Accumulator(known)) => known.clone(),
-        _ => {
-            // The day may have begun just now, and decisions may be applied late: two days are long enough.
-            let expires = Time(at.time.0.saturating_add(2 * DAY_MICROS));
-            expiry::schedule(state, expires, key.clone());
-            AccumulatorRecord::until(expires)
-        }
-    };
-    match addend {
-        Addend::Count => record.count = record.count.saturating_add(1),
-        Addend::Sum(number) => add_number(&mut record, &number),
-        Addend::Distinct(hash) => {
-            if u64::try_from(record.distinct.len()).is_ok_and(|known| known < DISTINCT_MAX) {
-                record.distinct.insert(hash);
-            }
-        }
-    }
-    state.put(key, Record::Accumulator(record));
-}
-
-/// A sum that cannot be held exactly was denied when it was decided.
-fn add_number(record: &mut AccumulatorRecord, number: &Number) {
-    let sum = Number::parse(&record.sum).unwrap_or_default();
-    if let Some(sum) = sum.checked_add(number) {
-        record.sum = sum.normal_text();
     }
 }
 

@@ -4,15 +4,17 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 
 use super::budgets::Charged;
 use super::entry::EntryFacts;
-use super::{budgets, grants, standing, tally};
+use super::{budgets, grants, standing, sums, suspension, tally};
 use crate::charge::rego_rate_key;
 use crate::command::Completion;
 use crate::decide::digest_of_effect;
 use crate::event::{Event, PolicyDecision, TokenExpired, ToolRequest, ToolResponse};
 use crate::expiry;
 use crate::limits::EFFECT_KEY_MICROS;
-use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{CallDigest, EffectKeyRecord, OutstandingRecord, RedeemedRecord, RestoredRecord, RunRecord};
+use crate::rules::{Rules, Version, version_in_force};
+use crate::state::keys::{
+    CallDigest, CallProgress, EffectKeyRecord, OutstandingRecord, RedeemedRecord, RestoredRecord, RunRecord,
+};
 use crate::state::{Record, StateKey, StateWrite};
 use crate::taint::{TaintLabel, TaintSource};
 use crate::verdict::Verdict;
@@ -67,6 +69,10 @@ pub(super) fn decided(
         children: 0,
         redeemed: None,
         call: call.filter(|_| Rules::of(version_in_force(state)).progress_is_no_loop).unwrap_or_default(),
+        progress: match Version::in_force(state).has_call_lifecycle() {
+            true => suspension::progress(at, event, body),
+            false => CallProgress::default(),
+        },
     };
     state.put(StateKey::Outstanding(at.seq.0), Record::Outstanding(record));
 }
@@ -85,9 +91,12 @@ pub(super) fn requested(state: &mut impl StateWrite, at: &EntryFacts, tenant: &T
     };
     change_run(state, tenant, &record.run_id, |run| {
         record.output_labels.iter().chain([&made]).for_each(|label| run.taint.join(label, at.time));
-        run.open_intents = run.open_intents.saturating_add(1);
-        run.counters.add_one("redeemed");
+        if record.progress.suspensions == 0 {
+            run.open_intents = run.open_intents.saturating_add(1);
+            run.counters.add_one("redeemed");
+        }
     });
+    suspension::unlist(state, body.decision, &record);
     standing::redeemed(state, tenant, body.decision);
     record.redeemed = Some(RedeemedRecord { redeemer: body.redeemer.clone(), seq: at.seq, time: at.time });
     state.put(StateKey::Outstanding(body.decision.0), Record::Outstanding(record));
@@ -96,17 +105,26 @@ pub(super) fn requested(state: &mut impl StateWrite, at: &EntryFacts, tenant: &T
 /// The outcome is known: what was set aside is settled. Labels of the output are added; those that the run took on stay.
 pub(super) fn responded(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &ToolResponse) {
     let tenant = &event.tenant;
-    let Some(record) = outstanding(state, body.decision.0).filter(|_| body.verdict == Verdict::Allow) else { return };
+    let Some(mut record) = outstanding(state, body.decision.0).filter(|_| body.verdict == Verdict::Allow) else {
+        return;
+    };
     let honest = Rules::of(version_in_force(state)).outcomes_are_honest;
-    if honest && body.status == Completion::Unknown {
+    suspension::unlist(state, body.decision, &record);
+    if (honest && body.status == Completion::Unknown) || body.status == Completion::Suspended {
         // It stays listed until somebody knows.
         change_run(state, tenant, &record.run_id, |run| {
             body.taint.iter().for_each(|label| run.taint.join(label, at.time));
         });
+        if body.status == Completion::Suspended {
+            suspension::suspended(state, at, body.decision, record);
+        } else if record.progress.suspended_until.take().is_some() {
+            state.put(StateKey::Outstanding(body.decision.0), Record::Outstanding(record));
+        }
         return;
     }
     if honest && body.status == Completion::Failure {
         free_effect(state, tenant, &record, body.decision);
+        sums::refund(state, &record, true);
     }
     // Where nobody knows what was used, what was set aside counts as used.
     budgets::settle(state, charged(tenant, &record), &record.reserved, |reservation, charge| {
@@ -129,14 +147,21 @@ pub(super) fn expired(state: &mut impl StateWrite, tenant: &TenantId, body: &Tok
     body.tokens.iter().for_each(|token| end_unredeemed(state, tenant, token.decision));
 }
 
-/// Ends a decision that was not redeemed and cannot be any more.
+/// Ends a decision that can be neither redeemed nor resumed any more.
 pub(crate) fn end_unredeemed(state: &mut impl StateWrite, tenant: &TenantId, decision: Seq) {
-    let Some(record) = outstanding(state, decision.0).filter(|record| record.redeemed.is_none()) else { return };
-    if RestoredRecord::voids(state, decision) {
-        // The restore may have lost its redemption: the reservation counts as used, and the effect's key stays taken.
+    let is_idle = |record: &OutstandingRecord| record.redeemed.is_none() || record.is_suspended();
+    let Some(record) = outstanding(state, decision.0).filter(is_idle) else { return };
+    let has_started = record.progress.suspensions > 0;
+    if has_started {
+        suspension::unlist(state, decision, &record);
+        change_run(state, tenant, &record.run_id, |run| run.open_intents = run.open_intents.saturating_sub(1));
+    }
+    if has_started || RestoredRecord::voids(state, decision) {
+        // It has run in part, or the restore may have lost its redemption: its charges stay, and the effect's key stays taken.
         budgets::settle(state, charged(tenant, &record), &record.reserved, |reservation, _| reservation.amount);
     } else {
         budgets::settle(state, charged(tenant, &record), &record.reserved, |_, _| 0);
+        sums::refund(state, &record, false);
         grants::give_back(state, tenant, &record.leases);
         free_effect(state, tenant, &record, decision);
     }
@@ -158,7 +183,7 @@ fn charged<'a>(tenant: &'a TenantId, record: &'a OutstandingRecord) -> Charged<'
     Charged { tenant, run_id: Some(&record.run_id) }
 }
 
-fn outstanding(state: &impl StateWrite, seq: u64) -> Option<OutstandingRecord> {
+pub(super) fn outstanding(state: &impl StateWrite, seq: u64) -> Option<OutstandingRecord> {
     match state.get(&StateKey::Outstanding(seq)).as_deref() {
         Some(Record::Outstanding(record)) => Some(record.clone()),
         _ => None,

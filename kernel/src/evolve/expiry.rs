@@ -39,7 +39,12 @@ pub(super) fn swept(state: &mut impl StateWrite, at: &EntryFacts, body: &ExpiryS
 fn forget(state: &mut impl StateWrite, at: &EntryFacts, item: StateKey) {
     let ended = match state.get(&item).as_deref() {
         Some(Record::EffectKey(key)) => key.expires <= at.time,
-        Some(Record::RefusedCall(known)) => known.expires <= at.time,
+        Some(Record::RefusedCall(known)) if known.expires <= at.time => {
+            if let Some(tenant) = item.tenant() {
+                standing::expired(state, tenant, &known.approval);
+            }
+            true
+        }
         Some(Record::DecisionConditions(_)) => true,
         Some(Record::MessageNonce(nonce)) => nonce.expires <= at.time,
         Some(Record::Approval(known)) if known.status != ApprovalStatus::Pending && known.expires <= at.time => {

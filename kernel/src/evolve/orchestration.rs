@@ -3,11 +3,12 @@
 use assent_ledger::ids::{TenantId, Time};
 
 use super::entry::EntryFacts;
+use super::execution::outstanding;
 use crate::command::SignalScope;
 use crate::event::{Event, OrchestrationAdjusted, PolicyDecision, ToolRequest, ToolResponse};
 use crate::limits::UNDER_WAY_MICROS;
 use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{AdjustmentRecord, NestingRecord, OutstandingRecord};
+use crate::state::keys::{AdjustmentRecord, NestingRecord};
 use crate::state::{Record, StateKey, StateWrite};
 use crate::verdict::Verdict;
 
@@ -59,13 +60,6 @@ pub(super) fn closed(state: &mut impl StateWrite, event: &Event) {
         if state.get(&key).is_some() {
             state.delete(key);
         }
-    }
-}
-
-fn outstanding(state: &impl StateWrite, seq: u64) -> Option<OutstandingRecord> {
-    match state.get(&StateKey::Outstanding(seq)).as_deref() {
-        Some(Record::Outstanding(record)) => Some(record.clone()),
-        _ => None,
     }
 }
 

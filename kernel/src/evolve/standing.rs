@@ -7,26 +7,48 @@ use super::entry::EntryFacts;
 use super::execution::end_unredeemed;
 use super::grants::{index_of, put_index};
 use super::pending_calls;
-use crate::event::PolicyDecision;
+use crate::event::{Binding, PolicyDecision};
 use crate::expiry;
 use crate::limits::REFUSAL_MICROS;
-use crate::rules::{Rules, version_in_force};
-use crate::standing::digest_of_approved;
+use crate::rules::{Rules, Version, version_in_force};
+use crate::standing::{digest_of_approved, end_users, for_alias, for_end_user, in_run};
 use crate::state::keys::{
-    ApprovalStatus, ApprovedDecisionRecord, PendingCall, RefusedCallRecord, StandingApprovalRecord,
+    ApprovalDetailsRecord, ApprovalStatus, ApprovedDecisionRecord, PendingCall, RefusedCallRecord,
+    StandingApprovalRecord,
 };
 use crate::state::{Record, StateKey, StateRead, StateWrite};
 
 /// A call waits for an approval: who asks for the same call finds it.
 pub(super) fn waits(state: &mut impl StateWrite, tenant: &TenantId, id: &str, call: &PendingCall, expires: Time) {
-    let Some(key) = place_of(state, tenant, call) else { return };
-    if let Some(Record::StandingApproval(before)) = state.get(&key).as_deref() {
+    let key_of = |digest| StateKey::StandingApproval(tenant.clone(), digest);
+    let before = digest_of(state, tenant, id, call).and_then(|digest| state.get(&key_of(digest)));
+    if let Some(Record::StandingApproval(before)) = before.as_deref() {
         // One that was given did not suffice; one that still waits goes on waiting by itself.
         expired(state, tenant, &before.approval);
     }
+    let digest = digest_of(state, tenant, id, call).or_else(|| add_end_user(state, tenant, id, call));
+    let Some(key) = digest.map(key_of) else { return };
     let record = StandingApprovalRecord { approval: id.to_owned(), expires, decision: None };
     state.put(key.clone(), Record::StandingApproval(record));
     expiry::schedule(state, expires, key);
+}
+
+/// The last vote has granted an approval until `expires`, from kernel version 13 on.
+pub(super) fn granted(state: &mut impl StateWrite, tenant: &TenantId, id: &str, expires: Time) {
+    let found = of_approval(state, tenant, id);
+    if let Some((key, standing)) = found.clone() {
+        state.put(key, Record::StandingApproval(StandingApprovalRecord { expires, ..standing }));
+    }
+    // Also without the call, so that a replay after its erasure finds the same expiries.
+    let key = found.map_or_else(|| StateKey::StandingApproval(tenant.clone(), Hash::default()), |(key, _)| key);
+    expiry::schedule(state, expires, key);
+}
+
+/// Ends the decision that a granted approval has allowed, unless it was redeemed.
+pub(super) fn withdraw(state: &mut impl StateWrite, tenant: &TenantId, id: &str) {
+    if let Some(decision) = of_approval(state, tenant, id).and_then(|(_, standing)| standing.decision) {
+        end_unredeemed(state, tenant, decision);
+    }
 }
 
 /// Enough people have agreed. Says whether the approval goes on standing for its call.
@@ -38,6 +60,7 @@ pub(super) fn given(
     conditions: &[String],
 ) -> bool {
     let Some((key, mut standing)) = of_approval(state, tenant, id) else { return false };
+    let conditions = if Version::in_force(state).has_call_lifecycle() { &[] } else { conditions };
     let seconds = conditions.iter().filter_map(|text| text.strip_prefix("expires_in_seconds:")?.parse::<u64>().ok());
     if let Some(seconds) = seconds.min() {
         let end = Time(at.time.0.saturating_add(seconds.saturating_mul(1_000_000)));
@@ -116,11 +139,12 @@ pub(super) fn not_redeemed(state: &mut impl StateWrite, decision: Seq) {
     }
 }
 
-/// An approval that was given is of no use any more: nothing keeps its call. One that still waits ends by an event of its own.
+/// An approval that was given or refused is of no use any more: nothing keeps its call. One that still waits ends by an event of its own.
 pub(super) fn expired(state: &mut impl StateWrite, tenant: &TenantId, id: &str) {
     let approval = state.get(&StateKey::Approval(tenant.clone(), id.to_owned()));
     if let Some(Record::Approval(known)) = approval.as_deref()
-        && known.status == ApprovalStatus::Used
+        && (known.status == ApprovalStatus::Used
+            || (known.status == ApprovalStatus::Denied && Version::in_force(state).has_call_lifecycle()))
     {
         forget(state, tenant, id, &known.subject);
     }
@@ -134,29 +158,79 @@ pub(super) fn forget(state: &mut impl StateWrite, tenant: &TenantId, id: &str, s
     put_index(state, tenant, subject, index);
 }
 
-/// Removes an approval's call, so that the same call no longer finds the approval.
-pub(super) fn remove_call(state: &mut impl StateWrite, tenant: &TenantId, id: &str) {
+/// Stops the same call from finding a refused approval. Its call and its place in the subject's index stay for as long as the refusal does:
+/// an erasure finds the refusal through the call, and only the calls of indexed subjects are compared with refusals.
+pub(super) fn keep_refused(state: &mut impl StateWrite, tenant: &TenantId, id: &str) {
     if let Some((key, _)) = of_approval(state, tenant, id) {
         state.delete(key);
+    }
+}
+
+/// Removes an approval's call, so that the same call no longer finds the approval, and with it what names its end user.
+pub(super) fn remove_call(state: &mut impl StateWrite, tenant: &TenantId, id: &str) {
+    keep_refused(state, tenant, id);
+    if let Some(Record::PendingCall(call)) = state.named(StateKey::PendingCall, tenant, &[id]).as_deref() {
+        remove_end_user(state, tenant, id, call);
     }
     pending_calls::set(state, tenant, id, None);
 }
 
+/// Gives the call's end user the approval's id as an alias, and returns the key that follows from it.
+fn add_end_user(state: &mut impl StateWrite, tenant: &TenantId, id: &str, call: &PendingCall) -> Option<Hash> {
+    let (end_user, digest) = (call.evaluate.context.end_user()?, unbound_digest(call)?);
+    let mut known = end_users(state, tenant, &digest);
+    known.aliases.push((end_user.to_owned(), id.to_owned()));
+    state.put(StateKey::EndUsers(tenant.clone(), digest), Record::EndUsers(known));
+    Some(for_alias(&digest, id))
+}
+
+/// Removes the end user's alias and the approval's refusal, unless another approval of the same call and user needs them.
+fn remove_end_user(state: &mut impl StateWrite, tenant: &TenantId, id: &str, call: &PendingCall) -> Option<()> {
+    let (end_user, digest) = (call.evaluate.context.end_user()?, unbound_digest(call)?);
+    let bound = for_end_user(state, tenant, &digest, end_user)?;
+    let refusal = StateKey::RefusedCall(tenant.clone(), bound);
+    if matches!(state.get(&refusal).as_deref(), Some(Record::RefusedCall(known)) if known.approval == id) {
+        state.delete(refusal.clone());
+    }
+    if state.get(&refusal).or_else(|| state.get(&StateKey::StandingApproval(tenant.clone(), bound))).is_some() {
+        return None;
+    }
+    let mut known = end_users(state, tenant, &digest);
+    known.aliases.retain(|(user, _)| user != end_user);
+    let key = StateKey::EndUsers(tenant.clone(), digest);
+    if known.aliases.is_empty() {
+        state.delete(key)
+    } else {
+        state.put(key, Record::EndUsers(known))
+    }
+    Some(())
+}
+
 /// What stands for an approval's call, if it is this approval.
-fn of_approval(state: &impl StateRead, tenant: &TenantId, id: &str) -> Option<(StateKey, StandingApprovalRecord)> {
+pub(crate) fn of_approval(
+    state: &impl StateRead,
+    tenant: &TenantId,
+    id: &str,
+) -> Option<(StateKey, StandingApprovalRecord)> {
     let call = state.get(&StateKey::PendingCall(tenant.clone(), id.to_owned()));
     let Some(Record::PendingCall(call)) = call.as_deref() else { return None };
-    let key = place_of(state, tenant, call)?;
+    let key = StateKey::StandingApproval(tenant.clone(), digest_of(state, tenant, id, call)?);
     match state.get(&key).as_deref() {
         Some(Record::StandingApproval(standing)) if standing.approval == id => Some((key, standing.clone())),
         _ => None,
     }
 }
 
-fn place_of(state: &impl StateRead, tenant: &TenantId, call: &PendingCall) -> Option<StateKey> {
-    if !Rules::of(version_in_force(state)).approvals_stand {
-        return None;
+/// The digest under which an approval and its refusal are stored.
+fn digest_of(state: &impl StateRead, tenant: &TenantId, id: &str, call: &PendingCall) -> Option<Hash> {
+    let digest = unbound_digest(call).filter(|_| Rules::of(version_in_force(state)).approvals_stand)?;
+    match ApprovalDetailsRecord::of(state, tenant, id).binding {
+        Some(Binding::EndUser) => for_end_user(state, tenant, &digest, call.evaluate.context.end_user()?),
+        Some(Binding::Run) => Some(in_run(&digest, call.evaluate.run_id.as_deref()?)),
+        None => Some(digest),
     }
-    let call = digest_of_approved(call.evaluate.subject.as_deref()?, &call.evaluate)?;
-    Some(StateKey::StandingApproval(tenant.clone(), call))
+}
+
+fn unbound_digest(call: &PendingCall) -> Option<Hash> {
+    digest_of_approved(call.evaluate.subject.as_deref()?, &call.evaluate)
 }

@@ -16,7 +16,7 @@ use super::read::{ParsedCommand, ReadBatch};
 use super::{CommandAnswer, LogPosition, guard, refuse_on_panic};
 use crate::codec::Writer;
 use crate::command::{Batch, Command, CommandBody, ControlCommand};
-use crate::decide::{self, Decision, SealIntent};
+use crate::decide::{self, Decision, Novelty, SealIntent};
 use crate::event::{Event, EventBody};
 use crate::refusal::Refusal;
 use crate::rules::{Rules, version_in_force};
@@ -150,9 +150,11 @@ impl<'a> BatchDecider<'a> {
         }
         let reading = reading.as_ref().map_err(Refusal::clone)?;
         let arguments = reading.call.as_ref().and_then(|call| call.arguments.as_ref());
-        let decision = match decide::prepare_checked(&self.overlay, command)? {
-            Some(row) => Decision::Repeat(Box::new(row)),
-            None => guard(command, || decide::decide_read(&self.overlay, command, arguments))?,
+        let novelty = decide::prepare_checked(&self.overlay, command)?;
+        let is_new = matches!(novelty, Novelty::New);
+        let decision = match novelty {
+            Novelty::Repeat(row) => Decision::Repeat(row),
+            Novelty::New | Novelty::Start => guard(command, || decide::decide_read(&self.overlay, command, arguments))?,
         };
         match decision {
             Decision::Repeat(row) => {
@@ -160,7 +162,7 @@ impl<'a> BatchDecider<'a> {
             }
             Decision::Events(events) => {
                 check_members(&events, at)?;
-                self.draft(command, reading, events)
+                self.draft((command, reading), is_new, events)
             }
             Decision::Seal(intent) => {
                 let actor = Some(format!("credential:{}", command.caller.credential));
@@ -171,8 +173,8 @@ impl<'a> BatchDecider<'a> {
                 seal.size.0 += u64::from(marker.is_some());
                 let bodies = marker.map(EventBody::from).into_iter().chain([seal.into()]);
                 self.draft(
-                    command,
-                    reading,
+                    (command, reading),
+                    is_new,
                     bodies.map(|body| Event::new(TenantId::system(), actor.clone(), body)).collect(),
                 )
             }

@@ -71,11 +71,11 @@ impl Draft {
 }
 
 impl BatchDecider<'_> {
-    /// Drafts a command's events and makes them so. On an error the caller undoes both.
+    /// Drafts a command's events and makes them so, and remembers its request if that `is_new`. On an error the caller undoes both.
     pub(super) fn draft(
         &mut self,
-        command: &Command,
-        reading: &ParsedCommand,
+        (command, reading): (&Command, &ParsedCommand),
+        is_new: bool,
         events: Vec<Event>,
     ) -> Result<CommandAnswer, Refusal> {
         let now = decide::now(&self.overlay, command);
@@ -98,7 +98,9 @@ impl BatchDecider<'_> {
         {
             decided.terms.omit_erasable(body);
         }
-        idempotency::remember_read(&mut self.overlay, (command, reading.content), now, outcome);
+        if is_new {
+            idempotency::remember_read(&mut self.overlay, (command, reading.content), now, outcome);
+        }
         if version.checks_stored_limits() {
             self.overlay.check_limits(&mut self.scratch).map_err(|excess| refusal_of(&excess))?;
         }

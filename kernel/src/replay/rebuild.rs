@@ -16,10 +16,10 @@ use assent_ledger::ids::TenantId;
 
 use super::finding::Why;
 use super::recorded::{Payloads, Recorded};
-use crate::command::{CallContext, Caller, Command, CommandBody, Evaluate, RequestId, Role};
+use crate::command::{CallContext, Caller, Command, CommandBody, Evaluate, QuestionAnswer, RequestId, Role};
 use crate::event::{
-    ApprovalRequested, ApprovalVoid, CONTEXT_ROLE, EventBody, ExpirySwept, INPUT_ROLE, JUSTIFICATION_ROLE,
-    PolicyDecision, RunCloseReason, RunClosed, RunOpened, TaintAttached, plain_events,
+    ANSWER_ROLE, ApprovalRequested, ApprovalVoid, CONTEXT_ROLE, END_USER_ROLE, EventBody, ExpirySwept, INPUT_ROLE,
+    JUSTIFICATION_ROLE, PolicyDecision, RunCloseReason, RunClosed, RunOpened, TaintAttached, plain_events,
 };
 use crate::stamp::Stamp;
 use crate::state::{Record, StateKey, StateRead};
@@ -142,6 +142,11 @@ fn body_of(
         EventBody::CapabilityDelegated(body) => grants::delegation(recorded, body, implicit, payloads).into(),
         EventBody::CapabilityRevoked(body) => Read::Command(grants::revocation(recorded, body, payloads)),
         EventBody::HitlDecision(body) => grants::answer(recorded, body, window.get(root + 1), payloads).into(),
+        EventBody::QuestionAnswered(body) => {
+            let answer = stand_in(recorded, ANSWER_ROLE, payloads).unwrap_or_default();
+            let command = QuestionAnswer::new(body.approval.clone(), Some(body.subject.clone()), answer);
+            Read::Command(CommandBody::AnswerQuestion(Box::new(command)))
+        }
         EventBody::AgentMessage(_) => messages::message(recorded, payloads).into(),
         EventBody::MemoryAccess(body) => memory::access(recorded, body, implicit, payloads).into(),
         EventBody::RunOpened(_)
@@ -247,11 +252,9 @@ fn call(
     let implicit = opens_implicit(window, root);
     let run_id = recorded.entry.run_id.clone().filter(|_| !implicit);
     let asserted = decision.subject.clone().filter(|_| !decision.attested);
-    let context = match recorded.commitment(CONTEXT_ROLE) {
-        Some(_) => CallContext::decode(&bytes(recorded, CONTEXT_ROLE, payloads)?)
-            .map_err(|_| Why::PayloadMissing { role: CONTEXT_ROLE })?,
-        None => CallContext::default(),
-    };
+    let optional = |role| recorded.commitment(role).map(|_| bytes(recorded, role, payloads)).transpose();
+    let context = CallContext::from_payloads(optional(CONTEXT_ROLE)?.as_deref(), optional(END_USER_ROLE)?.as_deref())
+        .ok_or(Why::PayloadMissing { role: CONTEXT_ROLE })?;
     Ok(Evaluate {
         environment: decision.environment.clone(),
         run_id: decision.asked_run_id.clone().or(run_id),

@@ -11,8 +11,8 @@ use super::rebuild::{Rebuilt, rebuild};
 use super::recorded::{Held, Payloads, Recorded};
 use crate::command::Command;
 use crate::event::{
-    ACCUMULATE_ROLE, CONDITIONS_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, EventBody, INPUT_ROLE, KEY_ROLE, MODIFIED_ROLE,
-    MemoryOp, OUTPUT_ROLE, SALT_ROLE,
+    ACCUMULATE_ROLE, CONDITIONS_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, EventBody,
+    INPUT_ROLE, KEY_ROLE, MODIFIED_ROLE, MemoryOp, OUTPUT_ROLE, REPLACEMENT_ROLE, SALT_ROLE,
 };
 use crate::evolve::{EntryFacts, end_unredeemed, evolve};
 use crate::limits::{ENTRIES_PER_COMMAND_MAX, KERNEL_VERSIONS};
@@ -171,6 +171,8 @@ pub(super) struct Lost {
     runs: BTreeSet<(TenantId, String)>,
     /// Runs with a result that is gone. It counts as changed, so that only a loop can be missed.
     results: BTreeSet<(TenantId, String)>,
+    /// Runs with a decision whose terms are gone, so that a decision that resumes its call cannot repeat them.
+    terms: BTreeSet<(TenantId, String)>,
     /// Approvals whose call or conditions are gone, which affects the same call in any run.
     approvals: BTreeSet<String>,
     /// The latest decision of each of these approvals.
@@ -224,6 +226,7 @@ impl Lost {
         let (decision, run) = match (&recorded.body, &recorded.entry.run_id) {
             (Some(EventBody::Decision(decision)), Some(run)) => (decision, run),
             (Some(EventBody::ApprovalRequested(asked)), _) => return is_conditioned(&asked.subject, &asked.tool),
+            (Some(EventBody::ApprovalVoid(void)), _) => return self.approvals.contains(&void.approval),
             (Some(EventBody::HitlDecision(vote)), _) => return self.approvals.contains(&vote.approval),
             (Some(EventBody::MemoryAccess(access)), _) => {
                 return self.namespaces.contains(&(recorded.entry.tenant.clone(), access.namespace.clone()));
@@ -237,12 +240,18 @@ impl Lost {
         approvals.any(|approval| self.approvals.contains(approval))
             || (effects.approval.is_some()
                 && decision.subject.as_ref().is_some_and(|subject| is_conditioned(subject, &decision.tool)))
+            || (effects.resumes.is_some() && self.terms.contains(&(recorded.entry.tenant.clone(), run.clone())))
             || (is_loop && self.results.contains(&(recorded.entry.tenant.clone(), run.clone())))
     }
 
-    /// The earlier decision that an approved decision invalidates. The state finds it through the approval's call, which may be gone.
+    /// The earlier decision that an approved decision or the end of its approval invalidates. The state finds it through the approval's call, which may be gone.
     fn superseded_by(&mut self, recorded: &Recorded) -> Option<Seq> {
-        let Some(EventBody::Decision(decision)) = &recorded.body else { return None };
+        let decision = match recorded.body.as_ref()? {
+            EventBody::Decision(decision) => decision,
+            EventBody::HitlDecision(vote) if vote.counted => return self.approved.remove(&vote.approval),
+            EventBody::ApprovalVoid(void) => return self.approved.remove(&void.approval),
+            _ => return None,
+        };
         let approval = decision.effects.approved_by.as_ref().filter(|approval| self.approvals.contains(*approval))?;
         self.approved.insert(approval.clone(), recorded.entry.seq)
     }
@@ -267,7 +276,7 @@ impl Lost {
                     self.tenants.insert(entry.tenant.clone());
                 }
                 // A run remembers its last call, to find loops; a call that waits for people is kept whole.
-                (INPUT_ROLE | CONTEXT_ROLE | MODIFIED_ROLE | SALT_ROLE, body, Some(run)) => {
+                (INPUT_ROLE | CONTEXT_ROLE | END_USER_ROLE | MODIFIED_ROLE | SALT_ROLE, body, Some(run)) => {
                     self.runs.insert((entry.tenant.clone(), run.clone()));
                     self.approvals.extend(match body {
                         Some(EventBody::Decision(decision)) => decision.effects.approval.clone(),
@@ -281,6 +290,9 @@ impl Lost {
                 }
                 (KEY_ROLE, Some(EventBody::MemoryAccess(access)), _) if access.op != MemoryOp::Read => {
                     self.namespaces.insert((entry.tenant.clone(), access.namespace.clone()));
+                }
+                (REPLACEMENT_ROLE | DETAIL_ROLE | CONDITIONS_ROLE, Some(EventBody::Decision(_)), Some(run)) => {
+                    self.terms.insert((entry.tenant.clone(), run.clone()));
                 }
                 (OUTPUT_ROLE, _, Some(run)) => {
                     self.results.insert((entry.tenant.clone(), run.clone()));

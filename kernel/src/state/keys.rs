@@ -5,6 +5,7 @@ pub(crate) mod approval;
 pub(crate) mod archive;
 pub(crate) mod budget;
 pub(crate) mod bundle;
+pub(crate) mod call;
 pub(crate) mod credential;
 pub(crate) mod decided;
 pub(crate) mod expiry;
@@ -45,6 +46,7 @@ pub use approval::{
 pub use archive::{ClassesRecord, RetentionRecord, StorageCheckRecord};
 pub use budget::{BudgetRecord, RateRecord};
 pub use bundle::{ActiveBundleRecord, BundleRecord, EnvironmentsRecord, OfferedBundleRecord, RuntimeRulesRecord};
+pub use call::{ApprovalDetailsRecord, CallProgress, EndUsersRecord, SuspendedCallsRecord};
 pub use credential::{CredentialNameRecord, CredentialRecord};
 pub use decided::{DecidedRecord, DecisionStatusRecord, DecisionTerms, ReplacedDecision, RuledRecord};
 pub use expiry::{ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord};

@@ -17,6 +17,7 @@ use super::keys::budget::{BudgetRecord, RateRecord};
 use super::keys::bundle::{
     ActiveBundleRecord, BundleRecord, EnvironmentsRecord, OfferedBundleRecord, RuntimeRulesRecord,
 };
+use super::keys::call::{ApprovalDetailsRecord, EndUsersRecord, SuspendedCallsRecord};
 use super::keys::credential::{CredentialNameRecord, CredentialRecord};
 use super::keys::decided::{DecidedRecord, DecisionStatusRecord};
 use super::keys::expiry::{ExpiryBucketRecord, ExpiryCursorRecord, ExpiryRecord};
@@ -328,6 +329,12 @@ state! {
     76 Signers(tenant: TenantId) => SignersRecord 1;
     /// The signatures on an approval.
     77 ApprovalSignatures(tenant: TenantId, approval: String) => ApprovalSignaturesRecord 1;
+    /// An approval's binding and its latest question.
+    87 ApprovalDetails(tenant: TenantId, approval: String) => ApprovalDetailsRecord 1;
+    /// The end users with an approval or a refusal of a call, by what the call says.
+    88 EndUsers(tenant: TenantId, call: Hash) => EndUsersRecord 1;
+    /// The suspended calls of a run.
+    89 SuspendedCalls(tenant: TenantId, run_id: String) => SuspendedCallsRecord 1;
 }
 
 impl StateKey {
@@ -354,6 +361,8 @@ impl Record {
             Record::PendingCall(_) | Record::Bundle(_) | Record::RuntimeRules(_) | Record::DecisionConditions(_) => {
                 true
             }
+            Record::EndUsers(_) => true,
+            Record::Outstanding(decision) => !decision.progress.payloads.is_empty(),
             Record::Approval(approval) => !approval.conditions.is_empty(),
             Record::Lease(lease) => matches!(lease.constraints, LeaseConstraints::Json(_)),
             Record::Request(request) => request.decided.as_ref().is_some_and(has_params),

@@ -7,7 +7,7 @@ words! {
     pub enum ApprovalStatus {
         /// It waits.
         Pending = 1, "pending";
-        /// It was given and used: the call was decided anew.
+        /// Enough approvers have agreed. The call may have started, or still start.
         Used = 2, "used";
         /// Somebody said no.
         Denied = 3, "denied";
@@ -27,7 +27,18 @@ words! {
         Stopped, "stopped";
         /// The call's arguments or an approver's conditions were erased.
         Erased, "erased";
+        /// The votes of a granted approval have stopped being enough; the call was decided again.
+        Votes, "votes";
+    }
+
+    /// The conversation that an approval is restricted to. The numbers are stored.
+    #[non_exhaustive]
+    pub enum Binding {
+        /// Only a call for the same end user can use it.
+        EndUser = 1, "end-user";
+        /// Only a call in the same named run can use it.
+        Run = 2, "run";
     }
 }
 
-numbered! { ApprovalStatus }
+numbered! { ApprovalStatus, Binding }

@@ -24,6 +24,8 @@ words! {
         Unknown = 3, "unknown";
         /// Whoever let it run does not get to see how it ends, such as a proxy.
         NotObserved = 4, "not-observed";
+        /// It has paused before its end, and an identical call can resume it.
+        Suspended = 5, "suspended";
     }
 
     /// What became of a decision that does not wait any more.

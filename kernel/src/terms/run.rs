@@ -27,6 +27,8 @@ words! {
         Person, "person";
         /// Somebody released the run from quarantine.
         Release, "release";
+        /// A new process started its implicit run without strikes.
+        NewProcess, "new-process";
     }
 
     /// What a run did besides calls.

@@ -32,6 +32,8 @@ mod bundle_texts;
 mod bundle_tools;
 mod bundle_vote_edges;
 mod bundle_votes;
+mod call_lifecycle;
+mod call_model;
 mod call_modes;
 mod call_replaced;
 mod charged_lists;

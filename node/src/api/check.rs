@@ -10,7 +10,6 @@ use assent_kernel::verdict::Verdict;
 use assent_proto::v1::{CheckResponse, EvaluateRequest};
 
 use super::convert::answers::{reason, verdict};
-use super::convert::command;
 use super::{Api, errors};
 use crate::outcome::ApiError;
 use crate::random;
@@ -21,7 +20,7 @@ impl Api {
         let stamp = self.node.stamp();
         // A fresh id: what an earlier request came to is not the question.
         request.request_id = RequestId::new(stamp.time.0 / 1000, random::bytes()).to_string();
-        let command = command(request, caller, stamp)?;
+        let command = self.evaluation(request, caller)?;
         let size = self.node.store().progress().borrow().size.0;
         let decided = decide_guarded(self.node.store().view().as_ref(), &command).map_err(|e| errors::refused(&e))?;
         let Decision::Events(events) = &decided else {

@@ -1,6 +1,6 @@
 //! Single, batched and streamed evaluations, decided on this node or forwarded to the leader.
 
-use assent_kernel::command::{Caller, Command};
+use assent_kernel::command::{Caller, Command, CommandBody, Conversation};
 use assent_kernel::machine::CommandAnswer;
 use assent_kernel::refusal::Refusal;
 use assent_kernel::rules;
@@ -12,6 +12,7 @@ use assent_telemetry::call;
 use futures::{Stream, StreamExt};
 use prost::Message;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use tokio::sync::oneshot;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
@@ -154,12 +155,17 @@ impl Api {
     }
 
     /// The command of an evaluation, if the kernel version in force accepts it.
-    fn evaluation(&self, request: EvaluateRequest, caller: Caller) -> Result<Command, ApiError> {
-        // Only path roots depend on the version; other calls need no view of the store.
-        let has_roots = request.context.as_ref().is_some_and(|context| !context.path_roots.is_empty());
-        let command = convert::command(request, caller, self.node.stamp())?;
-        if has_roots {
-            rules::admits(self.node.store().view().as_ref(), &command.body).map_err(|e| errors::refused(&e))?;
+    pub(super) fn evaluation(&self, request: EvaluateRequest, caller: Caller) -> Result<Command, ApiError> {
+        let mut command = convert::command(request, caller, self.node.stamp())?;
+        let CommandBody::Evaluate(call) = &mut command.body else { return Ok(command) };
+        // Other calls do not depend on the version, and need no view of the store.
+        if call.context.conversation != Conversation::default() || call.context.path_roots().next().is_some() {
+            let (view, conversation) = (self.node.store().view(), &mut call.context.conversation);
+            conversation.local_node = conversation.new_process && self.node.is_local.load(Ordering::Relaxed);
+            if rules::version_in_force(view.as_ref()) < Conversation::SINCE {
+                conversation.clear_hints();
+            }
+            rules::admits(view.as_ref(), &command.body).map_err(|e| errors::refused(&e))?;
         }
         Ok(command)
     }
@@ -180,6 +186,7 @@ impl Api {
     async fn await_response(&self, pending: PendingEvaluation) -> Result<EvaluateResponse, ApiError> {
         let (id, settled) = self.settled(pending.evaluation).await?;
         let mut response = self.decision(id, &settled)?;
+        response.question = self.question_for(&response).unwrap_or_default();
         let mut redeemed_by = None;
         if let Some((redeem, queued)) = pending.redemption {
             // The decision is already recorded, regardless of the outcome of the redemption.

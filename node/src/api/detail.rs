@@ -1,10 +1,12 @@
-//! What an agent is told of a denied call besides the codes. The kernel words it; this reads the entries and payloads that it needs.
+//! What an agent is told of a denied or waiting call besides the codes. The kernel words it; this reads the entries and payloads that it needs.
 
 use assent_kernel::denial::{self, Denial};
-use assent_kernel::event::{EventBody, REFUSAL_ROLE};
-use assent_kernel::state::keys::ApprovalStatus;
+use assent_kernel::event::{END_USER_ROLE, EventBody, QUESTION_ROLE, REFUSAL_ROLE};
+use assent_kernel::state::keys::{ApprovalDetailsRecord, ApprovalStatus};
+use assent_kernel::verdict::Verdict;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::{Seq, TenantId};
+use assent_proto::v1::EvaluateResponse;
 
 use super::Api;
 
@@ -16,7 +18,7 @@ impl Api {
         let tenant = TenantId::new(entry.tenant).ok()?;
         let payload = |role: &str| self.stored_payload(&entry, role);
         match EventBody::from_value(entry.kind, &entry.body_value().ok()?)?.ok()? {
-            EventBody::Decision(decision) => {
+            EventBody::Decision(decision) if decision.verdict == Verdict::Deny => {
                 let run_id = entry.run_id.as_deref();
                 self.detail_for(&Denial { tenant: &tenant, run_id, decision: &decision, payload: &payload })
             }
@@ -33,8 +35,30 @@ impl Api {
             return denial.detail(self.node.store().view().as_ref());
         };
         let leaf = self.node.store().entry(refusal.entry).ok().flatten();
-        let message = leaf.and_then(|leaf| self.stored_payload(&EntryView::parse(&leaf).ok()?, REFUSAL_ROLE));
+        let vote = leaf.as_ref().and_then(|leaf| EntryView::parse(leaf).ok());
+        // A refusal that a call with an end user finds is that user's.
+        let is_own =
+            |vote: &EntryView<'_>| vote.run_id.as_deref() == denial.run_id || (denial.payload)(END_USER_ROLE).is_some();
+        let message = vote.filter(is_own).and_then(|vote| self.stored_payload(&vote, REFUSAL_ROLE));
         Some(denial::refusal(message.as_deref(), Some(refusal.expires)))
+    }
+
+    /// The unanswered question about a waiting call, if it is for this response's end user or run.
+    pub(super) fn question_for(&self, response: &EvaluateResponse) -> Option<String> {
+        let id = response.terms.as_ref().map(|terms| terms.approval_id.as_str()).filter(|id| !id.is_empty())?;
+        let leaf = self.node.store().entry(Seq(response.seq)).ok()??;
+        let tenant = TenantId::new(EntryView::parse(&leaf).ok()?.tenant).ok()?;
+        let details = ApprovalDetailsRecord::of(self.node.store().view().as_ref(), &tenant, id);
+        let leaf = self.node.store().entry(details.question.filter(|_| details.answer.is_none())?).ok()??;
+        let question = EntryView::parse(&leaf).ok()?;
+        let is_own = details.binding.is_some() || question.run_id.as_deref() == Some(&response.run_id);
+        Some(String::from_utf8_lossy(&is_own.then(|| self.stored_payload(&question, QUESTION_ROLE))??).into_owned())
+    }
+
+    /// The text of an entry's payload, unless it was erased.
+    pub(super) fn stored_text(&self, seq: Seq, role: &str) -> Option<String> {
+        let leaf = self.node.store().entry(seq).ok()??;
+        Some(String::from_utf8_lossy(&self.stored_payload(&EntryView::parse(&leaf).ok()?, role)?).into_owned())
     }
 
     /// An entry's payload of a role, unless it was erased.

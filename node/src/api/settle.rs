@@ -80,7 +80,7 @@ impl Api {
     /// The answer to an evaluation.
     pub(super) fn decision(&self, id: RequestId, settled: &CommandResult) -> Result<EvaluateResponse, ApiError> {
         match &settled.answer {
-            CommandAnswer::Decided { seq, verdict, terms, replayed, .. } => {
+            CommandAnswer::Decided { seq, verdict, codes, terms, replayed, .. } => {
                 let receipt = self.receipt(*seq, settled, *replayed).map_err(errors::after_commit)?;
                 let replacement = match made_now(settled, *seq, *replayed) {
                     Some((entry, _)) => payload_of(entry, REPLACEMENT_ROLE).unwrap_or_default(),
@@ -94,7 +94,9 @@ impl Api {
                         let (tenant, run_id) = (&entry.tenant, entry.run_id.as_deref());
                         self.detail_for(&Denial { tenant, run_id, decision, payload: &|role| payload_of(entry, role) })
                     }
-                    (Verdict::Deny, _) => self.detail_of_stored(*seq),
+                    (Verdict::Deny, _) => {
+                        self.detail_of_stored(*seq).or_else(|| Some(codes.first()?.description().to_owned()))
+                    }
                     _ => None,
                 };
                 let pass_ratio_milli = match made_now(settled, *seq, *replayed) {

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use assent_kernel::command::{Caller, Role};
-use assent_kernel::decide::{counting_votes, is_void, successor};
-use assent_kernel::state::keys::{ApprovalSignaturesRecord, ApprovalStatus, IssuersRecord};
+use assent_kernel::decide::{counting_votes, grant_deadline, is_void, successor};
+use assent_kernel::event::{ANSWER_ROLE, QUESTION_ROLE};
+use assent_kernel::state::keys::{ApprovalDetailsRecord, ApprovalSignaturesRecord, ApprovalStatus, IssuersRecord};
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::{Seq, TenantId};
 use assent_proto::v1;
@@ -204,7 +205,12 @@ async fn approvals(scan: &Scan, request: ListRequest) -> Result<v1::ApprovalsRes
     let of = tenant.clone();
     let page = scan.slice(move |api| Ok(api.detailed(&of, &caller, approvals, next_after))).await?;
     if reviews_calls(&scan.caller) {
-        let has_text = |approval: &&v1::ApprovalInfo| !approval.inputs.is_empty() || !approval.conditions.is_empty();
+        let has_text = |approval: &&v1::ApprovalInfo| {
+            !(approval.inputs.is_empty()
+                && approval.conditions.is_empty()
+                && approval.question.is_empty()
+                && approval.answer.is_empty())
+        };
         let disclosure =
             Disclosure { waiting_calls: page.approvals.iter().filter(has_text).count(), ..Disclosure::default() };
         payload_reads::count(&scan.api.node, &tenant, &scan.caller, disclosure);
@@ -226,6 +232,8 @@ pub(super) fn is_disabled(state: &impl StateRead, caller: &Caller) -> bool {
 fn add_related(state: &impl StateRead, tenant: &TenantId, approval: &mut v1::ApprovalInfo) {
     let id = &approval.approval_id;
     approval.successor = successor(state, tenant, &approval.decision_id, id).unwrap_or_default();
+    approval.binding =
+        ApprovalDetailsRecord::of(state, tenant, id).binding.map(|it| it.name().to_owned()).unwrap_or_default();
     approval.signatures_required =
         ApprovalSignaturesRecord::of(state, tenant, id).is_some_and(|record| record.demanded);
     if let Some(Record::Approval(known)) = state.get(&StateKey::Approval(tenant.clone(), id.clone())).as_deref()
@@ -259,7 +267,10 @@ impl Api {
         mut next_after: String,
     ) -> v1::ApprovalsResponse {
         for approval in &mut approvals {
-            add_related(self.node.store().view().as_ref(), tenant, approval);
+            let (view, id) = (self.node.store().view(), &approval.approval_id);
+            let deadline = grant_deadline(view.as_ref(), tenant, id, self.node.now());
+            approval.start_by = deadline.map(|time| time.to_string()).unwrap_or_default();
+            add_related(view.as_ref(), tenant, approval);
         }
         if !reviews_calls(caller) {
             let own = caller.subject.as_ref().filter(|_| caller.role == Role::Agent);
@@ -270,7 +281,7 @@ impl Api {
         let mut bytes = 0;
         for position in 0..approvals.len() {
             let Some(approval) = approvals.get_mut(position) else { break };
-            approval.inputs = self.waiting_inputs(tenant, &approval.approval_id).into();
+            self.add_payloads(tenant, approval);
             bytes += approval.encoded_len();
             if bytes > PAGE_BYTES_MAX {
                 next_after.clone_from(&approval.approval_id);
@@ -280,16 +291,20 @@ impl Api {
         v1::ApprovalsResponse { approvals, next_after }
     }
 
-    /// The arguments that are to run when an approval is given; empty when it does not wait any more, or when they were erased.
-    fn waiting_inputs(&self, tenant: &TenantId, approval: &str) -> Vec<u8> {
+    /// Adds the payload text that approvers need, until the call starts or ends. Nothing is added once a part of the call was erased.
+    fn add_payloads(&self, tenant: &TenantId, approval: &mut v1::ApprovalInfo) {
         let view = self.node.store().view();
-        let call = view.get(&StateKey::PendingCall(tenant.clone(), approval.to_owned()));
-        let Some(Record::PendingCall(call)) = call.as_deref() else { return Vec::new() };
+        let call = view.get(&StateKey::PendingCall(tenant.clone(), approval.approval_id.clone()));
+        let Some(Record::PendingCall(call)) = call.as_deref() else { return };
         let erased = |payload| view.get(&StateKey::ErasedPayload(tenant.clone(), payload)).is_some();
-        if call.payloads.iter().copied().any(erased) {
-            return Vec::new();
+        if approval.status == ApprovalStatus::Denied.name() || call.payloads.iter().copied().any(erased) {
+            return;
         }
-        call.modified.clone().unwrap_or_else(|| call.evaluate.inputs.clone())
+        approval.inputs = call.modified.clone().unwrap_or_else(|| call.evaluate.inputs.clone()).into();
+        approval.end_user = call.evaluate.context.end_user().unwrap_or_default().to_owned();
+        let details = ApprovalDetailsRecord::of(view.as_ref(), tenant, &approval.approval_id);
+        approval.question = details.question.and_then(|seq| self.stored_text(seq, QUESTION_ROLE)).unwrap_or_default();
+        approval.answer = details.answer.and_then(|seq| self.stored_text(seq, ANSWER_ROLE)).unwrap_or_default();
     }
 }
 

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use assent_kernel::command::{Caller, Command, CommandBody, Genesis, RequestId, Role as CallerRole};
@@ -44,6 +45,7 @@ fn failed(error: impl core::fmt::Display) -> StartError {
 /// for that long.
 pub async fn run(data: PathBuf, port: u16, idle_max: Option<Duration>) -> Result<(), StartError> {
     let node = start(&data, port, Arc::new(SystemClock)).await?;
+    node.is_local.store(true, Ordering::Relaxed);
     announce(&DevFiles::prepare(&data).map_err(failed)?, &node.config().listen);
     serve::serve(node, idle_max).await
 }

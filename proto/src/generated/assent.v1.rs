@@ -1355,6 +1355,19 @@ pub mod admin_server {
     }
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AnswerQuestionRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub approval_id: ::prost::alloc::string::String,
+    /// The text that the approvers read, at most 16 KiB. It becomes a payload of the entry.
+    #[prost(string, tag = "3")]
+    pub answer: ::prost::alloc::string::String,
+    /// Asserted subject; only with tenant-wide credentials.
+    #[prost(string, tag = "4")]
+    pub subject: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ResolveApprovalRequest {
     #[prost(string, tag = "1")]
     pub request_id: ::prost::alloc::string::String,
@@ -1368,11 +1381,11 @@ pub struct ResolveApprovalRequest {
     /// Conditions of the approval, each as `name:value`.
     #[prost(string, repeated, tag = "5")]
     pub conditions: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// Free-text reason, stored as a payload of the entry.
+    /// Free-text reason, stored as a payload of the entry. With `request-more-info` it is the question, which the agent and other approvers read.
     #[prost(bytes = "bytes", tag = "6")]
     pub justification: ::prost::bytes::Bytes,
     /// With `deny`: a message that the agent reads in the `detail` of its denial, at most 1,000 bytes. It becomes a payload of the entry.
-    /// The agent never reads the justification. Needs kernel version 12.
+    /// The agent never reads a denial's justification. Needs kernel version 12.
     #[prost(string, tag = "7")]
     pub tell_agent: ::prost::alloc::string::String,
 }
@@ -1528,7 +1541,7 @@ pub mod approvals_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Records an approver's vote. An approved call is re-evaluated; the agent gets the result by retrying with the same request id.
+        /// Records an approver's vote. The agent starts an approved call by repeating it, and until it has started, a denial withdraws the approval.
         pub async fn resolve(
             &mut self,
             request: impl tonic::IntoRequest<super::ResolveApprovalRequest>,
@@ -1572,6 +1585,28 @@ pub mod approvals_client {
                 .insert(GrpcMethod::new("assent.v1.Approvals", "ResolveSigned"));
             self.inner.unary(req, path, codec).await
         }
+        /// Records an agent's answer to an approver's question. Needs kernel version 13.
+        pub async fn answer(
+            &mut self,
+            request: impl tonic::IntoRequest<super::AnswerQuestionRequest>,
+        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Approvals/Answer",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Approvals", "Answer"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -1588,7 +1623,7 @@ pub mod approvals_server {
     /// Generated trait containing gRPC methods that should be implemented for use with ApprovalsServer.
     #[async_trait]
     pub trait Approvals: std::marker::Send + std::marker::Sync + 'static {
-        /// Records an approver's vote. An approved call is re-evaluated; the agent gets the result by retrying with the same request id.
+        /// Records an approver's vote. The agent starts an approved call by repeating it, and until it has started, a denial withdraws the approval.
         async fn resolve(
             &self,
             request: tonic::Request<super::ResolveApprovalRequest>,
@@ -1600,6 +1635,14 @@ pub mod approvals_server {
         async fn resolve_signed(
             &self,
             request: tonic::Request<super::ResolveSignedRequest>,
+        ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status> {
+            let _ = request;
+            Err(tonic::Status::unimplemented("this server does not implement the method"))
+        }
+        /// Records an agent's answer to an approver's question. Needs kernel version 13.
+        async fn answer(
+            &self,
+            request: tonic::Request<super::AnswerQuestionRequest>,
         ) -> std::result::Result<tonic::Response<super::RulingResponse>, tonic::Status> {
             let _ = request;
             Err(tonic::Status::unimplemented("this server does not implement the method"))
@@ -1757,6 +1800,51 @@ pub mod approvals_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ResolveSignedSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Approvals/Answer" => {
+                    #[allow(non_camel_case_types)]
+                    struct AnswerSvc<T: Approvals>(pub Arc<T>);
+                    impl<
+                        T: Approvals,
+                    > tonic::server::UnaryService<super::AnswerQuestionRequest>
+                    for AnswerSvc<T> {
+                        type Response = super::RulingResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::AnswerQuestionRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Approvals>::answer(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = AnswerSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -2914,6 +3002,18 @@ pub struct CallContext {
     /// at most 1,024 bytes each. Cannot be combined with token_audience. Kernel version 12.
     #[prost(string, repeated, tag = "15")]
     pub path_roots: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The person whom the agent serves, as the caller claims: 1 to 256 bytes of text. Never take it from the model's output. Approvals and
+    /// refusals apply to one end user. It is recorded as an erasable payload. Kernel version 13.
+    #[prost(string, tag = "16")]
+    pub end_user: ::prost::alloc::string::String,
+    /// The tool has injected or omitted parameters, so an approval without an end user applies only to this call's named run. Ignored before
+    /// kernel version 13.
+    #[prost(bool, tag = "17")]
+    pub hidden_parameters: bool,
+    /// This is the process's first call. On the local development node, or if the policy opts in, the implicit run forgets its strikes. Ignored
+    /// before kernel version 13.
+    #[prost(bool, tag = "18")]
+    pub new_process: bool,
 }
 /// The provenance of data.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3021,6 +3121,9 @@ pub struct EvaluateResponse {
     /// Thousandths of the evaluated contract predicates that passed, as in the entry; absent if none was evaluated.
     #[prost(uint32, optional, tag = "14")]
     pub pass_ratio_milli: ::core::option::Option<u32>,
+    /// For a waiting call, an approver's unanswered question to this end user or run. Answer it with `Approvals.Answer`.
+    #[prost(string, tag = "15")]
+    pub question: ::prost::alloc::string::String,
 }
 /// The terms under which a decided call may run.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -4741,6 +4844,8 @@ pub enum Completion {
     Unknown = 3,
     /// The enforcement point, such as a proxy, does not see the outcome. Needs kernel version 6.
     NotObserved = 4,
+    /// The call has paused, for example to ask its user. An identical call in the same run resumes it, once. Needs kernel version 13.
+    Suspended = 5,
 }
 impl Completion {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -4754,6 +4859,7 @@ impl Completion {
             Self::Failure => "COMPLETION_FAILURE",
             Self::Unknown => "COMPLETION_UNKNOWN",
             Self::NotObserved => "COMPLETION_NOT_OBSERVED",
+            Self::Suspended => "COMPLETION_SUSPENDED",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -4764,6 +4870,7 @@ impl Completion {
             "COMPLETION_FAILURE" => Some(Self::Failure),
             "COMPLETION_UNKNOWN" => Some(Self::Unknown),
             "COMPLETION_NOT_OBSERVED" => Some(Self::NotObserved),
+            "COMPLETION_SUSPENDED" => Some(Self::Suspended),
             _ => None,
         }
     }
@@ -14038,6 +14145,21 @@ pub struct ApprovalInfo {
     /// Its recorded claims.
     #[prost(message, repeated, tag = "20")]
     pub claims: ::prost::alloc::vec::Vec<Detail>,
+    /// While it is granted and its call has not started: the deadline for the start. A denial can withdraw it until then.
+    #[prost(string, tag = "21")]
+    pub start_by: ::prost::alloc::string::String,
+    /// end-user or run, if only a call for the same end user or in the same run can use it.
+    #[prost(string, tag = "22")]
+    pub binding: ::prost::alloc::string::String,
+    /// The end user that the caller claims, until the call starts. Only for approvers, admins and auditors.
+    #[prost(string, tag = "23")]
+    pub end_user: ::prost::alloc::string::String,
+    /// The latest question of an approver. Only for approvers, admins and auditors.
+    #[prost(string, tag = "24")]
+    pub question: ::prost::alloc::string::String,
+    /// The agent's answer to that question. Only for approvers, admins and auditors.
+    #[prost(string, tag = "25")]
+    pub answer: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct LeasesResponse {
@@ -14092,7 +14214,8 @@ pub struct IntentInfo {
     pub environment: ::prost::alloc::string::String,
     #[prost(string, tag = "6")]
     pub tool: ::prost::alloc::string::String,
-    /// waiting: not redeemed; redeemed: running, or no outcome was reported; void: outstanding when the ledger was restored, so it can no longer be redeemed.
+    /// waiting: not redeemed; redeemed: running, or no outcome was reported; suspended: paused until the agent resumes it;
+    /// void: a kill switch, a run's mode, a revocation or a restore prevents it from starting or resuming.
     #[prost(string, tag = "7")]
     pub status: ::prost::alloc::string::String,
     /// The deadline for redeeming the decision.
@@ -14101,6 +14224,9 @@ pub struct IntentInfo {
     /// The credential that redeemed it.
     #[prost(string, tag = "9")]
     pub redeemer: ::prost::alloc::string::String,
+    /// The call's id, which is that of its first decision.
+    #[prost(string, tag = "10")]
+    pub call_id: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct PrincipalsResponse {
@@ -14404,7 +14530,7 @@ pub mod state_client {
             req.extensions_mut().insert(GrpcMethod::new("assent.v1.State", "Leases"));
             self.inner.unary(req, path, codec).await
         }
-        /// Lists unredeemed decisions and executions without an outcome. Their status is `waiting`, `redeemed` or `void`.
+        /// Lists unredeemed decisions and executions without an outcome. Their status is `waiting`, `redeemed`, `suspended` or `void`.
         pub async fn intents(
             &mut self,
             request: impl tonic::IntoRequest<super::ListRequest>,
@@ -14621,7 +14747,7 @@ pub mod state_server {
             let _ = request;
             Err(tonic::Status::unimplemented("this server does not implement the method"))
         }
-        /// Lists unredeemed decisions and executions without an outcome. Their status is `waiting`, `redeemed` or `void`.
+        /// Lists unredeemed decisions and executions without an outcome. Their status is `waiting`, `redeemed`, `suspended` or `void`.
         async fn intents(
             &self,
             request: tonic::Request<super::ListRequest>,

@@ -181,6 +181,14 @@ input: &SEAL_NOW_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_
 /// `Admin`.
 pub static ADMIN: Service = Service {
 name: "Admin", doc: "Administrative commands. Each is recorded as a ledger entry.", methods: &[&ADMIN_CREATE_TENANT, &ADMIN_REGISTER_PRINCIPAL, &ADMIN_DISABLE_PRINCIPAL, &ADMIN_REGISTER_CREDENTIAL, &ADMIN_REVOKE_CREDENTIAL, &ADMIN_OFFER_BUNDLE, &ADMIN_ACTIVATE_BUNDLE, &ADMIN_OPEN_RUN, &ADMIN_CLOSE_RUN, &ADMIN_ENDORSE_KEY, &ADMIN_RETIRE_KEY, &ADMIN_SEAL_NOW] };
+/// `AnswerQuestionRequest`.
+pub static ANSWER_QUESTION_REQUEST: Message = Message {
+name: "AnswerQuestionRequest", doc: "", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "approval_id", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "answer", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The text that the approvers read, at most 16 KiB. It becomes a payload of the entry." },
+Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "Asserted subject; only with tenant-wide credentials." },
+] };
 /// `ResolveApprovalRequest`.
 pub static RESOLVE_APPROVAL_REQUEST: Message = Message {
 name: "ResolveApprovalRequest", doc: "", fields: &[
@@ -189,8 +197,8 @@ Field { name: "approval_id", number: 2, kind: Kind::String, label: Label::Single
 Field { name: "action", number: 3, kind: Kind::Enumeration(&APPROVAL_ACTION), label: Label::Single, choice: None, doc: "" },
 Field { name: "inputs", number: 4, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "With `modify`: the complete replacement arguments." },
 Field { name: "conditions", number: 5, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Conditions of the approval, each as `name:value`." },
-Field { name: "justification", number: 6, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text reason, stored as a payload of the entry." },
-Field { name: "tell_agent", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "With `deny`: a message that the agent reads in the `detail` of its denial, at most 1,000 bytes. It becomes a payload of the entry. The agent never reads the justification. Needs kernel version 12." },
+Field { name: "justification", number: 6, kind: Kind::Bytes, label: Label::Single, choice: None, doc: "Free-text reason, stored as a payload of the entry. With `request-more-info` it is the question, which the agent and other approvers read." },
+Field { name: "tell_agent", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "With `deny`: a message that the agent reads in the `detail` of its denial, at most 1,000 bytes. It becomes a payload of the entry. The agent never reads a denial's justification. Needs kernel version 12." },
 ] };
 /// `ResolveSignedRequest`.
 pub static RESOLVE_SIGNED_REQUEST: Message = Message {
@@ -216,15 +224,19 @@ Value { name: "request-more-info", number: 4 },
 ] };
 /// `Approvals.Resolve`.
 pub static APPROVALS_RESOLVE: Method = Method {
-service: "Approvals", name: "Resolve", path: "/assent.v1.Approvals/Resolve", doc: "Records an approver's vote. An approved call is re-evaluated; the agent gets the result by retrying with the same request id.",
+service: "Approvals", name: "Resolve", path: "/assent.v1.Approvals/Resolve", doc: "Records an approver's vote. The agent starts an approved call by repeating it, and until it has started, a denial withdraws the approval.",
 input: &RESOLVE_APPROVAL_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Approvals.ResolveSigned`.
 pub static APPROVALS_RESOLVE_SIGNED: Method = Method {
 service: "Approvals", name: "ResolveSigned", path: "/assent.v1.Approvals/ResolveSigned", doc: "Records a vote with its signature. An invalid signature refuses the vote. Needs kernel version 12.",
 input: &RESOLVE_SIGNED_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
+/// `Approvals.Answer`.
+pub static APPROVALS_ANSWER: Method = Method {
+service: "Approvals", name: "Answer", path: "/assent.v1.Approvals/Answer", doc: "Records an agent's answer to an approver's question. Needs kernel version 13.",
+input: &ANSWER_QUESTION_REQUEST, output: &RULING_RESPONSE, streams_in: false, streams_out: false };
 /// `Approvals`.
 pub static APPROVALS: Service = Service {
-name: "Approvals", doc: "Approvals. `State.Approvals` lists the pending ones.", methods: &[&APPROVALS_RESOLVE, &APPROVALS_RESOLVE_SIGNED] };
+name: "Approvals", doc: "Approvals. `State.Approvals` lists the pending ones.", methods: &[&APPROVALS_RESOLVE, &APPROVALS_RESOLVE_SIGNED, &APPROVALS_ANSWER] };
 /// `PlaceHoldRequest`.
 pub static PLACE_HOLD_REQUEST: Message = Message {
 name: "PlaceHoldRequest", doc: "", fields: &[
@@ -486,6 +498,9 @@ Field { name: "claims", number: 12, kind: Kind::Message(&CLAIM), label: Label::R
 Field { name: "fulfils", number: 13, kind: Kind::Message(&OBLIGATIONS), label: Label::Single, choice: None, doc: "Obligations that the enforcement point can fulfil; absent if unspecified." },
 Field { name: "cooperative", number: 14, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The agent enforces the decision in its own process." },
 Field { name: "path_roots", number: 15, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Absolute directories that all name the directory against which the enforcement point resolves relative paths: at most 4, of at most 1,024 bytes each. Cannot be combined with token_audience. Kernel version 12." },
+Field { name: "end_user", number: 16, kind: Kind::String, label: Label::Single, choice: None, doc: "The person whom the agent serves, as the caller claims: 1 to 256 bytes of text. Never take it from the model's output. Approvals and refusals apply to one end user. It is recorded as an erasable payload. Kernel version 13." },
+Field { name: "hidden_parameters", number: 17, kind: Kind::Bool, label: Label::Single, choice: None, doc: "The tool has injected or omitted parameters, so an approval without an end user applies only to this call's named run. Ignored before kernel version 13." },
+Field { name: "new_process", number: 18, kind: Kind::Bool, label: Label::Single, choice: None, doc: "This is the process's first call. On the local development node, or if the policy opts in, the implicit run forgets its strikes. Ignored before kernel version 13." },
 ] };
 /// `TaintLabel`.
 pub static TAINT_LABEL: Message = Message {
@@ -545,6 +560,7 @@ Field { name: "detail", number: 11, kind: Kind::String, label: Label::Single, ch
 Field { name: "redemption", number: 12, kind: Kind::Message(&RULING_RESPONSE), label: Label::Single, choice: None, doc: "The result of the requested redemption; absent if no call may run." },
 Field { name: "token", number: 13, kind: Kind::String, label: Label::Single, choice: None, doc: "The requested token (docs/formats/tokens.md); empty if no call may run or the decision is already redeemed." },
 Field { name: "pass_ratio_milli", number: 14, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "Thousandths of the evaluated contract predicates that passed, as in the entry; absent if none was evaluated." },
+Field { name: "question", number: 15, kind: Kind::String, label: Label::Single, choice: None, doc: "For a waiting call, an approver's unanswered question to this end user or run. Answer it with `Approvals.Answer`." },
 ] };
 /// `DecisionTerms`.
 pub static DECISION_TERMS: Message = Message {
@@ -868,6 +884,7 @@ Value { name: "success", number: 1 },
 Value { name: "failure", number: 2 },
 Value { name: "unknown", number: 3 },
 Value { name: "not-observed", number: 4 },
+Value { name: "suspended", number: 5 },
 ] };
 /// `Execution.Redeem`.
 pub static EXECUTION_REDEEM: Method = Method {
@@ -2090,6 +2107,11 @@ Field { name: "signatures_required", number: 17, kind: Kind::Bool, label: Label:
 Field { name: "modified", number: 18, kind: Kind::Bool, label: Label::Single, choice: None, doc: "While pending: whether an approver has replaced the agent's arguments." },
 Field { name: "issuer", number: 19, kind: Kind::String, label: Label::Single, choice: None, doc: "While pending: the issuer that verified the caller, if any." },
 Field { name: "claims", number: 20, kind: Kind::Message(&DETAIL), label: Label::Repeated, choice: None, doc: "Its recorded claims." },
+Field { name: "start_by", number: 21, kind: Kind::String, label: Label::Single, choice: None, doc: "While it is granted and its call has not started: the deadline for the start. A denial can withdraw it until then." },
+Field { name: "binding", number: 22, kind: Kind::String, label: Label::Single, choice: None, doc: "end-user or run, if only a call for the same end user or in the same run can use it." },
+Field { name: "end_user", number: 23, kind: Kind::String, label: Label::Single, choice: None, doc: "The end user that the caller claims, until the call starts. Only for approvers, admins and auditors." },
+Field { name: "question", number: 24, kind: Kind::String, label: Label::Single, choice: None, doc: "The latest question of an approver. Only for approvers, admins and auditors." },
+Field { name: "answer", number: 25, kind: Kind::String, label: Label::Single, choice: None, doc: "The agent's answer to that question. Only for approvers, admins and auditors." },
 ] };
 /// `LeasesResponse`.
 pub static LEASES_RESPONSE: Message = Message {
@@ -2126,9 +2148,10 @@ Field { name: "run_id", number: 3, kind: Kind::String, label: Label::Single, cho
 Field { name: "subject", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "environment", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "tool", number: 6, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
-Field { name: "status", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "waiting: not redeemed; redeemed: running, or no outcome was reported; void: outstanding when the ledger was restored, so it can no longer be redeemed." },
+Field { name: "status", number: 7, kind: Kind::String, label: Label::Single, choice: None, doc: "waiting: not redeemed; redeemed: running, or no outcome was reported; suspended: paused until the agent resumes it; void: a kill switch, a run's mode, a revocation or a restore prevents it from starting or resuming." },
 Field { name: "expires", number: 8, kind: Kind::String, label: Label::Single, choice: None, doc: "The deadline for redeeming the decision." },
 Field { name: "redeemer", number: 9, kind: Kind::String, label: Label::Single, choice: None, doc: "The credential that redeemed it." },
+Field { name: "call_id", number: 10, kind: Kind::String, label: Label::Single, choice: None, doc: "The call's id, which is that of its first decision." },
 ] };
 /// `PrincipalsResponse`.
 pub static PRINCIPALS_RESPONSE: Message = Message {
@@ -2230,7 +2253,7 @@ service: "State", name: "Leases", path: "/assent.v1.State/Leases", doc: "Lists g
 input: &LIST_REQUEST, output: &LEASES_RESPONSE, streams_in: false, streams_out: false };
 /// `State.Intents`.
 pub static STATE_INTENTS: Method = Method {
-service: "State", name: "Intents", path: "/assent.v1.State/Intents", doc: "Lists unredeemed decisions and executions without an outcome. Their status is `waiting`, `redeemed` or `void`.",
+service: "State", name: "Intents", path: "/assent.v1.State/Intents", doc: "Lists unredeemed decisions and executions without an outcome. Their status is `waiting`, `redeemed`, `suspended` or `void`.",
 input: &LIST_REQUEST, output: &INTENTS_RESPONSE, streams_in: false, streams_out: false };
 /// `State.Principals`.
 pub static STATE_PRINCIPALS: Method = Method {

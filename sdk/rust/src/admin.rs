@@ -143,6 +143,8 @@ commands! {
     resolve_approval(ResolveApprovalRequest) -> RulingResponse via ApprovalsClient as resolve;
     /// A signed vote; [`crate::signing::VoteDraft`] makes the request.
     resolve_signed(ResolveSignedRequest) -> RulingResponse via ApprovalsClient;
+    /// Answers an approver's question about a waiting call.
+    answer(AnswerQuestionRequest) -> RulingResponse via ApprovalsClient;
     /// Keeps a value in memory.
     memory_write(MemoryWriteRequest) -> RulingResponse via MemoryClient as write;
     /// Reads a value, or asks to query an external store.

@@ -113,6 +113,7 @@ impl DraftState {
     pub(super) fn assume_executed(&mut self, recorded: &Recorded) {
         let (decision, decision_id) = (recorded.entry.seq, recorded.entry.event_id.clone());
         let request = ToolRequest {
+            call: None,
             audience: None,
             codes: Vec::new(),
             decision,
@@ -122,6 +123,7 @@ impl DraftState {
             verdict: Verdict::Allow,
         };
         let response = ToolResponse {
+            call: None,
             codes: Vec::new(),
             decision,
             decision_id,

@@ -191,7 +191,7 @@ fn type_of_name(name: Name, bound: &[Type]) -> Type {
     match name {
         Name::Args | Name::Claims => Type::Map,
         Name::Tool | Name::Class | Name::Action | Name::Category | Name::RiskTier | Name::Subject => Type::Text,
-        Name::Environment | Name::RunMode | Name::Issuer => Type::Text,
+        Name::Environment | Name::RunMode | Name::Issuer | Name::EndUser => Type::Text,
         Name::Actions | Name::Chain | Name::Taint | Name::Labels => Type::Texts,
         Name::Time | Name::RiskMilli => Type::Number,
         Name::RunCalls | Name::RunDenied | Name::RunEgress | Name::RunSensitiveReads => Type::Number,

@@ -194,6 +194,7 @@ impl<'a> Evaluation<'a> {
             Name::Labels => {
                 Val::List(situation.labels.iter().map(|label| Val::Text(Cow::Borrowed(label.as_str()))).collect())
             }
+            Name::EndUser => Val::Text(Cow::Borrowed(situation.end_user.unwrap_or_default())),
             Name::Issuer => Val::Text(Cow::Borrowed(situation.identity.map_or("", |known| known.issuer.as_str()))),
             Name::Claims => {
                 let claims = situation.identity.map_or(&[][..], |known| &known.claims);

@@ -62,6 +62,7 @@ enum Name {
     Labels,
     Issuer,
     Claims,
+    EndUser,
     /// A variable of a comprehension, counted from the outermost.
     Bound(u32),
 }
@@ -203,10 +204,20 @@ impl Cel {
 
     /// Whether it reads the caller's verified identity.
     pub(super) fn reads_identity(&self) -> bool {
-        fn reads(expr: &Expr) -> bool {
-            matches!(expr.kind, Kind::Name(Name::Issuer | Name::Claims)) || expr.parts().into_iter().any(reads)
+        self.reads(&[Name::Issuer, Name::Claims])
+    }
+
+    /// Whether it reads the call's end user.
+    pub(super) fn reads_end_user(&self) -> bool {
+        self.reads(&[Name::EndUser])
+    }
+
+    fn reads(&self, names: &[Name]) -> bool {
+        fn within(expr: &Expr, names: &[Name]) -> bool {
+            matches!(&expr.kind, Kind::Name(name) if names.contains(name))
+                || expr.parts().into_iter().any(|part| within(part, names))
         }
-        reads(&self.root)
+        within(&self.root, names)
     }
 
     /// Whether the condition holds for the call.

@@ -341,7 +341,7 @@ impl Parser<'_> {
 }
 
 /// Every name that a condition can use: resolving and what messages list are one table.
-const NAMES: [(&str, Option<&str>, Name); 21] = [
+const NAMES: [(&str, Option<&str>, Name); 22] = [
     ("args", None, Name::Args),
     ("tool", None, Name::Tool),
     ("class", None, Name::Class),
@@ -350,6 +350,7 @@ const NAMES: [(&str, Option<&str>, Name); 21] = [
     ("category", None, Name::Category),
     ("risk_tier", None, Name::RiskTier),
     ("subject", None, Name::Subject),
+    ("end_user", None, Name::EndUser),
     ("chain", None, Name::Chain),
     ("environment", None, Name::Environment),
     ("taint", None, Name::Taint),

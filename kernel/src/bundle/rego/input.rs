@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use regorus::Value as Rego;
 
 use super::convert;
+use crate::bundle::Situation;
 use crate::bundle::identity::claims_object;
-use crate::terms::issuer::VerifiedIdentity;
 use crate::value::{Object, Value};
 
 /// The input document, see `docs/schemas/rego-input.json`. Everything in it is committed or comes from the bundle.
@@ -77,14 +77,19 @@ fn optional(text: Option<&str>) -> Rego {
 }
 
 /// How many nodes the document has, counted before it is made: its values, and its texts by their length.
-pub(super) fn nodes(input: &RegoInput<'_>, identity: Option<&VerifiedIdentity>) -> u64 {
+pub(super) fn nodes(input: &RegoInput<'_>, situation: &Situation<'_>) -> u64 {
     /// Everything besides arguments and lists.
     const FIXED_NODES: u64 = 40;
     let texts = |items: &[&str]| items.iter().map(|text| text_nodes(text)).fold(0, u64::saturating_add);
     let lists = texts(input.chain).saturating_add(texts(input.taint)).saturating_add(texts(input.labels));
-    let identity = identity
+    let identity = situation
+        .identity
         .map_or(0, |known| members_nodes(&claims_object(&known.claims)).saturating_add(text_nodes(&known.issuer)));
-    members_nodes(input.args).saturating_add(lists).saturating_add(identity).saturating_add(FIXED_NODES)
+    members_nodes(input.args)
+        .saturating_add(lists)
+        .saturating_add(identity)
+        .saturating_add(texts(situation.end_user.as_slice()))
+        .saturating_add(FIXED_NODES)
 }
 
 fn text_nodes(text: &str) -> u64 {
@@ -111,10 +116,10 @@ fn value_nodes(value: &Value) -> u64 {
 const TOLD_BYTES_PER_NODE: u64 = 64;
 
 /// The document; `None` when a number in the arguments would lose digits.
-pub(super) fn document(input: &RegoInput<'_>, identity: Option<&VerifiedIdentity>) -> Option<Rego> {
+pub(super) fn document(input: &RegoInput<'_>, situation: &Situation<'_>) -> Option<Rego> {
     let RegoInput { tool, run, .. } = input;
     // Absent for all other callers, so that their document is the same in every kernel version.
-    let identity = match identity {
+    let identity = match situation.identity {
         Some(known) => {
             let claims = convert::object_to_rego(&claims_object(&known.claims))?;
             Some(("identity", object([("claims", claims), ("issuer", Rego::from(known.issuer.as_str()))])))
@@ -150,5 +155,7 @@ pub(super) fn document(input: &RegoInput<'_>, identity: Option<&VerifiedIdentity
             ]),
         ),
     ];
-    Some(object(members.into_iter().chain(identity)))
+    Some(object(
+        members.into_iter().chain(identity).chain(situation.end_user.map(|user| ("end_user", Rego::from(user)))),
+    ))
 }

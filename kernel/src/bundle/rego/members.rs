@@ -4,9 +4,9 @@ use crate::bundle::error::nearest_hint;
 
 /// Every member that is not a closed object.
 #[rustfmt::skip]
-const LEAVES: [&str; 20] = [
-    "args", "chain", "context.labels", "context.risk_milli", "environment", "identity.claims", "identity.issuer",
-    "run.calls", "run.denied", "run.egress",
+const LEAVES: [&str; 21] = [
+    "args", "chain", "context.labels", "context.risk_milli", "end_user", "environment", "identity.claims",
+    "identity.issuer", "run.calls", "run.denied", "run.egress",
     "run.mode", "run.sensitive_reads", "subject", "taint", "time_ns", "tool.actions", "tool.category", "tool.class",
     "tool.name", "tool.risk_tier",
 ];

@@ -36,8 +36,8 @@ use regorus::rvm::Program;
 use regorus::rvm::instructions::Instruction;
 use regorus::{Engine, Rc, Value as Rego};
 
+use crate::bundle::Situation;
 use crate::bundle::meaning::Meaning;
-use crate::terms::issuer::VerifiedIdentity;
 use crate::value::Object;
 
 use error::Collected;
@@ -158,12 +158,12 @@ impl RegoPolicy {
 
     /// [`RegoPolicy::eval`], and how many units it took. These may be somewhat more than the budget: a loop counts with all of its rounds.
     pub fn eval_counted(&self, input: &RegoInput<'_>, budget: u64) -> (RegoVote, u64) {
-        self.eval_as(input, None, budget)
+        self.eval_as(input, &Situation::default(), budget)
     }
 
-    /// [`RegoPolicy::eval_counted`] with `input.identity`.
-    fn eval_as(&self, input: &RegoInput<'_>, identity: Option<&VerifiedIdentity>, budget: u64) -> (RegoVote, u64) {
-        let (end, spent) = self.evaluate(input, identity, budget);
+    /// [`RegoPolicy::eval_counted`] with `input.identity` and `input.end_user`.
+    fn eval_as(&self, input: &RegoInput<'_>, situation: &Situation<'_>, budget: u64) -> (RegoVote, u64) {
+        let (end, spent) = self.evaluate(input, situation, budget);
         (self.vote(&end), spent)
     }
 
@@ -177,8 +177,8 @@ impl RegoPolicy {
     }
 
     /// What the policy returns for a call and, if that is not a decision, why not.
-    fn explain(&self, input: &RegoInput<'_>, identity: Option<&VerifiedIdentity>, budget: u64) -> Vec<String> {
-        let (end, entry) = (self.evaluate(input, identity, budget).0, &self.entry);
+    fn explain(&self, input: &RegoInput<'_>, situation: &Situation<'_>, budget: u64) -> Vec<String> {
+        let (end, entry) = (self.evaluate(input, situation, budget).0, &self.entry);
         let line = match (&end, &self.shape) {
             (run::End::Value(value), Some(shape)) => return shape.explain(value),
             (run::End::Value(Rego::Undefined), None) => {
@@ -194,13 +194,13 @@ impl RegoPolicy {
         vec![format!("rego: {line}")]
     }
 
-    fn evaluate(&self, input: &RegoInput<'_>, identity: Option<&VerifiedIdentity>, budget: u64) -> (run::End, u64) {
-        let told = input::nodes(input, identity);
+    fn evaluate(&self, input: &RegoInput<'_>, situation: &Situation<'_>, budget: u64) -> (run::End, u64) {
+        let told = input::nodes(input, situation);
         let mut fuel = fuel::Fuel::new(budget.min(BUDGET_MAX), told.saturating_add(self.data_nodes));
         if fuel.told(told).is_err() {
             return (run::End::Exhausted, 0);
         }
-        let Some(mut document) = input::document(input, identity) else {
+        let Some(mut document) = input::document(input, situation) else {
             let cause = "a number in the arguments cannot be represented exactly".to_owned();
             return (run::End::Failed(cause), fuel.spent());
         };

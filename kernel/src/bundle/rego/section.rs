@@ -124,8 +124,7 @@ impl CompiledBundle {
         if work.rego() == 0 {
             return RegoVote::BudgetExhausted;
         }
-        let (vote, spent) =
-            with_input(call, facts, |input| policy.eval_as(input, facts.situation().identity, work.rego()));
+        let (vote, spent) = with_input(call, facts, |input| policy.eval_as(input, &facts.situation(), work.rego()));
         work.spend_rego(spent);
         vote
     }
@@ -139,7 +138,7 @@ impl CompiledBundle {
     pub(in crate::bundle) fn explain_rego(&self, call: &Call<'_>, facts: &impl Facts) -> Vec<String> {
         let Some(policy) = &self.rego else { return Vec::new() };
         let mut lines =
-            with_input(call, facts, |input| policy.explain(input, facts.situation().identity, limits::BUDGET_DEFAULT));
+            with_input(call, facts, |input| policy.explain(input, &facts.situation(), limits::BUDGET_DEFAULT));
         if let RegoVote::Vote(decision) = self.rego_vote(call, facts, &Work::default()) {
             for obligation in &decision.obligations {
                 let fault = match params(&obligation.params) {

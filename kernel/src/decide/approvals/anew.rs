@@ -22,7 +22,7 @@ use crate::event::{
 };
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
-use crate::rules::{Rules, version_in_force};
+use crate::rules::{Rules, Version, version_in_force};
 use crate::stamp::Purpose;
 use crate::state::keys::PendingCall;
 use crate::state::{Record, StateKey, StateRead};
@@ -65,18 +65,23 @@ pub(super) fn decide_anew<S: StateRead>(
         granted: Granted { votes: consent.votes, roles: &consent.roles },
         conditions: &consent.conditions,
         signed: signatures::are_demanded(ctx.state, &waited.caller.tenant, waited.approval),
+        is_charged: consent.is_charged,
     });
-    let PendingCall { latches, rates, .. } = pending;
-    let again = Some(EarlierAttempt { latches, rates, modified: modified.is_some(), still_waits: false });
+    let again = Some(EarlierAttempt { modified: modified.is_some(), ..EarlierAttempt::of(pending) });
     let (caller, identity, request_id) = (waited.caller, waited.identity, waited.request_id);
     let asked = CallRequest { caller, identity, request_id, evaluate: &agreed_to, arguments: None, again, approved_by };
     evaluate::decide_call(ctx, &asked, events)?;
+    let has_lifecycle = Version::in_force(ctx.state).has_call_lifecycle();
+    if has_lifecycle {
+        name_call(events, waited.first);
+    }
     let Some(event) = events.last_mut() else { return Ok(()) };
     let salt: [u8; 32] = ctx.command.stamp.derive(Purpose::RequestSalt, 0);
     let (role, content_type) = (SALT_ROLE, "application/octet-stream".to_owned());
     event.payloads.push(PayloadIntent { role, content_type, bytes: salt.to_vec() });
     let Event { body: EventBody::Decision(body), payloads, .. } = event else { return Ok(()) };
     body.effects.replaces = Some(waited.first.to_owned());
+    body.effects.call = has_lifecycle.then(|| waited.first.to_owned());
     if body.effective >= Verdict::Compute
         && let Some(consent) = consent
     {
@@ -98,6 +103,15 @@ pub(super) fn decide_anew<S: StateRead>(
         }
     }
     Ok(())
+}
+
+/// Names the call in the approval request among the events.
+pub(super) fn name_call(events: &mut [Event], first: &str) {
+    for event in events {
+        if let EventBody::ApprovalRequested(body) = &mut event.body {
+            body.decision = Some(first.to_owned());
+        }
+    }
 }
 
 /// The bundle that decides in an environment.

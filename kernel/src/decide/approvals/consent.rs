@@ -1,17 +1,23 @@
 //! What enough people have agreed to, and whether their word still counts.
 
-use assent_ledger::ids::TenantId;
+use assent_ledger::ids::{TenantId, Time};
 
 use super::conditions::TokenTerms;
+use super::eligibility::{self, APPROVER};
+use super::policy_change::is_older;
 use super::{signatures, stricter};
 use crate::bundle::CompiledBundle;
+use crate::command::Role;
 use crate::decide::context::Context;
 use crate::decide::control::killed;
 use crate::decide::credentials;
 use crate::decide::people::once_each;
 use crate::decide::subjects::of_subject;
-use crate::state::keys::{ApprovalRecord, RestoredRecord, Vote};
+use crate::evolve::standing_of;
+use crate::rules::Version;
+use crate::state::keys::{ApprovalRecord, ApprovalStatus, RestoredRecord, Vote};
 use crate::state::{Record, StateKey, StateRead};
+use crate::terms::issuer::is_exchanged_by;
 
 /// What enough people have agreed to.
 pub(super) struct Consent {
@@ -23,6 +29,8 @@ pub(super) struct Consent {
     pub(super) votes: u32,
     /// The roles that they were asked for and hold; may repeat.
     pub(super) roles: Vec<String>,
+    /// See [`GrantedApproval::is_charged`](crate::decide::call::GrantedApproval::is_charged).
+    pub(super) is_charged: bool,
 }
 
 /// Whether so many people with these roles are enough for an approval, at the level of what is reported by now.
@@ -51,6 +59,40 @@ pub(super) fn still_counts(state: &impl StateRead, tenant: &TenantId, approval: 
         && !RestoredRecord::voids(state, vote.seq)
         && !is_stopped(state, tenant, &vote.approver)
         && signatures::still_holds(state, tenant, approval, vote)
+        && is_still_eligible(state, tenant, approval, vote)
+}
+
+/// Whether a person who voted under an earlier policy could cast the same vote under the one in force.
+fn is_still_eligible(state: &impl StateRead, tenant: &TenantId, approval: &str, vote: &Vote) -> bool {
+    let found = state.named(StateKey::Approval, tenant, &[approval]);
+    let Some(Record::Approval(known)) = found.as_deref() else { return true };
+    if !Version::in_force(state).has_call_lifecycle() || !is_older(state, tenant, known) {
+        return true;
+    }
+    let bundle = match state.named(StateKey::ActiveBundle, tenant, &[&known.environment]).as_deref() {
+        Some(Record::ActiveBundle(active)) => state.bundle(&active.bundle),
+        _ => None,
+    };
+    let is_approver = || match state.named(StateKey::CredentialName, tenant, &[&vote.credential]).as_deref() {
+        Some(Record::CredentialName(name)) => matches!(
+            state.get(&StateKey::Credential(name.token_hash)).as_deref(),
+            Some(Record::Credential(credential)) if credential.role == Role::Approver
+        ),
+        // Only exchanged credentials leave the state.
+        _ => is_exchanged_by(&vote.credential, Role::Approver, Some(&vote.approver)),
+    };
+    let needs_credential = vote.roles.iter().any(|role| role == APPROVER);
+    let held = eligibility::roles(known, bundle.as_deref(), &vote.approver, needs_credential && is_approver());
+    vote.roles.iter().all(|role| held.contains(role))
+        && !eligibility::is_involved(state, tenant, known, bundle.as_deref(), &vote.approver)
+}
+
+/// The deadline for starting the call of a granted approval; `None` once the call has started, or the approval has ended.
+pub fn grant_deadline(state: &impl StateRead, tenant: &TenantId, approval: &str, now: Time) -> Option<Time> {
+    let found = state.named(StateKey::Approval, tenant, &[approval]);
+    let is_granted = matches!(found.as_deref(), Some(Record::Approval(known)) if known.status == ApprovalStatus::Used);
+    let (_, standing) = is_granted.then(|| standing_of(state, tenant, approval))??;
+    Some(standing.expires).filter(|expires| *expires > now)
 }
 
 /// The votes that count for an approval now, one for each person.

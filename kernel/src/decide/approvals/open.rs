@@ -5,14 +5,16 @@ use std::sync::Arc;
 use assent_ledger::ids::{TenantId, Time};
 
 use super::standing::{refusal, waits_already};
-use super::{approval, policy_hash, signatures};
+use super::{approval, binding, policy_hash, signatures};
 use crate::bundle::ApprovalNeed;
 use crate::decide::call::CallRequest;
 use crate::decide::context::Context;
 use crate::event::{ApprovalRequested, Event, EventBody, PolicyDecision};
-use crate::limits::{APPROVAL_ROLES_MAX, APPROVALS_PER_SUBJECT_MAX, APPROVERS_MAX};
+use crate::limits::{APPROVAL_ROLES_MAX, APPROVALS_PER_SUBJECT_MAX, APPROVERS_MAX, INDEXED_APPROVALS_MAX};
 use crate::reason::ReasonCode;
+use crate::rules::Version;
 use crate::stamp::Purpose;
+use crate::standing::{digest_of_approved, end_users};
 use crate::state::keys::{ApprovalRecord, ApprovalStatus};
 use crate::state::{Record, StateKey, StateRead};
 use crate::verdict::Verdict;
@@ -39,13 +41,15 @@ pub(in crate::decide) fn attach<S: StateRead>(
         body.codes.push(ReasonCode::SignaturesRequired);
     }
     let is_signed = body.codes.contains(&ReasonCode::SignaturesRequired);
-    let is_as_strict = |id: &String| !is_signed || signatures::are_demanded(ctx.state, tenant, id);
-    if let Some(id) = waits_already(ctx, asked, &need).filter(is_as_strict) {
+    let has_lifecycle = Version::in_force(ctx.state).has_call_lifecycle();
+    let is_as_strict = |(id, _): &(String, String)| !is_signed || signatures::are_demanded(ctx.state, tenant, id);
+    if let Some((id, call)) = waits_already(ctx, asked, &need).filter(is_as_strict) {
         if !is_signed && signatures::are_demanded(ctx.state, tenant, &id) {
             // An approver's modification has reached a rule that the agent's own arguments do not.
             body.codes.push(ReasonCode::SignaturesRequired);
         }
         body.effects.approval = Some(id);
+        body.effects.call = has_lifecycle.then_some(call);
         body.effects.token_expires = None;
         return;
     }
@@ -53,17 +57,20 @@ pub(in crate::decide) fn attach<S: StateRead>(
     if body.effects.refusal.is_some() {
         return deny(body, ReasonCode::ApprovalDenied);
     }
-    if waiting(ctx, asked, &subject, events) >= APPROVALS_PER_SUBJECT_MAX {
-        return deny(body, ReasonCode::RateExceeded);
+    let bundle = body.bundle.and_then(|hash| ctx.state.bundle(&hash));
+    let most = bundle.as_ref().map_or(APPROVALS_PER_SUBJECT_MAX, |bundle| bundle.approvals().max_waiting);
+    if is_full(ctx, asked, &subject, most, events) {
+        deny(body, ReasonCode::RateExceeded);
+        return body.codes.extend(has_lifecycle.then_some(ReasonCode::TooManyWaiting));
     }
     let id = ctx.command.stamp.derive_uuid(Purpose::Approval, 0);
-    let bundle = body.bundle.and_then(|hash| ctx.state.bundle(&hash));
     let seconds = bundle.map_or(need.expires_seconds, |bundle| bundle.approvals().waits_seconds(need.expires_seconds));
     let texts = |names: &[Arc<str>]| -> Vec<String> {
         names.iter().take(APPROVAL_ROLES_MAX).map(|name| name.to_string()).collect()
     };
     let request = ApprovalRequested {
         approval: id.clone(),
+        binding: binding::of_call(ctx, asked),
         chain: body.effects.chain.clone(),
         decision: None,
         environment: body.environment.clone(),
@@ -96,8 +103,14 @@ pub(super) fn recount(body: &mut PolicyDecision, from: &str, to: &'static str) {
     body.effects.counts.iter_mut().filter(|name| **name == from).for_each(|name| *name = to);
 }
 
-/// How many of the subject's approvals wait. One that ends with the same command leaves its place to what takes it.
-fn waiting<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, subject: &str, events: &[Event]) -> usize {
+/// Whether `most` of the subject's approvals wait. One that ends with the same command leaves its place to what takes it.
+fn is_full<S: StateRead>(
+    ctx: &Context<'_, S>,
+    asked: &CallRequest<'_>,
+    subject: &str,
+    most: usize,
+    events: &[Event],
+) -> bool {
     let key = StateKey::LeaseIndex(asked.caller.tenant.clone(), subject.to_owned());
     let ends = |id: &str| {
         events.iter().any(|event| match &event.body {
@@ -108,11 +121,10 @@ fn waiting<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, subject:
     };
     let tenant = &asked.caller.tenant;
     let waits = |id: &str| approval(ctx, tenant, id).is_some_and(|known| known.status == ApprovalStatus::Pending);
-    match ctx.state.get(&key).as_deref() {
-        Some(Record::LeaseIndex(index)) if index.approvals.len() < APPROVALS_PER_SUBJECT_MAX => index.approvals.len(),
-        Some(Record::LeaseIndex(index)) => index.approvals.iter().filter(|id| waits(id) && !ends(id)).count(),
-        _ => 0,
-    }
+    let call = asked.evaluate.context.end_user().and_then(|_| digest_of_approved(subject, asked.evaluate));
+    call.is_some_and(|call| end_users(ctx.state, tenant, &call).aliases.len() >= INDEXED_APPROVALS_MAX)
+        || matches!(ctx.state.get(&key).as_deref(), Some(Record::LeaseIndex(index))
+            if index.approvals.len() >= most && index.approvals.iter().filter(|id| waits(id) && !ends(id)).count() >= most)
 }
 
 /// Whether people are asked about a call of this run, and still have time to answer.
@@ -156,6 +168,7 @@ pub(in crate::decide) fn held<S: StateRead>(
         && waits.tool == now.tool
         && waits.content_type == now.content_type
         && waits.inputs == now.inputs
-        && waits.context.on_behalf_of == now.context.on_behalf_of;
+        && waits.context.on_behalf_of == now.context.on_behalf_of
+        && waits.context.end_user() == now.context.end_user();
     if same { Ok(()) } else { Err(ReasonCode::RequestMismatch) }
 }

@@ -2,32 +2,31 @@
 
 use std::sync::Arc;
 
-use assent_ledger::ids::TenantId;
+use assent_ledger::ids::{TenantId, Time};
 
-use super::anew::{WaitedCall, active, decide_anew};
-use super::consent::{Consent, is_enough, is_stopped, still_counts};
+use super::anew::{WaitedCall, active, decide_anew, name_call};
+use super::consent::{Consent, grant_deadline, is_enough, is_stopped, still_counts};
+use super::policy_change::{Requirement, is_older, requirement};
 use super::signatures::{self, VoteProof};
-use super::{approval, conditions, policy_hash, stricter};
+use super::{approval, conditions, eligibility, stricter};
 use crate::bundle::{ApprovalNeed, CompiledBundle};
-use crate::command::{ApprovalAction, ApprovalCommand, Caller, Role};
+use crate::command::{ApprovalAction, ApprovalCommand, Caller, Role, VerifiedIdentity};
+use crate::decide::call::CallRequest;
 use crate::decide::context::Context;
 use crate::decide::control::{is_erased, killed};
 use crate::decide::grants::{quarantined, reason};
 use crate::decide::people::{may_be_same, once_each};
 use crate::event::{
-    ApprovalVoid, Event, EventBody, HitlDecision, MODIFIED_ROLE, PayloadIntent, REFUSAL_ROLE, VoidReason,
+    Binding, Event, EventBody, HitlDecision, MODIFIED_ROLE, PayloadIntent, QUESTION_ROLE, REFUSAL_ROLE, VoidReason,
 };
 use crate::limits::CONDITIONS_MAX;
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
-use crate::rules::{Rules, version_in_force};
-use crate::state::keys::{ApprovalRecord, ApprovalStatus, PendingCall, RunMode, Vote};
+use crate::rules::{Rules, Version, version_in_force};
+use crate::state::keys::{ApprovalDetailsRecord, ApprovalRecord, ApprovalStatus, PendingCall, RunMode, Vote};
 use crate::state::{Record, StateKey, StateRead};
 use crate::value::{Object, parse_object};
 use crate::verdict::Verdict;
-
-/// The role that every approver's credential holds, whatever the bundle says.
-const APPROVER: &str = "approver";
 
 /// An answer to an approval that exists.
 struct AnsweredApproval<'a> {
@@ -78,7 +77,7 @@ pub(in crate::decide) fn resolve<S: StateRead>(
     };
     let plain =
         |code, status| Heard { code, counted: true, status, roles: Vec::new(), votes: answer.known.votes.len() };
-    if let Some(why) = void(ctx, &answer) {
+    if let Some(why) = void(ctx, &answer).filter(|_| answer.known.status == ApprovalStatus::Pending) {
         let heard_now = Heard { counted: false, ..plain(ReasonCode::ApprovalVoid, ApprovalStatus::Void) };
         return Ok(vec![heard(ctx, &answer, heard_now), voided(ctx, &answer, why)]);
     }
@@ -99,6 +98,7 @@ fn may_answer<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>)
     match known.status {
         ApprovalStatus::Pending if known.expires <= ctx.now => return Err(ReasonCode::ApprovalExpired),
         ApprovalStatus::Pending => {}
+        ApprovalStatus::Used if withdraws(ctx, answer) => {}
         ApprovalStatus::Used => return Err(ReasonCode::ApprovalConsumed),
         ApprovalStatus::Denied => return Err(ReasonCode::ApprovalDenied),
         ApprovalStatus::Expired => return Err(ReasonCode::ApprovalExpired),
@@ -111,42 +111,18 @@ fn may_answer<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>)
     }
     let bundle = answer.bundle(ctx);
     let bundle = bundle.as_deref();
-    separate(ctx, answer, bundle, person)?;
-    let mut roles: Vec<&str> = bundle.map(|bundle| bundle.roles(person).collect()).unwrap_or_default();
-    if ctx.command.caller.role == Role::Approver {
-        roles.push(APPROVER);
+    if eligibility::is_involved(ctx.state, answer.tenant, known, bundle, person) {
+        return Err(ReasonCode::SeparationOfDuties);
     }
-    let asked_for = |role: &str| match known.roles.as_slice() {
-        [] => role == APPROVER,
-        asked => asked.iter().any(|known| known == role),
-    };
-    let mut held: Vec<String> = roles.into_iter().filter(|role| asked_for(role)).map(str::to_owned).collect();
-    held.sort();
-    held.dedup();
+    let held = eligibility::roles(known, bundle, person, ctx.command.caller.role == Role::Approver);
     if held.is_empty() { Err(ReasonCode::ApproverNotPermitted) } else { Ok(held) }
 }
 
-/// Nobody agrees to a call that is made by, for, or under the responsibility of themselves.
-fn separate<S: StateRead>(
-    ctx: &Context<'_, S>,
-    answer: &AnsweredApproval<'_>,
-    bundle: Option<&CompiledBundle>,
-    person: &str,
-) -> Result<(), ReasonCode> {
-    let known = &answer.known;
-    for subject in core::iter::once(&known.subject).chain(&known.chain) {
-        let principal = ctx.state.get(&StateKey::Principal(answer.tenant.clone(), subject.clone()));
-        let owner = match principal.as_deref() {
-            Some(Record::Principal(principal)) => principal.owner.clone(),
-            _ => None,
-        };
-        let declared = bundle.and_then(|bundle| bundle.owner(subject));
-        let mut involved = [Some(subject.as_str()), owner.as_deref(), declared].into_iter().flatten();
-        if involved.any(|other| may_be_same(ctx.state, answer.tenant, person, other)) {
-            return Err(ReasonCode::SeparationOfDuties);
-        }
-    }
-    Ok(())
+/// Whether the answer denies a granted approval whose call has not started.
+fn withdraws<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>) -> bool {
+    matches!(answer.command.action, ApprovalAction::Deny | ApprovalAction::DenyWithMessage(_))
+        && has_lifecycle(ctx)
+        && grant_deadline(ctx.state, answer.tenant, &answer.command.approval, ctx.now).is_some()
 }
 
 /// Whether the call cannot be made any more, whatever people say.
@@ -170,7 +146,7 @@ fn void<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>) -> Op
         match ctx.state.get(&StateKey::Run((*tenant).clone(), run_id.clone())).as_deref() {
             Some(Record::Run(run)) if run.mode < RunMode::Quarantined => {}
             // The call can be asked for again in another run.
-            Some(Record::Run(run)) if run.is_closed() && !run.quarantined && approvals_stand(ctx) => {}
+            Some(Record::Run(run)) if run.is_closed() && !run.quarantined && outlives_run(ctx, answer) => {}
             _ => return Some(VoidReason::Run),
         }
     }
@@ -205,7 +181,7 @@ fn agreed<S: StateRead>(
     let Some(Record::PendingCall(call)) = call.as_deref() else { return Err(Refusal::ApprovalUnknown) };
     let votes = answer.known.votes.len();
     let refuse = |code| Heard { code, counted: false, status: ApprovalStatus::Pending, roles: Vec::new(), votes };
-    if answer.known.policy != policy_hash(ctx.state, answer.tenant, &answer.known.environment) {
+    if is_superseded(ctx, answer, call) {
         return under_another_policy(ctx, answer, call);
     }
     let args = match arguments(ctx, answer, call) {
@@ -254,9 +230,57 @@ fn agreed<S: StateRead>(
         ApprovalAction::Modify(inputs) => Some(inputs),
         _ => call.modified.as_ref(),
     };
-    let consent = Consent { terms, conditions: all, votes: u32::try_from(votes).unwrap_or(u32::MAX), roles: held };
+    let votes = u32::try_from(votes).unwrap_or(u32::MAX);
+    let consent = Consent { terms, conditions: all, votes, roles: held, is_charged: false };
+    if has_lifecycle(ctx) {
+        return grant(ctx, answer, (call, modified), &consent, events);
+    }
     decide_waiting(ctx, answer, call, modified, Some(&consent), &mut events)?;
     Ok(events)
+}
+
+/// Completes the events of the vote that grants an approval. The call is decided when it starts. Modified arguments are new to the policy, so
+/// they are tried now: if they are denied or need more approvers, that decision is recorded instead of the grant.
+fn grant<S: StateRead>(
+    ctx: &Context<'_, S>,
+    answer: &AnsweredApproval<'_>,
+    (call, modified): (&PendingCall, Option<&Vec<u8>>),
+    consent: &Consent,
+    mut events: Vec<Event>,
+) -> Result<Vec<Event>, Refusal> {
+    const TRANSIENT: [ReasonCode; 3] = [ReasonCode::RunClosed, ReasonCode::RateExceeded, ReasonCode::BudgetExceeded];
+    if modified.is_some() {
+        let mut tried = events.clone();
+        tried.push(voided(ctx, answer, VoidReason::Policy));
+        decide_waiting(ctx, answer, call, modified, Some(consent), &mut tried)?;
+        if matches!(tried.last().map(|event| &event.body), Some(EventBody::Decision(body))
+            if body.effective <= Verdict::Escalate && !body.codes.iter().any(|code| TRANSIENT.contains(code)))
+        {
+            return Ok(tried);
+        }
+    }
+    let after = |micros: u64| Time(ctx.now.0.saturating_add(micros));
+    // A vote at the last moment still leaves the agent time to start.
+    let longest = answer.known.expires.max(after(stricter::token_micros(answer.bundle(ctx).as_deref())));
+    let asked = consent.terms.expires_in_seconds.map(|seconds| after(seconds.saturating_mul(1_000_000)));
+    if let Some(EventBody::HitlDecision(vote)) = events.first_mut().map(|event| &mut event.body) {
+        vote.expires = Some(asked.map_or(longest, |asked| asked.min(longest)));
+    }
+    Ok(events)
+}
+
+/// Whether the policy in force does not accept the votes on this approval. Before kernel version 13 no other policy does.
+fn is_superseded<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>, call: &PendingCall) -> bool {
+    let is_other = || {
+        let (caller, identity) = caller_of(ctx, answer, call);
+        let asked = CallRequest {
+            caller: &caller,
+            identity: identity.as_ref(),
+            ..CallRequest::of(ctx.command, &call.evaluate)
+        };
+        requirement(ctx, &asked, (&answer.command.approval, call), answer.proof.is_some()) == Requirement::Other
+    };
+    is_older(ctx.state, answer.tenant, &answer.known) && (!has_lifecycle(ctx) || is_other())
 }
 
 /// The arguments that are agreed to: they fit the tool, and differ only where an approver may change them.
@@ -316,34 +340,43 @@ fn decide_waiting<S: StateRead>(
 ) -> Result<(), Refusal> {
     let mut evaluate = pending.evaluate.clone();
     evaluate.context.approval_id = None;
-    let subject = evaluate.subject.clone();
+    let (caller, identity) = caller_of(ctx, answer, pending);
+    let (first, identity) = (&answer.known.decision, identity.as_ref());
+    let (approval, request_id) = (&answer.command.approval, pending.request_id);
+    let waited =
+        WaitedCall { approval, first, caller: &caller, identity, request_id, evaluate: &evaluate, pending, modified };
+    decide_anew(ctx, &waited, consent, events)?;
+    name_call(events, first);
+    Ok(())
+}
+
+/// The caller of a waiting call, and its verified identity.
+fn caller_of<S: StateRead>(
+    ctx: &Context<'_, S>,
+    answer: &AnsweredApproval<'_>,
+    pending: &PendingCall,
+) -> (Caller, Option<VerifiedIdentity>) {
     let caller = Caller {
         tenant: answer.tenant.clone(),
-        subject: subject.filter(|_| pending.attested),
+        subject: pending.evaluate.subject.clone().filter(|_| pending.attested),
         attested: pending.attested,
         role: Role::Agent,
         credential: "approval".to_owned(),
     };
-    let first = &answer.known.decision;
-    let (approval, request_id) = (&answer.command.approval, pending.request_id);
-    let stored = ctx.state.named(StateKey::PendingIdentity, answer.tenant, &[approval]);
-    let identity = match stored.as_deref() {
-        Some(Record::PendingIdentity(known)) => Some(&known.identity),
-        _ => None,
-    };
-    let waited =
-        WaitedCall { approval, first, caller: &caller, identity, request_id, evaluate: &evaluate, pending, modified };
-    decide_anew(ctx, &waited, consent, events)?;
-    for event in events {
-        if let EventBody::ApprovalRequested(body) = &mut event.body {
-            body.decision = Some(first.clone());
-        }
+    match ctx.state.named(StateKey::PendingIdentity, answer.tenant, &[&answer.command.approval]).as_deref() {
+        Some(Record::PendingIdentity(known)) => (caller, Some(known.identity.clone())),
+        _ => (caller, None),
     }
-    Ok(())
 }
 
-fn approvals_stand<S: StateRead>(ctx: &Context<'_, S>) -> bool {
+/// Whether a call in another run can use the approval.
+fn outlives_run<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>) -> bool {
     Rules::of(version_in_force(ctx.state)).approvals_stand
+        && ApprovalDetailsRecord::of(ctx.state, answer.tenant, &answer.command.approval).binding != Some(Binding::Run)
+}
+
+fn has_lifecycle<S: StateRead>(ctx: &Context<'_, S>) -> bool {
+    Version::in_force(ctx.state).has_call_lifecycle()
 }
 
 /// The entries of a vote that counts: the vote, and its signature if it has one. An invalid signature refuses the vote.
@@ -373,6 +406,7 @@ fn heard<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>, hear
         counted: heard.counted,
         credential: ctx.command.caller.credential.clone(),
         decision: known.decision.clone(),
+        expires: None,
         required: known.required,
         roles: heard.roles,
         status: heard.status,
@@ -392,16 +426,12 @@ fn heard<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>, hear
     if is_payload {
         event.payloads.extend(crate::event::conditions::payload(&command.conditions));
     }
-    event.payloads.extend(reason(&command.justification));
+    let is_question = command.action == ApprovalAction::RequestMoreInfo && heard.counted && has_lifecycle(ctx);
+    let named = |text: PayloadIntent| if is_question { PayloadIntent { role: QUESTION_ROLE, ..text } } else { text };
+    event.payloads.extend(reason(&command.justification).map(named));
     event
 }
 
 fn voided<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>, reason: VoidReason) -> Event {
-    let body = ApprovalVoid {
-        approval: answer.command.approval.clone(),
-        decision: answer.known.decision.clone(),
-        reason,
-        subject: answer.known.subject.clone(),
-    };
-    Event { run_id: answer.known.run_id.clone(), ..ctx.event(answer.tenant, body) }
+    super::voided(ctx, &answer.command.approval, &answer.known, reason)
 }

@@ -1,6 +1,6 @@
 //! The signatures of votes.
 
-use assent_ledger::hash::sha256;
+use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::TenantId;
 use assent_ledger::signing::{
     Signature, SigningError, VOTE_SALT_ROLE, VoteSigned, VoteStatement, arguments_commitment, conditions_commitment,
@@ -21,6 +21,12 @@ pub(in crate::decide) type VoteProof<'a> = (&'a [u8; 32], &'a Signature);
 /// Whether only signed votes count in favour of an approval.
 pub(super) fn are_demanded(state: &impl StateRead, tenant: &TenantId, approval: &str) -> bool {
     ApprovalSignaturesRecord::of(state, tenant, approval).is_some_and(|record| record.demanded)
+}
+
+/// The bundle that an approval's votes sign, if it has or needs signed votes, or `signs` adds one.
+pub(super) fn signed_bundle(state: &impl StateRead, tenant: &TenantId, approval: &str, signs: bool) -> Option<Hash> {
+    let record = ApprovalSignaturesRecord::of(state, tenant, approval)?;
+    (signs || record.demanded || !record.votes.is_empty()).then_some(record.bundle)
 }
 
 /// Whether an earlier vote's key has stayed enrolled since it signed, or the vote needs no signature.

@@ -3,10 +3,13 @@
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::{Seq, TenantId, Time};
 
-use crate::event::{EventBody, HitlDecision, conditions};
+use super::consent::grant_deadline;
+use crate::event::{Binding, EventBody, HitlDecision, conditions};
 use crate::reason::ReasonCode;
+use crate::rules::Version;
 use crate::state::keys::{
-    ApprovalStatus, DecidedRecord, DecisionStatusRecord, DecisionTerms, ReplacedDecision, RequestRecord,
+    ApprovalDetailsRecord, ApprovalStatus, DecidedRecord, DecisionStatusRecord, DecisionTerms, ReplacedDecision,
+    RequestRecord,
 };
 use crate::state::{Record, StateKey, StateRead};
 use crate::verdict::Verdict;
@@ -14,7 +17,7 @@ use crate::verdict::Verdict;
 /// The current status of an escalated decision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DecisionState {
-    /// It waits for this approval.
+    /// It waits for this approval, or from kernel version 13 on for its start once the approval is granted.
     Pending {
         /// The approval.
         approval: String,
@@ -37,7 +40,7 @@ pub fn decision_state(state: &impl StateRead, tenant: &TenantId, decision: &str,
     let waits = match state.get(&StateKey::Approval(tenant.clone(), approval.clone())).as_deref() {
         Some(Record::Approval(known)) => known.status == ApprovalStatus::Pending && known.expires > now,
         _ => false,
-    };
+    } || grant_deadline(state, tenant, &approval, now).is_some();
     Some(if waits { DecisionState::Pending { approval } } else { DecisionState::Expired })
 }
 
@@ -109,16 +112,21 @@ pub(in crate::decide) fn current(
     let Some(decided) = row.decided.as_ref().filter(|decided| decided.terms.approval.is_some()) else { return row };
     let became = decision_state(state, tenant, &decided.decision_id, now)
         .or_else(|| decision_state(state, tenant, &first_decision(state, tenant, decided)?, now));
+    let denied = |code| {
+        let terms = Box::new(DecisionTerms::nothing(Verdict::Deny));
+        Some(DecidedRecord { verdict: Verdict::Deny, codes: vec![code], terms, ..decided.clone() })
+    };
     match became {
+        // The refusal's entry has the approver's message, which is not for another conversation.
+        Some(DecisionState::Replaced(later)) if is_others_refusal(state, tenant, decided, &later.decided) => {
+            RequestRecord { decided: denied(ReasonCode::ApprovalDenied), ..row }
+        }
         Some(DecisionState::Replaced(ReplacedDecision { seq, decided })) => {
             RequestRecord { first_seq: seq, count: 1, decided: Some(decided), ..row }
         }
-        Some(DecisionState::Expired) => {
-            let mut decided = decided.clone();
-            decided.verdict = Verdict::Deny;
-            decided.codes = vec![ReasonCode::ApprovalExpired];
-            decided.terms = Box::new(DecisionTerms::nothing(Verdict::Deny));
-            RequestRecord { decided: Some(decided), ..row }
+        Some(DecisionState::Expired) => RequestRecord { decided: denied(ReasonCode::ApprovalExpired), ..row },
+        Some(DecisionState::Pending { approval }) if is_lapsed_grant(state, tenant, &approval) => {
+            RequestRecord { decided: denied(ReasonCode::ApprovalVoid), ..row }
         }
         Some(DecisionState::Pending { approval }) => {
             let mut decided = decided.clone();
@@ -127,4 +135,19 @@ pub(in crate::decide) fn current(
         }
         None => row,
     }
+}
+
+/// Whether a granted approval did not start its call when the request was repeated: somebody in the call was stopped since.
+fn is_lapsed_grant(state: &impl StateRead, tenant: &TenantId, approval: &str) -> bool {
+    let found = state.named(StateKey::Approval, tenant, &[approval]);
+    matches!(found.as_deref(), Some(Record::Approval(known)) if known.status == ApprovalStatus::Used)
+}
+
+/// Whether `later` is the refusal of a request from another run, which `own` has joined without an end user.
+fn is_others_refusal(state: &impl StateRead, tenant: &TenantId, own: &DecidedRecord, later: &DecidedRecord) -> bool {
+    let binding = || ApprovalDetailsRecord::of(state, tenant, own.terms.approval.as_deref()?).binding;
+    later.codes == [ReasonCode::ApprovalDenied]
+        && later.run_id != own.run_id
+        && Version::in_force(state).has_call_lifecycle()
+        && binding() != Some(Binding::EndUser)
 }

@@ -17,11 +17,14 @@ pub(super) fn check(asked: &CallRequest<'_>, judged: &mut Judgement) {
     if judged.outcome.verdict == Verdict::Deny {
         return;
     }
-    let registered = asked.evaluate.context.fulfils.as_deref().unwrap_or_default();
-    let can = |kind: &str| BY_THE_LEDGER.contains(&kind) || registered.iter().any(|known| known == kind);
-    if judged.outcome.obligations.iter().any(|known| known.required && !can(&known.kind)) {
+    if judged.outcome.obligations.iter().any(|known| known.required && !can_fulfil(asked, &known.kind)) {
         against(&mut judged.outcome, ReasonCode::ObligationUnsupported);
     }
+}
+
+/// Whether the ledger or the call's enforcement point fulfils an obligation.
+pub(super) fn can_fulfil(asked: &CallRequest<'_>, kind: &str) -> bool {
+    BY_THE_LEDGER.contains(&kind) || asked.evaluate.context.fulfils.iter().flatten().any(|known| known == kind)
 }
 
 /// The obligations as the decision's entry has them.

@@ -73,11 +73,16 @@ impl<S: StateRead> Facts for EvaluationContext<'_, S> {
             authority: self.cover.authority.as_deref(),
             adjusted: Some(self.adjusted),
             identity: self.asked.identity,
+            end_user: context.end_user(),
         }
     }
 
     fn accumulated(&self, key: &str, per: Per, value: Option<&Hash>) -> Accumulated {
-        self.scope.read(self.state, key, per, value)
+        if self.asked.is_charged() { Accumulated::default() } else { self.scope.read(self.state, key, per, value) }
+    }
+
+    fn ignores_negative_amounts(&self) -> bool {
+        Version::in_force(self.state).has_safe_sums()
     }
 
     fn written(&self) -> Option<&Object> {

@@ -1,5 +1,7 @@
 //! From what was found about a call to the entry that says so.
 
+use std::borrow::Cow;
+
 use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::TenantId;
 
@@ -9,7 +11,8 @@ use crate::codec::Writer;
 use crate::command::{CallContext, Evaluate};
 use crate::decide::call::CallRequest;
 use crate::event::{
-    ACCUMULATE_ROLE, CONTEXT_ROLE, Event, INPUT_ROLE, PayloadIntent, PolicyDecision, REPLACEMENT_ROLE, ShownRules,
+    ACCUMULATE_ROLE, CONTEXT_ROLE, END_USER_ROLE, Event, INPUT_ROLE, PayloadIntent, PolicyDecision, REPLACEMENT_ROLE,
+    ShownRules,
 };
 use crate::limits::RULES_SHOWN_MAX;
 use crate::stamp::{Purpose, Stamp};
@@ -107,10 +110,14 @@ pub(super) fn counts(asked: &CallRequest<'_>, judged: &Judgement) -> Vec<&'stati
 fn payloads(evaluate: &Evaluate) -> Vec<PayloadIntent> {
     let content_type = evaluate.content_type.clone();
     let mut payloads = vec![PayloadIntent { role: INPUT_ROLE, content_type, bytes: evaluate.inputs.clone() }];
-    if *evaluate.context != CallContext::default() {
+    let mut context = Cow::Borrowed(&*evaluate.context);
+    // The end user has a payload of its own, so that readers need no codec for it and an erasure removes nothing else.
+    let end_user = evaluate.context.end_user().and_then(|_| context.to_mut().conversation.end_user.take());
+    if *context != CallContext::default() {
         let content_type = "application/vnd.assent.call-context".to_owned();
-        payloads.push(PayloadIntent { role: CONTEXT_ROLE, content_type, bytes: evaluate.context.encode() });
+        payloads.push(PayloadIntent { role: CONTEXT_ROLE, content_type, bytes: context.encode() });
     }
+    payloads.extend(end_user.map(|name| PayloadIntent::text(END_USER_ROLE, name)));
     payloads
 }
 

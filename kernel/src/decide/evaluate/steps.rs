@@ -15,9 +15,10 @@ use crate::decide::control::settings;
 use crate::decide::grants::Cover;
 use crate::event::RunModeChanged;
 use crate::reason::ReasonCode;
-use crate::rules::{Rules, version_in_force};
-use crate::state::StateRead;
+use crate::rules::{Rules, Version, version_in_force};
 use crate::state::keys::RunMode;
+use crate::state::{StateKey, StateRead};
+use crate::verdict::Verdict;
 
 /// Takes a call through the steps. An error is structural and final.
 pub(super) fn steps<S: StateRead>(
@@ -91,6 +92,7 @@ fn checked<S: StateRead>(
             if !judged.observe && !meets_conditions(asked, judged) {
                 judged.outcome = Outcome::deny(ReasonCode::ApprovalDenied);
             }
+            uphold_refusal(ctx, asked, called.subject, judged);
             room::enforce(ctx, asked, called.subject, judged);
         }
         Err(code) => judged.outcome = Outcome::deny(code),
@@ -106,6 +108,19 @@ fn checked<S: StateRead>(
     obligations::check(asked, judged);
     runaway::weigh(called, ctx.now, judged);
     behaviour::mode_change(called, judged)
+}
+
+/// Denies a call that a person has just refused and that a new policy would let run. One that needs approval is denied when it asks for it.
+fn uphold_refusal<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, subject: &str, judged: &mut Judgement) {
+    let applies = judged.effective() > Verdict::Escalate
+        && asked.approved_by.is_none()
+        // The index lists refused approvals, and most subjects have none.
+        && ctx.state.named(StateKey::LeaseIndex, &asked.caller.tenant, &[subject]).is_some()
+        && Version::in_force(ctx.state).has_call_lifecycle();
+    judged.effects.refusal = applies.then(|| approvals::refusal(ctx, asked)).flatten();
+    if judged.effects.refusal.is_some() {
+        (judged.outcome, judged.soft) = (Outcome::deny(ReasonCode::ApprovalDenied), false);
+    }
 }
 
 /// Whether what is to run in the place of a call that people have agreed to is what they tied their word to: they saw the call, not this.

@@ -6,7 +6,7 @@ use super::payload::{bytes, stand_in};
 use crate::command::{ApprovalAction, ApprovalCommand, CommandBody, GrantCommand, GrantTerms, Role, SigningCommand};
 use crate::event::{
     CONDITIONS_ROLE, CONSTRAINTS_ROLE, CapabilityDelegated, CapabilityRevoked, EventBody, GrantRuled, HitlDecision,
-    JUSTIFICATION_ROLE, MODIFIED_ROLE, REFUSAL_ROLE, conditions,
+    JUSTIFICATION_ROLE, MODIFIED_ROLE, QUESTION_ROLE, REFUSAL_ROLE, conditions,
 };
 use crate::reason::ReasonCode;
 use crate::replay::finding::Why;
@@ -87,7 +87,10 @@ pub(super) fn answer(
         approval: body.approval.clone(),
         action,
         conditions,
-        justification: stand_in(recorded, JUSTIFICATION_ROLE, payloads).unwrap_or_default(),
+        justification: [JUSTIFICATION_ROLE, QUESTION_ROLE]
+            .into_iter()
+            .find_map(|role| stand_in(recorded, role, payloads))
+            .unwrap_or_default(),
     };
     let Some(next @ Recorded { body: Some(EventBody::VoteSigned(signed)), .. }) = next else {
         return Ok(CommandBody::Approval(Box::new(vote)));

@@ -5,7 +5,7 @@ use assent_ledger::ids::{Seq, Time};
 use super::message::pair_text;
 use crate::codec::{Bytes, List, Text, choice, record};
 use crate::limits::{
-    APPROVALS_PER_SUBJECT_MAX, CHAIN_MAX, LEASE_ACTIONS_MAX, LEASE_CONSTRAINTS_BYTES_MAX, LEASES_PER_SUBJECT_MAX,
+    CHAIN_MAX, INDEXED_APPROVALS_MAX, LEASE_ACTIONS_MAX, LEASE_CONSTRAINTS_BYTES_MAX, LEASES_PER_SUBJECT_MAX,
     NAME_BYTES_MAX, SUBJECT_BYTES_MAX,
 };
 
@@ -46,7 +46,7 @@ record! {
         /// Ids of its leases. Dead ones leave when room is needed or their time comes.
         pub leases: Vec<String> as List<Text<NAME_BYTES_MAX>, LEASES_PER_SUBJECT_MAX>,
         /// Ids of the approvals that its calls wait for.
-        pub approvals: Vec<String> as List<Text<NAME_BYTES_MAX>, APPROVALS_PER_SUBJECT_MAX>,
+        pub approvals: Vec<String> as List<Text<NAME_BYTES_MAX>, INDEXED_APPROVALS_MAX>,
     }
 }
 

@@ -3,6 +3,7 @@
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId, Time};
 
+use super::call::CallProgress;
 use super::recent_calls::CallDigest;
 use crate::codec::{Appended, List, Plain, Text, record};
 use crate::limits::{
@@ -58,6 +59,8 @@ record! {
         pub redeemed: Option<RedeemedRecord>,
         /// The call whose repetitions its result belongs to, from kernel version 12 on; otherwise zeros.
         pub call: CallDigest as Appended,
+        /// The call's id and what it keeps, from kernel version 13 on. `call` is never zeros then.
+        pub progress: CallProgress as Appended,
     }
 
     /// Where kernel version 9 began. Earlier decisions keep their place in the state trie until they end, so that activating moves nothing.
@@ -92,5 +95,20 @@ impl OutstandingRecord {
     /// Whether it was redeemed and its outcome is not known: an open intent.
     pub const fn is_open_intent(&self) -> bool {
         self.redeemed.is_some()
+    }
+
+    /// Whether its executor has suspended it.
+    pub const fn is_suspended(&self) -> bool {
+        self.progress.suspended_until.is_some()
+    }
+
+    /// The call's id, which is that of its first decision.
+    pub fn call_id(&self) -> &str {
+        if self.progress.id.is_empty() { &self.decision_id } else { &self.progress.id }
+    }
+
+    /// The call's id as an entry has it: absent if it is this decision's.
+    pub(crate) fn other_call_id(&self) -> Option<String> {
+        (self.call_id() != self.decision_id).then(|| self.progress.id.clone())
     }
 }

@@ -8,8 +8,8 @@ use crate::limits::{BUDGETS_PER_CALL_MAX, INPUTS_BYTES_MAX, LATCHES_MAX, NAME_BY
 use crate::terms::request_id::RequestId;
 
 /// Most payloads that a waiting call is made up of: arguments and context as they were asked for, other arguments that were asked about, and those that
-/// an approver has put in their place.
-const PAYLOADS_MAX: usize = 4;
+/// an approver has put in their place; and one more for an end user.
+const PAYLOADS_MAX: usize = 5;
 
 record! {
     /// A call that waits.
@@ -45,7 +45,7 @@ impl PendingCall {
         self.modified = Some(inputs);
         // What the caller asked for comes first, and stays. Of arguments that others took the place of, a commitment may stay with it: that
         // they are erased voids a call that is not about them any more, which is safe.
-        self.payloads.truncate(PAYLOADS_MAX - 1);
+        self.payloads.truncate(PAYLOADS_MAX - 2 + usize::from(self.evaluate.context.end_user().is_some()));
         self.payloads.extend(payload);
     }
 }

@@ -89,6 +89,20 @@ impl RunRecord {
         self.mode == RunMode::Restricted && self.tally.restriction == Restriction::Strikes
     }
 
+    /// Whether it remembers strikes or repetitions, which [`forget_strikes`](Self::forget_strikes) would remove.
+    pub(crate) const fn has_strikes_or_repeats(&self) -> bool {
+        self.counters.strikes > 0 || self.shadow.strikes > 0 || !self.tally.repeats.is_empty()
+    }
+
+    /// Forgets strikes, the restriction that they caused, and repetitions. Taint, budgets and other restrictions stay.
+    pub(crate) fn forget_strikes(&mut self) {
+        if self.is_restricted_by_strikes() {
+            (self.mode, self.tally.restriction) = (RunMode::Normal, Restriction::Unknown);
+        }
+        (self.counters.strikes, self.shadow.strikes) = (0, 0);
+        self.tally = Tally { restriction: self.tally.restriction, ..Tally::default() };
+    }
+
     /// Whether restricting it for another cause changes something: a restriction for strikes does not bind calls that are only observed.
     pub fn is_tightened_by(&self, to: RunMode) -> bool {
         to == RunMode::Restricted && self.is_restricted_by_strikes()

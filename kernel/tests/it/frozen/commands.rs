@@ -32,7 +32,7 @@ fn every_command_has_its_bytes() {
     let bodies = [ledger(), tenants(), control(), runs(), calls(), grants(), messages(), memory()].concat();
     let bodies =
         [bodies, super::identity::commands(), super::signing::commands(), super::retention::commands()].concat();
-    let mut commands: Vec<Command> = bodies.into_iter().map(command).collect();
+    let mut commands: Vec<Command> = bodies.into_iter().chain(super::lifecycle::commands()).map(command).collect();
     let mut unnamed = command(CommandBody::Tick);
     unnamed.caller = Caller { subject: None, attested: false, role: Role::Node, ..unnamed.caller };
     commands.push(unnamed);
@@ -209,6 +209,7 @@ fn runs() -> Vec<CommandBody> {
 /// A call that says all that one can.
 pub fn full_call() -> Evaluate {
     let context = CallContext {
+        conversation: assent_kernel::command::Conversation::default(),
         span_id: some("span"),
         parent_decision: some("parent-decision"),
         on_behalf_of: texts(["nearest", "origin"]),

@@ -33,6 +33,7 @@ fn every_event_has_its_bytes() {
         super::identity::events(),
         super::signing::events(),
         super::retention::events(),
+        super::lifecycle::events(),
     ]
     .concat();
     for body in &bodies {

@@ -99,6 +99,7 @@ fn decisions() -> Vec<EventBody> {
 
 fn executions() -> Vec<EventBody> {
     let request = ToolRequest {
+        call: None,
         audience: some("audience"),
         codes: vec![ReasonCode::TokenVoid, ReasonCode::Redeemed],
         decision: Seq(12),
@@ -109,6 +110,7 @@ fn executions() -> Vec<EventBody> {
     };
     let fulfilled = |kind: &str, n| Fulfilled { kind: kind.into(), proof: hash(n) };
     let response = ToolResponse {
+        call: None,
         codes: vec![ReasonCode::ObligationUnsupported, ReasonCode::Redeemed],
         decision: Seq(12),
         decision_id: "decision".into(),
@@ -123,6 +125,7 @@ fn executions() -> Vec<EventBody> {
         verdict: Verdict::Allow,
     };
     let least = ToolResponse {
+        call: None,
         fulfilled: Vec::new(),
         missing: Vec::new(),
         taint: Vec::new(),
@@ -130,7 +133,7 @@ fn executions() -> Vec<EventBody> {
         usage: None,
         ..response.clone()
     };
-    let token = |decision, id: &str| ExpiredToken { decision: Seq(decision), decision_id: id.into() };
+    let token = |decision, id: &str| ExpiredToken { call: None, decision: Seq(decision), decision_id: id.into() };
     vec![
         request.clone().into(),
         ToolRequest { audience: None, tool: None, ..request }.into(),
@@ -142,6 +145,7 @@ fn executions() -> Vec<EventBody> {
 
 fn approvals() -> Vec<EventBody> {
     let requested = ApprovalRequested {
+        binding: None,
         approval: "approval".into(),
         chain: texts(["nearest", "origin"]),
         decision: some("decision"),
@@ -156,6 +160,7 @@ fn approvals() -> Vec<EventBody> {
         tool: "tool".into(),
     };
     let least = ApprovalRequested {
+        binding: None,
         chain: Vec::new(),
         decision: None,
         fields: Vec::new(),
@@ -163,6 +168,7 @@ fn approvals() -> Vec<EventBody> {
         ..requested.clone()
     };
     let answer = HitlDecision {
+        expires: None,
         action: "approve",
         approval: "approval".into(),
         approver: "approver".into(),

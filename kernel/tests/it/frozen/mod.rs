@@ -9,6 +9,7 @@ mod events_of_agents;
 mod events_of_calls;
 mod heads;
 mod identity;
+mod lifecycle;
 mod numbers;
 mod parts;
 mod policies;

@@ -66,6 +66,7 @@ fn requests() -> Vec<(StateKey, Record)> {
 
 fn outstanding() -> Vec<(StateKey, Record)> {
     let full = OutstandingRecord {
+        progress: assent_kernel::state::keys::CallProgress::default(),
         tenant: tenant(),
         decision_id: "decision".into(),
         run_id: "run".into(),

@@ -39,6 +39,7 @@ fn rows() -> Vec<Row> {
         super::identity::records(),
         super::signing::records(),
         super::retention::records(),
+        super::lifecycle::records(),
     ]
     .concat()
 }
@@ -125,4 +126,7 @@ kinds! {
     StateKey::Offboarded(_) => "offboarded",
     StateKey::Signers(_) => "signers",
     StateKey::ApprovalSignatures(..) => "approval-signatures",
+    StateKey::ApprovalDetails(..) => "approval-details",
+    StateKey::EndUsers(..) => "end-users",
+    StateKey::SuspendedCalls(..) => "suspended-calls",
 }

@@ -91,20 +91,25 @@ pub fn lease(request: &ListRequest, lease_id: String, record: Record) -> Option<
 
 /// An outstanding decision.
 pub fn intent(request: &ListRequest, seq: Seq, record: OutstandingRecord, is_void: bool) -> Option<v1::IntentInfo> {
-    let unredeemed = if is_void { "void" } else { "waiting" };
-    let status = if record.redeemed.is_some() { "redeemed" } else { unredeemed };
+    let status = match &record.redeemed {
+        _ if is_void => "void",
+        _ if record.is_suspended() => "suspended",
+        Some(_) => "redeemed",
+        None => "waiting",
+    };
     if !wanted(&request.subject, &record.subject) || !wanted(&request.status, status) {
         return None;
     }
     Some(v1::IntentInfo {
         seq: seq.0,
+        call_id: record.call_id().to_owned(),
         decision_id: record.decision_id,
         run_id: record.run_id,
         subject: record.subject,
         environment: record.environment,
         tool: record.tool,
         status: status.to_owned(),
-        expires: record.expires.to_string(),
+        expires: record.progress.suspended_until.unwrap_or(record.expires).to_string(),
         redeemer: record.redeemed.map(|redeemed| redeemed.redeemer).unwrap_or_default(),
     })
 }

@@ -116,6 +116,7 @@ pub static ROUTES: &[Route] = &[
     post("/v1/leases/{lease_id}/revoke", &describe::CAPABILITIES_REVOKE),
     post("/v1/approvals/{approval_id}/resolve", &describe::APPROVALS_RESOLVE),
     post("/v1/approvals/{approval_id}/resolve-signed", &describe::APPROVALS_RESOLVE_SIGNED),
+    post("/v1/approvals/{approval_id}/answer", &describe::APPROVALS_ANSWER),
     post("/v1/signers/request", &describe::CONTROL_REQUEST_APPROVER_KEY),
     post("/v1/tenants/{tenant}/signers", &describe::CONTROL_CHANGE_SIGNERS),
     get("/v1/retention", &describe::ARCHIVE_RETENTION),

@@ -18,6 +18,7 @@ pub(super) fn entries(view: &Generation) -> Result<BTreeSet<Seq>, StoreError> {
         StateKey::PendingCall,
         StateKey::ConditionPayloads,
         StateKey::Approval,
+        StateKey::ApprovalDetails,
         StateKey::DecisionStatus,
     ];
     let others = [StateKey::Outstanding(0), StateKey::RefusedCall(TenantId::system(), Hash::default())];
@@ -30,6 +31,7 @@ pub(super) fn entries(view: &Generation) -> Result<BTreeSet<Seq>, StoreError> {
                 (_, Record::PendingCall(call)) => commitments.extend(&call.payloads),
                 (_, Record::ConditionPayloads(conditions)) => commitments.extend(&conditions.payloads),
                 (_, Record::Approval(approval)) => entries.extend(approval.votes.iter().map(|vote| vote.seq)),
+                (_, Record::ApprovalDetails(details)) => entries.extend(details.question.iter().chain(&details.answer)),
                 (_, Record::DecisionStatus(status)) => entries.extend(status.replaced.as_ref().map(|later| later.seq)),
                 (_, Record::RefusedCall(refusal)) => entries.push(refusal.entry),
                 (StateKey::Outstanding(seq), Record::Outstanding(_)) => entries.push(Seq(*seq)),

@@ -14,6 +14,9 @@ use super::super::{Dice, World, admin, agent};
 use super::once_in;
 use super::seen::recent;
 
+/// Suspensions need kernel version 13; `call_model` generates them.
+const OUTCOMES: [Completion; 4] = [Completion::Success, Completion::Failure, Completion::Unknown, Completion::NotObserved];
+
 /// What redeems a decision, if nothing is to run in the call's place.
 pub fn token_of(command: &Command, answer: &CommandAnswer) -> Option<Redeem> {
     let CommandBody::Evaluate(call) = &command.body else { return None };
@@ -47,7 +50,7 @@ pub fn execution(world: &World, dice: &mut Dice) -> (Caller, CommandBody) {
     let known = recent(dice, &world.seen.tokens, 4);
     let (asker, token) = known.unwrap_or_else(|| (agent("acme", Some("agent-1")), unknown()));
     if once_in(dice, 8) {
-        let (decision_id, status) = (token.decision_id, dice.pick(&Completion::ALL));
+        let (decision_id, status) = (token.decision_id, dice.pick(&OUTCOMES));
         let settle = ExecutionCommand::Settle { decision_id, seq: token.seq, status, justification: b"asked".to_vec() };
         let caller = if once_in(dice, 8) { asker } else { admin(asker.tenant.as_str()) };
         return (caller, CommandBody::Execution(Box::new(settle)));
@@ -61,7 +64,7 @@ pub fn execution(world: &World, dice: &mut Dice) -> (Caller, CommandBody) {
         _ => ExecutionCommand::Complete(Complete {
             decision_id: token.decision_id,
             seq: token.seq,
-            status: dice.pick(&Completion::ALL),
+            status: dice.pick(&OUTCOMES),
             duration_ms: dice.below(9_000),
             content_type: "text/plain".into(),
             output: b"what the tool returned".to_vec(),

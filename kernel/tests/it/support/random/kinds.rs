@@ -68,6 +68,7 @@ kinds! {
         CommandBody::Cosigned(_) => "cosigned",
         CommandBody::Anchored(_) => "anchored",
         CommandBody::Tick => "tick",
+        CommandBody::AnswerQuestion(_) => "answer-question",
     } elsewhere {
         CommandBody::Control(_)
         | CommandBody::Grant(_)

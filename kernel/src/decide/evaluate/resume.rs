@@ -1,0 +1,105 @@
+//! A call that is identical to a suspended one resumes it: it is allowed on the same terms, and nothing is approved or charged again.
+
+use assent_ledger::ids::{Seq, Time};
+
+use super::judgement::{Judgement, ReplacementCall};
+use super::{called, identity, obligations, record};
+use crate::bundle::Outcome;
+use crate::command::{CallContext, Evaluate};
+use crate::decide::call::CallRequest;
+use crate::decide::context::Context;
+use crate::decide::execution::may_continue;
+use crate::event::{CONDITIONS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, Event, PayloadIntent, REPLACEMENT_ROLE};
+use crate::evolve::digest_of_inputs;
+use crate::limits::TOKEN_MICROS;
+use crate::reason::ReasonCode;
+use crate::state::keys::{OutstandingRecord, SuspendedCallsRecord};
+use crate::state::{Record, StateKey, StateRead};
+use crate::value::parse_object;
+use crate::verdict::Verdict;
+
+/// The decision that resumes a call. Without one, such as after a kill switch, the call is decided as a new one.
+pub(super) fn decide<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Option<Event> {
+    let (seq, suspended) = find(ctx, asked)?;
+    let evaluate = asked.evaluate;
+    identity::subject(ctx, asked).ok()?;
+    // The requested tool has its own kill switch, even if another one runs instead.
+    identity::tenant(ctx, asked).ok().filter(Option::is_none)?;
+    let active = called::active(ctx, asked).ok()?;
+    let bundle = called::bundle(ctx, &active).ok()?;
+    called::envelope(evaluate, &active, bundle.tool(&evaluate.tool)).ok()?;
+    if suspended.obligations.iter().any(|known| known.required && !obligations::can_fulfil(asked, &known.kind)) {
+        return None;
+    }
+    let schema = |tool: &str| bundle.tool(tool).map(crate::bundle::Tool::schema_hash);
+    let progress = &suspended.progress;
+    let replacement = progress.payload(REPLACEMENT_ROLE).map(|inputs| ReplacementCall {
+        evaluate: Evaluate { tool: suspended.tool.clone(), inputs: inputs.to_vec(), ..evaluate.clone() },
+        schema: schema(&suspended.tool),
+    });
+    let verdict = if replacement.is_some() { Verdict::Compute } else { Verdict::Allow };
+    let mut judged = Judgement {
+        run_id: Some(suspended.run_id.clone()),
+        bundle: Some(active),
+        schema: schema(&evaluate.tool),
+        outcome: Outcome { verdict, ..Outcome::deny(ReasonCode::Resumed) },
+        replacement,
+        ..Judgement::deny(ReasonCode::Resumed)
+    };
+    let effects = &mut judged.effects;
+    (effects.call, effects.resumes) = (Some(progress.id.clone()), Some(seq));
+    (effects.audience, effects.obligations) = (suspended.audience.clone(), suspended.obligations.clone());
+    (effects.mode, effects.taint) = (suspended.mode, evaluate.context.taint.clone());
+    effects.token_expires = Some(Time(ctx.now.0.saturating_add(TOKEN_MICROS)));
+    let mut decision = record::decision(&ctx.command.stamp, asked, judged);
+    if let Some(bytes) = progress.payload(DETAIL_ROLE) {
+        decision.payloads.push(PayloadIntent {
+            role: DETAIL_ROLE,
+            content_type: "application/json".to_owned(),
+            bytes: bytes.to_vec(),
+        });
+    }
+    decision.payloads.extend(progress.payload(CONDITIONS_ROLE).map(|text| PayloadIntent::text(CONDITIONS_ROLE, text)));
+    Some(decision)
+}
+
+/// The oldest suspended call of the run that is identical to this one and may continue.
+fn find<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Option<(Seq, OutstandingRecord)> {
+    let (tenant, evaluate) = (&asked.caller.tenant, asked.evaluate);
+    let implicit = evaluate
+        .run_id
+        .is_none()
+        .then(|| ctx.state.named(StateKey::ImplicitRun, tenant, &[asked.subject()?]))
+        .flatten();
+    let run_id = match implicit.as_deref() {
+        Some(Record::ImplicitRun(known)) => &known.run_id,
+        _ => evaluate.run_id.as_ref()?,
+    };
+    // The run's record is read for every call anyway.
+    let run = ctx.state.named(StateKey::Run, tenant, &[run_id]);
+    if !matches!(run.as_deref(), Some(Record::Run(run)) if run.open_intents > 0) {
+        return None;
+    }
+    let calls = Some(SuspendedCallsRecord::of(ctx.state, tenant, run_id).calls).filter(|calls| !calls.is_empty())?;
+    let call = digest_of_inputs(&evaluate.tool, &evaluate.inputs, parse_object(&evaluate.inputs).ok().as_ref());
+    calls.into_iter().filter(|(digest, _)| *digest == call).find_map(|(_, seq)| {
+        let found = ctx.state.get(&StateKey::Outstanding(seq.0))?;
+        let Record::Outstanding(known) = &*found else { return None };
+        let is_open =
+            known.progress.suspended_until.unwrap_or(known.expires) > ctx.now && may_continue(ctx, seq, known);
+        (is_open && is_same(asked, known)).then(|| (seq, known.clone()))
+    })
+}
+
+/// Whether a call with the tool and arguments of a suspended one is also made by the same subject, for the same people, in the same place.
+fn is_same(asked: &CallRequest<'_>, known: &OutstandingRecord) -> bool {
+    let (context, progress) = (&asked.evaluate.context, &known.progress);
+    let before = CallContext::from_payloads(progress.payload(CONTEXT_ROLE), progress.payload(END_USER_ROLE));
+    !progress.is_erased
+        && asked.subject() == Some(&known.subject)
+        && asked.evaluate.environment == known.environment
+        && context.on_behalf_of == known.chain
+        && before.is_some_and(|before| {
+            before.end_user() == context.end_user() && before.path_roots().eq(context.path_roots())
+        })
+}

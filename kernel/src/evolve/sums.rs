@@ -1,0 +1,85 @@
+//! What calls add to the sums and counts of contracts, and what they return if they do not run.
+
+use assent_ledger::ids::{TenantId, Time};
+
+use super::counts;
+use super::entry::EntryFacts;
+use crate::accumulator::{self, Addition, DAY_MICROS};
+use crate::bundle::{Addend, limits::DISTINCT_MAX};
+use crate::event::ACCUMULATE_ROLE;
+use crate::state::keys::{AccumulatorRecord, OutstandingRecord};
+use crate::state::{Record, StateKey, StateWrite};
+use crate::value::Number;
+use crate::{counting, expiry};
+
+/// Adds the additions in a decision's payload.
+pub(super) fn charge(
+    state: &mut impl StateWrite,
+    at: &EntryFacts,
+    (tenant, run_id): (&TenantId, &str),
+    payload: &[u8],
+) {
+    let additions = accumulator::decode(payload).unwrap_or_default();
+    let of_run = || additions.iter().filter(|(_, daily, _)| !daily).map(|(text, _, addend)| (text.as_str(), addend));
+    if of_run().next().is_some() {
+        counts::change(state, tenant, Some(run_id), |counts| {
+            counting::add(counts, of_run());
+        });
+    }
+    additions.into_iter().filter(|(_, daily, _)| *daily).for_each(|addition| add(state, at, tenant, addition));
+}
+
+/// Returns a call's amounts to the run and the day that they were charged in, and its counts too unless it `has_started`. Distinct values stay,
+/// because other calls may share them.
+pub(super) fn refund(state: &mut impl StateWrite, call: &OutstandingRecord, has_started: bool) {
+    let Some(payload) = call.progress.payload(ACCUMULATE_ROLE) else { return };
+    let is_returned =
+        |(_, _, addend): &Addition| matches!(addend, Addend::Sum(_)) || (*addend == Addend::Count && !has_started);
+    for (text, daily, addend) in accumulator::decode(payload).unwrap_or_default().into_iter().filter(is_returned) {
+        if !daily {
+            counts::change(state, &call.tenant, Some(&call.run_id), |counts| {
+                counting::subtract(counts, &text, &addend)
+            });
+            continue;
+        }
+        let key = StateKey::Accumulator(call.tenant.clone(), text);
+        let Some(Record::Accumulator(mut record)) = state.get(&key).as_deref().cloned() else { continue };
+        match addend {
+            Addend::Sum(number) => add_number(&mut record, &number.negated()),
+            _ => record.count = record.count.saturating_sub(1),
+        }
+        state.put(key, Record::Accumulator(record));
+    }
+}
+
+/// Adds to what the calls of a day add up to.
+fn add(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, (text, _, addend): Addition) {
+    let key = StateKey::Accumulator(tenant.clone(), text);
+    let mut record = match state.get(&key).as_deref() {
+        Some(Record::Accumulator(known)) => known.clone(),
+        _ => {
+            // The day may have begun just now, and decisions may be applied late: two days are long enough.
+            let expires = Time(at.time.0.saturating_add(2 * DAY_MICROS));
+            expiry::schedule(state, expires, key.clone());
+            AccumulatorRecord::until(expires)
+        }
+    };
+    match addend {
+        Addend::Count => record.count = record.count.saturating_add(1),
+        Addend::Sum(number) => add_number(&mut record, &number),
+        Addend::Distinct(hash) => {
+            if u64::try_from(record.distinct.len()).is_ok_and(|known| known < DISTINCT_MAX) {
+                record.distinct.insert(hash);
+            }
+        }
+    }
+    state.put(key, Record::Accumulator(record));
+}
+
+/// A sum that cannot be held exactly was denied when it was decided.
+fn add_number(record: &mut AccumulatorRecord, number: &Number) {
+    let sum = Number::parse(&record.sum).unwrap_or_default();
+    if let Some(sum) = sum.checked_add(number) {
+        record.sum = sum.normal_text();
+    }
+}

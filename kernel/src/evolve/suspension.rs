@@ -1,0 +1,85 @@
+//! Suspending and resuming a running call, and the payloads that a call keeps for that.
+
+use assent_ledger::ids::{Seq, Time};
+
+use super::entry::EntryFacts;
+use super::execution::outstanding;
+use crate::command::CallContext;
+use crate::event::{
+    ACCUMULATE_ROLE, CONDITIONS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, Event, PolicyDecision, REPLACEMENT_ROLE,
+};
+use crate::expiry;
+use crate::limits::SUSPENSION_MICROS;
+use crate::state::keys::call::RETAINED_PAYLOADS_MAX;
+use crate::state::keys::{CallProgress, EffectKeyRecord, OutstandingRecord, SuspendedCallsRecord};
+use crate::state::{Record, StateKey, StateWrite};
+
+const RETAINED: [&str; RETAINED_PAYLOADS_MAX] =
+    [ACCUMULATE_ROLE, CONDITIONS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, REPLACEMENT_ROLE];
+
+/// The progress of a call that a decision allows.
+pub(super) fn progress(at: &EntryFacts, event: &Event, body: &PolicyDecision) -> CallProgress {
+    let has_roots =
+        |bytes: &[u8]| CallContext::decode(bytes).is_ok_and(|context| context.path_roots().next().is_some());
+    let retained = event.payloads.iter().filter(|payload| RETAINED.contains(&payload.role));
+    // Nearly every call has a context, and only its path roots matter.
+    let needed = retained.filter(|payload| payload.role != CONTEXT_ROLE || has_roots(&payload.bytes));
+    CallProgress {
+        id: body.effects.call.clone().unwrap_or_else(|| at.event_id.clone()),
+        payloads: needed.map(|payload| (payload.role.to_owned(), payload.bytes.clone())).collect(),
+        ..CallProgress::default()
+    }
+}
+
+/// The executor has paused the call. It stays an open intent, and its charges stay.
+pub(super) fn suspended(state: &mut impl StateWrite, at: &EntryFacts, decision: Seq, mut record: OutstandingRecord) {
+    let until = Time(at.time.0.saturating_add(SUSPENSION_MICROS));
+    record.progress.suspensions = record.progress.suspensions.saturating_add(1);
+    record.progress.suspended_until = Some(until);
+    change_index(state, &record, |index| index.calls.push((record.call, decision)));
+    state.put(StateKey::Outstanding(decision.0), Record::Outstanding(record));
+    expiry::schedule(state, until, StateKey::Outstanding(decision.0));
+}
+
+/// A new decision takes over a suspended call. Until it is redeemed, another one can take over from it, so that a suspension is resumed once.
+pub(super) fn resumed(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &PolicyDecision, before: Seq) {
+    let Some(mut record) = outstanding(state, before.0) else { return };
+    state.delete(StateKey::Outstanding(before.0));
+    change_index(state, &record, |index| {
+        index.calls.iter_mut().filter(|(_, seq)| *seq == before).for_each(|(_, seq)| *seq = at.seq);
+    });
+    if let Some(key) = record.effect.map(|effect| StateKey::EffectKey(event.tenant.clone(), effect))
+        && let Some(Record::EffectKey(known)) = state.get(&key).as_deref()
+        && known.seq == before
+    {
+        state.put(key, Record::EffectKey(EffectKeyRecord { seq: at.seq, ..*known }));
+    }
+    record.decision_id.clone_from(&at.event_id);
+    record.commitment = body.effects.replacement.unwrap_or(body.request_commitment);
+    record.expires = body.effects.token_expires.unwrap_or(at.time);
+    record.progress.suspended_until = None;
+    record.progress.executor = record.redeemed.take().map(|redeemed| redeemed.redeemer).or(record.progress.executor);
+    state.put(StateKey::Outstanding(at.seq.0), Record::Outstanding(record));
+}
+
+/// The call runs again or has ended, and cannot be resumed.
+pub(super) fn unlist(state: &mut impl StateWrite, decision: Seq, record: &OutstandingRecord) {
+    if record.progress.suspensions > 0 {
+        change_index(state, record, |index| index.calls.retain(|(_, seq)| *seq != decision));
+    }
+}
+
+/// Removes what a call keeps of its decision's payloads, after one of them was erased.
+pub(super) fn payload_erased(state: &mut impl StateWrite, entry: Seq) {
+    if let Some(mut record) = outstanding(state, entry.0).filter(|record| !record.progress.id.is_empty()) {
+        (record.progress.payloads, record.progress.is_erased) = (Vec::new(), true);
+        state.put(StateKey::Outstanding(entry.0), Record::Outstanding(record));
+    }
+}
+
+fn change_index(state: &mut impl StateWrite, call: &OutstandingRecord, change: impl FnOnce(&mut SuspendedCallsRecord)) {
+    let mut index = SuspendedCallsRecord::of(state, &call.tenant, &call.run_id);
+    change(&mut index);
+    let key = StateKey::SuspendedCalls(call.tenant.clone(), call.run_id.clone());
+    if index.calls.is_empty() { state.delete(key) } else { state.put(key, Record::SuspendedCalls(index)) }
+}

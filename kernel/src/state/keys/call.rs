@@ -1,0 +1,106 @@
+//! The records of a call's lifecycle, from kernel version 13 on.
+
+use assent_ledger::ids::{Seq, TenantId, Time};
+
+use super::recent_calls::CallDigest;
+use crate::codec::{Bytes, List, Pair, Plain, Text, record};
+use crate::limits::{
+    END_USER_BYTES_MAX, INDEXED_APPROVALS_MAX, NAME_BYTES_MAX, PAYLOAD_BYTES_MAX, SUSPENDED_CALLS_MAX,
+};
+use crate::state::{Record, StateKey, StateRead};
+use crate::terms::approval::Binding;
+
+/// Most payloads that a call keeps.
+pub(crate) const RETAINED_PAYLOADS_MAX: usize = 6;
+
+record! {
+    /// The state of an allowed call that its outcome or its resumption needs. It is the default for a decision before version 13.
+    #[derive(Clone, PartialEq, Eq, Default)]
+    #[non_exhaustive]
+    pub struct CallProgress {
+        /// The call's id.
+        pub id: String as Text<NAME_BYTES_MAX>,
+        /// Roles and bytes of the payloads that it keeps.
+        pub payloads: Vec<(String, Vec<u8>)> as List<Pair<Text<NAME_BYTES_MAX>, Bytes<PAYLOAD_BYTES_MAX>>, RETAINED_PAYLOADS_MAX>,
+        /// Whether one of its decision's payloads was erased. It then keeps none, and cannot be resumed.
+        pub is_erased: bool,
+        /// How often it was suspended.
+        pub suspensions: u32,
+        /// While it is suspended: the deadline for resuming it.
+        pub suspended_until: Option<Time>,
+        /// In a decision that resumes the call: the credential that ran it before.
+        pub executor: Option<String> as Text<NAME_BYTES_MAX>,
+    }
+
+    /// The state of an approval that [`ApprovalRecord`](super::ApprovalRecord) has no field for.
+    #[derive(Debug, Clone, PartialEq, Eq, Default)]
+    #[non_exhaustive]
+    pub struct ApprovalDetailsRecord {
+        /// The conversation that it is restricted to.
+        pub binding: Option<Binding>,
+        /// Whether it was granted under version 13 or later, so that its last vote has charged nothing.
+        pub is_grant: bool,
+        /// Position of the latest question.
+        pub question: Option<Seq>,
+        /// Position of the answer to that question.
+        pub answer: Option<Seq>,
+    }
+
+    /// The end users who have an approval or a refusal of one call. It keeps their names, and digests of them, out of the state's keys.
+    #[derive(Clone, PartialEq, Eq, Default)]
+    #[non_exhaustive]
+    pub struct EndUsersRecord {
+        /// Each end user with a random alias.
+        pub aliases: Vec<(String, String)> as List<Pair<Text<END_USER_BYTES_MAX>, Text<NAME_BYTES_MAX>>, INDEXED_APPROVALS_MAX>,
+    }
+
+    /// The calls of a run that can be resumed.
+    #[derive(Debug, Clone, PartialEq, Eq, Default)]
+    #[non_exhaustive]
+    pub struct SuspendedCallsRecord {
+        /// Each call's digest and the position of its latest decision.
+        pub calls: Vec<(CallDigest, Seq)> as List<Pair<Plain, Plain>, SUSPENDED_CALLS_MAX>,
+    }
+}
+
+impl CallProgress {
+    /// The bytes of a payload that it keeps.
+    pub(crate) fn payload(&self, role: &str) -> Option<&[u8]> {
+        self.payloads.iter().find(|(known, _)| known == role).map(|(_, bytes)| bytes.as_slice())
+    }
+}
+
+impl ApprovalDetailsRecord {
+    /// The details of an approval; the default if it has none.
+    pub fn of(state: &impl StateRead, tenant: &TenantId, approval: &str) -> ApprovalDetailsRecord {
+        match state.named(StateKey::ApprovalDetails, tenant, &[approval]).as_deref() {
+            Some(Record::ApprovalDetails(known)) => known.clone(),
+            _ => ApprovalDetailsRecord::default(),
+        }
+    }
+}
+
+impl SuspendedCallsRecord {
+    pub(crate) fn of(state: &impl StateRead, tenant: &TenantId, run_id: &str) -> SuspendedCallsRecord {
+        match state.named(StateKey::SuspendedCalls, tenant, &[run_id]).as_deref() {
+            Some(Record::SuspendedCalls(known)) => known.clone(),
+            _ => SuspendedCallsRecord::default(),
+        }
+    }
+}
+
+// Payload text must not reach a log.
+impl core::fmt::Debug for CallProgress {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        f.debug_struct("CallProgress")
+            .field("id", &self.id)
+            .field("suspensions", &self.suspensions)
+            .finish_non_exhaustive()
+    }
+}
+
+impl core::fmt::Debug for EndUsersRecord {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        write!(f, "EndUsersRecord({})", self.aliases.len())
+    }
+}

@@ -1,0 +1,219 @@
+//! An agent, its tool, its approvers and its admin, who act on the kernel through commands.
+
+use std::collections::BTreeMap;
+
+use assent_kernel::bundle::bundle_hash;
+use assent_kernel::command::{
+    ApprovalAction, ApprovalCommand, Caller, Command, CommandBody, Complete, Completion, ControlCommand, Evaluate, ExecutionCommand,
+    KillTarget, OfferedSource, QuestionAnswer, Redeem, Role, RunRequest,
+};
+use assent_kernel::decide::request_hash;
+use assent_kernel::event::{END_USER_ROLE, EventBody, INPUT_ROLE, REPLACEMENT_ROLE};
+use assent_kernel::machine::CommandAnswer;
+use assent_kernel::reason::ReasonCode;
+use assent_kernel::replay::Recorded;
+use assent_kernel::stamp::Stamp;
+use assent_kernel::verdict::Verdict;
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::{Seq, Time};
+
+use super::history::{APPROVERS, CONVERSATIONS, Conduct, Policy, Switch, Vote};
+use super::model::{Effect, Step};
+use crate::support::*;
+
+pub const AGENT: &str = "agent-1";
+
+/// The tool's own record of a call that it ran.
+#[derive(Debug, Clone, Copy)]
+pub struct Execution {
+    pub amount: i64,
+    pub day: u64,
+    pub may_have_paid: bool,
+}
+
+/// What is kept about one of the model's calls.
+#[derive(Default)]
+struct Handle {
+    first: Option<Command>,
+    approval: String,
+    /// The payload whose erasure ends the approval.
+    erasable: (Seq, Hash),
+    token: Option<(Redeem, i64)>,
+}
+
+pub struct Driver {
+    pub tenant: &'static str,
+    version: u32,
+    handles: BTreeMap<usize, Handle>,
+    /// The amounts that decisions have put in the place of the agent's.
+    replacements: BTreeMap<Seq, Vec<u8>>,
+    pub executions: BTreeMap<usize, Execution>,
+}
+
+fn inputs(amount: i64) -> Vec<u8> {
+    format!(r#"{{"amount":{amount}}}"#).into_bytes()
+}
+
+impl Driver {
+    pub fn new(world: &mut World, of: &'static str, version: u32) -> Driver {
+        let mut driver = Driver { tenant: of, version, handles: BTreeMap::new(), replacements: BTreeMap::new(), executions: BTreeMap::new() };
+        world.must(operator(), new_tenant(of));
+        world.must(operator(), credential_of(&admin(of)));
+        world.must(admin(of), register(of, AGENT));
+        for caller in (0..APPROVERS.len()).map(|at| driver.approver(at)).chain([driver.agent()]) {
+            world.must(admin(of), credential_of(&caller));
+        }
+        driver.perform(world, &Step::Activate { policy: Policy::FIRST, revision: 0 }, 0);
+        driver
+    }
+
+    fn agent(&self) -> Caller {
+        agent(self.tenant, Some(AGENT))
+    }
+
+    fn approver(&self, at: usize) -> Caller {
+        Caller { role: Role::Approver, ..agent(self.tenant, Some(APPROVERS[at])) }
+    }
+
+    /// Performs a step. `at` is only the name under which the call's ids are kept.
+    pub fn perform(&mut self, world: &mut World, step: &Step, at: usize) -> Effect {
+        let (tenant, justification) = (tenant(self.tenant), b"because".to_vec());
+        let body = match step {
+            Step::Call { origin, amount, conduct } => {
+                let mut asked = Evaluate { run_id: origin.run.clone(), inputs: inputs(*amount), ..call("refund", "") };
+                if self.version >= 13 {
+                    let (claimed, known) = (&mut asked.context.conversation, CONVERSATIONS[origin.conversation]);
+                    (claimed.end_user, claimed.hidden_parameters) = (known.user.map(str::to_owned), known.hides_parameters);
+                }
+                let command = world.command(self.agent(), evaluate(asked));
+                self.handles.entry(at).or_default().first.get_or_insert_with(|| command.clone());
+                return self.call(world, command, at, *conduct);
+            }
+            Step::Resend { conduct, .. } => {
+                let first = self.handles[&at].first.clone().unwrap();
+                let stamp = Stamp { time: Time(world.clock), seed: world.dice.bytes() };
+                return self.call(world, Command { stamp, ..first }, at, *conduct);
+            }
+            Step::Redeem { .. } => return self.run(world, at, Conduct::Succeed),
+            Step::Vote { approver, vote, .. } => return self.vote(world, at, *approver, *vote),
+            Step::Settle { call } => {
+                let Redeem { decision_id, seq, .. } = self.handles[call].token.clone().unwrap().0;
+                self.executions.get_mut(call).unwrap().may_have_paid = false;
+                CommandBody::Execution(Box::new(ExecutionCommand::Settle { decision_id, seq, status: Completion::Failure, justification }))
+            }
+            Step::Erase { call } => {
+                let (seq, commitment) = self.handles[call].erasable;
+                control(ControlCommand::ErasePayload { tenant, seq, commitment, justification })
+            }
+            Step::Activate { policy, revision } => {
+                let source = policy.source(*revision).into_bytes();
+                let bundle_hash = bundle_hash(&source);
+                world.must(admin(self.tenant), CommandBody::OfferBundle(OfferedSource { tenant: tenant.clone(), source }));
+                CommandBody::ActivateBundle { tenant, environment: "prod".into(), bundle_hash }
+            }
+            Step::Switch { switch, engaged } => {
+                let target = match switch {
+                    Switch::Agent => KillTarget::Agent(AGENT.into()),
+                    Switch::Tool => KillTarget::Tool("refund".into()),
+                    Switch::Tenant => KillTarget::Tenant,
+                };
+                control(ControlCommand::KillSwitch { tenant, target, engaged: *engaged, justification })
+            }
+            Step::CloseRun { run } => {
+                world.must(self.agent(), CommandBody::CloseRun(RunRequest { run_id: run.clone(), subject: None, parent_run_id: None }));
+                return Effect::Nothing;
+            }
+        };
+        let answer = world.send(admin(self.tenant), body);
+        assert!(!matches!(answer, CommandAnswer::Refused(_)), "{answer:?}");
+        Effect::Nothing
+    }
+
+    /// Sends a command, and notes the approval and the replacement that it leads to.
+    fn send(&mut self, world: &mut World, command: Command, at: usize) -> CommandAnswer {
+        let mut applied = world.apply(vec![command]);
+        let mut opened = None;
+        for entry in &applied.entries {
+            let recorded = Recorded::read(&entry.leaf).unwrap();
+            match &recorded.body {
+                Some(EventBody::ApprovalRequested(body)) => opened = Some(body.approval.clone()),
+                Some(EventBody::Decision(_)) => {
+                    let (seq, handle) = (recorded.entry.seq, self.handles.entry(at).or_default());
+                    if let Some(approval) = opened.take() {
+                        let payload = recorded.commitment(END_USER_ROLE).or(recorded.commitment(INPUT_ROLE));
+                        (handle.approval, handle.erasable) = (approval, (seq, *payload.unwrap()));
+                    }
+                    let replacement = entry.payloads.iter().find(|payload| payload.role == REPLACEMENT_ROLE);
+                    self.replacements.extend(replacement.map(|payload| (seq, payload.open().unwrap().bytes.to_vec())));
+                }
+                _ => {}
+            }
+        }
+        applied.answers.remove(0)
+    }
+
+    fn call(&mut self, world: &mut World, command: Command, at: usize, conduct: Conduct) -> Effect {
+        let CommandBody::Evaluate(mut asked) = command.body.clone() else { unreachable!() };
+        let answer = self.send(world, command, at);
+        let CommandAnswer::Decided { seq, decision_id, request_salt, terms, codes, .. } = answer else { panic!("{answer:?}") };
+        match terms.effective {
+            Verdict::Deny => return Effect::Stops,
+            Verdict::Escalate => return Effect::Waits,
+            Verdict::Compute => asked.inputs.clone_from(&self.replacements[&seq]),
+            Verdict::Allow => {}
+        }
+        let request_hash = request_hash(&tenant(self.tenant), Some(AGENT), &asked, terms.tool_schema.as_ref());
+        let amount = serde_json::from_slice::<serde_json::Value>(&asked.inputs).unwrap()["amount"].as_i64().unwrap();
+        let token = Some((Redeem { decision_id, seq, request_hash, request_salt, audience: None }, amount));
+        let earlier = core::mem::replace(&mut self.handles.get_mut(&at).unwrap().token, token);
+        if conduct == Conduct::Hold && !codes.contains(&ReasonCode::Resumed) {
+            return Effect::Held;
+        }
+        let effect = self.run(world, at, conduct);
+        if effect == Effect::Stops {
+            self.handles.get_mut(&at).unwrap().token = earlier;
+        }
+        effect
+    }
+
+    fn run(&mut self, world: &mut World, at: usize, conduct: Conduct) -> Effect {
+        let (redeem, amount) = self.handles[&at].token.clone().unwrap();
+        let Redeem { decision_id, seq, .. } = redeem.clone();
+        let answer = world.send(self.agent(), CommandBody::Execution(Box::new(ExecutionCommand::Redeem(redeem))));
+        if !matches!(answer, CommandAnswer::Ruled { verdict: Verdict::Allow, .. }) {
+            return Effect::Stops;
+        }
+        let day = world.clock / (86_400 * SECOND);
+        self.executions.entry(at).or_insert(Execution { amount, day, may_have_paid: true }).may_have_paid = conduct != Conduct::Fail;
+        let status = match conduct {
+            Conduct::Succeed | Conduct::Hold => Completion::Success,
+            Conduct::Fail => Completion::Failure,
+            Conduct::Doubt => Completion::Unknown,
+            Conduct::Suspend => Completion::Suspended,
+            Conduct::Crash => return Effect::Runs(amount),
+        };
+        let (content_type, (output, taint, fulfilled)) = ("application/json".into(), Default::default());
+        let complete = Complete { decision_id, seq, status, duration_ms: 1, content_type, output, redacted: None, taint, fulfilled, usage: None };
+        let answer = world.send(self.agent(), CommandBody::Execution(Box::new(ExecutionCommand::Complete(complete))));
+        assert!(matches!(answer, CommandAnswer::Ruled { verdict: Verdict::Allow, .. }), "{answer:?}");
+        Effect::Runs(amount)
+    }
+
+    fn vote(&mut self, world: &mut World, at: usize, approver: usize, vote: Vote) -> Effect {
+        let action = match vote {
+            Vote::Approve => ApprovalAction::Approve,
+            Vote::Deny => ApprovalAction::DenyWithMessage(b"not this one".to_vec()),
+            Vote::Modify(amount) => ApprovalAction::Modify(inputs(amount)),
+            Vote::Ask => ApprovalAction::RequestMoreInfo,
+        };
+        let approval = self.handles[&at].approval.clone();
+        let body = ApprovalCommand { approval: approval.clone(), action, conditions: Vec::new(), justification: b"why?".to_vec() };
+        let command = world.command(self.approver(approver), CommandBody::Approval(Box::new(body)));
+        let counted = ("counted".to_owned(), "true".to_owned());
+        let is_counted = matches!(self.send(world, command, at), CommandAnswer::Ruled { details, .. } if details.contains(&counted));
+        if is_counted && vote == Vote::Ask && self.version >= 13 {
+            world.must(self.agent(), CommandBody::AnswerQuestion(Box::new(QuestionAnswer::new(approval, None, b"so".to_vec()))));
+        }
+        Effect::Counted(is_counted)
+    }
+}
