@@ -26,9 +26,9 @@ pub struct Call {
     pub first_decision_id: String,
     /// The event id of its latest decision.
     pub decision_id: String,
-    /// The time of its first decision.
+    /// The time of its first decision. A call belongs to the period that contains this time.
     pub requested_at: Time,
-    /// The time of its latest decision. A call belongs to the period that contains this time.
+    /// The time of its latest decision.
     pub time: Time,
     /// The tenant.
     pub tenant: String,

@@ -6,6 +6,10 @@ pub const OPEN_CALLS_MAX: usize = 100_000;
 pub const APPROVALS_PER_CALL_MAX: usize = 16;
 /// Votes kept for one approval. The oldest that is no agreement is dropped first.
 pub const VOTES_PER_APPROVAL_MAX: usize = 256;
+/// Runs, and rule ids, kept for one call.
+pub const NAMES_PER_CALL_MAX: usize = 32;
+/// How long a suspended call can be resumed.
+pub const SUSPENSION_MICROS: u64 = 24 * 3_600 * 1_000_000;
 /// The longest time that an approval can last, assumed when its request was not read.
 pub const APPROVAL_MICROS_MAX: u64 = 30 * 24 * 3_600 * 1_000_000;
 /// How long after an expiry a call stays open for the entry that records it. Some expiries have no entry.

@@ -1,8 +1,8 @@
-//! The state of a call.
+//! The state of a call in the frozen page formats.
 
 use serde::{Deserialize, Serialize};
 
-/// The state of a call.
+/// The state of a call, in less detail than [`CallState`](crate::CallState).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {

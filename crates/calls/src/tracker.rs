@@ -4,330 +4,224 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
-use serde::Deserialize;
-use serde::de::DeserializeOwned;
 
-use crate::approval::{Approval, Vote};
-use crate::call::Call;
+use crate::body::{ApprovalRequest, Body, Continuation, Control, Execution};
 use crate::decision::Decision;
-use crate::limits::{APPROVAL_MICROS_MAX, APPROVALS_PER_CALL_MAX, EXPIRY_GRACE_MICROS, OPEN_CALLS_MAX};
-use crate::outcome::Outcome;
+use crate::frozen::MalformedEntry;
+use crate::kind;
+use crate::limits::{EXPIRY_GRACE_MICROS, OPEN_CALLS_MAX};
+use crate::record::CallRecord;
 use crate::reference::{PayloadRef, Position};
+use crate::state::{CallState, Expiry};
 
-/// The deadline of a call that no entry can change.
-const ELAPSED: Time = Time(0);
-
-/// An entry whose body does not have the form of its type.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("entry {seq} is malformed: {problem}")]
-pub struct MalformedEntry {
-    /// Its position.
-    pub seq: u64,
-    /// The parser's message.
-    pub problem: String,
+/// A way to find an open call.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Key {
+    /// The time after which no entry changes it. These keys sort first.
+    Closes(Time),
+    /// The position of its latest decision.
+    Decision(u64),
+    /// The position of a payload that its approval is about.
+    Basis(u64),
+    /// Its id, or that of an approval.
+    Id(String),
+    Run(String),
 }
 
-/// The fields of the entries that accompany a decision: approval requests, votes, redemptions, outcomes and expiries.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Event {
-    action: String,
-    approval: String,
-    approver: String,
-    codes: Vec<u16>,
-    counted: bool,
-    /// A position, except in the entries about approvals.
-    decision: String,
-    duration_ms: String,
-    expires: String,
-    reason: String,
-    required: u32,
-    roles: Vec<String>,
-    status: String,
-    tokens: Vec<Event>,
-    verdict: String,
-    votes: u32,
-}
-
-/// The fields of the entries that can stop a subject.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Stop {
-    engaged: bool,
-    name: String,
-    shadow: bool,
-    subject: String,
-    target: String,
-    to: String,
-}
-
-/// The calls that later entries can still change. Memory depends on their number, which is limited, and not on the number of entries.
+/// The calls that later entries can still change, in a ledger of any kernel version. Memory depends on their number, which is limited, and not
+/// on the number of entries.
 ///
 /// Give it every entry of a ledger or of a tenant. To count each call once, take the calls that [`apply`](Self::apply) returns as
-/// [closed](Call::is_closed), and finally [`into_open`](Self::into_open).
+/// [closed](crate::Call::is_closed), and finally [`into_open`](Self::into_open).
 #[derive(Debug, Clone, Default)]
-pub struct Tracker {
+pub struct CallTracker {
     /// The position of the next entry to read.
     pub next: u64,
-    /// By the position of the latest decision.
-    open: BTreeMap<u64, Call>,
-    /// The keys in `open` of the calls that can be decided again, by [`links`].
-    links: BTreeMap<String, u64>,
-    /// The keys in `open`, by [`deadline`].
-    deadlines: BTreeSet<(Time, u64)>,
+    /// Set it once the listing has skipped expired entries. An allowed call of which no later entry remains is then `unknown`, not `expired`.
+    pub has_gaps: bool,
+    /// By the position of the first decision.
+    open: BTreeMap<u64, CallRecord>,
+    index: BTreeSet<(Key, u64)>,
     /// An approval request whose decision follows.
-    request: Option<Approval>,
+    request: Option<(Position, ApprovalRequest)>,
 }
 
-impl Tracker {
+impl CallTracker {
     /// A tracker for the entries from `next` on.
-    pub fn at(next: u64) -> Tracker {
-        Tracker { next, ..Tracker::default() }
+    pub fn at(next: u64) -> CallTracker {
+        CallTracker { next, ..CallTracker::default() }
     }
 
     /// A tracker that continues from another one's [`resume_at`](Self::resume_at) and [`open`](Self::open).
-    pub fn resume(next: u64, open: impl IntoIterator<Item = Call>) -> Tracker {
-        let mut tracker = Tracker::at(next);
+    pub fn resume(next: u64, open: impl IntoIterator<Item = CallRecord>) -> CallTracker {
+        let mut tracker = CallTracker::at(next);
         open.into_iter().for_each(|call| tracker.insert(call));
         tracker
     }
 
     /// The position from which a resumed tracker must read: `next`, or that of an approval request whose decision is unread.
     pub fn resume_at(&self) -> u64 {
-        self.request.as_ref().and_then(|request| request.requested).map_or(self.next, |position| position.seq)
+        self.request.as_ref().map_or(self.next, |(position, _)| position.seq)
     }
 
-    /// The calls that are not closed, by the position of their latest decision.
-    pub fn open(&self) -> impl Iterator<Item = &Call> {
+    /// The calls that are not closed, by the position of their first decision.
+    pub fn open(&self) -> impl Iterator<Item = &CallRecord> {
         self.open.values()
     }
 
     /// Like [`open`](Self::open), at the end of the entries.
-    pub fn into_open(self) -> impl Iterator<Item = Call> {
+    pub fn into_open(self) -> impl Iterator<Item = CallRecord> {
         self.open.into_values()
     }
 
     /// Applies an entry and returns the calls that it changes, and those that its time closes.
-    pub fn apply(&mut self, entry: &EntryView<'_>) -> Result<Vec<Call>, MalformedEntry> {
-        let mut changed = self.continued(entry)?;
+    pub fn apply(&mut self, entry: &EntryView<'_>) -> Result<Vec<CallRecord>, MalformedEntry> {
+        let mut changed = self.continued(entry, Body::of(entry)?);
         self.next = entry.seq.0.saturating_add(1);
-        for call in &mut changed {
-            call.last_seq = entry.seq.0;
-            call.is_closed |= deadline(call) == Some(ELAPSED);
-            if !call.is_closed {
-                self.insert(call.clone());
+        for record in &mut changed {
+            record.call.last_seq = entry.seq.0;
+            record.call.is_closed |= !is_outstanding(record) && closes(record).is_none();
+            if !record.is_closed {
+                self.insert(record.clone());
             }
         }
-        while let Some((_, seq)) = self.deadlines.first().copied().filter(|(deadline, _)| *deadline < entry.time) {
-            let Some(call) = self.take(seq) else { break };
-            let outcome = if call.outcome.is_final() { call.outcome } else { Outcome::Expired };
-            changed.push(Call { outcome, is_closed: true, ..call });
+        while let Some(&(Key::Closes(time), id)) = self.index.first()
+            && time < entry.time
+            && let Some(mut record) = self.take(id)
+        {
+            if self.has_gaps && record.state == CallState::Allowed {
+                record.start_by = None;
+                record.enter(CallState::Unknown, None);
+                self.insert(record.clone());
+            } else {
+                record = record.at(entry.time);
+                record.call.is_closed = true;
+            }
+            changed.push(record);
         }
-        if self.open.len() > OPEN_CALLS_MAX {
-            let oldest = self.open.keys().next().copied().and_then(|seq| self.take(seq));
-            changed.extend(oldest.map(|call| Call { is_closed: true, is_evicted: true, ..call }));
+        if self.open.len() > OPEN_CALLS_MAX
+            && let Some(mut oldest) = self.open.keys().next().copied().and_then(|id| self.take(id))
+        {
+            (oldest.call.is_closed, oldest.call.is_evicted) = (true, true);
+            changed.push(oldest);
         }
         Ok(changed)
     }
 
     /// Removes the calls that an entry is about, and returns their new state.
-    fn continued(&mut self, entry: &EntryView<'_>) -> Result<Vec<Call>, MalformedEntry> {
-        let at = Some(Position::of(entry));
-        let call = match entry.kind {
-            "dare.policy.decision" => Some(self.decided(entry, body(entry)?)),
-            "assent.approval.requested" => {
-                let Event { approval: id, expires, required, roles, .. } = body(entry)?;
-                let expires = expires.parse().ok().map(Time);
-                self.request = Some(Approval { id, requested: at, expires, required, roles, ..Approval::default() });
+    fn continued(&mut self, entry: &EntryView<'_>, body: Body) -> Vec<CallRecord> {
+        let accepted = |execution: &Execution| execution.decision.filter(|_| execution.verdict == "allow");
+        let changed = match body {
+            Body::Decision(decision, more) => Some(self.decided(entry, *decision, more)),
+            Body::ApprovalRequested(request) => {
+                self.request = Some((Position::of(entry), request));
                 None
             }
-            "dare.hitl.decision" => self.voted(entry, body(entry)?),
-            "assent.approval.signed" => self.take_linked(&body::<Event>(entry)?.approval).map(|mut call| {
-                let mut votes = call.approvals.iter_mut().flat_map(|approval| &mut approval.votes);
-                if let Some(vote) = votes.find(|vote| vote.seq + 1 == entry.seq.0) {
-                    vote.payloads.extend(PayloadRef::of(entry));
-                }
-                call
-            }),
-            "assent.approval.expired" | "assent.approval.void" => {
-                // Under another policy the call is decided again, and that decision follows.
-                let event = Some(body::<Event>(entry)?).filter(|event| event.reason != "policy");
-                let call = event.and_then(|event| self.take_linked(&event.approval));
-                call.map(|call| Call { outcome: Outcome::Expired, ended: at, is_closed: true, ..call })
+            Body::Vote(ballot) => self.change(Key::Id(ballot.approval.clone()), |call| call.voted(entry, ballot)),
+            Body::VoteSigned(named) => self.change(Key::Id(named.approval), |call| call.signed(entry)),
+            Body::Answered(named) => {
+                self.change(Key::Id(named.approval), |call| call.answer = PayloadRef::of(entry).pop())
             }
-            "assent.token.expired" => {
-                let calls = body::<Event>(entry)?.tokens.into_iter().filter_map(|token| self.take_named(&token));
-                return Ok(calls.map(|call| Call { outcome: Outcome::Expired, ended: at, ..call }).collect());
+            // For these reasons the call is decided again, and that decision follows.
+            Body::ApprovalVoid(named) if matches!(named.reason.as_str(), "policy" | "votes") => {
+                self.change(Key::Id(named.approval), |call| call.start_by = None)
             }
-            "assent.principal.disabled" | "assent.kill-switch.set" | "assent.run.mode" => {
-                let calls = self.take_waiting(entry, &body(entry)?).into_iter();
-                return Ok(calls
-                    .map(|call| Call { outcome: Outcome::Expired, ended: at, is_closed: true, ..call })
-                    .collect());
+            Body::ApprovalVoid(named) => self.approval_ended(entry, &named.approval, Expiry::Void),
+            Body::ApprovalExpired(named) => self.approval_ended(entry, &named.approval, Expiry::Unanswered),
+            Body::Redemption(named) => {
+                accepted(&named).and_then(|seq| self.change(Key::Decision(seq), |call| call.redeemed(entry)))
             }
-            "dare.tool.request" => {
-                let call = accepted(entry)?.and_then(|event| self.take_named(&event));
-                call.map(|call| Call { outcome: Outcome::Running, started: at, ..call })
+            Body::Outcome(named) => {
+                accepted(&named).and_then(|seq| self.change(Key::Decision(seq), |call| call.reported(entry, &named)))
             }
-            "dare.tool.response" => accepted(entry)?.and_then(|event| self.ended(entry, &event)),
-            _ => None,
+            Body::TokensExpired(tokens) => {
+                let keys = tokens.iter().filter_map(|token| token.decision.map(Key::Decision));
+                return keys.filter_map(|key| self.change(key, |call| call.token_expired(entry))).collect();
+            }
+            Body::Control(control) => return self.voided(entry, &control),
+            Body::Other => None,
         };
-        Ok(call.into_iter().collect())
+        changed.into_iter().collect()
     }
 
-    fn insert(&mut self, call: Call) {
-        self.links.extend(links(&call).map(|link| (link.clone(), call.seq)));
-        self.deadlines.extend(deadline(&call).map(|deadline| (deadline, call.seq)));
-        self.open.insert(call.seq, call);
+    fn decided(&mut self, entry: &EntryView<'_>, decision: Decision, more: Continuation) -> CallRecord {
+        let effects = &decision.effects;
+        let ids = [&effects.approved_by, &effects.approval, &effects.replaces].into_iter().flatten();
+        let is_paused = |seq: &u64| {
+            self.find(Key::Decision(*seq)).filter_map(|id| self.open.get(&id)).any(|call| !is_outstanding(call))
+        };
+        let mut keys = more.resumes.filter(is_paused).map(Key::Decision).into_iter().chain(ids.cloned().map(Key::Id));
+        let earlier = keys.find_map(|key| self.change(key, |_| ()));
+        let mut call =
+            earlier.unwrap_or_else(|| CallRecord::new(entry, more.call.as_ref().or(effects.replaces.as_ref())));
+        call.decided(entry, (decision, more), self.request.take().as_ref());
+        call
     }
 
-    fn take(&mut self, seq: u64) -> Option<Call> {
-        let call = self.open.remove(&seq)?;
-        for link in links(&call) {
-            self.links.remove(link);
+    fn approval_ended(&mut self, entry: &EntryView<'_>, approval: &str, expiry: Expiry) -> Option<CallRecord> {
+        self.change(Key::Id(approval.to_owned()), |call| {
+            if call.awaits(approval) {
+                call.end(entry, CallState::Expired, call.expiry.or(Some(expiry)));
+            }
+        })
+    }
+
+    fn voided(&mut self, entry: &EntryView<'_>, control: &Control) -> Vec<CallRecord> {
+        // The frequent entries must not cost a pass over all open calls.
+        let ids: BTreeSet<u64> = match (entry.kind, control.entry) {
+            (kind::RUN_CLOSED, _) => {
+                self.find(Key::Run(entry.run_id.as_deref().unwrap_or_default().to_owned())).collect()
+            }
+            (_, Some(seq)) => self.find(Key::Basis(seq)).chain(self.find(Key::Decision(seq))).collect(),
+            _ => self.open.keys().copied().collect(),
+        };
+        let changed: Vec<_> = ids.iter().filter_map(|id| self.open.get(id)?.after(entry, control)).collect();
+        for call in &changed {
+            self.take(call.id);
         }
-        if let Some(deadline) = deadline(&call) {
-            self.deadlines.remove(&(deadline, seq));
-        }
+        changed
+    }
+
+    fn find(&self, key: Key) -> impl Iterator<Item = u64> {
+        self.index.range((key.clone(), 0)..=(key, u64::MAX)).map(|(_, id)| *id)
+    }
+
+    /// Removes the call with a key, and changes it.
+    fn change(&mut self, key: Key, change: impl FnOnce(&mut CallRecord)) -> Option<CallRecord> {
+        let id = self.find(key).next()?;
+        let mut call = self.take(id)?;
+        change(&mut call);
         Some(call)
     }
 
-    fn take_named(&mut self, event: &Event) -> Option<Call> {
-        self.take(event.decision.parse().ok()?)
+    fn insert(&mut self, call: CallRecord) {
+        self.index.extend(keys(&call).map(|key| (key, call.id)));
+        self.open.insert(call.id, call);
     }
 
-    fn take_linked(&mut self, link: &str) -> Option<Call> {
-        self.take(*self.links.get(link)?)
-    }
-
-    /// Removes the waiting calls of the subject that an entry stops. Their approvals become void without an entry.
-    fn take_waiting(&mut self, entry: &EntryView<'_>, stop: &Stop) -> Vec<Call> {
-        let subject = match entry.kind {
-            "assent.kill-switch.set" => (stop.engaged && stop.target == "agent").then_some(&stop.name),
-            "assent.run.mode" => (stop.to == "quarantined" && !stop.shadow).then_some(&stop.subject),
-            _ => Some(&stop.subject),
-        };
-        let Some(subject) = subject else { return Vec::new() };
-        let linked = self.links.values().filter_map(|seq| self.open.get(seq));
-        let own = linked.filter(|call| call.tenant == entry.tenant && call.decision.subject == *subject);
-        let waiting: BTreeSet<u64> = own.filter(|call| call.outcome == Outcome::Waiting).map(|call| call.seq).collect();
-        waiting.into_iter().filter_map(|seq| self.take(seq)).collect()
-    }
-
-    fn decided(&mut self, entry: &EntryView<'_>, decision: Decision) -> Call {
-        let (effects, seq, request) = (&decision.effects, entry.seq.0, self.request.take());
-        let named = [&effects.approved_by, &effects.approval];
-        let earlier = named.into_iter().chain([&effects.replaces]).flatten().find_map(|link| self.take_linked(link));
-        let (id, first_decision_id, requested_at, mut is_partial, mut approvals) = match earlier {
-            Some(call) => (call.id, call.first_decision_id, call.requested_at, call.is_partial, call.approvals),
-            None => {
-                let first = effects.replaces.clone().unwrap_or_else(|| entry.event_id.to_string());
-                (seq, first, entry.time, effects.replaces.is_some(), Vec::new())
-            }
-        };
-        for id in named.into_iter().flatten() {
-            if !approvals.iter().any(|approval| approval.id == *id) {
-                let requested = request.clone().filter(|request| request.id == *id);
-                is_partial |= requested.is_none();
-                approvals.push(requested.unwrap_or_else(|| Approval { id: id.clone(), ..Approval::default() }));
-            }
+    fn take(&mut self, id: u64) -> Option<CallRecord> {
+        let call = self.open.remove(&id)?;
+        for key in keys(&call) {
+            self.index.remove(&(key, id));
         }
-        approvals.drain(..approvals.len().saturating_sub(APPROVALS_PER_CALL_MAX));
-        let outcome = match decision.effective.as_str() {
-            "allow" | "compute" => Outcome::NotStarted,
-            "escalate" => Outcome::Waiting,
-            _ => Outcome::Denied,
-        };
-        Call {
-            id,
-            seq,
-            last_seq: seq,
-            first_decision_id,
-            decision_id: entry.event_id.to_string(),
-            requested_at,
-            time: entry.time,
-            tenant: entry.tenant.to_owned(),
-            run_id: entry.run_id.as_deref().unwrap_or_default().to_owned(),
-            decision,
-            approvals,
-            outcome,
-            started: None,
-            ended: None,
-            duration_ms: None,
-            payloads: PayloadRef::of(entry),
-            is_partial,
-            is_closed: false,
-            is_evicted: false,
-        }
-    }
-
-    fn voted(&mut self, entry: &EntryView<'_>, event: Event) -> Option<Call> {
-        let Event { action, approval, approver, codes, counted, required, status, votes, .. } = event;
-        let mut call = self.take_linked(&approval)?;
-        let is_awaited = call.outcome == Outcome::Waiting && call.decision.effects.approval.as_ref() == Some(&approval);
-        let end = match status.as_str() {
-            "denied" => Some(Outcome::Refused),
-            // A late vote is the only record of this expiry.
-            "expired" => Some(Outcome::Expired),
-            _ => None,
-        };
-        if let Some(outcome) = end.filter(|_| is_awaited) {
-            (call.outcome, call.ended, call.is_closed) = (outcome, Some(Position::of(entry)), true);
-        }
-        if let Some(approval) = call.approvals.iter_mut().rfind(|known| known.id == approval) {
-            if counted {
-                (approval.agreed, approval.required) = (votes, required);
-            }
-            let (seq, time, payloads) = (entry.seq.0, entry.time, PayloadRef::of(entry));
-            approval.add(Vote { seq, time, approver, action, counted, status, codes, payloads });
-        }
-        Some(call)
-    }
-
-    fn ended(&mut self, entry: &EntryView<'_>, event: &Event) -> Option<Call> {
-        let mut call = self.take_named(event)?;
-        call.outcome = match event.status.as_str() {
-            "success" => Outcome::Success,
-            "failure" => Outcome::Failure,
-            _ => Outcome::Unknown,
-        };
-        call.ended = Some(Position::of(entry));
-        // A settlement follows the executor's report, and knows no duration.
-        call.duration_ms = call.duration_ms.or_else(|| event.duration_ms.parse().ok());
-        call.payloads.extend(PayloadRef::of(entry));
         Some(call)
     }
 }
 
-/// The ids by which votes and later decisions name a call. A call that has started has none: another use of its approval is another call.
-fn links(call: &Call) -> impl Iterator<Item = &String> {
-    let can_continue = !call.approvals.is_empty() && !call.outcome.has_started();
-    let all = call.approvals.iter().map(|approval| &approval.id).chain([&call.first_decision_id]);
-    all.filter(move |_| can_continue)
+/// A call that has started is not found by its approval: another use of that is another call.
+fn keys(call: &CallRecord) -> impl Iterator<Item = Key> {
+    let ids = call.approvals.iter().map(|approval| &approval.id).chain([&call.first_decision_id]);
+    let approval = ids.map(|id| Key::Id(id.clone())).chain(call.basis.iter().map(|payload| Key::Basis(payload.seq)));
+    let approval = (!call.approvals.is_empty() && !call.has_started()).then_some(approval).into_iter().flatten();
+    let run = (!is_outstanding(call)).then(|| Key::Run(call.run_id.clone()));
+    [Key::Decision(call.seq)].into_iter().chain(closes(call).map(Key::Closes)).chain(run).chain(approval)
 }
 
-/// The time after which no entry changes a call; `None` while its outcome is outstanding.
-fn deadline(call: &Call) -> Option<Time> {
-    let effects = &call.decision.effects;
-    let token = effects.token_expires.as_ref().and_then(|micros| micros.parse().ok().map(Time));
-    let longest = Time(call.requested_at.0.saturating_add(APPROVAL_MICROS_MAX));
-    let approval = call.approval().map(|approval| approval.expires.unwrap_or(longest));
-    let expiry = match call.outcome {
-        Outcome::Running | Outcome::Unknown => return None,
-        Outcome::Waiting => approval?,
-        Outcome::NotStarted if token.is_some() => token.max(approval)?,
-        // Until its approval expires, the agent can repeat an approved call that did not start.
-        Outcome::Denied | Outcome::Expired if effects.approved_by.is_some() => token.max(approval)?,
-        _ => return Some(ELAPSED),
-    };
-    Some(Time(expiry.max(call.time).0.saturating_add(EXPIRY_GRACE_MICROS)))
+fn is_outstanding(call: &CallRecord) -> bool {
+    matches!(call.state, CallState::Running | CallState::Unknown)
 }
 
-fn body<T: DeserializeOwned>(entry: &EntryView<'_>) -> Result<T, MalformedEntry> {
-    serde_json::from_str(entry.body).map_err(|error| MalformedEntry { seq: entry.seq.0, problem: error.to_string() })
-}
-
-/// A redemption or an outcome, unless the ledger rejected it.
-fn accepted(entry: &EntryView<'_>) -> Result<Option<Event>, MalformedEntry> {
-    Ok(Some(body::<Event>(entry)?).filter(|event| event.verdict == "allow"))
+fn closes(call: &CallRecord) -> Option<Time> {
+    let last = call.until.max(call.start_by)?.max(call.time);
+    Some(Time(last.0.saturating_add(EXPIRY_GRACE_MICROS)))
 }

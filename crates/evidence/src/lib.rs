@@ -18,6 +18,7 @@ mod v1;
 
 use std::collections::BTreeMap;
 
+pub use assent_calls::is_hidden;
 pub use error::EvidenceError;
 pub use links::DecisionLinks;
 pub use proven::{Proven, cosignature_claim, file_bytes_max, salts_file};
@@ -25,7 +26,6 @@ pub use record::{Record, kind};
 pub use scope::{Completeness, Selector, Subject};
 pub use signatures::{SignatureAudit, SignatureFault, SignatureSummary, TrustAnchor};
 pub use statement::{PageFormat, REASON_BYTES_MAX, Statement};
-pub use v1::hidden::is_hidden;
 
 /// File name of the page.
 pub const PAGE: &str = "index.html";

@@ -2,7 +2,7 @@
 
 use assent_ledger::ids::Time;
 
-use super::hidden::is_hidden;
+use crate::is_hidden;
 
 /// Rows of a description list: a label and its content, both HTML.
 #[derive(Default)]

@@ -5,7 +5,6 @@
 pub mod closing;
 mod decisions;
 mod events;
-pub mod hidden;
 pub mod html;
 mod json;
 mod payloads;

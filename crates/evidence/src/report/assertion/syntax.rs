@@ -4,8 +4,8 @@ use std::str::FromStr;
 
 use assent_calls::Condition;
 
+use crate::is_hidden;
 use crate::report::limits::{ARGUMENTS_MAX, ASSERTION_BYTES_MAX, ASSERTIONS_MAX};
-use crate::v1::hidden::is_hidden;
 
 /// Maximum number of approvers that a policy can require.
 const APPROVERS_MAX: u32 = 16;

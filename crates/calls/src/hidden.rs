@@ -1,6 +1,6 @@
 //! Characters that are invisible, look like a space, or change the direction of text.
 //!
-//! The table is written out because the standard library's Unicode data changes with the compiler.
+//! The table is written out because the standard library's Unicode data changes with the compiler. Frozen: evidence pages depend on it.
 
 /// Whether a character has to be shown by its code point: controls, format characters, default-ignorable code points, spaces other than
 /// U+0020, private-use characters and noncharacters.
