@@ -150,8 +150,8 @@ impl CallTracker {
         let is_paused = |seq: &u64| {
             self.find(Key::Decision(*seq)).filter_map(|id| self.open.get(&id)).any(|call| !is_outstanding(call))
         };
-        let mut keys = more.resumes.filter(is_paused).map(Key::Decision).into_iter().chain(ids.cloned().map(Key::Id));
-        let earlier = keys.find_map(|key| self.change(key, |_| ()));
+        let resumed = more.resumes.filter(is_paused).map(Key::Decision);
+        let earlier = resumed.into_iter().chain(ids.cloned().map(Key::Id)).find_map(|key| self.change(key, |_| ()));
         let mut call =
             earlier.unwrap_or_else(|| CallRecord::new(entry, more.call.as_ref().or(effects.replaces.as_ref())));
         call.decided(entry, (decision, more), self.request.take().as_ref());
