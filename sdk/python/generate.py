@@ -20,6 +20,7 @@ REASONS = HERE / "src/assent_ledger/reasons.py"
 # What the SDK calls. Messages that none of these needs are left out.
 PATHS = [
     "/v1/approvals",
+    "/v1/approvals/{approval_id}/answer",
     "/v1/approvals/{approval_id}/resolve",
     "/v1/evaluate",
     "/v1/check",

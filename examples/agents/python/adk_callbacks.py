@@ -34,9 +34,14 @@ async def before(tool: BaseTool, args: dict[str, Any], tool_context: ToolContext
     return None
 
 
-async def after(tool: BaseTool, args: dict[str, Any], tool_context: ToolContext, tool_response: Any) -> None:
+async def after(tool: BaseTool, args: dict[str, Any], tool_context: ToolContext, tool_response: Any) -> Any:
     if started := running.pop(tool_context.function_call_id, None):
-        await started.finish_async(tool_response)
+        # ADK calls the tool again once the user has confirmed it.
+        is_paused = tool_context.function_call_id in tool_context.actions.requested_tool_confirmations
+        await started.finish_async(tool_response, "suspended" if is_paused else None)
+        if started.notice:
+            return {"notice": started.notice, "result": tool_response}
+    return None
 
 
 async def failed(tool: BaseTool, args: dict[str, Any], tool_context: ToolContext, error: Exception) -> None:

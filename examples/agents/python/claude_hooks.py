@@ -39,10 +39,13 @@ def denied(why: str) -> Any:
 
 async def after(call: Any, tool_use_id: str | None, context: Any) -> Any:
     try:
-        await running.pop(call["tool_use_id"]).finish_async(call["tool_response"])
+        started = running.pop(call["tool_use_id"])
+        await started.finish_async(call["tool_response"])
     except Exception as error:
         # Nobody may see a result that is not recorded, and an error of this hook would not keep it back.
         return {"continue_": False, "stopReason": str(error)}
+    if started.notice:
+        return {"hookSpecificOutput": {"hookEventName": "PostToolUse", "additionalContext": started.notice}}
     return {}
 
 

@@ -28,7 +28,7 @@ class Guarded(BaseTool):
 
     def _run(self, **arguments: Any) -> Any:
         try:
-            return assent.call(self.name, arguments, lambda args: self._tool.run(**args))
+            return assent.call(self.name, arguments, lambda args: self._tool.run(**args), tell_model=True)
         except AssentError as no:
             return no.for_model()
 

@@ -23,14 +23,18 @@ class Guard(AgentMiddleware):
     def wrap_tool_call(self, request: ToolCallRequest, handler: Callable[[ToolCallRequest], Any]) -> Any:
         call = request.tool_call
         try:
-            return assent.call(call["name"], call["args"], lambda args: handler(changed(request, args)))
+            return assent.call(
+                call["name"], call["args"], lambda args: handler(changed(request, args)), tell_model=True
+            )
         except AssentError as no:
             return ToolMessage(no.for_model(), tool_call_id=call["id"], status="error")
 
     async def awrap_tool_call(self, request: ToolCallRequest, handler: Callable[[ToolCallRequest], Any]) -> Any:
         call = request.tool_call
         try:
-            return await assent.call_async(call["name"], call["args"], lambda args: handler(changed(request, args)))
+            return await assent.call_async(
+                call["name"], call["args"], lambda args: handler(changed(request, args)), tell_model=True
+            )
         except AssentError as no:
             return ToolMessage(no.for_model(), tool_call_id=call["id"], status="error")
 

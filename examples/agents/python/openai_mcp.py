@@ -25,7 +25,7 @@ class Guarded(MCPServerStdio):
         call = super().call_tool
         try:
             return await assent.call_async(
-                tool_name, arguments or {}, lambda args: call(tool_name, args, *more, **named)
+                tool_name, arguments or {}, lambda args: call(tool_name, args, *more, **named), tell_model=True
             )
         except AssentError as no:
             return CallToolResult(content=[TextContent(type="text", text=no.for_model())])

@@ -23,7 +23,9 @@ class Guarded(WrapperToolset[Any]):
         self, name: str, tool_args: dict[str, Any], ctx: RunContext[Any], tool: ToolsetTool[Any]
     ) -> Any:
         try:
-            return await assent.call_async(name, tool_args, lambda args: self.wrapped.call_tool(name, args, ctx, tool))
+            return await assent.call_async(
+                name, tool_args, lambda args: self.wrapped.call_tool(name, args, ctx, tool), tell_model=True
+            )
         except AssentError as no:
             return no.for_model()
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import time
+from dataclasses import replace
 from typing import Any
 
 import httpx
@@ -12,7 +13,7 @@ import pytest
 from assent_ledger import AssentError, Undecided, Unrecorded
 from assent_ledger.asking import Attempt, Reply, ask
 from assent_ledger.config import url
-from assent_ledger.steps import Call, Caller, Permit, complete, permit
+from assent_ledger.steps import Call, Caller, Permit, complete, evaluate, permit
 from assent_ledger.trust import Trust
 
 CALLER = Caller("prod", "", 0.5, Trust(lambda: None, 0.5))
@@ -112,3 +113,17 @@ def test_addresses_are_taken_as_people_write_them() -> None:
         assert url(address) == "https://ledger.example:7403"
     assert url("https://ledger.example") == "https://ledger.example"
     assert url("[::1]:7403") == "https://[::1]:7403"
+
+
+def test_an_older_node_gets_no_hints_and_refuses_an_end_user() -> None:
+    def unknown(member: str) -> dict[str, object]:
+        return {"code": "MALFORMED", "message": f"context.{member} is unknown; give one of: taint", "write": "refused"}
+
+    caller, hidden = replace(CALLER, subject="new"), replace(CALL, hidden_parameters=True)
+    _, attempts = drive(evaluate(caller, hidden), unknown("hidden_parameters"), ALLOWED)
+    first, second = (json.loads(attempt.body) for attempt in attempts)
+    assert first["context"].keys() - second["context"].keys() == {"hidden_parameters", "new_process"}
+    assert first["request_id"] == second["request_id"]
+    for member in ("end_user", "hidden_parameters"):
+        with pytest.raises(Undecided, match=r"NEEDS_KERNEL.*an end user needs"):
+            drive(permit(caller, replace(hidden, user="ann"), lambda call: call), unknown(member), ALLOWED)

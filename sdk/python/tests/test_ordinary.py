@@ -202,4 +202,4 @@ def test_the_decorator_may_stand_above_staticmethod_and_classmethod(assent: Asse
 
 def test_a_run_name_is_checked_immediately(assent: Assent) -> None:
     with pytest.raises(ValueError, match="cannot name a run"):
-        assent.run("job 42")
+        assent.run("esc#job#2042")

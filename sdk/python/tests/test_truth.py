@@ -10,7 +10,7 @@ import httpx
 import pytest
 from conftest import Node
 
-from assent_ledger import Assent, Denied, NotDone, WaitsForApproval
+from assent_ledger import Assent, Denied, NotDone, Suspended, Undecided, WaitsForApproval, steps
 
 # LangGraph's own is used in frameworks/test_langgraph.py.
 GraphInterrupt = type("GraphInterrupt", (Exception,), {"__module__": "langgraph.errors"})
@@ -65,8 +65,8 @@ def test_a_call_that_is_cancelled_before_its_body_has_failed(
     assert (node.statuses(run_name, 1), ran) == (["failure"], [])
 
 
-def pausing(assent: Assent, answers: list[str]) -> Callable[[str, float], str]:
-    @assent.tool(idempotency_key=lambda invoice_id: invoice_id)
+def pausing(assent: Assent, answers: list[str], has_key: bool = True) -> Callable[[str, float], str]:
+    @assent.tool(idempotency_key=lambda invoice_id: invoice_id if has_key else None)
     def pay_invoice(invoice_id: str, amount: float) -> str:
         if not answers:
             raise GraphInterrupt
@@ -75,20 +75,36 @@ def pausing(assent: Assent, answers: list[str]) -> Callable[[str, float], str]:
     return pay_invoice
 
 
-def test_a_pause_leaves_nothing_to_settle(node: Node, assent: Assent, run_name: str) -> None:
+@pytest.fixture(params=["", "NEEDS_KERNEL", "MALFORMED"])
+def is_older(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> bool:
+    """Whether the ledger refuses suspensions, as an older kernel or an older node does."""
+    report = steps.report
+
+    def refusing(caller: Any, outcome: Any, output: str) -> Any:
+        if request.param and outcome["status"] == "suspended":
+            raise Undecided(request.param, "status")
+        return report(caller, outcome, output)
+
+    monkeypatch.setattr(steps, "report", refusing)
+    return bool(request.param)
+
+
+def test_a_pause_leaves_nothing_to_settle(node: Node, assent: Assent, run_name: str, is_older: bool) -> None:
     answers: list[str] = []
     pay = pausing(assent, answers)
     with pytest.raises(GraphInterrupt):
-        pay("pause-1", 5)
+        pay(run_name[-12:], 5)
     answers.append("card")
-    assert pay("pause-1", 5) == "paid 5 by card"
-    assert node.statuses(run_name) == ["failure", "success"]
+    assert pay(run_name[-12:], 5) == "paid 5 by card"
+    assert node.statuses(run_name) == ["failure" if is_older else "suspended", "success"]
 
 
 @pytest.mark.parametrize(("action", "paid"), [("approve", 1400), ("modify", 1350)])
-def test_a_pause_spends_no_approval(node: Node, assent: Assent, run_name: str, action: Any, paid: int) -> None:
+def test_a_pause_spends_no_approval(
+    node: Node, assent: Assent, run_name: str, action: Any, paid: int, is_older: bool
+) -> None:
     answers: list[str] = []
-    pay, invoice = pausing(assent, answers), f"pause-{action}"
+    pay, invoice = pausing(assent, answers), run_name[-12:]
     with pytest.raises(WaitsForApproval) as later:
         pay(invoice, 1400)
     changed = {"invoice_id": invoice, "amount": paid} if action == "modify" else None
@@ -98,25 +114,68 @@ def test_a_pause_spends_no_approval(node: Node, assent: Assent, run_name: str, a
             pay(invoice, 1400)
     answers.append("card")
     assert pay(invoice, 1400) == f"paid {paid} by card"
-    assert node.statuses(run_name) == ["success"]
+    assert node.statuses(run_name) == ["suspended"] * (0 if is_older else 2) + ["success"]
     with pytest.raises((Denied, WaitsForApproval)):
         pay(invoice, 1400)
 
 
-def test_a_paused_call_is_not_resumed_in_a_run_that_was_stopped(node: Node, assent: Assent, run_name: str) -> None:
+def test_a_paused_call_is_not_resumed_in_a_run_that_was_stopped(
+    node: Node, assent: Assent, run_name: str, is_older: bool
+) -> None:
     answers: list[str] = []
-    pay = pausing(assent, answers)
+    # A suspended call keeps its key, which would be the first reason for the denial.
+    pay = pausing(assent, answers, has_key=is_older)
     with pytest.raises(WaitsForApproval):
-        pay("pause-3", 1400)
-    node.approve(invoice_id="pause-3", amount=1400)
+        pay(run_name[-12:], 1400)
+    node.approve(invoice_id=run_name[-12:], amount=1400)
     with pytest.raises(GraphInterrupt):
-        pay("pause-3", 1400)
+        pay(run_name[-12:], 1400)
     node.run("run", "set-mode", run_name, "restricted", "--tenant", "desk", token="tenant-admin.token")
     answers.append("card")
     with pytest.raises(Denied, match="RUN_RESTRICTED") as no:
-        pay("pause-3", 1400)
+        pay(run_name[-12:], 1400)
     assert "Change the call" not in no.value.for_model()
-    assert node.statuses(run_name) == ["failure"]
+    assert node.statuses(run_name) == ["failure" if is_older else "suspended"]
+
+
+def test_another_client_resumes_a_call_and_a_replay_sees_one_call(node: Node, run_name: str) -> None:
+    first, second = node.assent(), node.assent()
+    call = ("transfer", {"to": run_name})
+
+    def pause(_: object) -> str:
+        first.call("look_up", {}, lambda _: "inner")
+        raise Suspended
+
+    with first.run(run_name, user="ann"):
+        with pytest.raises(WaitsForApproval):
+            first.call(*call, pause)
+        node.approve(**call[1])
+        with pytest.raises(Suspended):
+            first.call(*call, pause)
+    with second.run(run_name, user="bea"), pytest.raises(WaitsForApproval):
+        second.call(*call, pause)
+    with second.run(run_name, user="ann"):
+        second.start(*call).finish("which account?", "suspended")
+        assert second.call(*call, lambda _: "sent") == "sent"
+    assert node.statuses(run_name) == ["success", "suspended", "suspended", "success"]
+    with first.replay(run_name):
+        with pytest.raises(WaitsForApproval) as later:
+            first.call(*call, pause)
+        assert (later.value.wait(), first.call(*call, pause)) == ("approved", "sent")
+        with pytest.raises(WaitsForApproval):
+            first.call(*call, pause)
+
+
+def test_a_deferred_call_is_resumable_only_if_the_tool_says_so(node: Node, assent: Assent, run_name: str) -> None:
+    deferred = type("CallDeferred", (Exception,), {"__module__": "pydantic_ai.exceptions"})
+
+    def defer(arguments: dict[str, Any]) -> None:
+        raise deferred from (Suspended() if arguments["resumes"] else None)
+
+    for resumes in (False, True):
+        with pytest.raises(deferred):
+            assent.call("forget", {"resumes": resumes}, defer)
+    assert node.statuses(run_name) == ["not-observed", "suspended"]
 
 
 def test_the_replay_of_an_approved_call_is_told_that_the_call_already_ran(node: Node, assent: Assent) -> None:

@@ -21,6 +21,7 @@ const CALLED = [
   "Ledger.Keyring",
   "State.Approvals",
   "Approvals.Resolve",
+  "Approvals.Answer",
 ];
 
 const at = path => fileURLToPath(new URL(path, import.meta.url));

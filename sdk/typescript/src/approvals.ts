@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Ledger } from "./ledger.js";
 import { checkOptions } from "./options.js";
 import { replayOf } from "./replay.js";
+import { requestId } from "./request_id.js";
 import type { ApprovalInfo } from "./wire.js";
 
 const POLL_FIRST_MS = 100;
@@ -50,4 +51,16 @@ export async function waitForApproval(
     if (status !== "pending" || !(left > 0)) return status;
     await sleep(Math.min(pause, left), undefined, { signal }).catch(() => signal?.throwIfAborted());
   }
+}
+
+/** Records the answer to an approver's question. */
+export async function answerApprover(
+  ledger: Ledger,
+  subject: string,
+  approvalId: string,
+  answer: string,
+): Promise<void> {
+  if (replayOf("an answer to an approver")) return;
+  const path = `/v1/approvals/${encodeURIComponent(approvalId)}/answer`;
+  await ledger.ask("/v1/approvals/{approval_id}/answer", { request_id: requestId(), answer, subject }, 1, path);
 }

@@ -1,9 +1,11 @@
 // The entry: where calls are decided, what belongs to a run, and functions that run only when they may.
 
 import { AsyncLocalStorage } from "node:async_hooks";
-import { type ApprovalStatus, waitForApproval, type WaitOptions } from "./approvals.js";
+import { answerApprover, type ApprovalStatus, waitForApproval, type WaitOptions } from "./approvals.js";
+import { noticeOf, withNotice } from "./changes.js";
 import { configured, type PlaceOptions, unconfigured } from "./config.js";
 import { base64, type Call, Decision } from "./decision.js";
+import { NotDecided } from "./errors.js";
 import { attributed, Executor } from "./executor.js";
 import { isBuilding } from "./frameworks.js";
 import type { DecisionEvent, OutcomeEvent } from "./hooks.js";
@@ -12,6 +14,7 @@ import { Ledger, type Place, type Precondition } from "./ledger.js";
 import { DEFAULT_ENVIRONMENT, environmentCheck, hasLocalNode, localPlace } from "./local.js";
 import { Memory } from "./memory.js";
 import { Messages, type SigningKey } from "./messages.js";
+import { checkIdentity, type Id, ownRunName, runName, userName } from "./names.js";
 import { Operations } from "./operations.js";
 import { checkOptions, whole } from "./options.js";
 import { given as onlySet, type Json } from "./outputs.js";
@@ -20,7 +23,7 @@ import { fetchRecording, Recording } from "./recording.js";
 import { type GovernedCall, refuseInReplay, Replay, replayOf, type ReplayOptions } from "./replay.js";
 import { played } from "./replayed.js";
 import { requestId } from "./request_id.js";
-import { Run, runName, Runs, Scope } from "./runs.js";
+import { Run, Runs, Scope } from "./runs.js";
 import { type Label, taintLabel } from "./taint.js";
 import {
   type AnyGenerator,
@@ -41,8 +44,28 @@ import type {
   RulingResponse,
 } from "./wire.js";
 
-const CALL_OPTIONS = ["taint", "idempotencyKey", "onlyReads", "signal", "revive"];
-const CLIENT_OPTIONS = ["environment", "subject", "deadlineMs", "program", "strict", "config", "httpApi", "tokenFile"];
+const CALL_OPTIONS = [
+  "taint",
+  "idempotencyKey",
+  "onlyReads",
+  "signal",
+  "revive",
+  "user",
+  "hiddenParameters",
+  "tellModel",
+];
+const CLIENT_OPTIONS = [
+  "environment",
+  "subject",
+  "deadlineMs",
+  "program",
+  "strict",
+  "config",
+  "httpApi",
+  "tokenFile",
+  "instanceId",
+  "promptHash",
+];
 
 /** For every call. */
 export interface AssentOptions {
@@ -56,6 +79,15 @@ export interface AssentOptions {
   program?: string;
   /** A call that may have lost its run is refused, and not only warned about. */
   strict?: boolean;
+  /** The running instance of the agent, recorded with each call. */
+  instanceId?: string;
+  /** The SHA-256 of the agent's prompts in hexadecimal, recorded with each call. */
+  promptHash?: string;
+}
+
+export interface RunOptions {
+  /** The person whom the run's calls serve. Never take it from the model's output. */
+  user?: Id | undefined;
 }
 
 export class Assent {
@@ -70,6 +102,7 @@ export class Assent {
 
   private constructor(options: AssentOptions, locate: () => Promise<Place>, precondition?: Precondition) {
     checkOptions("Assent", options, CLIENT_OPTIONS, true);
+    checkIdentity(options);
     this.#ledger = new Ledger(locate, options.deadlineMs ?? 15_000, precondition);
     this.#options = options;
     this.#runs = new Runs(options.strict ?? false);
@@ -143,23 +176,27 @@ export class Assent {
     run: (inputs: I, tool: string) => R | Promise<R>,
     options: CallOptions & { instead?: readonly string[] } = {},
   ): Promise<R> {
-    const { instead = [], onlyReads = false, signal } = options;
+    const { instead = [], onlyReads = false, tellModel = false, signal } = options;
     checkOptions(tool, options, [...CALL_OPTIONS, "instead"], true);
     try {
       const replay = replayOf(tool, this.#runs.current?.id);
       if (replay) {
         const slot = await replay.answer(this.#compared(tool, inputs));
         if (slot.outcome.why === "missing") await replay.linger(signal);
-        return played(replay, slot, options.revive) as R;
+        const notice = tellModel ? noticeOf(tool, slot.arguments, slot.decision) : "";
+        const result = played(replay, slot, options.revive);
+        return withNotice(notice && options.revive ? await result : result, notice) as R;
       }
       const asked = this.#request(tool, inputs, options);
       const confirmation = this.#runs.confirm(tool);
       if (confirmation) await confirmation;
+      const user = asked.request.context?.end_user ?? "";
       const job = {
         ...asked,
-        run: (given: unknown, name: string) => run(given as I, name),
+        run: (given: unknown, name: string) => this.#runs.forUser(user, () => run(given as I, name)),
         instead,
         onlyReads,
+        tellModel,
         signal,
       };
       return (await this.#executor.run(job)) as R;
@@ -172,9 +209,18 @@ export class Assent {
   run(id: string | number | bigint): Run;
   /** Runs `body` with its calls, however deep, in the run `id`: one task of the agent. A generator or stream that it returns stays in the run. */
   run<R>(id: string | number | bigint, body: () => R): R;
-  run<R>(id: string | number | bigint, body?: () => R): R | Run {
-    const name = runName(id);
-    return body ? this.#runs.enter(new Scope(name), body) : new Run(name, this.#operations);
+  /** The same for an end user. */
+  run<R>(id: Id, options: RunOptions, body: () => R): R;
+  /** The run `id` for an end user, to bind functions to it. */
+  run(id: Id, options: RunOptions): Run;
+  run<R>(id: Id, second?: RunOptions | (() => R), third?: () => R): R | Run {
+    if (typeof second === "function" && third !== undefined)
+      throw new TypeError("write assent.run(id, { user }, body)");
+    const [options = {}, body] = typeof second === "function" ? [{}, second] : [second, third];
+    checkOptions("run", options, ["user"]);
+    const [name, user] = [ownRunName(id), userName(options.user)];
+    if (!body) return new Run(name, this.#operations, user);
+    return this.#runs.enter(new Scope(name, user || this.#runs.liveUser), body);
   }
 
   /** Says where data came from that has entered the present run: its calls carry the label from now on. */
@@ -194,7 +240,7 @@ export class Assent {
       return new Decision(this.#ledger, call, { answer, text: JSON.stringify(answer) });
     }
     await this.#runs.confirm(tool);
-    const answer = await this.#ledger.ask("/v1/evaluate", request);
+    const answer = await this.#ledger.judge("/v1/evaluate", request);
     observe(this.#ledger, call, answer.answer);
     return new Decision(this.#ledger, call, answer);
   }
@@ -204,7 +250,7 @@ export class Assent {
     checkOptions("check", options, CALL_OPTIONS, true);
     const { request } = this.#request(tool, inputs, options);
     await this.#runs.confirm(tool);
-    return (await this.#ledger.ask("/v1/check", request)).answer;
+    return (await this.#ledger.judge("/v1/check", request)).answer;
   }
 
   /** `pending`, `approved`, `denied`, `expired` or `void`. Asking is not recorded. */
@@ -217,6 +263,22 @@ export class Assent {
     return waitForApproval(this.#ledger, approvalId, options);
   }
 
+  /** `WaitsForApproval.answer` for a program that has only the approval's id. */
+  answer(approvalId: string, text: string): Promise<void> {
+    return answerApprover(this.#ledger, this.#options.subject ?? "", approvalId, text);
+  }
+
+  /** The function of a tool `answer_approver`, with which the model answers an approver's question. */
+  readonly answerApprover = async (input: { approvalId: string; answer: string }): Promise<string> => {
+    try {
+      await this.answer(input.approvalId, input.answer);
+    } catch (error) {
+      if (error instanceof NotDecided) return `The answer was not recorded (${error.code}): ${error.why}.`;
+      throw error;
+    }
+    return "The approvers can read your answer. The call still waits for their approval.";
+  };
+
   /** The calls that wait for people, for a credential of one who may answer. */
   approvals(): Promise<ApprovalInfo[]> {
     return this.#ledger.approvals();
@@ -224,7 +286,7 @@ export class Assent {
 
   /**
    * Answers for a call that waits, in the name of the person whose credential this is. With `modify` it runs with `inputs`, which are all of its
-   * arguments. With `deny` the agent reads `tellAgent`. It never reads `because`.
+   * arguments. With `deny` the agent reads `tellAgent`. It reads `because` only with `request-more-info`, where that is the question.
    */
   async resolve(
     approvalId: string,
@@ -280,7 +342,7 @@ export class Assent {
       budget_use_milli: milli("budgetUse", budgetUse),
       queue_depth: queueDepth,
     };
-    const about = { scope: run ? "run" : subject ? "subject" : "tenant", name: run || subject };
+    const about = { scope: run ? "run" : subject ? "subject" : "tenant", name: run ? runName(run) : subject };
     const request = onlySet({ ...about, ...values, valid_seconds: validSeconds, request_id: requestId() });
     if (!replayOf("a signal", this.#runs.current?.id)) await this.#ledger.post("/v1/signals", request);
   }
@@ -297,7 +359,7 @@ export class Assent {
 
   /** Reads a run from the ledger, to `replay` or `save` it. */
   async recording(runId: string | number | bigint): Promise<Recording> {
-    return fetchRecording(this.#ledger, this.#options.subject ?? "", this.run(runId).id);
+    return fetchRecording(this.#ledger, this.#options.subject ?? "", runName(runId));
   }
 
   /** Runs `body` with the recorded outcomes of its governed calls. No tool runs, and nothing is recorded. Throws the first difference. */
@@ -311,7 +373,7 @@ export class Assent {
     const { ordered = true, waitMs = 5_000, realTime = false, errors = [] } = options;
     const recording = run instanceof Recording ? run : await this.recording(run);
     const replay = new Replay(recording, { ordered, waitMs: whole("waitMs", waitMs), realTime, errors });
-    return replay.run(() => this.run(recording.runId, () => body(recording)));
+    return replay.run(() => this.#runs.enter(new Scope(recording.runId), () => body(recording)));
   }
 
   #compared(tool: string, inputs: unknown): GovernedCall {
@@ -327,7 +389,7 @@ export class Assent {
     given: unknown,
     options: CallOptions,
   ): { call: Call; request: EvaluateRequest; inputs: Snapshot } {
-    const { environment, subject = "" } = this.#options;
+    const { environment, subject = "", instanceId, promptHash } = this.#options;
     const [scope, inputs] = [this.#runs.scopeOf(tool), snapshot(given)];
     const chain = onlySet({ on_behalf_of: this.#delegators.getStore() });
     const call = {
@@ -336,6 +398,7 @@ export class Assent {
       tool,
       inputs_base64: base64(JSON.stringify(inputs.json)),
       ...(chain.on_behalf_of && { context: chain }),
+      ...(instanceId && { agent: { instance_id: instanceId } }),
     };
     const context = {
       ...chain,
@@ -344,6 +407,11 @@ export class Assent {
       fulfils: { types: [] },
       taint: [...new Set([...this.#runs.labels(scope), ...(options.taint ?? [])])].map(taintLabel),
       ...(options.idempotencyKey ? { tool_idempotency_key: options.idempotencyKey } : {}),
+      ...onlySet({
+        end_user: userName(options.user) || this.#runs.user,
+        hidden_parameters: Boolean(options.hiddenParameters),
+        claimed: promptHash && { prompt_bundle_hash: promptHash },
+      }),
       // For `assent init`.
       ...(options.onlyReads ? { source_labels: ["only_reads"] } : {}),
     };

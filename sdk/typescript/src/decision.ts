@@ -2,8 +2,10 @@
 
 import { types } from "node:util";
 import { advice } from "./advice.js";
-import { waitForApproval } from "./approvals.js";
+import { answerApprover, waitForApproval } from "./approvals.js";
+import { noticeOf } from "./changes.js";
 import { Denied, NotDecided, NotDone, NotRecorded, WaitsForApproval } from "./errors.js";
+import { isPause } from "./frameworks.js";
 import { inspected, isExact, memberText, outputText, shown } from "./json.js";
 import type { Answer, Ledger } from "./ledger.js";
 import { failure, type Json, type Marks, mediaType, standIn, typeNames } from "./outputs.js";
@@ -14,11 +16,14 @@ import type { CompleteRequest, EvaluateRequest, EvaluateResponse, ReasonCode } f
 /** How many times the deadline an outcome may take: the effect is there, and a result that is withheld is worse than a late one. */
 const COMPLETE_PATIENCE = 4;
 
+/** The output of a tool that has paused. */
+export const PAUSED = { paused: "the framework runs the tool again when it resumes" };
+
 export type Verdict = NonNullable<EvaluateResponse["verdict"]>;
 
 /** What identifies a call, in its evaluation and in its redemption. */
 export type Call = Required<Pick<EvaluateRequest, "environment" | "subject" | "tool" | "inputs_base64">> &
-  Pick<EvaluateRequest, "context">;
+  Pick<EvaluateRequest, "context" | "agent">;
 
 /** A decision that is on the record. */
 export class Decision {
@@ -30,6 +35,8 @@ export class Decision {
   readonly inputs: unknown;
   /** The share of the contract's predicates that passed, in thousandths; absent if none was evaluated. */
   readonly passRatioMilli: number | undefined;
+  /** For the model: how an approver or a rule changed the call, if one did. */
+  readonly notice: string;
   /** The whole answer. */
   readonly answer: EvaluateResponse;
   readonly #ledger: Ledger;
@@ -46,6 +53,8 @@ export class Decision {
     this.#call = this.verdict === "compute" ? this.#replacement(call, text) : call;
     this.tool = this.#call.tool;
     this.inputs = JSON.parse(Buffer.from(this.#call.inputs_base64, "base64").toString("utf8"));
+    const requested = this.#call !== call && JSON.parse(Buffer.from(call.inputs_base64, "base64").toString("utf8"));
+    this.notice = noticeOf(call.tool, requested, answer);
   }
 
   /** What policy or people have put in the call's place. Its exact text counts: the redemption is about those bytes. */
@@ -68,7 +77,13 @@ export class Decision {
     if (this.verdict === "allow" || this.verdict === "compute") return;
     if (this.verdict === "escalate") {
       const id = terms?.approval_id ?? "";
-      throw new WaitsForApproval(id, options => waitForApproval(this.#ledger, id, options));
+      throw new WaitsForApproval(
+        id,
+        options => waitForApproval(this.#ledger, id, options),
+        false,
+        this.answer.question,
+        text => answerApprover(this.#ledger, this.#asked.subject, id, text),
+      );
     }
     throw denied(this.answer);
   }
@@ -95,6 +110,8 @@ export class Decision {
     throw notRedeemed(redemption);
   }
 }
+
+class NotSuspended extends Error {}
 
 /** A call that was redeemed, and may run once. */
 export class Execution {
@@ -125,19 +142,44 @@ export class Execution {
       }
       status = saysFailed(result) ? failed : "success";
     } catch (error) {
-      await this.complete(error instanceof NotDone ? "failure" : failed, failure(error), error);
+      if (isPause(error)) await this.complete("suspended", PAUSED, error);
+      else await this.complete(error instanceof NotDone ? "failure" : failed, failure(error), error);
       throw error;
     }
     await this.complete(status, result);
     return result;
   }
 
-  /** Records the outcome. `failure` means that surely nothing has happened; when nobody can know, it is `unknown`. */
+  /**
+   * Records the outcome. `failure` means that surely nothing has happened; when nobody can know, it is `unknown`. After `suspended`, one
+   * identical call in the same run resumes the call.
+   */
   async complete(
     status: NonNullable<CompleteRequest["status"]>,
     output?: unknown,
     cause?: unknown,
     known: Marks = {},
+  ): Promise<void> {
+    if (status !== "suspended") return this.#record(status, output, cause, known);
+    if (!(await this.suspend(output, cause, known))) await this.#record("not-observed", output, cause, known);
+  }
+
+  /** Records a pause. Returns false, and the call is still running, if the ledger is too old for that or has reached its limit. */
+  async suspend(output?: unknown, cause?: unknown, known: Marks = {}): Promise<boolean> {
+    try {
+      await this.#record("suspended", output, cause, known);
+      return true;
+    } catch (error) {
+      if (error instanceof NotSuspended) return false;
+      throw error;
+    }
+  }
+
+  async #record(
+    status: NonNullable<CompleteRequest["status"]>,
+    output: unknown,
+    cause: unknown,
+    known: Marks,
   ): Promise<void> {
     const marks: Marks = { types: typeNames(output), lost: standIn(output) && "no", ...known };
     // Without a payload there would be no media type for the marks.
@@ -152,9 +194,12 @@ export class Execution {
       ...(text === undefined ? {} : { output_base64: base64(text), content_type: mediaType(marks, decisionSeq) }),
     };
     const { answer } = await this.#ledger.ask("/v1/complete", request, COMPLETE_PATIENCE).catch((error: unknown) => {
+      const isOlder = error instanceof NotDecided && ["MALFORMED", "NEEDS_KERNEL"].includes(error.code);
+      if (status === "suspended" && isOlder) throw new NotSuspended();
       throw new NotRecorded(error instanceof NotDecided ? error.code : shown(error), { cause: cause ?? error });
     });
-    if (answer.verdict !== "allow") throw new NotRecorded(named(answer.codes), { cause });
+    if (answer.verdict !== "allow")
+      throw status === "suspended" ? new NotSuspended() : new NotRecorded(named(answer.codes), { cause });
     const event = { ...this.#about, status, durationMs: request.duration_ms ?? 0, decisionSeq, seq: answer.seq };
     this.#ledger.outcomes.emit(() => ({ ...event, output: text && JSON.parse(text) }));
   }

@@ -56,6 +56,7 @@ export class Denied extends AssentError {
 /** The call waits for people. Nothing ran; the same call, asked again once they have agreed, does. */
 export class WaitsForApproval extends AssentError {
   readonly #wait: ((options?: WaitOptions) => Promise<ApprovalStatus>) | undefined;
+  readonly #answer: ((text: string) => Promise<void>) | undefined;
 
   constructor(
     /** What the people answer. */
@@ -63,17 +64,30 @@ export class WaitsForApproval extends AssentError {
     wait?: (options?: WaitOptions) => Promise<ApprovalStatus>,
     /** Whether this client has already run an identical call in this run, as when a framework replays a step. */
     readonly alreadyRan = false,
+    /** An approver's unanswered question, or an empty string. See `answer`. */
+    readonly question = "",
+    answer?: (text: string) => Promise<void>,
   ) {
     const command = `assent approval resolve ${approvalId} approve`;
     const waits = `waits for approval ${approvalId}. Tell the user that a person has to approve it (\`${command}\`)`;
     const again = `waits for approval ${approvalId} (\`${command}\`), which is needed only to repeat the effect.`;
+    const asks =
+      question &&
+      ` An approver asks: ${JSON.stringify(question)} Reply with the tool \`answer_approver\` if you have it; otherwise pass the question to the user.`;
     super(
       alreadyRan
-        ? `An identical call already ran and succeeded. This repetition was not run: it ${again} Tell the user.`
-        : `This call did not run yet: it ${waits}, and call again with the same arguments once it is given.`,
+        ? `An identical call already ran and succeeded. This repetition was not run: it ${again} Tell the user.${asks}`
+        : `This call did not run yet: it ${waits}, and call again with the same arguments once it is given.${asks}`,
     );
-    predicates.set(this, alreadyRan ? `already ran earlier. Its repetition ${again}` : `${waits}.`);
+    predicates.set(this, alreadyRan ? `already ran earlier. Its repetition ${again}${asks}` : `${waits}.${asks}`);
     this.#wait = wait;
+    this.#answer = answer;
+  }
+
+  /** Records the answer to `question`, which the approvers read. A question takes one answer. */
+  async answer(text: string): Promise<void> {
+    if (!this.#answer) throw new Error("this error has no connection to the ledger; use assent.answer(id, text)");
+    return this.#answer(text);
   }
 
   /** `pending`, `approved`, `denied`, `expired` or `void`. Asking is not recorded. */
@@ -119,6 +133,11 @@ export class NotDone extends Error {
   override readonly name = "NotDone";
 }
 
+/** For tools to throw when they pause, such as to ask their user. One identical call in the same run resumes the call. */
+export class Suspended extends Error {
+  override readonly name = "Suspended";
+}
+
 /** A message cannot be read, or fails verification. Do not act on it. */
 export class InvalidMessage extends AssentError {
   constructor(
@@ -161,5 +180,5 @@ export function keepNames(classes: Record<string, object>): void {
   for (const [value, kind] of Object.entries(classes)) Object.defineProperty(kind, "name", { value });
 }
 
-keepNames({ Denied, WaitsForApproval, NotDecided, NotRecorded, NotDone, InvalidMessage });
+keepNames({ Denied, WaitsForApproval, NotDecided, NotRecorded, NotDone, Suspended, InvalidMessage });
 keepNames({ ReplayError, ReplayDifference, ResultErased, ResultTooLarge, ResultNotJson, OutcomeMissing });

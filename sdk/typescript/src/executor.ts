@@ -4,7 +4,8 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { createHash } from "node:crypto";
 import { types } from "node:util";
 import { bindStreams } from "./binding.js";
-import { type Call, saysFailed } from "./decision.js";
+import { withNotice } from "./changes.js";
+import { type Call, PAUSED, saysFailed } from "./decision.js";
 import { AssentError, nest, NotDone, WaitsForApproval } from "./errors.js";
 import { isPause } from "./frameworks.js";
 import { canonical, Items } from "./json.js";
@@ -15,7 +16,7 @@ import { type Permit, permit } from "./permit.js";
 import { InvalidArgument, type Snapshot } from "./values.js";
 import type { EvaluateRequest } from "./wire.js";
 
-/** How long an approved call can be resumed: as long as an approval is valid by default. */
+/** How long an approved call can be resumed if the ledger cannot suspend it: as long as an approval is valid by default. */
 const PAUSE_MAX_MS = 3_600_000;
 /** How many successful calls a client remembers, to recognize their replay. */
 const SUCCESSES_MAX = 1024;
@@ -29,6 +30,8 @@ export interface Job {
   /** The other tools that can run in its place. */
   instead: readonly string[];
   onlyReads: boolean;
+  /** Whether the result reports a changed call. */
+  tellModel: boolean;
   signal: AbortSignal | undefined;
 }
 
@@ -79,7 +82,7 @@ export function attributed(error: unknown, tool: string): unknown {
   return error;
 }
 
-/** Runs guarded calls. An approval is good for one redemption, so it keeps that of a paused call for the call's resumption. */
+/** Runs guarded calls. Where the ledger cannot suspend an approved call, it keeps the redemption for the call's resumption. */
 export class Executor {
   readonly #ledger: Ledger;
   readonly #held = new Map<string, { running: Running; timer: NodeJS.Timeout }>();
@@ -102,6 +105,7 @@ export class Executor {
       marks: resumed?.body.marks ?? { inner: [] },
     };
     const running = { ...leave, job, body };
+    const notice = job.tellModel ? leave.decision.notice : "";
     let inputs: unknown;
     try {
       // Nothing is awaited between this and the start of the tool, so an object that is not copied cannot change.
@@ -116,13 +120,13 @@ export class Executor {
       result = await bodies.run(body, async () =>
         collecting(body.marks.inner, () => job.run(inputs, leave.decision.tool)),
       );
-      if (types.isGeneratorObject(result)) return await this.#stream(running, result);
+      if (types.isGeneratorObject(result)) return withNotice(await this.#stream(running, result), notice);
     } catch (error) {
       await this.#threw(running, error);
       throw error;
     }
     await this.#returned(running, result, saysFailed(result));
-    return result;
+    return withNotice(result, notice);
   }
 
   async #permit(job: Job): Promise<Permit> {
@@ -132,7 +136,13 @@ export class Executor {
     } catch (error) {
       job.signal?.throwIfAborted();
       if (!(error instanceof WaitsForApproval) || !this.#successes.includes(identity(job))) throw error;
-      throw new WaitsForApproval(error.approvalId, options => error.wait(options), true);
+      throw new WaitsForApproval(
+        error.approvalId,
+        options => error.wait(options),
+        true,
+        error.question,
+        text => error.answer(text),
+      );
     }
   }
 
@@ -201,6 +211,7 @@ export class Executor {
       const output = { ...failure(error), ...(body.items && { items: body.items.output() }) };
       return execution.complete(isFailure ? "failure" : "unknown", output, error, body.marks);
     }
+    if (await execution.suspend(PAUSED, error, body.marks)) return;
     const key = identity(job);
     if (this.#held.has(key) || !decision.answer.codes.some(({ name }) => name === "APPROVED")) return paused(running);
     if (this.#held.size === 0) process.once("beforeExit", this.#releaseAll);
@@ -212,7 +223,7 @@ export class Executor {
     if (!this.#held.has(key)) return undefined;
     // A kill switch, a restriction or taint may have come in between. The idempotency key is taken by this very execution.
     const context = { ...job.request.context, tool_idempotency_key: undefined };
-    const { answer } = await this.#ledger.ask("/v1/check", { ...job.request, context });
+    const { answer } = await this.#ledger.judge("/v1/check", { ...job.request, context });
     const running = this.#take(key);
     if (!running || ["allow", "compute", "escalate"].includes(answer.effective ?? answer.verdict ?? "")) return running;
     await paused(running);
@@ -237,12 +248,12 @@ export class Executor {
 
 /** Frameworks forbid effects before a pause, since they run that code again. Guarded calls in it show that there may be some. */
 function paused({ execution, body }: Running): Promise<void> {
-  const output = { paused: "the framework runs the tool again when it resumes" };
-  return execution.complete(body.madeCalls ? "not-observed" : "failure", output, undefined, body.marks);
+  return execution.complete(body.madeCalls ? "not-observed" : "failure", PAUSED, undefined, body.marks);
 }
 
 /** The same for a paused call and its resumption. */
 function identity({ request, inputs }: Job): string {
-  const call = canonical([request.run_id, request.tool, inputs.json, request.context?.tool_idempotency_key]);
+  const { end_user, on_behalf_of, tool_idempotency_key } = request.context ?? {};
+  const call = canonical([request.run_id, end_user, on_behalf_of, request.tool, inputs.json, tool_idempotency_key]);
   return createHash("sha256").update(call).digest("hex");
 }

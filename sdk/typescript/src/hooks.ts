@@ -1,5 +1,6 @@
 // Callbacks that observe decisions and outcomes, for logs and metrics. They cannot change either.
 
+import { noticeOf } from "./changes.js";
 import { shown } from "./json.js";
 import type { Json } from "./outputs.js";
 
@@ -15,6 +16,8 @@ export interface DecisionEvent {
   passRatioMilli: number | undefined;
   runId: string;
   seq: number;
+  /** For the model: how an approver or a rule changed the call, if one did. */
+  notice?: string;
 }
 
 /** The recorded outcome of a tool call. */
@@ -39,6 +42,7 @@ export function decisionEvent(name: string, args: unknown, runId: string, answer
     passRatioMilli: answer.pass_ratio_milli,
     runId: answer.run_id ?? runId,
     seq: answer.seq,
+    notice: noticeOf(name, args, answer),
   };
 }
 

@@ -69,7 +69,12 @@ const PAUSE_FIRST_MS = 20;
 const PAUSE_LONGEST_MS = 500;
 /** The requests that a policy decides. */
 const DECIDED = /^\/v1\/(evaluate|check|memory\/.*|messages|leases|leases\/delegate)$/;
+/** How a node from before kernel version 13 refuses these members. */
+const UNKNOWN_MEMBER = /context\.(end_user|hidden_parameters|new_process)\b.* is unknown/;
 const STALE_CREDENTIAL = ["UNAUTHENTICATED", "CREDENTIAL_NOT_VALID"];
+
+/** The environment and subject of each decision that this process has received in an implicit run. */
+const knownActors = new Set<string>();
 
 export class Ledger {
   readonly decisions = new Hooks<DecisionEvent>();
@@ -151,13 +156,34 @@ export class Ledger {
   async decide(request: EvaluateRequest, redeem: Redemption, cancel?: AbortSignal): Promise<Answer<EvaluateResponse>> {
     if (!this.#older || this.#older !== this.#connection) {
       try {
-        return await this.#repeat("/v1/evaluate", posted({ ...request, redeem }, cancel));
+        return await this.judge("/v1/evaluate", { ...request, redeem }, cancel);
       } catch (error) {
-        if (!(error instanceof NotDecided && error.code === "NEEDS_KERNEL")) throw error;
+        if (!(error instanceof NotDecided && error.code === "NEEDS_KERNEL") || request.context?.end_user) throw error;
         this.#older = this.#connection;
       }
     }
-    return this.#repeat("/v1/evaluate", posted(request, cancel));
+    return this.judge("/v1/evaluate", request, cancel);
+  }
+
+  /** Has a call evaluated or checked. An older node gets it without the hints that it does not know. */
+  async judge<P extends "/v1/evaluate" | "/v1/check">(
+    path: P,
+    request: EvaluateRequest,
+    cancel?: AbortSignal,
+  ): Promise<Answer<Calls[P]["answer"]>> {
+    const actor = JSON.stringify([request.environment, request.subject]);
+    const isFirst = !request.run_id && !knownActors.has(actor);
+    const send = (hints: Json) =>
+      this.#repeat<Calls[P]["answer"]>(path, posted({ ...request, context: { ...request.context, ...hints } }, cancel));
+    const answer = await send(given({ new_process: isFirst })).catch((error: unknown) => {
+      if (!(error instanceof NotDecided && error.code === "MALFORMED" && UNKNOWN_MEMBER.test(error.why))) throw error;
+      // The refusal is not remembered, because the next node may know the hints.
+      if (!request.context?.end_user) return send({ hidden_parameters: undefined });
+      const why = "an end user needs kernel version 13; upgrade the ledger's nodes";
+      throw new NotDecided("NEEDS_KERNEL", error.write, why, { cause: error });
+    });
+    if (isFirst && path === "/v1/evaluate") knownActors.add(actor);
+    return answer;
   }
 
   /** Verifies what an answer's receipt says, where a root key is pinned. */

@@ -4,6 +4,7 @@ import { createHash, createPrivateKey, createPublicKey, type KeyObject, randomBy
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { InvalidMessage, NotDecided } from "./errors.js";
 import { canonical, memberText } from "./json.js";
+import { runName } from "./names.js";
 import { parsed } from "./memory.js";
 import { jsonOf, type Operations } from "./operations.js";
 import { checkOptions, whole } from "./options.js";
@@ -93,7 +94,8 @@ export class Messages {
   /** Signs and records a message, and returns its position in the ledger. The recipient acquires this run's taint. */
   async send(recipient: string, payload: unknown, options: SendOptions = {}): Promise<number> {
     checkOptions("send", options, ["capabilities", "labels", "recipientRun", "ttlSeconds"]);
-    const { capabilities, recipientRun, ttlSeconds = 300 } = options;
+    const { capabilities, ttlSeconds = 300 } = options;
+    const recipientRun = options.recipientRun && runName(options.recipientRun);
     const [json, labels] = [jsonOf(payload), this.#operations.labels(options.labels)];
     const said = given({
       capabilities,

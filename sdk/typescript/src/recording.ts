@@ -102,6 +102,13 @@ class Reader {
   readonly #refused = new Map<number, Json>();
   /** The operations that steps describe, by the position of the step or of its query. */
   readonly #notes = new Map<number, Json>();
+  /** The decision that resumed each suspended one. */
+  readonly #resumptions = new Map<number, number>();
+  /** By call id. The agent's wait follows a void approval to its successor. */
+  readonly #approvals = new Map<string, string[]>();
+  readonly #granted = new Set<string>();
+  /** The vote with each approval's unanswered question, at the entry that is being read. */
+  readonly #questions = new Map<string, Json>();
 
   constructor(
     readonly ledger: Ledger,
@@ -115,10 +122,12 @@ class Reader {
     for (const leaf of leaves) {
       const [seq, { type, body }] = [Number(leaf.seq), leaf];
       const isDecision = type === "dare.policy.decision";
-      // An approver's vote has the waiting request decided again. The agent did not see that decision.
-      const isRepeated = isDecision && requests.has(body.request_id);
+      // A vote can have the waiting request decided again. The agent saw that decision only if it ran the call.
+      const isUnseen = isDecision && requests.has(body.request_id) && !this.#responses.has(seq);
       if (isDecision) requests.add(body.request_id);
-      if (isRepeated || this.#inner.has(seq)) continue;
+      if (type === "dare.hitl.decision" && reference(leaf, "question")) this.#questions.set(body.approval, leaf);
+      if (type === "assent.approval.answered") this.#questions.delete(body.approval);
+      if (isUnseen || this.#inner.has(seq) || body.effects?.resumes) continue;
       const call: Json = {
         seq,
         end: seq,
@@ -143,7 +152,7 @@ class Reader {
 
   async #index(leaves: Json[], at: number): Promise<void> {
     const leaf = leaves[at] ?? {};
-    const [{ type, body }, { approvals }, decision] = [leaf, this.recording, Number(leaf.body.decision)];
+    const [{ type, body }, decision] = [leaf, Number(leaf.body.decision)];
     // A later response is an admin's settlement.
     if (type === "dare.tool.response" && body.verdict === "allow" && !this.#responses.has(decision)) {
       this.#responses.set(decision, leaf);
@@ -152,10 +161,20 @@ class Reader {
       for (let i = at; inner === "all" && Number(leaves[i]?.seq) > decision; i--)
         this.#optional.add(Number(leaves[i]?.seq));
     } else if (type === "dare.tool.request" && body.verdict !== "allow") this.#refused.set(decision, leaf);
+    else if (body.effects?.resumes) this.#resumptions.set(Number(body.effects.resumes), Number(leaf.seq));
     else if (type === "dare.hitl.decision" && APPROVAL_STATUSES[body.status])
-      approvals[body.approval] ??= APPROVAL_STATUSES[body.status];
-    else if (/^assent\.approval\.(expired|void)$/.test(type)) approvals[body.approval] ??= type.split(".")[2];
+      this.#noteStatus(body, APPROVAL_STATUSES[body.status]);
+    else if (/^assent\.approval\.(expired|void)$/.test(type)) this.#noteStatus(body, type.split(".")[2]);
     else if (type === "assent.run.step") await this.#step(leaf);
+  }
+
+  #noteStatus({ approval, decision, expires }: Json, status: string): void {
+    // A grant becomes void only when the agent repeats the call, which is after its wait.
+    if (status === "void" && this.#granted.has(approval)) return;
+    if (expires) this.#granted.add(approval);
+    const [{ approvals }, earlier] = [this.recording, this.#approvals.get(decision) ?? []];
+    for (const each of [...earlier.filter(id => approvals[id] === "void"), approval]) approvals[each] = status;
+    this.#approvals.set(decision, [...earlier, approval]);
   }
 
   async #step(leaf: Json): Promise<void> {
@@ -185,7 +204,11 @@ class Reader {
     call.arguments = await this.#payload(leaf, "input");
     if (effective === "compute")
       terms.replacement_inputs = await this.#payload(leaf, "replacement").catch(error => void unavailable(error));
-    const [response, refused] = [this.#responses.get(call.seq), this.#refused.get(call.seq)];
+    // A resumed call is one call. A replay does not pause, so it ends where the agent first got control back.
+    let last: number = call.seq;
+    while (this.#resumptions.has(last)) last = Number(this.#resumptions.get(last));
+    call.end = Number(this.#responses.get(call.seq)?.seq ?? call.seq);
+    const [response, refused] = [this.#responses.get(last), this.#refused.get(last)];
     if (effective === "deny") {
       // The explanation of a denial is in no entry: the node derives it on request.
       const status = await this.ledger.get(`/v1/requests/${request_id}`, { subject: this.subject }).catch(error => {
@@ -195,8 +218,11 @@ class Reader {
         type: "denied",
         answer: Object.assign(call.decision, given({ detail: status?.answer.decision?.detail })),
       };
-    } else if (effective === "escalate") call.outcome = { type: "waits", approval_id: effects.approval };
-    else if (response) await this.#outcome(response, call);
+    } else if (effective === "escalate") {
+      const vote = this.#questions.get(effects.approval);
+      const question = vote && (await this.#payload(vote, "question", true).catch(error => void unavailable(error)));
+      call.outcome = { type: "waits", approval_id: effects.approval, ...given({ question: question?.toString() }) };
+    } else if (response) await this.#outcome(response, call);
     else if (refused) call.outcome = { ...denial(refused), stage: "redemption" };
     else throw new Unavailable("missing");
   }
@@ -206,12 +232,16 @@ class Reader {
       reference(response, "output")?.content_type,
     );
     // The consumer of a generator makes other calls before the generator ends.
-    if (!form?.endsWith("items")) call.end = Number(response.seq);
+    if (form?.endsWith("items")) call.end = call.seq;
     const value = await this.#payload(response, reference(response, "output_redacted") ? "output_redacted" : "output");
     const hasFailed = response.body.status !== "success";
     const members = hasFailed && isPlain(value) ? Object.keys(value) : [];
     const why =
-      members.join() === "paused" ? "paused" : hasFailed && value === undefined ? "missing" : lost || standIn(value);
+      response.body.status === "suspended" || members.join() === "paused"
+        ? "paused"
+        : hasFailed && value === undefined
+          ? "missing"
+          : lost || standIn(value);
     if (again || why === "paused") call.again = true;
     if (why && why !== "no") throw new Unavailable(why);
     const isError = members.includes("error") && members.every(name => ["error", "exception", "items"].includes(name));

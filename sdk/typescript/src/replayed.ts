@@ -53,7 +53,13 @@ export function played(replay: Replay, { name, seq, outcome }: Slot, revive?: Re
   }
   if (outcome.type === "denied") throw (outcome.stage === "redemption" ? notRedeemed : denied)(outcome.answer);
   if (outcome.type === "waits") {
-    throw new errors.WaitsForApproval(outcome.approval_id, async () => recordedStatus(replay, outcome.approval_id));
+    throw new errors.WaitsForApproval(
+      outcome.approval_id,
+      async () => recordedStatus(replay, outcome.approval_id),
+      false,
+      outcome.question,
+      async () => undefined,
+    );
   }
   throw fail(...(UNAVAILABLE[outcome.why] ?? [errors.OutcomeMissing, "no outcome was recorded"]));
 }
@@ -96,6 +102,9 @@ function errorOf(
     };
     Object.defineProperty(error, key, { get, set: value => void define(key, value), configurable: true });
   }
-  if (error instanceof errors.WaitsForApproval) error.wait = async () => recordedStatus(replay, error.approvalId);
+  if (error instanceof errors.WaitsForApproval) {
+    error.wait = async () => recordedStatus(replay, error.approvalId);
+    error.answer = async () => undefined;
+  }
   return error;
 }

@@ -11,24 +11,30 @@ import { checkOptions } from "./options.js";
 import { given, type Json } from "./outputs.js";
 import { MODEL_TYPE } from "./recording.js";
 import { keepReplay, replayOf } from "./replay.js";
-import { type Label, NAME, NAME_RULE, taintLabel } from "./taint.js";
+import { type Label, NAME, taintLabel } from "./taint.js";
 
 const REMEDY = "bind the function to its run with `assent.run(id).bind(function)`, or give the call a separate run";
 
 /** A run as one piece of code sees it. */
 export class Scope {
-  readonly taint = new Set<Label>();
   /** The calls that were reported as lost while it was open. */
   readonly warned = new Set<string>();
   /** Whether its body has returned a stream, whose producer keeps working for the run. */
   streams = false;
 
-  constructor(readonly id: string) {}
+  constructor(
+    readonly id: string,
+    /** The end user, or an empty string. */
+    readonly user = "",
+    readonly taint = new Set<Label>(),
+  ) {}
 }
 
 /** The runs of one client. */
 export class Runs {
   readonly #storage = new AsyncLocalStorage<Scope>();
+  /** The scope's end user, or the one that the running tool's call named. */
+  readonly #users = new AsyncLocalStorage<string>();
   readonly #strict: boolean;
   /** The open scopes of each run, with how many functions are running in each. */
   readonly #open = new Map<string, Map<Scope, number>>();
@@ -43,6 +49,21 @@ export class Runs {
 
   get current(): Scope | undefined {
     return this.#storage.getStore();
+  }
+
+  get user(): string {
+    return this.#users.getStore() ?? "";
+  }
+
+  /** The end user that a nested run inherits. A worker that has outlived its run's body may be serving another one. */
+  get liveUser(): string {
+    const scope = this.current;
+    return !scope || !this.#isInherited(scope) || this.#open.get(scope.id)?.has(scope) ? this.user : "";
+  }
+
+  /** Runs the tool of a call that names its own end user. */
+  forUser<R>(user: string, body: () => R): R {
+    return user === this.user ? body() : this.#users.run(user, body);
   }
 
   get currentLabels(): Label[] {
@@ -60,8 +81,14 @@ export class Runs {
 
   /** Runs code later as part of the current run, if that is open now. */
   keep(): Enter {
-    const scope = this.current;
-    return scope && this.#open.has(scope.id) ? code => this.#step(scope, code, () => undefined) : code => code();
+    const [scope, user] = [this.current, this.user];
+    if (!scope || !this.#open.has(scope.id)) return code => code();
+    return code =>
+      this.#step(
+        scope,
+        () => this.forUser(user, code),
+        () => undefined,
+      );
   }
 
   /** The scope for something that is done now. Warns or refuses where it may have left its run. */
@@ -92,14 +119,21 @@ export class Runs {
   }
 
   #checkInherited(scope: Scope, what: string): void {
-    const other = this.#open.has(scope.id) ? undefined : this.#other(scope);
+    const isOpen = [...(this.#open.get(scope.id)?.keys() ?? [])].some(({ user }) => user === scope.user);
+    const other = isOpen ? undefined : this.#other(scope);
     if (!other) return;
-    const message = `${what} was called in the inherited run ${scope.id}, whose body has ended, while the run ${other.id} is open, whose taint and limits do not apply; ${REMEDY}`;
+    const meanwhile =
+      other.id === scope.id
+        ? "it is open for another end user"
+        : `the run ${other.id} is open, whose taint and limits do not apply`;
+    const message = `${what} was called in the inherited run ${scope.id}, whose body has ended, while ${meanwhile}; ${REMEDY}`;
     this.#report(other, what, message);
   }
 
   #other(scope: Scope): Scope | undefined {
-    for (const [id, scopes] of this.#open) if (id !== scope.id) return scopes.keys().next().value;
+    for (const [id, scopes] of this.#open) {
+      for (const other of scopes.keys()) if (id !== scope.id || other.user !== scope.user) return other;
+    }
     return undefined;
   }
 
@@ -119,7 +153,7 @@ export class Runs {
     this.#entered = scope;
     this.#count(scope, 1);
     try {
-      const result = this.#storage.run(scope, code);
+      const result = this.#storage.run(scope, () => this.forUser(scope.user, code));
       if (!types.isPromise(result)) {
         onResult(result);
         return result;
@@ -161,12 +195,14 @@ export class Run {
   readonly #operations: Operations;
 
   constructor(
+    /** Its name in the ledger. */
     readonly id: string,
     operations: Operations,
+    user = "",
   ) {
     this.#operations = operations;
     this.#runs = operations.runs;
-    this.#scope = new Scope(id);
+    this.#scope = new Scope(id, user);
   }
 
   /** Records something other than a call. `source` names the model or the collection, and `labels` taint the run. */
@@ -199,19 +235,12 @@ export class Run {
   bind<A extends unknown[], R>(body: (...args: A) => R): (...args: A) => R {
     if (typeof body !== "function") throw new TypeError("bind takes a function; write run.bind(function)(...)");
     const [runs, inReplay] = [this.#runs, keepReplay()];
-    const scope = runs.current?.id === this.id ? runs.current : this.#scope;
+    const [base, user] = [runs.current?.id === this.id ? runs.current : this.#scope, this.#scope.user || runs.liveUser];
+    const scope = base.user === user ? base : new Scope(this.id, user, base.taint);
     const bound = function (this: unknown, ...args: A) {
       return inReplay(() => runs.enter(scope, () => body.apply(this, args)));
     };
     // A generator function stays recognizable.
     return Object.setPrototypeOf(bound, Object.getPrototypeOf(body) as object) as typeof bound;
   }
-}
-
-/** A run's name, from a string or an integer. */
-export function runName(id: string | number | bigint): string {
-  const name = typeof id === "bigint" || Number.isSafeInteger(id) ? String(id) : id;
-  if (name === "" || name === undefined || name === null) throw new TypeError("a run needs a name");
-  if (typeof name === "string" && NAME.test(name)) return name;
-  throw new TypeError(`${JSON.stringify(name)} cannot name a run; give an integer or ${NAME_RULE}`);
 }

@@ -5,7 +5,8 @@ import { types } from "node:util";
 import { type Enter, yields } from "./binding.js";
 import { AssentError } from "./errors.js";
 import { watchContexts } from "./executor.js";
-import { contextsAmong, signalAmong } from "./frameworks.js";
+import { contextsAmong, readsMore, signalAmong } from "./frameworks.js";
+import type { Id } from "./names.js";
 import { checkOptions } from "./options.js";
 import { type Label, NAME, NAME_RULE, taintLabel } from "./taint.js";
 import { InvalidArgument } from "./values.js";
@@ -22,6 +23,12 @@ export interface CallOptions {
   signal?: AbortSignal | undefined;
   /** Rebuilds the result, or each item of a generator, from its JSON in a replay. Needed for dates, maps and class instances. */
   revive?: ((json: any) => unknown) | undefined;
+  /** The person whom the call serves, instead of the run's. Never take it from the model's arguments. */
+  user?: Id | undefined;
+  /** The tool receives more than its decided arguments. By default, whether a guarded function reads `this` or further parameters. */
+  hiddenParameters?: boolean;
+  /** The result reports a call that an approver or a rule changed, as that of `forModel` does. */
+  tellModel?: boolean;
 }
 
 export interface ToolOptions<A extends unknown[], R> extends Pick<CallOptions, "taint" | "onlyReads" | "revive"> {
@@ -34,7 +41,7 @@ export interface ToolOptions<A extends unknown[], R> extends Pick<CallOptions, "
 /** A function that runs only when the ledger allows the call. */
 export interface Tool<A extends unknown[], R> {
   (...args: A): Promise<R>;
-  /** The same for a framework: what the ledger has against a call is returned as text instead of thrown. */
+  /** The same for a framework: what the ledger has against a call is returned as text instead of thrown, and a result reports a changed call. */
   forModel: (...args: A) => Promise<R | string>;
 }
 
@@ -67,9 +74,11 @@ export function guarded(
   const others = Object.entries(options.instead ?? {}).filter(([, other]) => other);
   const bodies = new Map<string, unknown>(others).set(name, body);
   checkDefinition(bodies, options);
+  if ("user" in options)
+    throw new TypeError("an end user belongs to a call; write { call: (input, context) => ({ user }) }");
   checkOptions(name, options, ["taint", "onlyReads", "call", "instead", "revive", "idempotencyKey"], true);
   const constant = constantOptions(name, options);
-  const call = async (receiver: unknown, args: unknown[]) => {
+  const call = async (receiver: unknown, args: unknown[], tellModel: boolean) => {
     const rest = args.slice(1);
     const run = (inputs: unknown, tool: string) => {
       watchContexts(contextsAmong(rest));
@@ -81,27 +90,32 @@ export function guarded(
       signal: signalAmong(rest),
       onlyReads: constant.onlyReads,
       revive: options.revive,
+      hiddenParameters: readsMore(body, receiver, rest),
+      tellModel,
       ...options.call?.(...args),
     };
     const taint = [...constant.taint, ...(said.taint ?? [])];
     return makeCall(args[0] ?? {}, run, { ...said, taint, instead: [...bodies.keys()] });
   };
   if (!yields(body)) return withForModel(call, result => result.then(lastItem).catch(told));
-  const items = (receiver: unknown, args: unknown[]) => {
+  const items = (receiver: unknown, args: unknown[], tellModel: boolean) => {
     // The call belongs to the run in which the generator is created.
     const [enter, keep] = [AsyncLocalStorage.snapshot(), keepRun()];
-    return delegating(() => enter(() => keep(() => call(receiver, args))));
+    return delegating(() => enter(() => keep(() => call(receiver, args, tellModel))));
   };
   return withForModel(items, telling);
 }
 
 /** The tool and its `forModel`, which both pass `this` on. */
-function withForModel<R>(call: (receiver: unknown, args: unknown[]) => R, tell: (result: R) => unknown): unknown {
+function withForModel<R>(
+  call: (receiver: unknown, args: unknown[], tellModel: boolean) => R,
+  tell: (result: R) => unknown,
+): unknown {
   function tool(this: unknown, ...args: unknown[]): R {
-    return call(this, args);
+    return call(this, args, false);
   }
   function forModel(this: unknown, ...args: unknown[]): unknown {
-    return tell(call(this === tool ? undefined : this, args));
+    return tell(call(this === tool ? undefined : this, args, true));
   }
   return Object.assign(tool, { forModel });
 }

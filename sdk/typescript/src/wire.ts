@@ -7,7 +7,9 @@ export interface Calls {
     request: { tenant?: string; after?: string; limit?: number; subject?: string; status?: string };
     answer: ApprovalsResponse;
   };
-  /** Records an approver's vote. An approved call is re-evaluated; the agent gets the result by retrying with the same request id. */
+  /** Records an agent's answer to an approver's question. Needs kernel version 13. */
+  "/v1/approvals/{approval_id}/answer": { request: AnswerQuestionRequest; answer: RulingResponse };
+  /** Records an approver's vote. The agent starts an approved call by repeating it, and until it has started, a denial withdraws the approval. */
   "/v1/approvals/{approval_id}/resolve": { request: ResolveApprovalRequest; answer: RulingResponse };
   /** Evaluates a call as a dry run: nothing is recorded and no token is issued. Any node responds from the state that it has applied. */
   "/v1/check": { request: EvaluateRequest; answer: CheckResponse };
@@ -76,6 +78,14 @@ export interface RulingResponse {
   verdict?: "deny" | "escalate" | "compute" | "allow";
 }
 
+export interface AnswerQuestionRequest {
+  /** The text that the approvers read, at most 16 KiB. It becomes a payload of the entry. */
+  answer?: string;
+  request_id?: string;
+  /** Asserted subject; only with tenant-wide credentials. */
+  subject?: string;
+}
+
 export interface ResolveApprovalRequest {
   action?: "approve" | "deny" | "modify" | "request-more-info";
   /** Conditions of the approval, each as `name:value`. */
@@ -84,12 +94,12 @@ export interface ResolveApprovalRequest {
   inputs?: unknown;
   /** Alternative to `inputs`: its bytes in base64. */
   inputs_base64?: string;
-  /** Free-text reason, stored as a payload of the entry. */
+  /** Free-text reason, stored as a payload of the entry. With `request-more-info` it is the question, which the agent and other approvers read. */
   justification?: string;
   /** Alternative to `justification`: its bytes in base64. */
   justification_base64?: string;
   request_id?: string;
-  /** With `deny`: a message that the agent reads in the `detail` of its denial, at most 1,000 bytes. It becomes a payload of the entry. The agent never reads the justification. Needs kernel version 12. */
+  /** With `deny`: a message that the agent reads in the `detail` of its denial, at most 1,000 bytes. It becomes a payload of the entry. The agent never reads a denial's justification. Needs kernel version 12. */
   tell_agent?: string;
 }
 
@@ -157,7 +167,7 @@ export interface CompleteRequest {
   request_id?: string;
   /** Position of the decision. */
   seq?: number;
-  status?: "success" | "failure" | "unknown" | "not-observed";
+  status?: "success" | "failure" | "unknown" | "not-observed" | "suspended";
   /** Taint labels of the output, in addition to those that the tool declares. */
   taint?: Array<TaintLabel>;
   /** Actual usage; if absent, the reserved amount is charged. */
@@ -180,6 +190,8 @@ export interface EvaluateResponse {
   detail?: string;
   /** Thousandths of the evaluated contract predicates that passed, as in the entry; absent if none was evaluated. */
   pass_ratio_milli?: number;
+  /** For a waiting call, an approver's unanswered question to this end user or run. Answer it with `Approvals.Answer`. */
+  question?: string;
   /** Canonical JSON (docs/formats/receipts.md). */
   receipt?: string;
   /** Alternative to `receipt`: its bytes in base64. */
@@ -229,12 +241,18 @@ export interface RedeemRequest {
 export interface ApprovalInfo {
   /** The approvers who have agreed so far; while pending, only those whose votes still count. */
   agreed: Array<string>;
+  /** The agent's answer to that question. Only for approvers, admins and auditors. */
+  answer?: string;
   approval_id?: string;
+  /** end-user or run, if only a call for the same end user or in the same run can use it. */
+  binding?: string;
   /** Its recorded claims. */
   claims: Array<Detail>;
   conditions: Array<string>;
   /** The decision that is waiting for this approval. */
   decision_id?: string;
+  /** The end user that the caller claims, until the call starts. Only for approvers, admins and auditors. */
+  end_user?: string;
   environment?: string;
   expires?: string;
   /** Arguments that an approver may change; empty for any. */
@@ -248,6 +266,8 @@ export interface ApprovalInfo {
   /** While pending: whether an approver has replaced the agent's arguments. */
   modified: boolean;
   on_behalf_of: Array<string>;
+  /** The latest question of an approver. Only for approvers, admins and auditors. */
+  question?: string;
   /** The number of approvers who must agree. */
   required: number;
   /** Roles that must each be held by one of the approvers; empty for any approver. */
@@ -255,6 +275,8 @@ export interface ApprovalInfo {
   run_id?: string;
   /** Whether only signed votes count in favour. */
   signatures_required: boolean;
+  /** While it is granted and its call has not started: the deadline for the start. A denial can withdraw it until then. */
+  start_by?: string;
   /** pending, or the status that the approval ended with. */
   status?: string;
   subject?: string;
@@ -292,8 +314,14 @@ export interface CallContext {
   claims?: Array<Claim>;
   /** The agent enforces the decision in its own process. */
   cooperative?: boolean;
+  /** The person whom the agent serves, as the caller claims: 1 to 256 bytes of text. Never take it from the model's output. Approvals and refusals apply to one end user. It is recorded as an erasable payload. Kernel version 13. */
+  end_user?: string;
   /** Obligations that the enforcement point can fulfil; absent if unspecified. */
   fulfils?: Obligations;
+  /** The tool has injected or omitted parameters, so an approval without an end user applies only to this call's named run. Ignored before kernel version 13. */
+  hidden_parameters?: boolean;
+  /** This is the process's first call. On the local development node, or if the policy opts in, the implicit run forgets its strikes. Ignored before kernel version 13. */
+  new_process?: boolean;
   /** The delegation chain, from the nearest subject to the original one; each step must be a recorded delegation. */
   on_behalf_of?: Array<string>;
   /** The caller's own risk score, in thousandths; used only if it is higher than the known risk. */

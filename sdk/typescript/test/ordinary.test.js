@@ -122,7 +122,7 @@ test("a mistake is found when the tool is defined", () => {
   assert.throws(() => assent.tool("read_notes", { execute: body }), /is not a function/);
   assert.throws(() => assent.tool("read_notes", body, { instead: { other: "other" } }), /other is not a function/);
   assert.throws(() => assent.tool("read_notes", body, { call: { onlyReads: true } }), /come from a function/);
-  assert.throws(() => assent.run("job 42", body), /cannot name a run/);
+  assert.throws(() => assent.run("esc#job#2042", body), /cannot name a run/);
   assert.throws(() => assent.taint("web:https://example.com/?page=1"), /is not a valid label/);
 });
 

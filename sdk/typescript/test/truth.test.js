@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { NotDone } from "assent-ledger";
+import { NotDone, Suspended } from "assent-ledger";
 import { TestNode } from "./support/node.js";
 
 let node, assent;
@@ -49,12 +49,12 @@ test("a call that is aborted before its body has failed", async t => {
 });
 
 /** A tool that pauses as LangGraph's `interrupt` does, until it has an answer. */
-function pausing(run, amount) {
+function pausing(run, amount, idempotencyKey = run) {
   const body = ({ amount }, answer) => {
     if (!answer) throw Object.assign(new Error("paused"), { name: "GraphInterrupt" });
     return `paid ${amount} by ${answer}`;
   };
-  const pay = assent.tool("pay_invoice", body, { call: () => ({ idempotencyKey: run }) });
+  const pay = assent.tool("pay_invoice", body, { call: () => ({ idempotencyKey }) });
   return answer => assent.run(run, () => pay({ invoiceId: run, amount }, answer));
 }
 
@@ -62,7 +62,7 @@ test("a pause leaves nothing to settle", async () => {
   const pay = pausing("pause-1", 5);
   await assert.rejects(pay(), /paused/);
   assert.equal(await pay("card"), "paid 5 by card");
-  assert.deepEqual(await node.statuses("pause-1"), ["failure", "success"]);
+  assert.deepEqual(await node.statuses("pause-1"), ["suspended", "success"]);
 });
 
 test("a pause spends no approval", async () => {
@@ -71,12 +71,13 @@ test("a pause spends no approval", async () => {
   await assert.rejects(pay(), /paused/);
   await assert.rejects(pay(), /paused/);
   assert.equal(await pay("card"), "paid 1500 by card");
-  assert.deepEqual(await node.statuses("pause-2"), ["success"]);
+  assert.deepEqual(await node.statuses("pause-2"), ["suspended", "suspended", "success"]);
   await assert.rejects(pay("card"), /EFFECT_REPEATED/);
 });
 
 test("a paused call is not resumed in a run that was stopped", async () => {
-  const pay = pausing("pause-3", 1_500);
+  // A suspended call keeps its key, which would be the first reason for the denial.
+  const pay = pausing("pause-3", 1_500, "");
   await node.approve((await pay().catch(error => error)).approvalId);
   await assert.rejects(pay(), /paused/);
   await node.assent(
@@ -90,7 +91,29 @@ test("a paused call is not resumed in a run that was stopped", async () => {
     "acme",
   );
   await assert.rejects(pay("card"), /RUN_RESTRICTED.*Other arguments do not help/);
-  assert.deepEqual(await node.statuses("pause-3"), ["failure"]);
+  assert.deepEqual(await node.statuses("pause-3"), ["suspended"]);
+});
+
+test("another client resumes a call, and a replay sees one call", async () => {
+  const [second, input] = [node.client(), { invoiceId: "resumed", amount: 1_500 }];
+  const pause = async () => {
+    await assent.call("read_notes", {}, () => "inner");
+    throw new Suspended();
+  };
+  const pay = (client, user, body = pause) =>
+    client.run("resumed", { user }, () => client.call("pay_invoice", input, body));
+  await node.approve((await pay(assent, "ann").catch(error => error)).approvalId);
+  await assert.rejects(pay(assent, "ann"), Suspended);
+  await assert.rejects(pay(second, "bea"), /waits for approval/);
+  const decision = await second.run("resumed", { user: "ann" }, () => second.evaluate("pay_invoice", input));
+  await (await decision.redeem()).complete("suspended", "which account?");
+  assert.equal(await pay(second, "ann", () => "paid"), "paid");
+  assert.deepEqual(await node.statuses("resumed"), ["success", "suspended", "suspended", "success"]);
+  await assent.replay("resumed", async () => {
+    assert.equal(await (await pay(assent, "ann").catch(error => error)).wait(), "approved");
+    assert.equal(await pay(assent, "ann"), "paid");
+    await assert.rejects(pay(assent, "bea"), /waits for approval/);
+  });
 });
 
 test("the replay of an approved call is told that the call already ran", async () => {

@@ -12,7 +12,7 @@ const server = fileURLToPath(new URL("invoices-server.js", import.meta.url));
 const client = await createMCPClient({ transport: new StdioTransport({ command: "node", args: [server] }) });
 const tools = (await client.tools()) as ToolSet;
 for (const [name, tool] of Object.entries(tools)) {
-  if (tool.execute) tool.execute = assent.tool(name, tool.execute);
+  if (tool.execute) tool.execute = assent.tool(name, tool.execute, { call: () => ({ tellModel: true }) });
 }
 
 try {

@@ -19,7 +19,7 @@ export const guard = (assent: Assent) =>
       const { id = "", name, args } = request.toolCall;
       const run = (args: Record<string, unknown>) => handler({ ...request, toolCall: { ...request.toolCall, args } });
       try {
-        return await assent.call(name, args, run, { signal: request.runtime.signal, revive });
+        return await assent.call(name, args, run, { signal: request.runtime.signal, revive, tellModel: true });
       } catch (error) {
         if (!(error instanceof AssentError)) throw error;
         return new ToolMessage({ tool_call_id: id, name, content: error.forModel(), status: "error" });

@@ -104,5 +104,5 @@ test("langchain: a stream that is read outside keeps its run, and a pause leaves
     for await (last of stream);
   }
   assert.match(JSON.stringify(last), /The invoice is paid/);
-  assert.deepEqual(await node.statuses("streamed"), ["failure", "success"]);
+  assert.deepEqual(await node.statuses("streamed"), ["suspended", "success"]);
 });

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any, Literal, cast
 from urllib.parse import quote, urlencode
 
@@ -14,7 +14,7 @@ from .connection import Connection
 from .errors import Undecided
 from .replay import refuse_in_replay, replay_of
 from .values import data
-from .wire import ApprovalInfo, ResolveApprovalRequest, RulingResponse
+from .wire import AnswerQuestionRequest, ApprovalInfo, ResolveApprovalRequest, RulingResponse
 
 Action = Literal["approve", "deny", "modify", "request-more-info"]
 ApprovalStatus = Literal["pending", "approved", "denied", "expired", "void"]
@@ -32,9 +32,37 @@ POLL_LONGEST_SECONDS = 1.0
 class Approvals:
     """Waits for approvals by reading their state, which leaves no entry and counts against no limit."""
 
-    def __init__(self, connection: Connection, patience: float) -> None:
+    def __init__(self, connection: Connection, patience: float, subject: str = "") -> None:
         self._connection = connection
         self._patience = patience
+        self._subject = subject
+
+    def answer(self, approval_id: str, text: str) -> None:
+        self._connection.do(self._answer(approval_id, text))
+
+    async def answer_async(self, approval_id: str, text: str) -> None:
+        await self._connection.do_async(self._answer(approval_id, text))
+
+    def answer_tool(self) -> Callable[[str, str], str]:
+        """A plain function, because frameworks reject methods or set attributes on their tools."""
+
+        def answer_approver(approval_id: str, answer: str) -> str:
+            """Answer the question that an approver asked about a call that waits for approval."""
+            try:
+                self.answer(approval_id, answer)
+            except Undecided as error:
+                return f"The answer was not recorded ({error.code}): {error.message}."
+            return "The approvers can read your answer. The call still waits for their approval."
+
+        return answer_approver
+
+    def _answer(self, approval_id: str, text: str) -> Steps[None]:
+        if replay_of("an answer to an approver"):
+            return
+        request: AnswerQuestionRequest = {"request_id": request_id.fresh(), "answer": text}
+        if self._subject:
+            request["subject"] = self._subject
+        yield from ask(f"/v1/approvals/{quote(approval_id, safe='')}/answer", request, self._patience)
 
     def wait(self, approval_id: str, timeout: float | None) -> ApprovalStatus:
         return self._recorded(approval_id) or self._connection.do(self._poll(approval_id, timeout))

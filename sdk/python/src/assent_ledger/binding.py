@@ -46,9 +46,8 @@ class Binding:
         # For the worker of a process pool.
         scope = self._scope
         no_calls = "a replay does not extend to other processes" if scope.replay or OPEN_REPLAYS else scope.no_calls
-        return Binding, (
-            Scope(scope.run_id, scope.taint, scope.body, on_behalf_of=scope.on_behalf_of, no_calls=no_calls),
-        )
+        portable = Scope(scope.run_id, scope.taint, scope.body, on_behalf_of=scope.on_behalf_of, user=scope.user)
+        return Binding, (replace(portable, no_calls=no_calls),)
 
     def call(self, function: Callable[..., Any], /, *args: Any, **named: Any) -> Any:
         """Calls a function. A coroutine or generator that it returns is bound too."""

@@ -4,17 +4,20 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Coroutine, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
-from typing import Any, Literal, ParamSpec, Protocol, TypeVar, cast, overload
+from typing import Any, Literal, ParamSpec, TypeVar, cast, overload
 
 from . import approvals, steps
 from .approvals import Action, Approvals, ApprovalStatus
 from .arguments import Encoder
 from .asking import Steps
+from .changes import for_model
 from .config import Offline, read
 from .connection import Connection, Source
+from .decorator_types import Telling, ToolOptions
 from .execution import Job
 from .function import Function
 from .guard import Guard
@@ -23,7 +26,7 @@ from .leases import Leases
 from .local import LocalNode
 from .memory import Memory
 from .messages import Messages, SigningKey
-from .names import RunId, checked_labels, checked_run_id
+from .names import RunId, UserId, check_identity, checked_labels, checked_user, own_run_id
 from .open_runs import OpenRuns
 from .operations import Operations
 from .rebuild import return_hint
@@ -48,36 +51,28 @@ P = ParamSpec("P")
 R = TypeVar("R")
 
 
-class Telling(Protocol):
-    """Decorates functions that return a text for the model where others raise."""
-
-    @overload
-    def __call__(
-        self, function: Callable[P, Coroutine[Any, Any, R]], /
-    ) -> Callable[P, Coroutine[Any, Any, R | str]]: ...
-
-    @overload
-    def __call__(self, function: Callable[P, AsyncIterator[R]], /) -> Callable[P, AsyncIterator[R | str]]: ...
-
-    @overload
-    def __call__(self, function: Callable[P, Iterator[R]], /) -> Callable[P, Iterator[R | str]]: ...
-
-    @overload
-    def __call__(self, function: Callable[P, R], /) -> Callable[P, R | str]: ...
-
-
 class Assent:
     """Guards tools: `Assent.from_env(environment="prod")`, or `Assent.local()`, then `@assent.tool`. Safe to share between threads."""
 
     def __init__(
-        self, source: Source, environment: str, subject: str = "", patience: float = 15.0, *, strict: bool = False
+        self,
+        source: Source,
+        environment: str,
+        subject: str = "",
+        patience: float = 15.0,
+        *,
+        strict: bool = False,
+        instance_id: str = "",
+        prompt_hash: str = "",
     ) -> None:
+        check_identity(instance_id, prompt_hash)
         precondition = source.check_environment if isinstance(source, LocalNode) else None
         trust = Trust(lambda: source.pinned, patience)
-        self._caller = Caller(environment, subject, patience, trust, precondition=precondition)
+        caller = Caller(environment, subject, patience, trust, precondition=precondition)
+        self._caller = replace(caller, instance_id=instance_id, prompt_hash=prompt_hash)
         self._connection = Connection(source)
         self._runs = OpenRuns(strict)
-        self._approvals = Approvals(self._connection, patience)
+        self._approvals = Approvals(self._connection, patience, subject)
         self._encoder = Encoder(
             source.token if isinstance(source, Offline) else lambda: (source.now or source.find()).token
         )
@@ -85,6 +80,8 @@ class Assent:
         self._operations = Operations(self._caller, self._connection, self._runs, self._guard.attributed)
         self.leases = Leases(self._operations)
         """Requests, delegates and revokes leases."""
+        self.answer_approver = self._approvals.answer_tool()
+        """A tool with which the model answers an approver's question."""
 
     @classmethod
     def from_env(
@@ -97,28 +94,42 @@ class Assent:
         subject: str = "",
         patience: float = 15.0,
         strict: bool = False,
+        instance_id: str = "",
+        prompt_hash: str = "",
     ) -> Assent:
         """The ledger of `$ASSENT_CONFIG`, at `$ASSENT_HTTP_API`, with the token in `$ASSENT_TOKEN_FILE`.
 
         `environment`: whose policy decides. `subject`: who acts, with a credential for a whole tenant. `patience`: seconds until a
         question without an answer is given up. `strict`: a call that may have lost its run, or whose arguments are modified while it is
-        decided, is refused and not only warned about.
+        decided, is refused and not only warned about. `instance_id` and `prompt_hash` (SHA-256, in hex) are recorded with each call.
         """
         file = config or os.environ.get("ASSENT_CONFIG")
         if not file:
             raise ValueError("no ledger is configured; set ASSENT_CONFIG to a client.toml, or use Assent.local()")
         http_api = http_api or os.environ.get("ASSENT_HTTP_API")
         token_file = token_file or os.environ.get("ASSENT_TOKEN_FILE")
-        return cls(read(Path(file), http_api, token_file), environment, subject, patience, strict=strict)
+        source = read(Path(file), http_api, token_file)
+        return cls(
+            source, environment, subject, patience, strict=strict, instance_id=instance_id, prompt_hash=prompt_hash
+        )
 
     @classmethod
-    def local(cls, environment: str = "local", *, patience: float = 15.0, strict: bool = False) -> Assent:
+    def local(
+        cls,
+        environment: str = "local",
+        *,
+        patience: float = 15.0,
+        strict: bool = False,
+        instance_id: str = "",
+        prompt_hash: str = "",
+    ) -> Assent:
         """The user's own node, which `assent mcp` shares. The first call starts it.
 
         Until a policy is activated for `environment`, every call is recorded and none is stopped. If you have activated a policy only
         in other environments, a call in `local` raises `Undecided`, and a call in any other environment warns.
         """
-        return cls(LocalNode(environment), environment, patience=patience, strict=strict)
+        node = LocalNode(environment)
+        return cls(node, environment, "", patience, strict=strict, instance_id=instance_id, prompt_hash=prompt_hash)
 
     @classmethod
     def offline(cls, *, token_file: str | os.PathLike[str] | None = None) -> Assent:
@@ -133,33 +144,11 @@ class Assent:
 
     @overload
     def tool(
-        self,
-        function: None = None,
-        /,
-        *,
-        name: str | None = None,
-        raises: Literal[True] = True,
-        leave_out: Collection[str] = (),
-        labels: Sequence[str] = (),
-        only_reads: bool = False,
-        idempotency_key: Callable[..., str | None] | None = None,
-        revive: Callable[[Any], Any] | None = None,
+        self, function: None = None, /, *, raises: Literal[True] = True, **options: Unpack[ToolOptions]
     ) -> Callable[[Callable[P, R]], Callable[P, R]]: ...
 
     @overload
-    def tool(
-        self,
-        function: None = None,
-        /,
-        *,
-        name: str | None = None,
-        raises: Literal[False],
-        leave_out: Collection[str] = (),
-        labels: Sequence[str] = (),
-        only_reads: bool = False,
-        idempotency_key: Callable[..., str | None] | None = None,
-        revive: Callable[[Any], Any] | None = None,
-    ) -> Telling: ...
+    def tool(self, function: None = None, /, *, raises: Literal[False], **options: Unpack[ToolOptions]) -> Telling: ...
 
     def tool(
         self,
@@ -173,31 +162,32 @@ class Assent:
         only_reads: bool = False,
         idempotency_key: Callable[..., str | None] | None = None,
         revive: Callable[[Any], Any] | None = None,
+        user: Callable[..., UserId | None] | None = None,
     ) -> Any:
         """Has each call of a function decided before it runs, and its outcome recorded before it returns.
 
         `name`: the tool's name in the policy, by default the function's.
-        `raises=False`: what there is instead of a result is returned as a text for the model.
+        `raises=False`: what there is instead of a result is returned as a text for the model, and a result reports a changed call.
         `leave_out`: parameters that are no arguments of the model's, besides those that a known framework injects.
         `labels`: where what it returns comes from, such as `web:example.com`.
         `only_reads`: the function changes nothing, so that its own error is a failure and not an outcome that nobody knows.
         `idempotency_key`: a function of some of the parameters that names the effect, which then happens once.
         `revive`: rebuilds the result from its JSON in a replay, where the return annotation does not suffice.
+        `user`: a function of injected or omitted parameters that names the call's end user.
         """
         checked = checked_labels(labels)
 
         def decorate(function: Any) -> Any:
             if isinstance(function, staticmethod | classmethod):
                 return type(function)(decorate(function.__func__))
-            return self._guard.guarded(
-                Function(function, name, leave_out, checked, only_reads, idempotency_key, self._encoder, revive), raises
-            )
+            options = (name, leave_out, checked, only_reads, idempotency_key, self._encoder, revive, user)
+            return self._guard.guarded(Function(function, *options), raises)
 
         return decorate if function is None else decorate(function)
 
-    def run(self, run_id: RunId) -> Run:
-        """A run, for `with` or for `bind`. Its first call opens it."""
-        return Run(checked_run_id(run_id), self._caller, self._connection, self._runs)
+    def run(self, run_id: RunId, *, user: UserId | None = None) -> Run:
+        """A run, for `with` or for `bind`. Its first call opens it. `user` is the person whom its calls serve."""
+        return Run(own_run_id(run_id), self._caller, self._connection, self._runs, checked_user(user))
 
     @contextmanager
     def taint(self, *labels: str) -> Iterator[None]:
@@ -276,18 +266,24 @@ class Assent:
         only_reads: bool = False,
         idempotency_key: str | None = None,
         revive: Callable[[Any], R] | None = None,
+        user: UserId | None = None,
+        hidden_parameters: bool = False,
+        tell_model: bool = False,
     ) -> R:
         """Guards a call of a tool that is no function of yours. `run` makes it, with the JSON arguments that may run.
 
-        What comes of it, and what is raised, is as with a function under `@assent.tool`.
+        What comes of it, and what is raised, is as with a function under `@assent.tool`. `hidden_parameters`: the tool receives more
+        than `arguments`. `tell_model`: the result reports a changed call, as with `raises=False`.
         """
         with self._guard.attributed(tool):
             if replay := replay_of(tool):
                 call = tool_call(tool, Call.of(tool, arguments).arguments)
-                return cast(R, Playback.of(replay, call, return_hint(run), revive).result())
-            asked, scope = self._asked(tool, arguments, idempotency_key, only_reads)
+                playback = Playback.of(replay, call, return_hint(run), revive)
+                return cast(R, for_model(playback.result(), playback.notice if tell_model else ""))
+            asked, scope = self._asked(tool, arguments, idempotency_key, user, hidden_parameters, only_reads)
             prepare = self._guard.given(asked, run, is_async=False)
-            return cast(R, self._guard.run(Job(asked, scope, prepare, checked_labels(labels), only_reads)))
+            job = Job(asked, scope, prepare, checked_labels(labels), only_reads)
+            return cast(R, self._guard.run(job, tell_model))
 
     async def call_async(
         self,
@@ -299,28 +295,49 @@ class Assent:
         only_reads: bool = False,
         idempotency_key: str | None = None,
         revive: Callable[[Any], R] | None = None,
+        user: UserId | None = None,
+        hidden_parameters: bool = False,
+        tell_model: bool = False,
     ) -> R:
         """`call` for an event loop."""
         with self._guard.attributed(tool):
             if replay := replay_of(tool):
                 call = tool_call(tool, Call.of(tool, arguments).arguments)
-                return cast(R, await Playback.of(replay, call, return_hint(run), revive).result_async())
-            asked, scope = self._asked(tool, arguments, idempotency_key, only_reads)
+                playback = Playback.of(replay, call, return_hint(run), revive)
+                return cast(R, for_model(await playback.result_async(), playback.notice if tell_model else ""))
+            asked, scope = self._asked(tool, arguments, idempotency_key, user, hidden_parameters, only_reads)
             prepare = self._guard.given(asked, run, is_async=True)
-            return cast(R, await self._guard.run_async(Job(asked, scope, prepare, checked_labels(labels), only_reads)))
+            job = Job(asked, scope, prepare, checked_labels(labels), only_reads)
+            return cast(R, await self._guard.run_async(job, tell_model))
 
-    def start(self, tool: str, arguments: Mapping[str, object], *, idempotency_key: str | None = None) -> Started:
+    def start(
+        self,
+        tool: str,
+        arguments: Mapping[str, object],
+        *,
+        idempotency_key: str | None = None,
+        user: UserId | None = None,
+        hidden_parameters: bool = False,
+    ) -> Started:
         """Has a call decided that a framework runs itself, between one hook and another. When this returns it may run, once."""
         with self._guard.attributed(tool):
-            leave = self._connection.do(self._start(tool, arguments, idempotency_key), undo=self._cancelled)
+            start = self._start(tool, arguments, idempotency_key, user, hidden_parameters)
+            leave = self._connection.do(start, undo=self._cancelled)
         return Started(leave, self._caller, self._connection)
 
     async def start_async(
-        self, tool: str, arguments: Mapping[str, object], *, idempotency_key: str | None = None
+        self,
+        tool: str,
+        arguments: Mapping[str, object],
+        *,
+        idempotency_key: str | None = None,
+        user: UserId | None = None,
+        hidden_parameters: bool = False,
     ) -> Started:
         """`start` for an event loop."""
         with self._guard.attributed(tool):
-            leave = await self._connection.do_async(self._start(tool, arguments, idempotency_key), undo=self._cancelled)
+            start = self._start(tool, arguments, idempotency_key, user, hidden_parameters)
+            leave = await self._connection.do_async(start, undo=self._cancelled)
         return Started(leave, self._caller, self._connection)
 
     def approval_status(self, approval_id: str) -> ApprovalStatus:
@@ -338,6 +355,14 @@ class Assent:
     async def wait_for_approval_async(self, approval_id: str, timeout: float | None = None) -> ApprovalStatus:
         """`wait_for_approval` for an event loop."""
         return await self._approvals.wait_async(approval_id, timeout)
+
+    def answer(self, approval_id: str, text: str) -> None:
+        """`WaitsForApproval.answer` for a program that has only the approval's id."""
+        self._approvals.answer(approval_id, text)
+
+    async def answer_async(self, approval_id: str, text: str) -> None:
+        """`answer` for an event loop."""
+        await self._approvals.answer_async(approval_id, text)
 
     def approvals(self) -> list[ApprovalInfo]:
         """The calls that wait for people, for a credential of one who may answer."""
@@ -358,7 +383,7 @@ class Assent:
     ) -> RulingResponse:
         """Answers for a call that waits, in the name of the person whose credential this is. With `modify` it runs with `arguments`.
 
-        With `deny` the agent reads `tell_agent`. It never reads `because`.
+        With `deny` the agent reads `tell_agent`. It reads `because` only with `request-more-info`, where that is the question.
         """
         return self._connection.do(
             approvals.resolve(approval_id, action, arguments, because, tell_agent, self._caller.patience)
@@ -378,45 +403,74 @@ class Assent:
         return await self._connection.do_async(steps)
 
     def evaluate(
-        self, tool: str, arguments: Mapping[str, object], *, idempotency_key: str | None = None
+        self,
+        tool: str,
+        arguments: Mapping[str, object],
+        *,
+        idempotency_key: str | None = None,
+        user: UserId | None = None,
     ) -> EvaluateResponse:
         """Asks for a decision, which is recorded, without running anything."""
         if replay := replay_of(tool):
             return self._decided(replay.take_turn(replay.claim(self._compared(tool, arguments))))
-        asked = self._predicted(tool, arguments, idempotency_key)
+        asked = self._predicted(tool, arguments, idempotency_key, user)
         return self._connection.do(steps.evaluate(self._caller, asked))
 
     async def evaluate_async(
-        self, tool: str, arguments: Mapping[str, object], *, idempotency_key: str | None = None
+        self,
+        tool: str,
+        arguments: Mapping[str, object],
+        *,
+        idempotency_key: str | None = None,
+        user: UserId | None = None,
     ) -> EvaluateResponse:
         """`evaluate` for an event loop."""
         if replay := replay_of(tool):
             return self._decided(await replay.take_turn_async(replay.claim(self._compared(tool, arguments))))
-        asked = self._predicted(tool, arguments, idempotency_key)
+        asked = self._predicted(tool, arguments, idempotency_key, user)
         return await self._connection.do_async(steps.evaluate(self._caller, asked))
 
-    def check(self, tool: str, arguments: Mapping[str, object], *, idempotency_key: str | None = None) -> CheckResponse:
+    def check(
+        self,
+        tool: str,
+        arguments: Mapping[str, object],
+        *,
+        idempotency_key: str | None = None,
+        user: UserId | None = None,
+    ) -> CheckResponse:
         """Says what a call would come to. Nothing is recorded."""
-        asked = self._predicted(tool, arguments, idempotency_key)
+        asked = self._predicted(tool, arguments, idempotency_key, user)
         return self._connection.do(steps.check(self._caller, asked))
 
     async def check_async(
-        self, tool: str, arguments: Mapping[str, object], *, idempotency_key: str | None = None
+        self,
+        tool: str,
+        arguments: Mapping[str, object],
+        *,
+        idempotency_key: str | None = None,
+        user: UserId | None = None,
     ) -> CheckResponse:
         """`check` for an event loop."""
-        asked = self._predicted(tool, arguments, idempotency_key)
+        asked = self._predicted(tool, arguments, idempotency_key, user)
         return await self._connection.do_async(steps.check(self._caller, asked))
 
     def _asked(
-        self, tool: str, arguments: Mapping[str, object], idempotency_key: str | None, only_reads: bool = False
+        self,
+        tool: str,
+        arguments: Mapping[str, object],
+        key: str | None,
+        user: UserId | None,
+        hides: bool,
+        only_reads: bool = False,
     ) -> tuple[Call, Scope]:
-        scope = self._runs.scope_of_call(tool)
-        return Call.of(tool, arguments).within(scope, idempotency_key, only_reads), scope
+        scope = self._runs.scope_of_call(tool).for_user(checked_user(user))
+        return replace(Call.of(tool, arguments).within(scope, key, only_reads), hidden_parameters=hides), scope
 
-    def _predicted(self, tool: str, arguments: Mapping[str, object], idempotency_key: str | None) -> Call:
+    def _predicted(self, tool: str, arguments: Mapping[str, object], key: str | None, user: UserId | None) -> Call:
         """A call that does not run, with the arguments that the guarded function of this name would send."""
         convert = self._encoder.json if self._guard.knows(tool) else data
-        return Call.of(tool, arguments, convert).within(self._runs.scope_of_call(tool), idempotency_key)
+        call = replace(Call.of(tool, arguments, convert), hidden_parameters=self._guard.hides_parameters(tool))
+        return call.within(self._runs.scope_of_call(tool).for_user(checked_user(user)), key)
 
     def _compared(self, tool: str, arguments: Mapping[str, object]) -> GovernedCall:
         return tool_call(
@@ -426,9 +480,11 @@ class Assent:
     def _decided(self, slot: Slot) -> EvaluateResponse:
         return cast(EvaluateResponse, slot.decision)
 
-    def _start(self, tool: str, arguments: Mapping[str, object], idempotency_key: str | None) -> Steps[Permit[Call]]:
+    def _start(
+        self, tool: str, arguments: Mapping[str, object], key: str | None, user: UserId | None, hides: bool
+    ) -> Steps[Permit[Call]]:
         refuse_in_replay(tool, "after `start` the framework would run the tool; guard it with `tool` or `call`")
-        asked, scope = self._asked(tool, arguments, idempotency_key)
+        asked, scope = self._asked(tool, arguments, key, user, hides)
         if scope.body:
             scope.body.made_calls = True
         return steps.permit(self._caller, asked, steps.same_tool(asked))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, cast
 
@@ -69,10 +70,12 @@ class WaitsForApproval(AssentError):
 
     _approvals: Approvals | None = None
 
-    def __init__(self, approval_id: str, already_ran: bool = False) -> None:
+    def __init__(self, approval_id: str, already_ran: bool = False, question: str = "") -> None:
         self.approval_id = approval_id
         self.already_ran = already_ran
         """Whether this client has already run an identical call in this run, as when a framework replays a step."""
+        self.question = question
+        """An approver's unanswered question, or an empty string. See `answer`."""
         command = f"assent approval resolve {approval_id} approve"
         waits = f"waits for approval {approval_id}. Tell the user that a person has to approve it (`{command}`)"
         self._predicate = f"{waits}."
@@ -83,7 +86,21 @@ class WaitsForApproval(AssentError):
             told = (
                 f"An identical call already ran and succeeded. This repetition was not run: it {again} Tell the user."
             )
+        if question:
+            asks = (
+                f" An approver asks: {json.dumps(question, ensure_ascii=False)} Reply with the tool `answer_approver` "
+                "if you have it; otherwise pass the question to the user."
+            )
+            told, self._predicate = told + asks, self._predicate + asks
         super().__init__(told)
+
+    def answer(self, text: str) -> None:
+        """Records the answer to `question`, which the approvers read. A question takes one answer."""
+        self._source().answer(self.approval_id, text)
+
+    async def answer_async(self, text: str) -> None:
+        """`answer` for an event loop."""
+        await self._source().answer_async(self.approval_id, text)
 
     def status(self) -> ApprovalStatus:
         """`pending`, `approved`, `denied`, `expired` or `void`. Asking is not recorded."""
@@ -143,6 +160,10 @@ class NotDone(Exception):
 
     _tool = ""
     """The tool that raised it. It says nothing about a tool that called that one."""
+
+
+class Suspended(Exception):
+    """For tools to raise when they pause, such as to ask their user. One identical call in the same run resumes the call."""
 
 
 class InvalidMessage(AssentError):

@@ -16,19 +16,20 @@ from .asking import Steps, text
 from .binding import Binding
 from .connection import Connection
 from .errors import ArgumentChanged, AssentError, NotDone, Undecided, Unrecorded, WaitsForApproval
-from .frameworks import is_pause, reason_of
+from .frameworks import awaits_user, is_handover, is_pause, reason_of
 from .interrupts import is_interrupt
 from .mutations import Snapshot
 from .names import label
 from .open_runs import OpenRuns
 from .outputs import Items, Marks, failure
 from .scope import Body, Holder, Scope
-from .steps import Call, Caller, Permit, Status, about_run, cancelled, check, complete, permit, status_of
+from .steps import Call, Caller, NotSuspended, Permit, Status, about_run, cancelled, check, complete, permit, status_of
 
 PAUSE_SECONDS_MAX = 3600
-"""How long an approved call can be resumed: as long as an approval is valid by default."""
+"""How long an approved call can be resumed if the ledger cannot suspend it: as long as an approval is valid by default."""
 SUCCESSES_MAX = 1024
 """How many successful calls a client remembers, to recognize their replay."""
+PAUSED = {"paused": "the framework runs the tool again when it resumes"}
 
 Action = Callable[[], Any]
 
@@ -56,7 +57,8 @@ class Job:
     def identity(self) -> str:
         """The same for a paused call and its resumption."""
         call = self.call
-        return hashlib.sha256(text([call.run_id, call.tool, call.arguments, call.idempotency_key]).encode()).hexdigest()
+        parts = [call.run_id, call.user, call.on_behalf_of, call.tool, call.arguments, call.idempotency_key]
+        return hashlib.sha256(text(parts).encode()).hexdigest()
 
 
 class Execution:
@@ -90,6 +92,8 @@ class Execution:
 
     def returned(self, result: object) -> Steps[None]:
         """Reads the result now. If that is interrupted, the execution has not ended, and the interrupt is its outcome."""
+        if any(map(awaits_user, self.job.shared)):
+            return self._suspended(self._record("suspended", result, self.job.labels), self.job.labels)
         return self._record(status_of(result, self.job.only_reads), result, self.job.labels)
 
     def raised(self, error: BaseException) -> Steps[None]:
@@ -103,23 +107,33 @@ class Execution:
             reason._tool = reason._tool or tool
             is_failure = is_failure or reason._tool == tool
         try:
-            if not is_pause(error):
-                output = failure(error) | ({"items": self.items.output()} if self.items else {})
-                yield from self._record("failure" if is_failure else "unknown", output)
-            elif self.leave.is_approved:
-                self.has_ended = True
-                self._executor.hold(self)
+            if is_pause(error):
+                yield from self._suspended(self._record("suspended", PAUSED))
             else:
-                yield from self.paused()
+                output = failure(error) | ({"items": self.items.output()} if self.items else {})
+                status: Status = "not-observed" if is_handover(error) else "failure" if is_failure else "unknown"
+                yield from self._record(status, output)
         except Unrecorded:
             # An interrupt must reach the program.
             if not is_interrupt(error):
                 raise
 
+    def _suspended(self, suspension: Steps[None], labels: tuple[str, ...] = ()) -> Steps[None]:
+        """If the ledger refuses the suspension, this process keeps an approved call's redemption, and any other call ends."""
+        try:
+            yield from suspension
+        except NotSuspended:
+            if labels:
+                yield from self.announce_labels()
+            if self.leave.is_approved:
+                self._executor.hold(self)
+            else:
+                yield from self.paused()
+
     def paused(self) -> Steps[None]:
         """Frameworks forbid effects before a pause, since they run that code again. Guarded calls in it show that there may be some."""
         status: Status = "not-observed" if self.body.made_calls else "failure"
-        return self._record(status, {"paused": "the framework runs the tool again when it resumes"})
+        return self._record(status, PAUSED)
 
     def cancelled(self) -> Steps[None]:
         return cancelled(self._executor.caller, self.leave)
@@ -148,7 +162,7 @@ class Execution:
 
 
 class Executor:
-    """Begins executions. An approval is good for one redemption, so it keeps that of a paused call for the call's resumption."""
+    """Begins executions. Where the ledger cannot suspend an approved call, it keeps the redemption for the call's resumption."""
 
     def __init__(self, caller: Caller, connection: Connection, runs: OpenRuns) -> None:
         self.caller = caller
@@ -168,7 +182,7 @@ class Executor:
             leave = yield from permit(self.caller, job.call, lambda call: (call, job.prepare(call)))
         except WaitsForApproval as waits:
             if job.identity in self.successes.copy():
-                raise WaitsForApproval(waits.approval_id, already_ran=True) from None
+                raise WaitsForApproval(waits.approval_id, already_ran=True, question=waits.question) from None
             raise
         return Execution(self, job, leave)
 

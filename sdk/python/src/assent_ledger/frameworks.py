@@ -7,6 +7,8 @@ import typing
 from collections.abc import Callable, Collection
 from typing import Annotated, Any
 
+from .errors import Suspended
+from .interrupts import holds
 from .scope import stack
 
 CONTEXTS = {
@@ -35,6 +37,9 @@ INJECTED = {
 """Markers of parameters that the framework fills in, whatever the model wrote for them."""
 PAUSES = {"langgraph.GraphInterrupt", "langgraph.GraphDrained", "pydantic_ai.ApprovalRequired"}
 """Exceptions after which a framework runs the tool again from its start."""
+HANDOVERS = {"pydantic_ai.CallDeferred"}
+"""Exceptions after which the program supplies the result, and the tool does not run again."""
+PACKAGES = ("agents", "fastmcp", "google", "langchain_core", "langgraph", "mcp", "mcp_types", "pydantic_ai")
 TOOL_ERRORS = {"langchain_core.ToolException", "pydantic_ai.ModelRetry", "pydantic_ai.ToolFailed"}
 """Exceptions that a framework shows to the model. They do not rule out an effect: Pydantic AI raises one for any error of an MCP tool."""
 
@@ -65,20 +70,48 @@ def is_hidden(hint: Any) -> bool:
 
 
 def is_pause(error: BaseException) -> bool:
-    return is_among(type(error), PAUSES)
+    return is_among(type(error), PAUSES) or isinstance(reason_of(error), Suspended)
+
+
+def is_handover(error: BaseException) -> bool:
+    return is_among(type(error), HANDOVERS)
+
+
+def awaits_user(context: Any) -> bool:
+    """Whether a tool has requested a confirmation or a credential through this context. ADK then runs the tool again."""
+
+    def has_request(context: Any) -> bool:
+        call, actions = context.function_call_id, context.actions
+        return call in actions.requested_tool_confirmations or call in actions.requested_auth_configs
+
+    return is_among(type(context), {"google.ReadonlyContext"}) and holds(has_request, context)
+
+
+def is_context(hint: Any) -> bool:
+    kind = typing.get_origin(hint) or hint
+    return inspect.isclass(kind) and is_among(kind, CONTEXTS)
+
+
+def is_of_framework(value: object) -> bool:
+    return any(str(base.__module__).partition(".")[0] in PACKAGES for base in type(value).__mro__)
 
 
 def reason_of(error: BaseException) -> BaseException:
     """The exception that tells how far a tool came: the cause in `raise ModelRetry(...) from NotDone()`."""
-    return error.__cause__ if error.__cause__ is not None and is_among(type(error), TOOL_ERRORS) else error
+    return error.__cause__ if error.__cause__ is not None and is_among(type(error), TOOL_ERRORS | HANDOVERS) else error
 
 
 def as_result(text: str, function: Callable[..., Any]) -> object:
-    """A text for the model in the shape that the caller expects: a LangChain tool with an artifact has to return a pair."""
+    """A text for the model in the shape that the caller expects."""
+    return (text, None) if has_artifact(function) else text
+
+
+def has_artifact(function: Callable[..., Any]) -> bool:
+    """Whether the function is running as a LangChain tool with an artifact, which has to return a pair."""
     for frame in stack():
         if str(frame.f_globals.get("__name__")).startswith("langchain_core.tools"):
             tool = frame.f_locals.get("self")
             bodies = [inspect.unwrap(body) for name in ("func", "coroutine") if (body := getattr(tool, name, None))]
             is_own = inspect.unwrap(function) in bodies
-            return (text, None) if is_own and getattr(tool, "response_format", "") == "content_and_artifact" else text
-    return text
+            return is_own and getattr(tool, "response_format", "") == "content_and_artifact"
+    return False

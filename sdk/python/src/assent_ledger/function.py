@@ -12,9 +12,9 @@ from typing import Any
 
 from .arguments import Encoder
 from .errors import Undecided
-from .frameworks import is_config, is_hidden, is_injected
+from .frameworks import is_config, is_context, is_hidden, is_injected
 from .interrupts import ordinary, tolerated
-from .names import NAME, NAME_RULE
+from .names import NAME, NAME_RULE, UserId, checked_user
 from .rebuild import return_hint
 from .values import PLAIN, data, typed
 
@@ -34,6 +34,7 @@ class Function:
         idempotency_key: Callable[..., str | None] | None,
         encoder: Encoder,
         revive: Callable[[Any], Any] | None = None,
+        user: Callable[..., UserId | None] | None = None,
     ) -> None:
         if revive is not None and not callable(revive):
             raise TypeError("revive is a function that rebuilds a result from its JSON")
@@ -67,22 +68,48 @@ class Function:
             raise ValueError(f"{self.name} has no parameter {', '.join(sorted(unknown))} to leave out")
         self._left_out = set(leave_out)
         self._receiver = next((name for name in list(parameters)[:1] if name in ("self", "cls")), None)
-        if idempotency_key is not None and not callable(idempotency_key):
-            raise TypeError("idempotency_key is a function of the tool's parameters, such as `lambda order: order`")
-        self._key = idempotency_key
-        self._key_parameters = list(inspect.signature(idempotency_key).parameters) if idempotency_key else []
-        if unknown := set(self._key_parameters) - parameters.keys():
-            raise ValueError(f"{self.name} has no parameter {', '.join(sorted(unknown))} for its idempotency_key")
+        self._key, self._user = idempotency_key, user
+        self._key_parameters = self._parameters_of("idempotency_key", idempotency_key, "order: order")
+        self._user_parameters = self._parameters_of("user", user, "context: context.user_id")
         if not NAME.fullmatch(self.name):
             raise ValueError(f"{self.name!r} cannot name a tool; give a `name` of {NAME_RULE}")
+
+    def _parameters_of(self, option: str, function: Callable[..., Any] | None, example: str) -> list[str]:
+        if function is not None and not callable(function):
+            raise TypeError(f"{option} is a function of the tool's parameters, such as `lambda {example}`")
+        names = list(inspect.signature(function).parameters) if function else []
+        if unknown := set(names) - self._signature.parameters.keys():
+            raise ValueError(f"{self.name} has no parameter {', '.join(sorted(unknown))} for its {option}")
+        return names
+
+    def _values_of(self, names: Sequence[str], bound: BoundArguments) -> dict[str, Any]:
+        complete = self._signature.bind(*bound.args, **bound.kwargs)
+        complete.apply_defaults()
+        return {name: complete.arguments[name] for name in names}
+
+    def user(self, bound: BoundArguments) -> str:
+        """The end user that a call names, or an empty string."""
+        if self._user is None:
+            return ""
+        values = self._values_of(self._user_parameters, bound)
+        for name, value in values.items():
+            if not self._is_left_out(name, value):
+                raise TypeError(f"the model writes `{name}` of {self.name}, so it cannot name the end user")
+        return checked_user(self._user(**values))
+
+    def hides_parameters(self, bound: BoundArguments | None = None) -> bool:
+        """Whether the function receives more than policy and approvers see. Without `bound`, its signature decides."""
+        given = bound.arguments if bound else {}
+        return any(
+            self._is_left_out(name, given.get(name, parameter.default)) or is_context(self._hints.get(name))
+            for name, parameter in self._signature.parameters.items()
+        )
 
     def idempotency_key(self, bound: BoundArguments) -> str | None:
         """The name of a call's effect."""
         if self._key is None:
             return None
-        complete = self._signature.bind(*bound.args, **bound.kwargs)
-        complete.apply_defaults()
-        key = self._key(**{name: complete.arguments[name] for name in self._key_parameters})
+        key = self._key(**self._values_of(self._key_parameters, bound))
         return None if key is None else str(key)
 
     def bound(self, args: Sequence[Any], named: Mapping[str, Any]) -> BoundArguments:

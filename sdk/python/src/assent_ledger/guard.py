@@ -15,6 +15,7 @@ from .approvals import Approvals
 from .arguments import Encoder
 from .awaitable_text import AwaitableText
 from .binding import Wrapper
+from .changes import for_model
 from .connection import Connection
 from .errors import ArgumentChanged, AssentError, NotDone, Undecided, WaitsForApproval
 from .execution import Action, Execution, Executor, Job
@@ -51,6 +52,10 @@ class Guard:
         self._functions[function.name] = function
         if function.yields:
             return self._guarded_generator(function, raises)
+
+        def told(result: Any, notice: str) -> Any:
+            return result if raises else for_model(result, notice, function.function)
+
         if function.is_async:
 
             @functools.wraps(function.function)
@@ -58,10 +63,9 @@ class Guard:
                 try:
                     with self.attributed(function.name):
                         if playback := self._playback(function, args, named):
-                            return await playback.result_async()
-                        return await self._finish_async(
-                            await self._begin_async(lambda: self._job(function, args, named))
-                        )
+                            return told(await playback.result_async(), playback.notice)
+                        execution = await self._begin_async(lambda: self._job(function, args, named))
+                        return told(await self._finish_async(execution), execution.leave.notice)
                 except AssentError as error:
                     if raises:
                         raise
@@ -74,19 +78,20 @@ class Guard:
             try:
                 with self.attributed(function.name):
                     if playback := self._playback(function, args, named):
-                        return replayed_later(playback) if playback.form == "awaited" else playback.result()
+                        is_later = playback.form == "awaited"
+                        return replayed_later(playback) if is_later else told(playback.result(), playback.notice)
                     execution = self._begin(lambda: self._job(function, args, named))
-                    return self._finish(execution, functools.partial(awaited, execution))
+                    return told(self._finish(execution, functools.partial(awaited, execution)), execution.leave.notice)
             except AssentError as error:
                 if raises:
                     raise
-                told = error.for_model()
-                return as_result(AwaitableText(told) if function.wraps_async else told, function.function)
+                text = error.for_model()
+                return as_result(AwaitableText(text) if function.wraps_async else text, function.function)
 
         async def replayed_later(playback: Playback) -> Any:
             try:
                 with self.attributed(function.name):
-                    return await playback.result_async()
+                    return told(await playback.result_async(), playback.notice)
             except AssentError as error:
                 if raises:
                     raise
@@ -99,7 +104,7 @@ class Guard:
                         result.close()
                         await self._connection.finish_async(refusal)
                     execution.action, execution.form = lambda: result, "awaited"
-                    return await self._finish_async(execution)
+                    return told(await self._finish_async(execution), execution.leave.notice)
             except AssentError as error:
                 if raises:
                     raise
@@ -110,6 +115,9 @@ class Guard:
     def knows(self, tool: str) -> bool:
         """Whether a function is guarded under this name."""
         return tool in self._functions
+
+    def hides_parameters(self, tool: str) -> bool:
+        return self.knows(tool) and self._functions[tool].hides_parameters()
 
     def _guarded_generator(self, function: Function, raises: bool) -> Callable[..., Any]:
         """A generator is decided when its first item is requested, in the run in which it was created."""
@@ -129,8 +137,10 @@ class Guard:
         def items(*call: Any) -> Generator[Any, Any, Any]:
             try:
                 with self.attributed(function.name):
-                    playback = replayed(*call)
-                    result: Any = playback.stream() if playback else self._finish(self._begin(lambda: job(*call)))
+                    if playback := replayed(*call):
+                        result: Any = for_model(playback.stream(), "" if raises else playback.notice)
+                    else:
+                        result = self.run(lambda: job(*call), not raises)
                 if holds(inspect.isgenerator, result):
                     return (yield from result)
                 # Policy had a plain function run instead.
@@ -144,9 +154,9 @@ class Guard:
             try:
                 with self.attributed(function.name):
                     if playback := replayed(*call):
-                        result: Any = await playback.stream_async()
+                        result: Any = for_model(await playback.stream_async(), "" if raises else playback.notice)
                     else:
-                        result = await self._finish_async(await self._begin_async(lambda: job(*call)))
+                        result = await self.run_async(lambda: job(*call), not raises)
                 if not holds(inspect.isasyncgen, result):
                     yield result
                     return
@@ -192,13 +202,15 @@ class Guard:
 
         return prepare
 
-    def run(self, job: Job) -> Any:
-        """Runs a call if it may run, and gives out its result once it is recorded."""
-        return self._finish(self._begin(lambda: job))
+    def run(self, job: Job | Callable[[], Job], tells: bool = False) -> Any:
+        """Runs a call if it may run, and gives out its result once it is recorded. With `tells` the result is for the model."""
+        execution = self._begin(job if callable(job) else lambda: job)
+        return for_model(self._finish(execution), execution.leave.notice if tells else "")
 
-    async def run_async(self, job: Job) -> Any:
+    async def run_async(self, job: Job | Callable[[], Job], tells: bool = False) -> Any:
         """`run` for an event loop."""
-        return await self._finish_async(await self._begin_async(lambda: job))
+        execution = await self._begin_async(job if callable(job) else lambda: job)
+        return for_model(await self._finish_async(execution), execution.leave.notice if tells else "")
 
     def _begin(self, job: Callable[[], Job], decisions: int = 1) -> Execution:
         """An execution whose arguments are, at this moment, those that were decided."""
@@ -332,16 +344,17 @@ class Guard:
         call = tool_call(function.name, function.json(function.arguments(function.bound(args, named))))
         playback = Playback.of(replay, call)
         instead = (playback.slot.decision or {}).get("terms", {}).get("replacement_tool", "")
-        ran = self._functions.get(instead, function)
+        ran = function if instead == function.name else self._functions.get(instead, function)
         return replace(playback, hint=return_hint(ran.function), revive=ran.revive)
 
     def _job(self, function: Function, args: tuple[Any, ...], named: dict[str, Any]) -> Job:
         bound = function.bound(args, named)
-        scope = self._runs.scope_of_call(function.name)
+        scope = self._runs.scope_of_call(function.name).for_user(function.user(bound))
         key = function.idempotency_key(bound)
         values = function.arguments(bound)
         fingerprints = {name: self._encoder.fingerprint(value) for name, value in values.items()}
         asked = Call(function.name, function.json(values)).within(scope, key, function.only_reads)
+        asked = replace(asked, hidden_parameters=function.hides_parameters(bound))
 
         def changed(call: Call) -> str | None:
             for name, value in values.items() if call.tool == asked.tool else ():
@@ -354,7 +367,8 @@ class Guard:
         def prepare(call: Call) -> Action:
             if call is asked:
                 return functools.partial(function.function, *bound.args, **bound.kwargs)
-            other = self._instead(call, function.is_async, function.yields)
+            # Several functions may have one name, such as a closure for each customer.
+            other = function if call.tool == asked.tool else self._instead(call, function.is_async, function.yields)
             now = other.replaced(asked.arguments, bound if other is function else None, call.arguments)
             return functools.partial(other.function, *now.args, **now.kwargs)
 

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, Generic, TypeVar
 
+from .changes import notice_of
 from .interrupts import ordinary
 
 E = TypeVar("E")
@@ -28,13 +29,16 @@ class DecisionEvent:
     pass_ratio_milli: int | None
     run_id: str
     seq: int
+    notice: str = ""
+    """For the model: how an approver or a rule changed the call, if one did."""
 
     @classmethod
     def of(cls, name: str, arguments: Mapping[str, Any], run_id: str, answer: Mapping[str, Any]) -> DecisionEvent:
         verdict = answer.get("terms", {}).get("effective") or answer.get("verdict", "deny")
         codes = [code.get("name", "") for code in answer.get("codes", [])]
         detail, ratio = answer.get("detail", ""), answer.get("pass_ratio_milli")
-        return cls(name, arguments, verdict, codes, detail, ratio, answer.get("run_id", run_id), answer.get("seq", 0))
+        where = (answer.get("run_id", run_id), answer.get("seq", 0))
+        return cls(name, arguments, verdict, codes, detail, ratio, *where, notice_of(name, arguments, answer))
 
 
 @dataclass(frozen=True)
@@ -43,7 +47,7 @@ class OutcomeEvent:
 
     name: str
     status: str
-    """`success`, `failure`, `unknown` or `not-observed`."""
+    """`success`, `failure`, `unknown`, `not-observed` or `suspended`."""
     output: Any
     """The recorded JSON."""
     duration_ms: int

@@ -27,8 +27,8 @@ class OpenRuns:
         self._mentioned: set[str | CodeType] = set()
         """The names and inner code of functions that have opened a run. A generator created there may outlive the block."""
 
-    def enter(self, run_id: str, replay: Replay | None = None) -> Block:
-        block = Block(run_id, replay=replay)
+    def enter(self, run_id: str, replay: Replay | None = None, user: str = "") -> Block:
+        block = Block(run_id, replay=replay, user=user)
         if run_id:
             self._open[block] = run_id
             code = block.code
@@ -82,8 +82,9 @@ class OpenRuns:
         if scope.holder.is_forked:
             return "by a forked process, which may be working for another run"
         held = self._open.copy()
-        if any(isinstance(key, Block) and run_id == scope.run_id for key, run_id in held.items()):
-            return None
+        users = {key.scope.user for key, run_id in held.items() if isinstance(key, Block) and run_id == scope.run_id}
+        if users:
+            return None if scope.user in users else "whose block has ended, while it is open for another end user"
         other = next((run_id for run_id in held.values() if run_id != scope.run_id), None)
         return other and f"whose block has ended, while the run {other} is open, whose taint and limits do not apply"
 

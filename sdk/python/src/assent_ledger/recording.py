@@ -6,6 +6,8 @@ import json
 import os
 from base64 import b64decode
 from bisect import bisect_left, bisect_right
+from collections import defaultdict
+from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -112,6 +114,13 @@ class Reader:
         self._responses: dict[int, Json] = {}
         self._refused: dict[int, Json] = {}
         self._searches: dict[int, Json] = {}
+        self._resumptions: dict[int, int] = {}
+        """The decision that resumed each suspended one."""
+        self._approvals: defaultdict[str, list[str]] = defaultdict(list)
+        """By call id. The agent's wait follows a void approval to its successor."""
+        self._granted: set[str] = set()
+        self._questions: dict[str, Json] = {}
+        """The vote with each approval's unanswered question, at the entry that is being read."""
 
     def read(self) -> Steps[Recording]:
         notes = yield from self._index()
@@ -120,10 +129,15 @@ class Reader:
         for leaf in self._leaves:
             seq, body, call = int(leaf["seq"]), leaf["body"], None
             if leaf["type"] == "dare.policy.decision":
-                # An approver's vote has the waiting request decided again. The agent did not see that decision.
-                is_repeated = body["request_id"] in requests
+                # A vote can have the waiting request decided again. The agent saw that decision only if it ran the call.
+                is_unseen = body["request_id"] in requests and seq not in self._responses
                 requests.add(body["request_id"])
-                call = None if is_repeated or seq in self._inner else (yield from self._tool_call(leaf))
+                is_skipped = is_unseen or seq in self._inner or "resumes" in body.get("effects", {})
+                call = None if is_skipped else (yield from self._tool_call(leaf))
+            elif leaf["type"] == "dare.hitl.decision" and reference(leaf, "question"):
+                self._questions[body["approval"]] = leaf
+            elif leaf["type"] == "assent.approval.answered":
+                self._questions.pop(body["approval"], None)
             elif seq in self._inner:
                 continue
             elif leaf["type"] == "dare.memory.access" and body["op"] in ("write", "read", "forget", "query"):
@@ -157,13 +171,26 @@ class Reader:
                     self._inner.update(decision + int(each) for each in inner.split(".") if each.isdigit())
             elif kind == "dare.tool.request" and body["verdict"] != "allow":
                 self._refused.setdefault(int(body["decision"]), leaf)
+            elif kind == "dare.policy.decision" and "resumes" in body.get("effects", {}):
+                self._resumptions[int(body["effects"]["resumes"])] = seq
             elif kind == "dare.hitl.decision" and body["status"] in APPROVAL_STATUSES:
-                self._recording.approvals.setdefault(body["approval"], APPROVAL_STATUSES[body["status"]])
+                self._note_status(body, APPROVAL_STATUSES[body["status"]])
             elif kind in ("assent.approval.expired", "assent.approval.void"):
-                self._recording.approvals.setdefault(body["approval"], kind.rpartition(".")[2])
+                self._note_status(body, kind.rpartition(".")[2])
             elif kind == "assent.run.step" and (note := (yield from self._step(leaf))):
                 notes[seq] = note
         return notes
+
+    def _note_status(self, body: Json, status: str) -> None:
+        approval, statuses = body["approval"], self._recording.approvals
+        # A grant becomes void only when the agent repeats the call, which is after its wait.
+        if status == "void" and approval in self._granted:
+            return
+        if "expires" in body:
+            self._granted.add(approval)
+        earlier = self._approvals[body["decision"]]
+        statuses.update({each: status for each in earlier if statuses[each] == "void"} | {approval: status})
+        earlier.append(approval)
 
     def _step(self, leaf: Json) -> Steps[Json | None]:
         body, media_type = leaf["body"], (reference(leaf, "step") or {}).get("content_type", "")
@@ -193,15 +220,28 @@ class Reader:
             if body["effective"] == "deny":
                 return {**call, "outcome": {"type": "denied", "answer": decision}}
             if body["effective"] == "escalate":
-                return {**call, "outcome": {"type": "waits", "approval_id": effects.get("approval", "")}}
-            if response := self._responses.get(seq):
-                call["end"] = int(response["seq"])
+                approval = effects.get("approval", "")
+                question = options(question=(yield from self._question(approval)))
+                return {**call, "outcome": {"type": "waits", "approval_id": approval, **question}}
+            # A resumed call is one call. A replay does not pause, so it ends where the agent first got control back.
+            last = seq
+            while last in self._resumptions:
+                last = self._resumptions[last]
+            if first := self._responses.get(seq):
+                call["end"] = int(first["seq"])
+            if response := self._responses.get(last):
                 return {**call, **(yield from self._outcome(response, seq))}
-            if refused := self._refused.get(seq):
+            if refused := self._refused.get(last):
                 return {**call, "outcome": {**denial(refused), "stage": "redemption"}}
             raise Unavailable("missing")
         except Unavailable as error:
             return {"arguments": None, **call, "outcome": error.outcome}
+
+    def _question(self, approval: str) -> Steps[str]:
+        with suppress(Unavailable):
+            if vote := self._questions.get(approval):
+                return str((yield from self._payload(vote, "question", exact=True)).decode(errors="replace"))
+        return ""
 
     def _decision(self, leaf: Json) -> Steps[Json]:
         """The response that the agent received, without the values that redeem it."""
@@ -245,6 +285,8 @@ class Reader:
         outcome["duration_ms"] = int(response["body"].get("duration_ms", 0))
         # The consumer of a generator makes other calls before the generator ends.
         found: Json = {"end": seq} if marks.get("form", "").endswith("items") else {}
+        if status == "suspended":
+            return {**found, "again": True, "outcome": Unavailable("paused").outcome}
         if not reference(response, role):
             if status != "success":
                 raise Unavailable("missing")

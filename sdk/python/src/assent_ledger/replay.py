@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .asking import Steps
+from .changes import canonical
 from .connection import Connection
 from .errors import ReplayDifference, ReplayError
 from .open_runs import OpenRuns
@@ -78,15 +79,6 @@ class GovernedCall:
 def tool_call(tool: str, arguments: Mapping[str, Any]) -> GovernedCall:
     """A call of a tool in the current scope."""
     return GovernedCall(tool, arguments, options(on_behalf_of=list(current().on_behalf_of)))
-
-
-def canonical(value: object) -> str:
-    """JSON in which `700.0` is `700`, as it is for policy."""
-
-    def number(text: str) -> float:
-        return int(float(text)) if float(text).is_integer() else float(text)
-
-    return json.dumps(json.loads(json.dumps(value), parse_float=number), sort_keys=True)
 
 
 class Slot:

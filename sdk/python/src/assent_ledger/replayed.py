@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from . import rebuild
+from .changes import notice_of
 from .errors import (
     OutcomeMissing,
     ReplayError,
@@ -60,6 +61,10 @@ class Playback:
     @property
     def form(self) -> str:
         return str(self.slot.outcome.get("form", ""))
+
+    @property
+    def notice(self) -> str:
+        return notice_of(self.slot.call.name, self.slot.call.arguments, self.slot.decision or {})
 
     def result(self) -> Any:
         time.sleep(self._delay())
@@ -132,7 +137,7 @@ class Playback:
                 warnings.warn(f"{lacks}, so the agent sees only its codes", RuntimeWarning, stacklevel=callers_level())
             raise (not_redeemed if outcome.get("stage") == "redemption" else denied)(outcome["answer"])
         if kind == "waits":
-            raise WaitsForApproval(outcome["approval_id"])
+            raise WaitsForApproval(outcome["approval_id"], question=outcome.get("question", ""))
         if kind == "error" and not self._was_stopped():
             try:
                 error = exception(outcome, lambda why: self._fail(ResultNotJson, why))

@@ -27,15 +27,19 @@ STEP_KINDS = ("retrieval", "model-output", "final-output")
 class Run:
     """A run. Calls belong to it inside `with run:`, and inside functions that are bound to it."""
 
-    def __init__(self, run_id: str, caller: Caller, connection: Connection, runs: OpenRuns | None = None) -> None:
+    def __init__(
+        self, run_id: str, caller: Caller, connection: Connection, runs: OpenRuns | None = None, user: str = ""
+    ) -> None:
         self.run_id = run_id
+        """Its name in the ledger."""
+        self._user = user
         self._caller = caller
         self._connection = connection
         self._runs = runs or OpenRuns(strict=False)
         self._blocks: list[Block] = []
 
     def __enter__(self) -> Run:
-        self._blocks.append(self._runs.enter(self.run_id))
+        self._blocks.append(self._runs.enter(self.run_id, user=self._user))
         return self
 
     def __exit__(self, *error: object) -> None:
@@ -50,7 +54,8 @@ class Run:
         """The function with its calls in this run, in whatever thread, task or process it runs. It may be async, or a generator."""
         if not callable(function):
             raise TypeError(f"bind takes a function, not {type(function).__name__}; write run.bind(function)(...)")
-        binding = Binding(replace(current(), run_id=self.run_id), self._runs)
+        scope = current()
+        binding = Binding(replace(scope, run_id=self.run_id, user=self._user or scope.live_user), self._runs)
         return cast(F, Wrapper(function, functools.partial(binding.call, function)))
 
     def __call__(self, function: F) -> F:

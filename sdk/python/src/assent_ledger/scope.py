@@ -85,6 +85,24 @@ class Scope:
     replay: Replay | None = None
     no_calls: str = ""
     """Why nothing may run, in code that may belong to a replay without having its context."""
+    user: str = ""
+    """The end user."""
+
+    @property
+    def conversation(self) -> tuple[str | None, str]:
+        return self.run_id, self.user
+
+    def for_user(self, user: str) -> Scope:
+        """With the end user that one call names, if any."""
+        return replace(self, user=user) if user else self
+
+    @property
+    def live_user(self) -> str:
+        """The end user that a nested run inherits. A worker that has outlived its block may be serving another one."""
+        if (block := self.opened_by) and block.is_here and of_running_generator() is None:
+            # A suspended generator has left this scope in the context of its consumer.
+            return block.outer.live_user
+        return self.user if self.holder is None or self.holder.is_active else ""
 
 
 SCOPE: ContextVar[Scope] = ContextVar("assent_scope", default=Scope())  # noqa: B039
@@ -104,6 +122,7 @@ class Block(Holder):
         taint: tuple[str, ...] = (),
         on_behalf_of: tuple[str, ...] | None = None,
         replay: Replay | None = None,
+        user: str = "",
     ) -> None:
         super().__init__()
         self.outer = current()
@@ -117,6 +136,7 @@ class Block(Holder):
             scope = replace(scope, on_behalf_of=on_behalf_of)
         if run_id is not None:
             scope = replace(scope, run_id=run_id, opened_by=self, holder=self, replay=replay or scope.replay)
+            scope = replace(scope, user=user or self.outer.live_user)
             if not scope.replay and (OPEN_REPLAYS or (self.outer.run_id is None and self._thread in STRAY_THREADS)):
                 scope = replace(scope, no_calls="its thread was working during a replay, and may be a part of it")
         if self.generator:
@@ -131,8 +151,12 @@ class Block(Holder):
         """Leaves the block, in whatever context."""
         self.has_ended = True
         if not self.generator or SCOPE.get() is self.scope:
-            SCOPE.set(self._previous)
-            set_in_awaiting_task(block_owner(), self._previous)
+            previous = self._previous
+            # Interleaved generators end in any order, and later tasks must not inherit the scope of one that has ended.
+            while (block := previous.opened_by) and block.has_ended and block.is_here:
+                previous = block._previous
+            SCOPE.set(previous)
+            set_in_awaiting_task(block_owner(), previous)
         if self.generator:
             rest = tuple(scope for scope in GENERATORS.pop(self.generator) if scope is not self.scope)
             if rest:
@@ -156,7 +180,7 @@ class Block(Holder):
         """Whether its generator is suspended and has left its run in the context of a consumer that has another one."""
         frame = self.generator
         is_suspended = frame is not None and frame.f_back is None and bool(self.code.co_flags & inspect.CO_GENERATOR)
-        return is_suspended and self.outer.run_id not in (None, self.scope.run_id)
+        return is_suspended and self.outer.run_id is not None and self.outer.conversation != self.scope.conversation
 
 
 def current() -> Scope:

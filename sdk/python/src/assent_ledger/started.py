@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from .asking import Steps
 from .connection import Connection
-from .steps import Call, Caller, Permit, Status, complete, status_of
+from .steps import Call, Caller, NotSuspended, Permit, Status, complete, status_of
 
 
 class Started:
@@ -15,6 +16,8 @@ class Started:
         self.tool = leave.run.tool
         self.arguments = leave.run.arguments
         """What the tool may run with, exactly: what was asked for, or what the policy has put in its place."""
+        self.notice = leave.notice
+        """For the model: how an approver or a rule changed the call, if one did."""
         self._leave = leave
         self._caller = caller
         self._connection = connection
@@ -22,14 +25,23 @@ class Started:
     def finish(self, output: object = None, status: Status | None = None, labels: Sequence[str] = ()) -> None:
         """Records the outcome; only then anybody may see it. `failure` means that surely nothing happened, `unknown` that nobody knows.
 
-        Without a status it is what the output says of itself.
+        Without a status it is what the output says of itself. After `suspended`, one identical call in the same run resumes the call.
         """
-        self._connection.finish(complete(self._caller, self._leave, status or status_of(output), output, labels))
+        self._connection.finish(self._finish(output, status, labels))
 
     async def finish_async(
         self, output: object = None, status: Status | None = None, labels: Sequence[str] = ()
     ) -> None:
         """`finish` for an event loop."""
-        await self._connection.finish_async(
-            complete(self._caller, self._leave, status or status_of(output), output, labels)
-        )
+        await self._connection.finish_async(self._finish(output, status, labels))
+
+    def _finish(self, output: object, status: Status | None, labels: Sequence[str]) -> Steps[None]:
+        outcome = complete(self._caller, self._leave, status or status_of(output), output, labels)
+
+        def steps() -> Steps[None]:
+            try:
+                yield from outcome
+            except NotSuspended:
+                yield from complete(self._caller, self._leave, "not-observed", output, labels)
+
+        return steps()

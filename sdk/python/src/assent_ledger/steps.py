@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import os
+import re
 import time
 from base64 import b64encode
 from collections.abc import Callable, Mapping, Sequence
@@ -14,6 +16,7 @@ from urllib.parse import quote
 from . import request_id
 from .advice import advice
 from .asking import Steps, ask
+from .changes import notice_of
 from .errors import Denied, Undecided, Unrecorded, WaitsForApproval, named
 from .hooks import DecisionEvent, Hooks, OutcomeEvent
 from .interrupts import holds, ordinary
@@ -33,8 +36,13 @@ from .wire import (
 )
 
 T = TypeVar("T")
-Status = Literal["success", "failure", "unknown", "not-observed"]
+Status = Literal["success", "failure", "unknown", "not-observed", "suspended"]
 CANCELLED = "cancelled before the tool started"
+HINTS = ("hidden_parameters", "new_process")
+UNKNOWN_MEMBER = re.compile(r"context\.(end_user|hidden_parameters|new_process)\b.* is unknown")
+"""How a node from before kernel version 13 refuses these members."""
+KNOWN_PROCESSES: set[tuple[int, str, str]] = set()
+"""The process, environment and subject of each decision in an implicit run."""
 
 
 @dataclass(frozen=True)
@@ -50,13 +58,15 @@ class Call:
     on_behalf_of: tuple[str, ...] = ()
     body: Body | None = field(default=None, compare=False)
     """The guarded tool that makes the call."""
+    user: str = ""
+    hidden_parameters: bool = False
 
     def within(self, scope: Scope, idempotency_key: str | None, only_reads: bool = False) -> Call:
-        """With the run and the labels of a scope."""
+        """With the run, the end user and the labels of a scope."""
         taint = tuple(dict.fromkeys(scope.taint))
         key = idempotency_key or ""
         call = replace(self, run_id=scope.run_id or "", taint=taint, idempotency_key=key, only_reads=only_reads)
-        return replace(call, on_behalf_of=scope.on_behalf_of, body=scope.body)
+        return replace(call, on_behalf_of=scope.on_behalf_of, body=scope.body, user=scope.user)
 
     @classmethod
     def of(cls, tool: str, arguments: Mapping[str, object], convert: Callable[[object], Any] = data) -> Call:
@@ -81,10 +91,26 @@ class Caller:
     outcomes: Hooks[OutcomeEvent] = field(default_factory=Hooks)
     precondition: Callable[[float], Steps[None]] | None = None
     """Takes `patience`, and raises if no decision may be requested."""
+    instance_id: str = ""
+    prompt_hash: str = ""
+
+    @property
+    def process(self) -> tuple[int, str, str]:
+        return os.getpid(), self.environment, self.subject
 
     def request_decision(self, path: str, request: Mapping[str, Any]) -> Steps[dict[str, Any]]:
         if self.precondition:
             yield from self.precondition(self.patience)
+        try:
+            return (yield from ask(path, request, self.patience))
+        except Undecided as error:
+            if error.code != "MALFORMED" or not UNKNOWN_MEMBER.search(error.message):
+                raise
+            if "end_user" in request["context"]:
+                why = "an end user needs kernel version 13; upgrade the ledger's nodes"
+                raise Undecided("NEEDS_KERNEL", why) from error
+        # The refusal is not remembered, because the next node may know the hints.
+        request = {**request, "context": {name: each for name, each in request["context"].items() if name not in HINTS}}
         return (yield from ask(path, request, self.patience))
 
 
@@ -100,6 +126,8 @@ class Permit(Generic[T]):
     run_id: str = ""
     is_approved: bool = False
     tool: str = ""
+    notice: str = ""
+    """See `changes.notice_of`."""
 
 
 def envelope(caller: Caller, call: Call) -> EvaluateRequest:
@@ -107,6 +135,8 @@ def envelope(caller: Caller, call: Call) -> EvaluateRequest:
     request: EvaluateRequest = {"environment": caller.environment, "tool": call.tool, "inputs": call.arguments}
     if caller.subject:
         request["subject"] = caller.subject
+    if caller.instance_id:
+        request["agent"] = {"instance_id": caller.instance_id}
     if call.on_behalf_of:
         request["context"] = {"on_behalf_of": list(call.on_behalf_of)}
     return request
@@ -124,6 +154,14 @@ def question(caller: Caller, call: Call) -> EvaluateRequest:
         context["on_behalf_of"] = list(call.on_behalf_of)
     if call.idempotency_key:
         context["tool_idempotency_key"] = call.idempotency_key
+    if call.user:
+        context["end_user"] = call.user
+    if call.hidden_parameters:
+        context["hidden_parameters"] = True
+    if not call.run_id and caller.process not in KNOWN_PROCESSES:
+        context["new_process"] = True
+    if caller.prompt_hash:
+        context["claimed"] = {"prompt_bundle_hash": caller.prompt_hash}
     if call.only_reads:
         # For `assent init`.
         context["source_labels"] = ["only_reads"]
@@ -144,7 +182,10 @@ def decide(caller: Caller, call: Call, redeem: bool) -> Steps[EvaluateResponse]:
     request = question(caller, call)
     if redeem:
         request["redeem"] = {"request_id": request_id.fresh()}
-    return cast(EvaluateResponse, (yield from caller.request_decision("/v1/evaluate", request)))
+    decision = yield from caller.request_decision("/v1/evaluate", request)
+    if not call.run_id:
+        KNOWN_PROCESSES.add(caller.process)
+    return cast(EvaluateResponse, decision)
 
 
 def announce(caller: Caller, call: Call, decision: EvaluateResponse) -> None:
@@ -177,7 +218,7 @@ def permit(caller: Caller, call: Call, prepare: Callable[[Call], T]) -> Steps[Pe
     try:
         decision = yield from decide(caller, call, redeem=True)
     except Undecided as error:
-        if error.code != "NEEDS_KERNEL":
+        if error.code != "NEEDS_KERNEL" or call.user:
             raise
         # An older ledger redeems in a step of its own.
         decision = yield from decide(caller, call, redeem=False)
@@ -202,7 +243,8 @@ def permit(caller: Caller, call: Call, prepare: Callable[[Call], T]) -> Steps[Pe
     if redeemed is None:
         yield from redeem(caller, call, decision)
     is_approved = any(code.get("name") == "APPROVED" for code in decision.get("codes", []))
-    return Permit(decision["decision_id"], decision["seq"], time.monotonic(), run, leave.run_id, is_approved, call.tool)
+    where, notice = (decision["decision_id"], decision["seq"]), notice_of(asked.tool, asked.arguments, decision)
+    return Permit(*where, time.monotonic(), run, leave.run_id, is_approved, call.tool, notice)
 
 
 def allowed(call: Call, decision: EvaluateResponse) -> Call:
@@ -211,7 +253,7 @@ def allowed(call: Call, decision: EvaluateResponse) -> Call:
     if verdict == "allow":
         return call
     if verdict == "escalate":
-        raise WaitsForApproval(terms.get("approval_id", ""))
+        raise WaitsForApproval(terms.get("approval_id", ""), question=decision.get("question", ""))
     if verdict != "compute":
         raise denied(decision)
     arguments = terms.get("replacement_inputs")
@@ -281,6 +323,10 @@ def complete(
     return record(caller, permit, status, labels, *recorded(output, marks or Marks()))
 
 
+class NotSuspended(Unrecorded):
+    """The ledger is too old to suspend a call, or has reached its limit. The call is still running."""
+
+
 def record(
     caller: Caller, permit: Permit[Any], status: Status, labels: Sequence[str], said: str, marks: Marks
 ) -> Steps[None]:
@@ -296,16 +342,20 @@ def record(
         try:
             answer = yield from report(caller, request, said)
         except Undecided as error:
+            if status == "suspended" and error.code in ("MALFORMED", "NEEDS_KERNEL"):
+                raise NotSuspended(error.code) from error
             if error.code not in ("MALFORMED", "TOO_LARGE"):
                 raise
             # The effect is there: better the digest of its output on the record than nothing.
             said, request["content_type"] = digest(said), replace(marks, lost="size").media_type(permit.seq)
             answer = yield from report(caller, request, said)
+    except NotSuspended:
+        raise
     except ordinary() as error:
         why = f"{error.message} ({error.code})" if isinstance(error, Undecided) else str(error)
         raise Unrecorded(why) from error
     if answer.get("verdict") != "allow":
-        raise Unrecorded(named(answer.get("codes", [])))
+        raise (NotSuspended if status == "suspended" else Unrecorded)(named(answer.get("codes", [])))
     where = (permit.run_id, permit.seq, answer.get("seq", 0))
     caller.outcomes.emit(lambda: OutcomeEvent(permit.tool, status, json.loads(said), request["duration_ms"], *where))
 

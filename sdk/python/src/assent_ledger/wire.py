@@ -18,10 +18,13 @@ class Detail(TypedDict, total=False):
 
 class ApprovalInfo(TypedDict, total=False):
     agreed: Required[list[str]]
+    answer: str
     approval_id: str
+    binding: str
     claims: Required[list[Detail]]
     conditions: Required[list[str]]
     decision_id: str
+    end_user: str
     environment: str
     expires: str
     fields: Required[list[str]]
@@ -30,10 +33,12 @@ class ApprovalInfo(TypedDict, total=False):
     issuer: str
     modified: Required[bool]
     on_behalf_of: Required[list[str]]
+    question: str
     required: Required[int]
     roles: Required[list[str]]
     run_id: str
     signatures_required: Required[bool]
+    start_by: str
     status: str
     subject: str
     successor: str
@@ -45,15 +50,10 @@ class ApprovalsResponse(TypedDict, total=False):
     next_after: str
 
 
-class ResolveApprovalRequest(TypedDict, total=False):
-    action: Literal["approve", "deny", "modify", "request-more-info"]
-    conditions: list[str]
-    inputs: object
-    inputs_base64: str
-    justification: str
-    justification_base64: str
+class AnswerQuestionRequest(TypedDict, total=False):
+    answer: str
     request_id: str
-    tell_agent: str
+    subject: str
 
 
 class ReasonCode(TypedDict, total=False):
@@ -75,6 +75,17 @@ class RulingResponse(TypedDict, total=False):
     value: object
     value_base64: str
     verdict: Literal["deny", "escalate", "compute", "allow"]
+
+
+class ResolveApprovalRequest(TypedDict, total=False):
+    action: Literal["approve", "deny", "modify", "request-more-info"]
+    conditions: list[str]
+    inputs: object
+    inputs_base64: str
+    justification: str
+    justification_base64: str
+    request_id: str
+    tell_agent: str
 
 
 class Agent(TypedDict, total=False):
@@ -138,7 +149,10 @@ class CallContext(TypedDict, total=False):
     claimed: ClaimedTool
     claims: list[Claim]
     cooperative: bool
+    end_user: str
     fulfils: Obligations
+    hidden_parameters: bool
+    new_process: bool
     on_behalf_of: list[str]
     orm_risk_score_milli: int
     parent_decision: str
@@ -202,6 +216,7 @@ class EvaluateResponse(TypedDict, total=False):
     decision_id: str
     detail: str
     pass_ratio_milli: int
+    question: str
     receipt: str
     receipt_base64: str
     redemption: RulingResponse
@@ -256,7 +271,7 @@ class CompleteRequest(TypedDict, total=False):
     redacted_base64: str
     request_id: str
     seq: int
-    status: Literal["success", "failure", "unknown", "not-observed"]
+    status: Literal["success", "failure", "unknown", "not-observed", "suspended"]
     taint: list[TaintLabel]
     usage: Usage
 

@@ -38,7 +38,22 @@ def test_langgraph_injects_pauses_and_expects_an_artifact(node: Node, office: di
         printed = output("langchain", script, f"Pay invoice {invoice} over {amount}.", **office, **more)
         assert printed == f"Done: paid {paid}.0 for {invoice} by card\n"
     outcomes = node.run("entries", "--tenant", "office", "--run", "langgraph-features", "--type", "dare.tool.response")
-    assert [outcome["leaf"]["body"]["status"] for outcome in outcomes] == ["failure", "success", "success"]
+    assert [outcome["leaf"]["body"]["status"] for outcome in outcomes] == ["suspended", "success"] * 2
+
+
+@pytest.mark.parametrize("framework", ["adk", "pydantic"])
+def test_a_confirmation_suspends_an_approved_call(
+    node: Node, office: dict[str, str], tmp_path: Path, framework: str
+) -> None:
+    script = Path(__file__).with_name(f"{framework}_confirmation.py")
+    more = {"APPROVER": str(node.folder / "bob.token"), "PYTHONPATH": str(EXAMPLES), "HOME": str(tmp_path)}
+    printed = output(framework, script, "Pay invoice I-91 over 1500.", **office, **more)
+    if printed == "unsupported\n":
+        pytest.skip("this version cannot pause a tool")
+    assert printed == "paid [1400.0]; the model knows: True\n"
+    run = ["--run", f"{framework}-confirmation", "--type", "dare.tool.response"]
+    outcomes = node.run("entries", "--tenant", "office", *run)
+    assert [outcome["leaf"]["body"]["status"] for outcome in outcomes] == ["suspended", "success"]
 
 
 def test_a_langgraph_agent_is_replayed_and_a_change_is_named(office: dict[str, str], tmp_path: Path) -> None:
