@@ -10,7 +10,7 @@ mod task;
 
 use std::io;
 
-use assent_evidence::{EvidenceError, FORMAT_ELEMENT, PAGE, PageFormat, Proven, Statement};
+use assent_evidence::{EvidenceError, FORMAT_ELEMENT, PAGE, Proven, Statement};
 use assent_ledger::evidence::Contents;
 
 use self::failure::Failure;
@@ -62,7 +62,7 @@ pub fn run(task: &Task) -> io::Result<(Verdict, String)> {
 
 fn check(task: &Task) -> Result<(String, Lines), Failure> {
     let (directory, contents) = task.open()?;
-    if contents.about.iter().any(|(key, format)| key == "page" && format == PageFormat::ReportV1.name()) {
+    if contents.about.iter().any(|(key, format)| key == "page" && format.starts_with("report/")) {
         return Err(io::Error::other("the directory is a report; verify it with `assent-verify report`").into());
     }
     let files = directory.files(&contents)?;

@@ -4,6 +4,7 @@ mod cargo;
 mod cycles;
 mod dead;
 mod files;
+mod kinds;
 mod links;
 mod text;
 mod walls;
@@ -13,7 +14,7 @@ use std::process::ExitCode;
 
 const USAGE: &str = "usage: cargo xtask <command>
 
-  tidy    headers, long files, dead files, markers, white space, links, JSON
+  tidy    headers, long files, dead files, markers, white space, links, JSON, entry types as strings
   walls   dependency rules between crates, forbidden dependencies of the pure crates, import cycles";
 
 /// Findings, each with its place and what is wrong there.
@@ -42,7 +43,7 @@ fn tidy() -> Findings {
     let root = files::root()?;
     let files = files::read(&root)?;
     let targets = cargo::targets(&root, &files)?;
-    Ok([text::check(&files), links::check(&files), dead::check(&files, &targets)].concat())
+    Ok([text::check(&files), links::check(&files), kinds::check(&files), dead::check(&files, &targets)].concat())
 }
 
 fn walls() -> Findings {

@@ -7,7 +7,7 @@ use crate::files::Files;
 
 /// A crate, those of ours that it may use, and those that it may use behind a feature or in tests only. What has no row uses none.
 const DRAWN: &[(&str, &[&str], &[&str])] = &[
-    ("assent-kernel", &["assent-ledger"], &[]),
+    ("assent-kernel", &["assent-ledger"], &["assent-calls"]),
     ("assent-requests", &["assent-kernel", "assent-ledger", "assent-proto"], &[]),
     ("assent-diagnosis", &["assent-ledger", "assent-sdk"], &[]),
     ("assent-evidence", &["assent-calls", "assent-ledger"], &[]),
@@ -41,7 +41,7 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ("assent-sdk", &["assent-ledger", "assent-proto"], &["assent-kernel"]),
     ("assent-embedded", &["assent-kernel", "assent-ledger", "assent-node", "assent-sdk"], &["assent-testkit"]),
     ("assent-mcp", &["assent-ledger", "assent-sdk"], &["assent-kernel"]),
-    ("assent-bundles", &["assent-ledger", "assent-mcp", "assent-sdk"], &["assent-kernel"]),
+    ("assent-bundles", &["assent-calls", "assent-ledger", "assent-mcp", "assent-sdk"], &["assent-kernel"]),
     (
         "assent-authoring",
         &["assent-bundles", "assent-kernel", "assent-ledger", "assent-mcp", "assent-sdk"],

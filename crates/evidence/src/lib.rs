@@ -50,7 +50,7 @@ pub struct Page {
     pub erased: usize,
     /// Whether the entries are proven to be all that match the selector.
     pub completeness: Completeness,
-    /// The verified signatures; `None` before `evidence/3`.
+    /// The verified signatures; `None` before `evidence/3`, and in `evidence/4` without keys or signatures.
     pub signatures: Option<SignatureSummary>,
     /// Signatures and decisions whose content is absent, so that it was not compared with what approvers signed.
     pub uncompared: Vec<u64>,
@@ -61,8 +61,8 @@ pub struct Page {
 /// Renders the page, after checking that the statement matches the proven entries.
 pub fn render(proven: &Proven, statement: &Statement) -> Result<Page, EvidenceError> {
     proven.check_attestations(statement)?;
-    match statement.format {
-        PageFormat::EvidenceV1 | PageFormat::EvidenceV2 | PageFormat::EvidenceV3 => v1::render(proven, statement),
-        PageFormat::ReportV1 => Err(EvidenceError::Statement("the directory is a report")),
+    if statement.format.is_report() {
+        return Err(EvidenceError::Statement("the directory is a report"));
     }
+    v1::render(proven, statement)
 }

@@ -18,22 +18,33 @@ impl DecisionLinks {
         DecisionLinks { ids: BTreeSet::from([decision.to_owned()]) }
     }
 
+    /// Starts from those of these entries that are decisions about an approval. Only such calls can have entries in several runs.
+    pub fn of_approvals<'a>(records: impl IntoIterator<Item = &'a Record>) -> Self {
+        let has_approval = |record: &&Record| record.effect("approval").or(record.effect("approved_by")).is_some();
+        DecisionLinks { ids: records.into_iter().filter(has_approval).map(|record| record.event_id.clone()).collect() }
+    }
+
     /// Returns whether the entry belongs to the call, and if so adds the call's other ids from it.
     pub fn follow(&mut self, record: &Record) -> bool {
         let ids = match record.kind.as_str() {
             kind::DECISION => {
-                let mut ids = ["approval", "approved_by", "replaces"].map(|field| record.effect_text(field)).to_vec();
+                let mut ids =
+                    ["approval", "approved_by", "replaces", "call"].map(|field| record.effect_text(field)).to_vec();
                 ids.push(&record.event_id);
                 ids
             }
-            "assent.approval.requested" | "dare.hitl.decision" | "assent.approval.expired" | "assent.approval.void" => {
+            kind::APPROVAL_REQUESTED
+            | kind::VOTE
+            | kind::APPROVAL_ANSWERED
+            | kind::APPROVAL_EXPIRED
+            | kind::APPROVAL_VOID => {
                 vec![record.text("approval"), record.text("decision")]
             }
             // These refer to a decision without extending the call. One expiry entry lists unrelated decisions.
-            "dare.tool.request" | "dare.tool.response" => return self.ids.contains(record.text("decision_id")),
+            kind::REDEMPTION | kind::OUTCOME => return self.ids.contains(record.text("decision_id")),
             kind::SIGNATURE => return self.ids.contains(record.text("approval")),
-            "assent.run.mode" => return self.ids.contains(record.text("decision")),
-            "assent.token.expired" => return record.expired_decisions().any(|id| self.ids.contains(id)),
+            kind::RUN_MODE => return self.ids.contains(record.text("decision")),
+            kind::TOKEN_EXPIRED => return record.expired_decisions().any(|id| self.ids.contains(id)),
             _ => return false,
         };
         let belongs = ids.iter().any(|id| self.ids.contains(*id));

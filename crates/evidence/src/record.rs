@@ -5,36 +5,38 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
 use assent_ledger::json::Value;
 
-/// Entry types that determine what belongs in a directory.
+/// Entry types, with the names under which this crate was released.
 pub mod kind {
-    /// A call was evaluated.
-    pub const DECISION: &str = "dare.policy.decision";
+    pub use assent_calls::kind::*;
+
     /// A payload was erased.
-    pub const ERASED: &str = "assent.payload.erased";
+    pub const ERASED: &str = PAYLOAD_ERASED;
     /// A policy bundle was activated.
-    pub const ACTIVATED: &str = "assent.bundle.activated";
+    pub const ACTIVATED: &str = BUNDLE_ACTIVATED;
     /// A policy bundle's source was recorded.
-    pub const OFFERED: &str = "assent.bundle.offered";
-    /// An approver voted.
-    pub const VOTE: &str = "dare.hitl.decision";
+    pub const OFFERED: &str = BUNDLE_OFFERED;
     /// The vote before it was signed.
-    pub const SIGNATURE: &str = assent_ledger::signing::VoteSigned::KIND;
+    pub const SIGNATURE: &str = APPROVAL_SIGNED;
     /// A tenant's signers changed.
-    pub const SIGNERS: &str = assent_ledger::signing::SignersChanged::KIND;
-    /// An executor asked to redeem a decision.
-    pub const REDEMPTION: &str = "dare.tool.request";
-    /// An executor reported an outcome.
-    pub const OUTCOME: &str = "dare.tool.response";
+    pub const SIGNERS: &str = SIGNERS_CHANGED;
     /// A credential read payloads.
-    pub const READ: &str = "assent.payload.read";
+    pub const READ: &str = PAYLOAD_READ;
     /// A tenant's retention period was set.
-    pub const RETENTION: &str = "assent.retention.set";
+    pub const RETENTION: &str = RETENTION_SET;
     /// A span was uploaded to the archive.
-    pub const ANCHORED: &str = "assent.span.anchored";
+    pub const ANCHORED: &str = SPAN_ANCHORED;
     /// The ledger was restored from a backup.
-    pub const RESTORED: &str = "assent.ledger.restored";
+    pub const RESTORED: &str = LEDGER_RESTORED;
     /// The types in `keys.jsonl`.
-    pub const KEYS: [&str; 3] = ["assent.ledger.created", "assent.key.endorsed", "assent.key.retired"];
+    pub const KEYS: [&str; 3] = [LEDGER_CREATED, KEY_ENDORSED, KEY_RETIRED];
+    /// A call was evaluated.
+    pub const DECISION: &str = assent_calls::kind::DECISION;
+    /// An approver voted.
+    pub const VOTE: &str = assent_calls::kind::VOTE;
+    /// An executor asked to redeem a decision.
+    pub const REDEMPTION: &str = assent_calls::kind::REDEMPTION;
+    /// An executor reported an outcome.
+    pub const OUTCOME: &str = assent_calls::kind::OUTCOME;
 }
 
 /// A ledger entry and its exact bytes.

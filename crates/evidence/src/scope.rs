@@ -8,6 +8,7 @@ use assent_ledger::ids::Time;
 use crate::error::EvidenceError;
 use crate::links::DecisionLinks;
 use crate::record::{Record, kind};
+use crate::statement::{PageFormat, Statement};
 
 /// The part of a tenant's entries that a directory covers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -79,33 +80,38 @@ impl Selector {
         self.until.is_some_and(|until| record.time >= until)
     }
 
-    fn select<'a>(&self, records: &'a [Record]) -> Vec<&'a Record> {
+    fn select<'a>(&self, records: &'a [Record], format: PageFormat) -> Vec<&'a Record> {
         let in_period = || records.iter().filter(|record| !self.is_early(record) && !self.is_late(record));
-        match &self.subject {
-            Subject::Period => in_period().collect(),
-            Subject::Run(run) => in_period().filter(|record| record.run.as_ref() == Some(run)).collect(),
-            Subject::Decision(id) if in_period().any(|r| r.kind == kind::DECISION && r.event_id == *id) => {
-                let mut links = DecisionLinks::new(id);
-                loop {
-                    let known = links.clone();
-                    let linked = in_period().filter(|record| links.follow(record)).collect();
-                    if links == known {
-                        return linked;
-                    }
-                }
+        let in_run = |record: &&Record| matches!(&self.subject, Subject::Run(run) if record.run.as_ref() == Some(run));
+        let mut links = match &self.subject {
+            Subject::Period => return in_period().collect(),
+            Subject::Run(_) if format == PageFormat::EvidenceV4 => {
+                DecisionLinks::of_approvals(in_period().filter(in_run))
             }
-            Subject::Decision(_) => Vec::new(),
+            Subject::Run(_) => return in_period().filter(in_run).collect(),
+            Subject::Decision(id) if in_period().any(|r| r.kind == kind::DECISION && r.event_id == *id) => {
+                DecisionLinks::new(id)
+            }
+            Subject::Decision(_) => return Vec::new(),
+        };
+        loop {
+            let known = links.clone();
+            let linked = in_period().filter(|record| links.follow(record) || in_run(record)).collect();
+            if links == known {
+                return linked;
+            }
         }
     }
 }
 
 impl<'a> Scope<'a> {
     /// Classifies entries that are in ledger order. An entry without a purpose is an error.
-    pub fn new(selector: &Selector, records: &'a [Record], shows_keys: bool) -> Result<Self, EvidenceError> {
+    pub fn new(statement: &Statement, records: &'a [Record], shows_keys: bool) -> Result<Self, EvidenceError> {
+        let selector = &statement.selector;
         if let Some(record) = records.iter().find(|record| record.tenant != selector.tenant) {
             return Err(EvidenceError::OutOfScope { seq: record.seq, scope: "tenant" });
         }
-        let selected = selector.select(records);
+        let selected = selector.select(records, statement.format);
         let is_period = selector.subject == Subject::Period;
         let before = records.iter().rfind(|record| is_period && selector.is_early(record));
         let after = records.iter().find(|record| is_period && selector.is_late(record));

@@ -25,6 +25,10 @@ pub enum PageFormat {
     EvidenceV3,
     /// The figures and assertions of a period; see [`crate::report`].
     ReportV1,
+    /// A timeline in which each call has its [state](assent_calls::CallState), and a run includes its calls' entries in other runs.
+    EvidenceV4,
+    /// A report that counts each call in the period of its first decision.
+    ReportV2,
 }
 
 impl PageFormat {
@@ -35,13 +39,20 @@ impl PageFormat {
             PageFormat::EvidenceV2 => "evidence/2",
             PageFormat::EvidenceV3 => "evidence/3",
             PageFormat::ReportV1 => "report/1",
+            PageFormat::EvidenceV4 => "evidence/4",
+            PageFormat::ReportV2 => "report/2",
         }
     }
 
+    /// Whether the page is a report.
+    pub const fn is_report(self) -> bool {
+        matches!(self, PageFormat::ReportV1 | PageFormat::ReportV2)
+    }
+
     fn parse(name: &str) -> Result<Self, EvidenceError> {
-        let known = [PageFormat::EvidenceV1, PageFormat::EvidenceV2, PageFormat::EvidenceV3, PageFormat::ReportV1]
-            .into_iter()
-            .find(|format| format.name() == name);
+        use PageFormat::{EvidenceV1, EvidenceV2, EvidenceV3, EvidenceV4, ReportV1, ReportV2};
+        let all = [EvidenceV1, EvidenceV2, EvidenceV3, EvidenceV4, ReportV1, ReportV2];
+        let known = all.into_iter().find(|format| format.name() == name);
         known.ok_or_else(|| EvidenceError::UnknownFormat(name.to_owned()))
     }
 }

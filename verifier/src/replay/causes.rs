@@ -12,7 +12,7 @@ use assent_ledger::ids::{Seq, Time};
 pub enum Cause {
     /// The agent made a call.
     Call,
-    /// The agent repeated a call that waits for approval or has it.
+    /// The agent repeated a call that waits for approval, has it, or is suspended.
     Repeat(Seq),
     /// The ledger evaluated a waiting call again because of a vote.
     Vote(Seq),
@@ -54,7 +54,7 @@ impl Causes {
             Some(EventBody::HitlDecision(vote)) => {
                 let decides =
                     (vote.counted && vote.status == ApprovalStatus::Used) || vote.status == ApprovalStatus::Void;
-                self.vote = decides.then(|| (recorded.entry.time, vote.decision.clone()));
+                self.vote = (decides && vote.expires.is_none()).then(|| (recorded.entry.time, vote.decision.clone()));
             }
             Some(EventBody::Decision(decision)) => self.decided(recorded, decision),
             _ => {}
@@ -64,7 +64,8 @@ impl Causes {
     fn decided(&mut self, recorded: &Recorded, decision: &PolicyDecision) {
         let (entry, effects) = (&recorded.entry, &decision.effects);
         let links = || [&effects.replaces, &effects.approved_by, &effects.approval].into_iter().flatten();
-        let first = links().find_map(|id| self.calls.get(id)).copied();
+        let resumed = effects.resumes.map(|seq| self.of(seq).first().unwrap_or(seq));
+        let first = resumed.or_else(|| links().find_map(|id| self.calls.get(id)).copied());
         let vote = self.vote.take();
         let by_vote = vote.is_some_and(|(time, waiting)| time == entry.time && effects.replaces == Some(waiting));
         let cause = first.map_or(Cause::Call, if by_vote { Cause::Vote } else { Cause::Repeat });

@@ -3,6 +3,7 @@
 use core::fmt::Write as _;
 use std::collections::BTreeMap;
 
+use assent_calls::is_hidden;
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, leaf_hash};
 use assent_ledger::json::{Value, parse};
@@ -75,11 +76,8 @@ pub fn json(view: &EntryView<'_>, leaf: &[u8], opened: &BTreeMap<Hash, Vec<u8>>)
 }
 
 fn shown(text: &str) -> String {
-    let mut shown = String::with_capacity(text.len());
-    for c in text.chars() {
-        if c.is_control() { shown.extend(c.escape_default()) } else { shown.push(c) }
-    }
-    shown
+    let escaped = |c: char| if is_hidden(c) { c.escape_default().collect() } else { c.to_string() };
+    text.chars().map(escaped).collect()
 }
 
 fn hex(bytes: &[u8]) -> String {

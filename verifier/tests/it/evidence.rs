@@ -75,6 +75,19 @@ fn format_2_counts_a_repeated_call_once_and_names_who_changed_it() {
 }
 
 #[test]
+fn format_4_has_one_row_for_each_call_and_follows_it_into_other_runs() {
+    let [run, period] = ["run", "period"].map(|name| Sample::load("lifecycle", name));
+    let texts =
+        ["1 on this page: 1 allowed after approval", "Which invoice?", "Invoice 7", "resumed its", "Verified; see"];
+    let rows = ["5 on this page", "withdrew the approval", "became void", "suspended and never resumed", " &rarr; "];
+    for (sample, texts) in [(run, texts), (period, rows)] {
+        sample.expect(Verdict::Valid, "VALID: ");
+        let page = sample.page();
+        assert!(texts.iter().all(|text| page.contains(text)), "{page}");
+    }
+}
+
+#[test]
 fn an_archive_has_to_be_unpacked() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let (verdict, text) = Sample::current("run").verify_at(file.path(), &[]);

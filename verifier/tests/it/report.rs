@@ -59,6 +59,18 @@ fn the_page_has_the_figures_of_the_story() {
 }
 
 #[test]
+fn format_2_counts_a_call_in_the_period_of_its_request_and_a_resumption_never() {
+    let [before, after] = ["before", "report"].map(|name| Sample::load("lifecycle", name));
+    expect(before.verify_report(&[]), 0, &["VALID: "]);
+    expect(after.verify_report(&["--json"]), 22, &[r#""page_result":"holds""#, r#""examined":"3""#]);
+    assert!(plain(&before.page()).contains("agent|1|0|0|0|0|1|0|"));
+    let page = plain(&after.page());
+    for row in ["agent|4|1|1|1|0|1|0|", "wire -&gt; pay|1|", "\n3|0|1|0|0|0|0|", "pay|agent|Suspended|"] {
+        assert!(page.contains(row), "{row}\n{page}");
+    }
+}
+
+#[test]
 fn without_payloads_the_results_are_not_checked() {
     let holding = Sample::report("holding");
     expect(holding.verify_report(&[]), 22, &["FIGURES VALID, ASSERTIONS NOT CHECKED: ", "assertion 1 NOT CHECKED"]);

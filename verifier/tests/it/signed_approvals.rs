@@ -172,6 +172,20 @@ fn a_quorum_cannot_forge_an_approval() {
 }
 
 #[test]
+fn a_signed_approval_cannot_be_used_after_its_withdrawal() {
+    let mut records = Sample::load("lifecycle", "period").proven().records;
+    assert_eq!(verify_sealed(&records, &[]).verdict, Verdict::Valid);
+    let (at, approval) = (find(&records, kind::REDEMPTION, 0), records[find(&records, kind::VOTE, 0)].text("approval"));
+    let denial = &records[find(&records, "deny", 0)];
+    let denial =
+        Record { time: records[at].time, body: denial.body.clone().with("approval", approval), ..denial.clone() };
+    let redemption = records[at].clone();
+    records.truncate(at);
+    records.extend([Record { seq: redemption.seq, ..denial }, Record { seq: redemption.seq + 1, ..redemption }]);
+    assert!(verify_sealed(&records, &[]).to_text().contains("after it was denied or withdrawn"));
+}
+
+#[test]
 fn a_preparer_cannot_omit_a_key_change_or_a_signature() {
     let genuine = sample("run");
     assert!(genuine.page().contains("exactly those that were signed") && !genuine.page().contains("Not compared"));

@@ -219,7 +219,7 @@ async fn executions(line: &Line<'_>) {
     line.done("approver", &["approval", "resolve", &approval, "approve", "--because", "a known recipient"]).await;
     let after = line.done("agents", &status).await;
     let (now, first) = after.split_once('\n').unwrap();
-    assert!(now.starts_with("now ") && now.contains("allowed until "), "{after}");
+    assert!(now.starts_with("now ") && now.contains("approved until "), "{after}");
     assert!(first.contains("ESCALATE (the original decision)"), "{after}");
     // The same request again is answered with how it stands now, and the receipt of that verifies.
     let again = line.json("agents", &[&waiting[..], &["--request-id", &request]].concat()).await;

@@ -46,6 +46,7 @@ fn each_call_has_one_line_with_its_verdict_approver_and_outcome() {
     let calls = listed(&home, &[]);
     assert_eq!(column(&calls, "outcome"), ["success", "success", "success", "denied", "refused", "waiting"]);
     assert_eq!((&calls[0]["arguments"], &calls[2]["replacement"]), (&write, &json!({"name": "plan"})));
+    assert_eq!((&calls[2]["arguments"]["name"], &calls[2]["requested_arguments"]["name"]), (&json!("plan"), &json!("diary")));
     let table = home.assent(&["calls"]);
     let cells = |line: usize| table.lines().nth(line).unwrap().split("  ").map(str::trim).filter(|c| !c.is_empty());
     let approved =

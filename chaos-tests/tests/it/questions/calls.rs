@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Desk, text};
+use super::{Desk, SUBJECT, text};
 
 const SUBSTITUTION: &str = "{tool: note}, decision: compute, compute: {tool: pay, set: {amount: 3}}";
 
@@ -25,13 +25,17 @@ async fn a_call_belongs_to_one_period_and_is_complete_on_both_sides_of_its_edge(
 
     for limit in ["0", "5"] {
         let before = desk.json("auditor", &format!("calls -n {limit} --tool pay --until {edge}")).await;
-        assert_eq!((amounts(&before), text(&before[0]["outcome"])), (json!([1]), "success"));
+        assert_eq!((amounts(&before), &before[1]["id"]), (json!([1, 900]), &waiting["seq"]));
+        assert!(before.iter().all(|call| call["outcome"] == "success") && before[1]["approved_by"] == json!(["ann"]));
         let after = desk.json("auditor", &format!("calls -n {limit} --tool pay --since {edge}")).await;
-        assert_eq!((amounts(&after), &after[0]["id"]), (json!([900]), &waiting["seq"]));
-        assert_eq!((&after[0]["approved_by"], text(&after[0]["outcome"])), (&json!(["ann"]), "success"));
+        assert_eq!(amounts(&after), json!([]));
+        for run in ["b", "other-run"] {
+            let found = desk.json("auditor", &format!("calls -n {limit} --tenant acme --run {run}")).await;
+            assert_eq!(found, before[1..], "{run}");
+        }
     }
     let all = desk.json("auditor", "calls -n 0 --where 'has text or has amount'").await;
-    assert!(all.len() == 502 && all.is_sorted_by_key(|call| text(&call["seq"]).parse::<u64>().unwrap()));
+    assert!(all.len() == 502 && all.is_sorted_by_key(|call| text(&call["id"]).parse::<u64>().unwrap()));
     assert_eq!(desk.json("auditor", "calls -n 400").await, all[102..]);
     assert_eq!(amounts(&desk.json("auditor", "calls --tenant acme --run a").await), json!([1]));
 }
@@ -94,4 +98,66 @@ async fn filters_select_exactly_and_report_what_they_cannot_judge() {
     desk.call("swapped", "note", "{}").await;
     assert_eq!(desk.json("auditor", "calls --tool pay --where 'amount = 3'").await.len(), 1);
     desk.refused("operator", "calls --tenant acne", "there is no tenant acne").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_command_tells_the_same_story_of_one_call() {
+    let desk = Desk::start("question-lifecycle").await;
+    let ask = async |user: &str| -> Value {
+        let call = format!(r#"--run r --user {user} --tool pay --inputs '{{"amount": 900}}'"#);
+        serde_json::from_str(
+            &desk.run("agent", &format!("--json evaluate --redeem --subject {SUBJECT} {call}")).await.out,
+        )
+        .unwrap()
+    };
+    let expect = async |first: &Value, user: &str, words: [&str; 3]| {
+        let call = desk.json("auditor", &format!("calls --user {user}")).await.remove(0);
+        let status = format!("status {} --subject {SUBJECT}", text(&first["request_id"]));
+        let now = desk.json("agent", &status).await.remove(0)["now"].take();
+        assert_eq!([&call["state"], &call["outcome"], &now["state"]].map(text), words);
+        assert_eq!([&call["call_id"], &now["call_id"]], [&first["decision_id"]; 2]);
+        call
+    };
+    let (first, other) = (ask("4711").await, ask("lee").await);
+    let [approval, withdrawn] = [&first, &other].map(|decision| text(&decision["terms"]["approval_id"]));
+    let asked = desk.ok("ann", &format!("approval resolve {approval} request-more-info --because why?")).await;
+    assert!(asked.err.contains("The agent and other approvers read your question"), "{}", asked.err);
+    assert_eq!([&ask("4711").await["question"], &ask("lee").await["question"]], ["why?", ""]);
+    desk.ok("agent", &format!("approval answer {approval} 'a refund' --subject {SUBJECT}")).await;
+    for line in [format!("approval show {approval}"), format!("calls show {approval}")] {
+        let shown = desk.json("auditor", &line).await.remove(0);
+        let fields = ["end_user", "binding", "question", "answer"].map(|field| text(&shown[field]));
+        assert_eq!(fields, ["4711", "end-user", "why?", "a refund"], "{line}");
+    }
+    expect(&first, "4711", ["waiting"; 3]).await;
+
+    desk.ok("ann", &format!(r#"approval resolve {approval} modify --inputs '{{"amount": 600}}'"#)).await;
+    let call = expect(&first, "4711", ["approved", "not-started", "replaced"]).await;
+    assert_eq!([&call["requested_arguments"]["amount"], &call["arguments"]["amount"]], [900, 600]);
+    let started = ask("4711").await;
+    let (id, seq) = (text(&started["decision_id"]), text(&started["seq"]));
+    desk.ok("agent", &format!("complete {id} --seq {seq} --status suspended")).await;
+    expect(&first, "4711", ["suspended"; 3]).await;
+    desk.complete(&ask("4711").await, "{}").await;
+    assert_eq!(expect(&first, "4711", ["success", "success", "completed"]).await["approved_by"], json!(["ann"]));
+    let events = desk.json("auditor", "feed --tenant acme --once --type dare.* --type assent.approval.*").await;
+    let calls = [&first["decision_id"], &other["decision_id"]];
+    assert!(events.iter().all(|event| calls.contains(&&event["metadata"]["correlation_uid"])
+        || event["metadata"]["event_code"] == "assent.approval.requested"));
+    let records = desk.ok("auditor", "export --format dare --run r -").await.out;
+    assert!(
+        records.contains(r#""end_user":"4711","replacement":{"tool":"pay","payload":{"amount": 600}}"#),
+        "{records}"
+    );
+
+    desk.approve(&other).await;
+    desk.ok("ann", &format!("approval resolve {withdrawn} deny")).await;
+    assert_eq!(expect(&other, "lee", ["refused", "refused", "denied"]).await["approved_by"], json!([]));
+    let erased = ask("mustermann").await;
+    desk.ok("admin", "payload erase --tenant acme --matching mustermann --receipt r --yes").await;
+    let call = desk.json("auditor", &format!("calls show {}", text(&erased["seq"]))).await.remove(0);
+    assert_eq!(
+        [&call["outcome"], &call["expiry"], &call["end_user"]],
+        [&json!("expired"), &json!("void"), &Value::Null]
+    );
 }

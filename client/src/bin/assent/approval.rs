@@ -28,8 +28,20 @@ pub enum Approval {
         #[arg(long, default_value = "", hide_default_value = true)]
         tenant: String,
     },
-    /// Vote on an approval; an approved call is evaluated again
+    /// Vote on an approval, or withdraw one whose call has not started
     Resolve(ResolveArgs),
+    /// Answer an approver's question, as the agent whose call waits
+    Answer {
+        /// Approval ID
+        #[arg(value_name = "APPROVAL")]
+        approval: String,
+        /// The answer, which the approvers read
+        #[arg(value_name = "TEXT")]
+        answer: String,
+        /// Subject to act as; requires a tenant-wide credential
+        #[arg(long, default_value = "", hide_default_value = true)]
+        subject: String,
+    },
 }
 
 /// What a person answers.
@@ -37,11 +49,11 @@ pub enum Approval {
 pub enum Action {
     /// Approve the call
     Approve,
-    /// Deny the call; one denial is final
+    /// Deny the call, or withdraw its approval before it starts; one denial is final
     Deny,
     /// Approve the same tool with the arguments in --inputs
     Modify,
-    /// Request more information; --because states what is missing
+    /// Ask the question in --because, which the agent and other approvers read
     RequestMoreInfo,
 }
 
@@ -80,6 +92,10 @@ pub async fn run(context: &Context, command: Approval) -> Result<ExitCode, CliEr
         Approval::Show { approval, tenant } => {
             lists::approval(context, &tenant, &approval).await.map(|()| ExitCode::SUCCESS)
         }
+        Approval::Answer { approval: approval_id, answer, subject } => {
+            let request = v1::AnswerQuestionRequest { request_id: context.request_id(), approval_id, answer, subject };
+            ruling(context, &context.client_as(LocalRole::Agent, "")?.answer(request, context.deadline()).await?)
+        }
         Approval::Resolve(args) => {
             let action = match args.action {
                 Action::Approve => v1::ApprovalAction::Approve,
@@ -104,21 +120,40 @@ pub async fn run(context: &Context, command: Approval) -> Result<ExitCode, CliEr
                 Some(answer) => answer,
                 None => voter(context, &request).await?.resolve_approval(request, context.deadline()).await?,
             };
-            let next = (!context.out().is_json()).then(|| explained(&mut answer, args.sign_with.is_some())).flatten();
+            let next = (!context.out().is_json())
+                .then(|| explained(&mut answer, args.action, args.sign_with.is_some()))
+                .flatten();
             let shown = ruling(context, &answer)?;
             if let Some(next) = next {
                 warn(&next);
             }
             // The call of somebody else is denied, as its approver wanted.
-            let counted = answer.details.iter().any(|detail| detail.name == "counted" && detail.value == "true");
-            Ok(if counted { ExitCode::SUCCESS } else { shown })
+            Ok(if is_counted(&answer) { ExitCode::SUCCESS } else { shown })
         }
     }
 }
 
+/// Whether the ledger counted a vote.
+pub fn is_counted(vote: &v1::RulingResponse) -> bool {
+    vote.details.iter().any(|detail| detail.name == "counted" && detail.value == "true")
+}
+
 /// Puts a vote's result in words for people, and returns what happens next.
-fn explained(answer: &mut v1::RulingResponse, is_signed: bool) -> Option<String> {
+fn explained(answer: &mut v1::RulingResponse, action: Action, is_signed: bool) -> Option<String> {
     let has = |name: &str| answer.codes.iter().any(|code| code.name == name);
+    let plain = match action {
+        Action::RequestMoreInfo if is_counted(answer) => Some(
+            "The call keeps waiting. The agent and other approvers read your question; `assent approval show` shows the answer.",
+        ),
+        Action::Deny if is_counted(answer) => Some("The call has not started, and will not run on this approval."),
+        Action::Deny if has("APPROVAL_CONSUMED") => {
+            Some("Not counted: the call has already started, or its approval has expired.")
+        }
+        _ => None,
+    };
+    if let Some(text) = plain {
+        return Some(text.to_owned());
+    }
     if has("SIGNATURE_MISSING") {
         return Some(
             "Vote again with --sign-with FILE. If you have no key, see `assent signer request --help`.".to_owned(),
@@ -148,12 +183,12 @@ fn explained(answer: &mut v1::RulingResponse, is_signed: bool) -> Option<String>
             Some(format!("{void} No vote is needed: the active policy decides when the agent repeats the call."))
         }
         None if is_approved => {
-            // The ledger has used the approval for a decision; the call has not run.
+            // `used` means that the approval takes no more votes.
             for status in answer.details.iter_mut().filter(|detail| detail.name == "status" && detail.value == "used") {
                 "approved".clone_into(&mut status.value);
             }
             Some(
-                "The call has not run yet. It runs when the agent repeats it, or immediately if the agent is waiting."
+                "The call has not run yet. It starts when the agent repeats it, or immediately if the agent is waiting, unless the policy then denies it."
                     .to_owned(),
             )
         }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use assent_bundles::BundleSource;
 use assent_bundles::text::without_utf16;
+use assent_calls::kind;
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, sha256};
 use assent_sdk::{Client, ClientError, v1};
@@ -135,7 +136,7 @@ async fn activated(
     tenant: &str,
     environment: &str,
 ) -> Result<Vec<Named>, CliError> {
-    let mut active = named(context, client, tenant, "assent.bundle.activated").await?;
+    let mut active = named(context, client, tenant, kind::BUNDLE_ACTIVATED).await?;
     active.retain(|bundle| bundle.environment.as_deref() == Some(environment));
     Ok(active)
 }
@@ -162,7 +163,7 @@ pub async fn sources(
     tenant: &str,
     mut wanted: BTreeSet<Hash>,
 ) -> Result<BTreeMap<Hash, Vec<u8>>, CliError> {
-    let kind = "assent.bundle.offered".to_owned();
+    let kind = kind::BUNDLE_OFFERED.to_owned();
     let request = v1::EntriesRequest { tenant: tenant.to_owned(), r#type: kind, ..Default::default() };
     let (mut entries, mut sources) = (client.entries(request, context.deadline()).await?, BTreeMap::new());
     while !wanted.is_empty()
@@ -214,7 +215,7 @@ pub async fn offer(context: &Context, client: &Client, tenant: &str, source: Vec
         v1::OfferBundleRequest { request_id: context.request_id(), tenant: tenant.to_owned(), source: source.into() };
     let answer = match client.offer_bundle(request, context.deadline()).await {
         Err(ClientError::Refused { code, message }) if code == "BUNDLE_EXISTS" => {
-            let offered = named(context, client, tenant, "assent.bundle.offered").await?;
+            let offered = named(context, client, tenant, kind::BUNDLE_OFFERED).await?;
             // The version in force reads the source as the newest of them says: under an older one it would not have been refused.
             let newest = offered.into_iter().rev().find(|bundle| names.contains(&bundle.hash));
             return newest.ok_or_else(|| ClientError::Refused { code, message }.into());

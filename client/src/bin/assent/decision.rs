@@ -45,6 +45,10 @@ pub fn pairs(decision: &Decision, when: &str) -> Vec<(&'static str, String)> {
         let redeemable = !terms.token_expires.is_empty();
         pairs.extend(redeemable.then(|| ("salt", hex::encode(&response.request_salt))));
     }
+    if let Some(terms) = response.terms.as_ref().filter(|_| !response.question.is_empty()) {
+        pairs.push(("question", response.question.clone()));
+        pairs.push(("next", format!("`assent approval answer {} TEXT`", terms.approval_id)));
+    }
     if let Some(redemption) = &response.redemption {
         let codes: Vec<String> = redemption.codes.iter().map(|c| format!("{} {}", c.number, c.name)).collect();
         pairs.push(("redeemed", format!("{}: {}", verdict_name(redemption.verdict()), codes.join(", "))));
@@ -101,6 +105,7 @@ pub fn to_json(decision: &Decision) -> Value {
         "codes": codes,
         "pass_ratio_milli": response.pass_ratio_milli,
         "detail": response.detail,
+        "question": response.question,
         "seq": response.seq.to_string(),
         "decision_id": response.decision_id,
         "run_id": response.run_id,

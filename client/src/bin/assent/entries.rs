@@ -1,5 +1,6 @@
 //! `assent entries` and `assent show`: reading the ledger.
 
+use assent_calls::kind;
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::leaf_hash;
 use assent_ledger::json::Value as LedgerValue;
@@ -263,7 +264,7 @@ fn full(leaf: &[u8]) -> Result<String, CliError> {
             format!("{} {} ({}, {} bytes)", payload.role, payload.commitment, payload.content_type, payload.length);
         pairs.push(("payload", text));
     }
-    if view.kind == "dare.policy.decision" {
+    if view.kind == kind::DECISION {
         pairs.push(("call", format!("`assent calls show {}` prints its arguments and its result", view.seq)));
     }
     let body: Value =

@@ -3,6 +3,7 @@
 use assent_ledger::hash::Hash;
 use assent_sdk::v1;
 use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
 
 use crate::label::LabelArgs;
 use crate::output::CliError;
@@ -17,6 +18,9 @@ pub struct EnvelopeArgs {
     /// Delegation chain, nearest subject first; repeatable
     #[arg(long = "on-behalf-of", value_name = "SUBJECT")]
     on_behalf_of: Vec<String>,
+    /// End user whom the agent serves; approvals and refusals then apply only to that user
+    #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
+    user: Option<String>,
     #[command(flatten)]
     labels: LabelArgs,
     /// Caller's risk estimate in thousandths; it can only raise the known risk
@@ -55,6 +59,7 @@ impl EnvelopeArgs {
         let context = v1::CallContext {
             parent_decision: self.parent_decision,
             on_behalf_of: self.on_behalf_of,
+            end_user: self.user.unwrap_or_default(),
             taint: self.labels.read()?,
             orm_risk_score_milli: self.risk,
             usage: (used != v1::Usage::default()).then_some(used),

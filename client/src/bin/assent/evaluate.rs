@@ -54,8 +54,8 @@ pub struct Evaluate {
     /// Media type of the inputs [default: application/json]
     #[arg(long, value_name = "TYPE", default_value = "", hide_default_value = true)]
     content_type: String,
-    /// File with one JSON request per line: tool, inputs, environment, run_id, trace_id, subject, agent, request_id
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["tool", "receipt_out"])]
+    /// File with one JSON request per line: tool, inputs, environment, run_id, trace_id, subject, agent, request_id, end_user
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["tool", "receipt_out", "user"])]
     many: Option<PathBuf>,
     /// Redeem the decision in the same request if the call is allowed
     #[arg(long, conflicts_with = "many")]
@@ -102,6 +102,8 @@ struct Line<'a> {
     request_id: String,
     #[serde(default)]
     content_type: String,
+    #[serde(default)]
+    end_user: String,
     #[serde(default)]
     agent: LineAgent,
 }
@@ -256,6 +258,8 @@ fn parse_lines(text: &str, environment: &str) -> Result<Vec<v1::EvaluateRequest>
             tool: line.tool,
             content_type: line.content_type,
             inputs: line.inputs.get().as_bytes().to_vec().into(),
+            context: (!line.end_user.is_empty())
+                .then(|| v1::CallContext { end_user: line.end_user, ..Default::default() }),
             ..v1::EvaluateRequest::default()
         });
     }

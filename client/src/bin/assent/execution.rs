@@ -67,6 +67,8 @@ pub enum Ended {
     Failure,
     /// The call may or may not have had its effect
     Unknown,
+    /// The call has paused; an identical call in the same run resumes it
+    Suspended,
 }
 
 /// What came of it.
@@ -147,6 +149,7 @@ pub async fn complete(context: &Context, args: CompleteArgs) -> Result<ExitCode,
         Ended::Success => v1::Completion::Success,
         Ended::Failure => v1::Completion::Failure,
         Ended::Unknown => v1::Completion::Unknown,
+        Ended::Suspended => v1::Completion::Suspended,
     };
     // Who reports one figure reports both: what is not given was not used.
     let used = (args.tokens.is_some() || args.cost.is_some())

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use assent_bundles::BundleSource;
 use assent_bundles::starter::{self, Tool};
+use assent_calls::kind;
 use assent_kernel::bundle;
 use assent_kernel::command::CallContext;
 use assent_kernel::event::{CONTEXT_ROLE, EventBody};
@@ -165,7 +166,7 @@ async fn called(
     environment: &str,
     prefix: &str,
 ) -> Result<BTreeMap<String, ToolDeclaration>, CliError> {
-    let request = v1::EntriesRequest { r#type: "dare.policy.decision".to_owned(), ..Default::default() };
+    let request = v1::EntriesRequest { r#type: kind::DECISION.to_owned(), ..Default::default() };
     let client = context.reader("")?;
     let (mut entries, mut latest) = (client.entries(request, context.deadline()).await?, BTreeMap::new());
     while let Some(record) = entries.next().await? {

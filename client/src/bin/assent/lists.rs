@@ -6,6 +6,7 @@ use assent_sdk::{Client, ClientError, v1};
 use clap::Args;
 use serde_json::{Value, json};
 
+use crate::calls::binding_text;
 use crate::context::Context;
 use crate::issuer::claims_json;
 use crate::output::{CliError, fields, table, warn};
@@ -188,27 +189,23 @@ pub async fn approvals(context: &Context, args: ListArgs) -> Result<(), CliError
     let deadline = context.deadline();
     let page = |client: Client, request| async move { client.approvals(request, deadline).await };
     let row = |approval: v1::ApprovalInfo| {
-        let value = json!({
-            "approval_id": approval.approval_id, "status": approval.status, "decision_id": approval.decision_id,
-            "subject": approval.subject, "on_behalf_of": approval.on_behalf_of, "run_id": approval.run_id,
-            "environment": approval.environment, "tool": approval.tool, "roles": approval.roles,
-            "required": approval.required, "fields": approval.fields, "expires": approval.expires,
-            "agreed": approval.agreed, "conditions": approval.conditions, "inputs": inputs_json(&approval.inputs),
-            "successor": approval.successor, "signatures_required": approval.signatures_required,
-            "modified": approval.modified, "issuer": approval.issuer, "claims": claims_json(&approval.claims),
-        });
+        let value = approval_json(&approval);
         let signed = if approval.signatures_required { " signed" } else { "" };
         let votes = format!("{} of {}{signed}", approval.agreed.len(), approval.required);
         let inputs = String::from_utf8_lossy(&approval.inputs).into_owned();
         let inputs = beginning(inputs, &approval.approval_id);
         let cells = vec![
             approval.approval_id,
-            approval.status,
+            if approval.start_by.is_empty() { approval.status } else { "used (not started)".to_owned() },
             approval.tool,
-            approval.subject,
+            if approval.end_user.is_empty() {
+                approval.subject
+            } else {
+                format!("{} (for {})", approval.subject, approval.end_user)
+            },
             votes,
             approval.roles.join(" "),
-            approval.expires,
+            if approval.start_by.is_empty() { approval.expires } else { approval.start_by },
             inputs,
         ];
         Row { cells, value }
@@ -256,22 +253,34 @@ pub async fn known_approval(context: &Context, tenant: &str, id: &str) -> Result
 /// One approval, with everything that a person is asked about.
 pub async fn approval(context: &Context, tenant: &str, id: &str) -> Result<(), CliError> {
     let found = known_approval(context, tenant, id).await?;
-    let inputs = inputs_json(&found.inputs);
-    let value = json!({
-        "approval_id": found.approval_id, "status": found.status, "tool": found.tool, "environment": found.environment,
-        "subject": found.subject, "on_behalf_of": found.on_behalf_of, "run_id": found.run_id, "roles": found.roles,
-        "required": found.required, "agreed": found.agreed, "fields": found.fields, "expires": found.expires,
-        "conditions": found.conditions, "inputs": inputs, "successor": found.successor,
-        "signatures_required": found.signatures_required, "modified": found.modified, "issuer": found.issuer,
-        "claims": claims_json(&found.claims),
-    });
-    context.out().emit(&value, || approval_text(&found))
+    context.out().emit(&approval_json(&found), || approval_text(&found))
 }
 
-/// What earlier votes have changed about a call.
+fn approval_json(found: &v1::ApprovalInfo) -> Value {
+    json!({
+        "approval_id": found.approval_id, "status": found.status, "decision_id": found.decision_id, "tool": found.tool,
+        "environment": found.environment, "subject": found.subject, "on_behalf_of": found.on_behalf_of,
+        "run_id": found.run_id, "roles": found.roles, "required": found.required, "agreed": found.agreed,
+        "fields": found.fields, "expires": found.expires, "conditions": found.conditions,
+        "inputs": inputs_json(&found.inputs), "successor": found.successor,
+        "signatures_required": found.signatures_required, "modified": found.modified, "issuer": found.issuer,
+        "claims": claims_json(&found.claims), "end_user": found.end_user, "binding": found.binding,
+        "question": found.question, "answer": found.answer, "start_by": found.start_by,
+    })
+}
+
+/// Whom a call is for, and what earlier votes have asked or changed.
 pub fn earlier_terms(found: &v1::ApprovalInfo) -> impl Iterator<Item = (&'static str, String)> {
     let modified = found.modified.then(|| ("modified", "an approver replaced the agent's arguments".to_owned()));
-    modified.into_iter().chain(found.conditions.iter().map(|condition| ("agreed on condition", condition.clone())))
+    let answer = if found.answer.is_empty() && !found.question.is_empty() { "(none yet)" } else { &found.answer };
+    let texts = [
+        ("end user (claimed)", found.end_user.as_str()),
+        ("valid for", binding_text(&found.binding)),
+        ("question", &found.question),
+        ("agent's answer", answer),
+    ];
+    let texts = texts.into_iter().filter(|(_, text)| !text.is_empty()).map(|(name, text)| (name, text.to_owned()));
+    texts.chain(modified).chain(found.conditions.iter().map(|condition| ("agreed on condition", condition.clone())))
 }
 
 /// An approval for people, with every argument in full.
@@ -288,6 +297,8 @@ pub fn approval_text(found: &v1::ApprovalInfo) -> String {
         ("may change", any(&found.fields, "any argument")),
         ("expires", found.expires.clone()),
     ];
+    let start_by = format!("{}; until the call starts, a denial withdraws the approval", found.start_by);
+    pairs.extend((!found.start_by.is_empty()).then_some(("start by", start_by)));
     pairs.extend((!found.successor.is_empty()).then(|| ("successor", found.successor.clone())));
     pairs.extend(found.signatures_required.then(|| ("signatures", "votes in favour need --sign-with".to_owned())));
     pairs.extend((!found.issuer.is_empty()).then(|| ("verified by", found.issuer.clone())));
@@ -333,14 +344,14 @@ pub async fn leases(context: &Context, args: ListArgs) -> Result<(), CliError> {
 
 /// Outstanding decisions.
 pub async fn intents(context: &Context, args: ListArgs) -> Result<(), CliError> {
-    let args = args.among(&["waiting", "redeemed", "void"])?;
+    let args = args.among(&["waiting", "redeemed", "suspended", "void"])?;
     let deadline = context.deadline();
     let page = |client: Client, request| async move { client.intents(request, deadline).await };
     let row = |one: v1::IntentInfo| {
         let value = json!({
             "seq": one.seq.to_string(), "decision_id": one.decision_id, "run_id": one.run_id, "subject": one.subject,
             "environment": one.environment, "tool": one.tool, "status": one.status, "expires": one.expires,
-            "redeemer": one.redeemer,
+            "redeemer": one.redeemer, "call_id": one.call_id,
         });
         let cells = vec![one.seq.to_string(), one.decision_id, one.status, one.tool, one.subject, one.redeemer];
         Row { cells, value }

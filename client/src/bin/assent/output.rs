@@ -121,9 +121,7 @@ impl Out {
 
 /// Whether a character moves the cursor, reorders text or hides text. The joiners U+200C and U+200D are part of ordinary spelling.
 fn is_deceptive(c: char) -> bool {
-    c.is_control()
-        || matches!(c, '\u{61c}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}')
-        || matches!(c, '\u{feff}' | '\u{fff9}'..='\u{fffb}' | '\u{e0000}'..='\u{e007f}')
+    assent_calls::is_hidden(c) && !matches!(c, '\u{200c}' | '\u{200d}')
 }
 
 /// Replaces the deceptive characters, except where `is_layout` accepts the text from that character on.

@@ -8,7 +8,7 @@ use assent_sdk::{Client, v1};
 use clap::Args;
 use serde_json::json;
 
-use crate::calls::{Call, History, Outcome, Selection, with_results};
+use crate::calls::{CallRecord, CallState, History, Selection, with_results};
 use crate::clock;
 use crate::context::Context;
 use crate::credentials::LocalRole;
@@ -70,7 +70,7 @@ impl SettleArgs {
     async fn client(
         &self,
         history: &History<'_>,
-        calls: impl Future<Output = Result<Vec<Call>, CliError>>,
+        calls: impl Future<Output = Result<Vec<CallRecord>, CliError>>,
     ) -> Result<Client, CliError> {
         let facts = async { with_results(history, calls.await?).await };
         let question = match self.status {
@@ -124,13 +124,13 @@ async fn settle_all(history: &History<'_>, args: &SettleArgs) -> Result<ExitCode
 }
 
 /// The selected calls without an outcome, except those that may still be running.
-async fn unsettled(history: &History<'_>, args: &SettleArgs) -> Result<Vec<Call>, CliError> {
+async fn unsettled(history: &History<'_>, args: &SettleArgs) -> Result<Vec<CallRecord>, CliError> {
     let started = lists::started_intents(history.context, &history.client).await?;
     let started: BTreeSet<u64> = started.iter().map(|intent| intent.seq).collect();
     let Some(oldest) = started.first() else { return Ok(Vec::new()) };
     let mut calls = history.open_from(*oldest).await?;
     calls.retain(|call| {
-        let is_over = call.outcome == Outcome::Unknown || call.time <= args.unreported_for;
+        let is_over = call.state == CallState::Unknown || call.time <= args.unreported_for;
         is_over && started.contains(&call.seq) && args.selection.admits(call)
     });
     Ok(calls)

@@ -2,18 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use assent_calls::kind;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::TenantId;
 use serde_json::Value;
 
 use super::change::{Change, ChangeKind, Setting, Version};
 
-pub(super) const OFFERED: &str = "assent.bundle.offered";
-pub(super) const ACTIVATED: &str = "assent.bundle.activated";
-const RUNTIME: &str = "assent.bundle.runtime";
-const CONFIGURED: &str = "assent.tenant.configured";
 /// The entry types that make up a policy's history.
-pub const KINDS: [&str; 4] = [OFFERED, ACTIVATED, RUNTIME, CONFIGURED];
+pub const KINDS: [&str; 4] =
+    [kind::BUNDLE_OFFERED, kind::BUNDLE_ACTIVATED, kind::BUNDLE_RUNTIME, kind::TENANT_CONFIGURED];
 /// A tenant's settings, with their defaults.
 const SETTINGS: [(&str, &str); 3] = [("mode", "enforce"), ("require_attested", "false"), ("opened_runs", "false")];
 
@@ -56,18 +54,18 @@ impl PolicyHistory {
             settings: Vec::new(),
         };
         match entry.kind {
-            OFFERED => {
+            kind::BUNDLE_OFFERED => {
                 policy.offered.insert(text("bundle")?, uploaded(text("bundle")?));
                 return None;
             }
-            ACTIVATED => {
+            kind::BUNDLE_ACTIVATED => {
                 let is_baseline = entry.tenant == TenantId::system().as_str();
                 change.kind = if is_baseline { ChangeKind::Baseline } else { ChangeKind::Bundle };
                 change.is_rollback = !policy.activated.insert((text("environment")?, text("bundle")?));
                 change.before = text("previous").map(|hash| policy.version(hash));
                 change.after = text("bundle").map(|hash| policy.version(hash));
             }
-            RUNTIME => {
+            kind::BUNDLE_RUNTIME => {
                 change.kind = ChangeKind::Runtime;
                 change.before = policy.runtime.remove(&text("environment")?);
                 change.after = text("runtime").filter(|_| body.get("rules") != Some(&0.into())).map(uploaded);

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use assent_calls::kind;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::TenantId;
 use assent_ledger::payload::commit;
@@ -9,7 +10,7 @@ use assent_sdk::{Client, ClientError, Deadline, v1};
 use futures::future::try_join_all;
 
 use super::change::{Change, Version};
-use super::fold::{ACTIVATED, KINDS, OFFERED, PolicyHistory};
+use super::fold::{KINDS, PolicyHistory};
 use crate::diff::{FileDiff, diff};
 
 /// The changes of a tenant's policy and of the operator's baseline, oldest first. `timeout` applies to each request.
@@ -19,7 +20,9 @@ pub async fn read(client: &Client, tenant: &str, timeout: Duration) -> Result<Ve
     let system = TenantId::system();
     let own = KINDS.into_iter().map(|kind| (tenant, kind)).filter(|_| tenant != system.as_str());
     let mut scans = Vec::new();
-    for (tenant, kind) in own.chain([(system.as_str(), OFFERED), (system.as_str(), ACTIVATED)]) {
+    for (tenant, kind) in
+        own.chain([(system.as_str(), kind::BUNDLE_OFFERED), (system.as_str(), kind::BUNDLE_ACTIVATED)])
+    {
         scans.push(records(client, tenant, kind, timeout));
     }
     let mut records: Vec<v1::EntryRecord> = try_join_all(scans).await?.into_iter().flatten().collect();

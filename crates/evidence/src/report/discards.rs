@@ -27,7 +27,7 @@ impl Discards {
                 self.count += earlier.saturating_add(1).saturating_sub(votes);
             }
         }
-        let has_lapsed = matches!(record.kind.as_str(), "assent.approval.expired" | "assent.approval.void");
+        let has_lapsed = matches!(record.kind.as_str(), kind::APPROVAL_EXPIRED | kind::APPROVAL_VOID);
         if has_lapsed || (is_vote && record.flag("counted") && record.text("status") != "pending") {
             self.pending.remove(approval);
         }

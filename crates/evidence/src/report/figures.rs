@@ -1,9 +1,10 @@
 //! The figures of a report, accumulated entry by entry. They describe the ledger as it was at the end of the period.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use assent_calls::{Call, Position};
 
+use super::calls::Counted;
 use super::changes::{Changes, short_version};
 use super::discards::Discards;
 use super::limits::NAMES_MAX;
@@ -25,7 +26,7 @@ pub enum Column {
 }
 
 impl Column {
-    fn of(call: &Call) -> Column {
+    pub fn of(call: &Call) -> Column {
         let decision = &call.decision;
         match decision.effective.as_str() {
             "deny" => Column::Denied,
@@ -75,6 +76,7 @@ pub struct Intent {
     pub tool: String,
     pub executor: String,
     pub is_reported_unknown: bool,
+    pub is_suspended: bool,
 }
 
 /// Redemptions and reported outcomes.
@@ -91,10 +93,14 @@ pub struct Executions {
     pub open: BTreeMap<u64, Intent>,
     /// Open intents that were dropped to bound memory. Their outcome may have been reported later.
     pub untracked: u64,
+    /// The unredeemed decisions that resume a call.
+    pub resumptions: BTreeSet<u64>,
 }
 
 #[derive(Debug, Default)]
 pub struct Figures {
+    /// Whether the format is `report/2`.
+    pub is_v2: bool,
     pub by_agent: Ranking<CallCounts>,
     pub by_tool: Ranking<CallCounts>,
     pub by_agent_and_tool: Ranking<CallCounts>,
@@ -120,20 +126,24 @@ fn one_at<const N: usize>(index: usize) -> [u64; N] {
 
 impl Figures {
     /// Counts a call that no later entry of the period decides again.
-    pub fn add_call(&mut self, call: &Call) {
-        let (decision, counts) = (&call.decision, one_at(Column::of(call) as usize));
+    pub fn add_call(&mut self, Counted { call, column, tool, .. }: &Counted) {
+        let (decision, counts) = (&call.decision, one_at(*column as usize));
         self.by_agent.add(&[&decision.subject], &counts);
-        self.by_tool.add(&[&decision.tool], &counts);
-        self.by_agent_and_tool.add(&[&decision.subject, &decision.tool], &counts);
+        self.by_tool.add(&[tool], &counts);
+        self.by_agent_and_tool.add(&[&decision.subject, tool], &counts);
         let version = short_version(decision.bundle.as_deref().unwrap_or_default());
         self.by_policy.add(&[version, &decision.environment], &counts);
     }
 
     /// Counts an entry of the period other than a decision. `calls` are those that the entry changed.
-    pub fn add_entry(&mut self, record: &Record, calls: &[Call]) {
+    pub fn add_entry(&mut self, record: &Record, calls: &[Counted]) {
         match record.kind.as_str() {
             kind::VOTE => self.add_vote(record, calls),
             kind::REDEMPTION => self.executions.add_redemption(record),
+            kind::OUTCOME if self.is_v2 && record.text("status") == "suspended" => {
+                self.executions.add_suspension(record)
+            }
+            kind::TOKEN_EXPIRED if self.is_v2 => self.executions.add_expiry(record),
             kind::OUTCOME => self.executions.add_outcome(record),
             kind::READ => {
                 let scope = if record.text("reader_tenant") == "-" { "ledger-wide" } else { "tenant" };
@@ -146,7 +156,7 @@ impl Figures {
         self.changes.add(record);
     }
 
-    fn add_vote(&mut self, record: &Record, calls: &[Call]) {
+    fn add_vote(&mut self, record: &Record, calls: &[Counted]) {
         let (index, is_answer) = match (record.flag("counted"), record.text("action")) {
             (false, _) => (4, false),
             (_, "approve") => (0, true),
@@ -154,7 +164,8 @@ impl Figures {
             (_, "deny") => (2, true),
             _ => (3, false),
         };
-        let approval = calls.iter().flat_map(|call| &call.approvals).find(|known| known.id == record.text("approval"));
+        let approval =
+            calls.iter().flat_map(|counted| &counted.call.approvals).find(|known| known.id == record.text("approval"));
         let requested = approval.and_then(|approval| approval.requested).filter(|_| is_answer);
         let micros = requested.map(|requested| record.time.0.saturating_sub(requested.time.0));
         let votes = Votes {
@@ -172,14 +183,42 @@ impl Figures {
 }
 
 impl Executions {
+    /// A decision resumes the call of an earlier one.
+    pub fn resumed(&mut self, earlier: u64, decision: u64) {
+        let intent = self.open.remove(&earlier);
+        self.open.extend(intent.map(|intent| (decision, intent)));
+        self.resumptions.insert(decision);
+        if self.resumptions.len() > NAMES_MAX {
+            self.resumptions.pop_first();
+        }
+    }
+
+    fn add_suspension(&mut self, record: &Record) {
+        let Some(decision) = record.accepted_decision() else { return self.rejected_reports += 1 };
+        self.open.entry(decision).and_modify(|intent| intent.is_suspended = true);
+    }
+
+    /// Only a suspended call expires after its start.
+    fn add_expiry(&mut self, record: &Record) {
+        for decision in items(record.body.get("tokens")).iter().filter_map(|token| token.get("decision")?.as_decimal())
+        {
+            self.open.remove(&decision);
+        }
+    }
+
     fn add_redemption(&mut self, record: &Record) {
         let Some(decision) = record.accepted_decision() else { return self.refused += 1 };
+        if self.resumptions.remove(&decision) {
+            self.open.entry(decision).and_modify(|intent| intent.is_suspended = false);
+            return;
+        }
         self.started += 1;
         let intent = Intent {
             started: Position { seq: record.seq, time: record.time },
             tool: record.text("tool").to_owned(),
             executor: record.text("redeemer").to_owned(),
             is_reported_unknown: false,
+            is_suspended: false,
         };
         self.open.insert(decision, intent);
         if self.open.len() > NAMES_MAX {

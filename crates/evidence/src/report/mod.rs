@@ -2,10 +2,11 @@
 //!
 //! `assent report` and `assent-verify report` both pass the chain files through a [`Reporter`].
 //!
-//! Format `report/1` is frozen: any change to the page or the findings invalidates existing reports, including a change in what
-//! `assent-calls` derives from the same entries. `testdata/evidence` pins it.
+//! Formats `report/1` and `report/2` are frozen: any change to the page or the findings invalidates existing reports, including a change in what
+//! `assent-calls` derives from the same entries. `testdata/evidence` pins them.
 
 mod assertion;
+mod calls;
 mod chain;
 mod changes;
 mod discards;

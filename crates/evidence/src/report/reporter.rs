@@ -1,11 +1,12 @@
 //! Folds a report's chain files into its figures, assertion results and page.
 
-use assent_calls::{Call, MalformedEntry, Tracker};
+use assent_calls::{Body, MalformedEntry};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_ledger::json::Value;
 
 use super::assertion::{Arguments, Assertion, AssertionResult, Checker, WantedPayload};
+use super::calls::{Calls, Counted};
 use super::chain::{Chain, Phase};
 use super::figures::Figures;
 use super::limits::LEAD_IN_MICROS;
@@ -17,6 +18,7 @@ use crate::error::EvidenceError;
 use crate::proven::Proven;
 use crate::record::{Record, kind};
 use crate::scope::{Completeness, Selector};
+use crate::statement::PageFormat;
 
 /// A rendered report and the answers to its assertions.
 #[derive(Debug, Clone)]
@@ -47,9 +49,10 @@ pub struct Report {
 /// [`tally`](Self::tally). Nothing is proven until [`finish`](Self::finish) succeeds.
 pub struct Reporter {
     selector: Selector,
+    format: PageFormat,
     chain: Chain,
     /// Only the calls that involve an approval, because only they are decided more than once.
-    approvals: Tracker,
+    approvals: Calls,
     figures: Figures,
     checker: Checker,
     /// The position from which decisions were given to the checker.
@@ -59,11 +62,13 @@ pub struct Reporter {
 impl Reporter {
     /// `added` are the reader's own assertions, which are not on the page.
     pub fn new(statement: &ReportStatement, added: &[Assertion]) -> Reporter {
+        let format = statement.common.format;
         Reporter {
             selector: statement.common.selector.clone(),
             chain: Chain::default(),
-            approvals: Tracker::default(),
-            figures: Figures::default(),
+            approvals: Calls::new(format),
+            figures: Figures { is_v2: format != PageFormat::ReportV1, ..Figures::default() },
+            format,
             checker: Checker::new(&statement.assertions, added),
             checked_from: None,
         }
@@ -94,7 +99,7 @@ impl Reporter {
             return self.add_decision(entry).map_err(malformed);
         }
         let calls = self.approvals.apply(entry).map_err(malformed)?;
-        calls.iter().filter(|call| call.is_closed).for_each(|call| self.count(call));
+        calls.iter().filter(|counted| counted.call.is_closed).for_each(|call| self.count(call));
         let record = Record::of(entry, leaf).map_err(|error| EvidenceError::file(path, error))?;
         let redeemed = record.accepted_decision().filter(|_| record.kind == kind::REDEMPTION);
         self.figures.discards.add(&record, is_within);
@@ -112,26 +117,35 @@ impl Reporter {
     }
 
     fn add_decision(&mut self, entry: &EntryView<'_>) -> Result<(), MalformedEntry> {
-        let mut calls = Tracker::default().apply(entry)?;
-        let is_tracked = calls.iter().any(|call| call.is_partial || !call.approvals.is_empty());
+        // A resumption is neither another call nor another permission.
+        if self.figures.is_v2
+            && entry.body.contains("\"resumes\":")
+            && let Body::Decision(_, more) = Body::of(entry)?
+            && let Some(earlier) = more.resumes
+        {
+            self.figures.executions.resumed(earlier, entry.seq.0);
+            return Ok(());
+        }
+        let mut calls = Calls::new(self.format).apply(entry)?;
+        let is_tracked = calls.iter().any(|Counted { call, .. }| call.is_partial || !call.approvals.is_empty());
         if is_tracked {
             calls = self.approvals.apply(entry)?;
         }
-        for call in &calls {
+        for counted @ Counted { call, .. } in &calls {
             if call.seq == entry.seq.0 && self.checked_from.is_some() {
                 let is_attested = self.checker.reads_agents()
                     && entry.body_value().is_ok_and(|body| body.get("attested").and_then(Value::as_bool) == Some(true));
                 self.checker.decided(call, self.selector.since, is_attested);
             }
             if call.is_closed || !is_tracked {
-                self.count(call);
+                self.count(counted);
             }
         }
         Ok(())
     }
 
-    fn count(&mut self, call: &Call) {
-        if Phase::of(&self.selector, call.time) == Phase::Within {
+    fn count(&mut self, call: &Counted) {
+        if call.time.is_some_and(|time| Phase::of(&self.selector, time) == Phase::Within) {
             self.figures.add_call(call);
         }
     }
@@ -160,7 +174,7 @@ impl Reporter {
     pub fn finish(mut self, proven: &Proven, statement: &ReportStatement) -> Result<Report, EvidenceError> {
         proven.check_attestations(&statement.common)?;
         let supporting = Supporting::new(&self.selector.tenant, &self.chain, &proven.records)?;
-        std::mem::take(&mut self.approvals).into_open().for_each(|call| self.count(&call));
+        self.approvals.take_open().iter().for_each(|call| self.count(call));
         let Reporter { chain, figures, checker, checked_from, .. } = self;
         let has_lead_in = chain.first.is_some_and(|first| first.tseq == 0 || checked_from != Some(first.seq));
         let completeness = chain.completeness();

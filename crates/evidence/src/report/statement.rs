@@ -4,7 +4,7 @@ use super::assertion::Assertion;
 use super::limits::ASSERTIONS_MAX;
 use crate::error::EvidenceError;
 use crate::scope::Subject;
-use crate::statement::{PageFormat, Statement};
+use crate::statement::Statement;
 
 const ASSERT: &str = "assert";
 
@@ -27,7 +27,7 @@ impl ReportStatement {
     /// Parses exactly what [`ReportStatement::to_lines`] writes. Returns `None` if the lines describe another kind of directory.
     pub fn parse(lines: &[(String, String)]) -> Result<Option<ReportStatement>, EvidenceError> {
         let (common, asserted) = lines.split_at(lines.iter().take_while(|(key, _)| key != ASSERT).count());
-        let common = Statement::parse(common)?.filter(|common| common.format == PageFormat::ReportV1);
+        let common = Statement::parse(common)?.filter(|common| common.format.is_report());
         let Some(common) = common else { return Ok(None) };
         let assertions = asserted.iter().take(ASSERTIONS_MAX).filter_map(|(_, text)| text.parse().ok()).collect();
         let statement = ReportStatement { common, assertions };

@@ -43,6 +43,7 @@ struct Approval {
     /// Known once the decision that opens the approval was seen.
     bundle: Option<Hash>,
     is_demanded: bool,
+    is_denied: bool,
     statements: Vec<VoteStatement>,
     /// The position and key of each signed vote in favour of the current arguments.
     in_favour: Vec<(u64, Hash)>,
@@ -96,8 +97,10 @@ impl Approvals {
             needs_signature: approval.as_ref().is_some_and(|approval| approval.is_demanded),
             terms: ["approval", "approver", "action"].map(|field| record.text(field).to_owned()),
         });
-        if let (Some(approval), "modify") = (approval, action) {
-            approval.in_favour.clear();
+        match (approval, action) {
+            (Some(approval), "modify") => approval.in_favour.clear(),
+            (Some(approval), "deny") => approval.is_denied = true,
+            _ => {}
         }
     }
 
@@ -157,6 +160,7 @@ impl Approvals {
         self.forget_before(record.time);
         let Some(seq) = record.accepted_decision() else { return Ok(()) };
         let Some(approval) = self.decisions.get(&seq).and_then(|id| self.open.get_mut(id)) else { return Ok(()) };
+        require(!approval.is_denied, "a signed approval is used after it was denied or withdrawn")?;
         require(*approval.redeemed.get_or_insert(seq) == seq, "a signed approval is used for a second execution")
     }
 }

@@ -63,7 +63,7 @@ impl<'a> SignedContent<'a> {
         let fault = |reason: &str| Err(SignatureFault { seq: record.seq, reason: reason.to_owned() });
         let (approval, action) = (record.text("approval"), record.text("action"));
         match record.kind.as_str() {
-            super::REQUESTED => self.requested = Some(approval),
+            kind::APPROVAL_REQUESTED => self.requested = Some(approval),
             kind::VOTE if record.flag("counted") => {
                 self.conditions =
                     if record.has_payload("conditions") { self.payload(record, &["conditions"]) } else { Some(&[]) };
@@ -88,8 +88,9 @@ impl<'a> SignedContent<'a> {
                 let signatures = self.signatures.get(record.effect_text("approved_by")).map_or(&[][..], Vec::as_slice);
                 let allowed = self.payload(record, &["replacement", "input"]);
                 let agreement = signatures.iter().map(|signature| self.compare(signature, "arguments", allowed)).max();
-                // The decision that the last vote causes is about the stored bytes.
-                let is_direct = signatures.last().is_some_and(|last| last.seq + 1 == record.seq);
+                // Before kernel version 13, the last vote causes a decision about the stored bytes.
+                let is_direct =
+                    record.effect("call").is_none() && signatures.last().is_some_and(|last| last.seq + 1 == record.seq);
                 if agreement == Some(Agreement::Different) && is_direct && !record.has_payload("replacement") {
                     return fault("the decision allows other arguments than approvers signed");
                 }

@@ -14,11 +14,6 @@ use assent_ledger::signing::{Change, PolicyChange, Signers, SignersChanged, Sign
 use self::approvals::Approvals;
 use crate::record::{Record, kind};
 
-const DEMAND: &str = "assent.signers.demand";
-const RUNTIME: &str = "assent.bundle.runtime";
-const CONFIGURED: &str = "assent.tenant.configured";
-const REQUESTED: &str = "assent.approval.requested";
-
 /// An entry that the kernel would have refused.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("entry {seq}: {reason}")]
@@ -82,7 +77,7 @@ impl SignatureAudit {
 
     /// Whether an entry type shows that a tenant uses signed approvals.
     pub fn begins_with(kind: &str) -> bool {
-        matches!(kind, DEMAND | SignersChanged::KIND | VoteSigned::KIND)
+        matches!(kind, kind::SIGNERS_DEMAND | SignersChanged::KIND | VoteSigned::KIND)
     }
 
     /// Continues as the audit of an excerpt, because the tenant's next entries have expired. Only the keys remain known.
@@ -110,7 +105,11 @@ impl SignatureAudit {
         let is_relevant = match view.kind {
             kind::DECISION => str::from_utf8(leaf).is_ok_and(|text| text.contains("\"approv")),
             kind::REDEMPTION => self.approvals.has_decisions(),
-            kind::VOTE | kind::ACTIVATED | REQUESTED | RUNTIME | CONFIGURED => true,
+            kind::VOTE
+            | kind::ACTIVATED
+            | kind::APPROVAL_REQUESTED
+            | kind::BUNDLE_RUNTIME
+            | kind::TENANT_CONFIGURED => true,
             other => SignatureAudit::begins_with(other),
         };
         if !is_relevant {
@@ -141,7 +140,7 @@ impl SignatureAudit {
             SignersChanged::KIND => self.changed(record)?,
             // The vote before an invalid signature is not also reported as unsigned.
             VoteSigned::KIND => self.signed(record).inspect_err(|_| drop(self.approvals.take_vote()))?,
-            REQUESTED => self.approvals.requested(record)?,
+            kind::APPROVAL_REQUESTED => self.approvals.requested(record)?,
             kind::VOTE => self.approvals.voted(record),
             kind::DECISION => {
                 let must_be_known = self.signers.environments.iter().any(|name| name == environment);
@@ -149,15 +148,17 @@ impl SignatureAudit {
             }
             kind::REDEMPTION => self.approvals.redeemed(record)?,
             _ if !self.is_whole => {}
-            DEMAND => self.demanded(record)?,
+            kind::SIGNERS_DEMAND => self.demanded(record)?,
             kind::ACTIVATED => {
                 self.policy_changed(record, &PolicyChange::Bundle(environment.to_owned(), hash("bundle")))?;
                 self.activation = Some((record.seq, environment.to_owned()));
             }
-            RUNTIME => {
+            kind::BUNDLE_RUNTIME => {
                 self.policy_changed(record, &PolicyChange::RuntimeRules(environment.to_owned(), hash("runtime")))?
             }
-            CONFIGURED if record.text("mode") == "observe" => self.policy_changed(record, &PolicyChange::Observe)?,
+            kind::TENANT_CONFIGURED if record.text("mode") == "observe" => {
+                self.policy_changed(record, &PolicyChange::Observe)?
+            }
             _ => {}
         }
         Ok(())

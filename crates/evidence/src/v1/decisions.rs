@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use assent_calls::Tracker;
+use assent_calls::{CallRecord, CallState, CallTracker, Tracker};
 use assent_ledger::entry::EntryView;
 
 use crate::record::{Record, kind};
@@ -14,6 +14,10 @@ pub struct Decisions<'a> {
     pub positions: BTreeMap<&'a str, u64>,
     /// The position of the same call's next decision, by the position of the earlier one. Empty in `evidence/1`.
     pub superseded: BTreeMap<u64, u64>,
+    /// In `evidence/4`: each call after the last entry about it, by the position of its last decision other than a resumption.
+    pub states: Option<BTreeMap<u64, CallRecord>>,
+    /// In `evidence/4`: the positions of the votes that withdrew a granted approval.
+    pub withdrawals: BTreeSet<u64>,
     /// The approvals in which an approver changed the arguments.
     modified: BTreeSet<&'a str>,
 }
@@ -23,19 +27,58 @@ impl<'a> Decisions<'a> {
         let is_v1 = format == PageFormat::EvidenceV1;
         let of_kind = |kind: &'static str| timeline.iter().copied().filter(move |record| record.kind == kind);
         let changes = of_kind(kind::VOTE).filter(|vote| vote.flag("counted") && vote.text("action") == "modify");
-        Decisions {
+        let mut decisions = Decisions {
             is_v1,
             positions: of_kind(kind::DECISION).map(|record| (record.event_id.as_str(), record.seq)).collect(),
-            superseded: if is_v1 { BTreeMap::new() } else { superseded(timeline) },
+            superseded: BTreeMap::new(),
+            states: None,
+            withdrawals: BTreeSet::new(),
             modified: changes.map(|vote| vote.text("approval")).collect(),
+        };
+        match format {
+            PageFormat::EvidenceV1 => {}
+            PageFormat::EvidenceV4 => decisions.track(timeline),
+            _ => decisions.superseded = superseded(timeline),
         }
+        decisions
+    }
+
+    /// The timeline can omit entries, so a call's state changes only with an entry about it, never with time.
+    fn track(&mut self, timeline: &[&Record]) {
+        let (mut tracker, mut rows) = (CallTracker::default(), BTreeMap::new());
+        let mut states = BTreeMap::<u64, CallRecord>::new();
+        for record in timeline {
+            let calls = EntryView::parse(&record.leaf).ok().and_then(|entry| tracker.apply(&entry).ok());
+            for call in calls.into_iter().flatten().filter(|call| call.last_seq == record.seq) {
+                let row = rows.entry(call.id).or_insert(call.seq);
+                let earlier = states.remove(row);
+                if call.state == CallState::Refused && earlier.is_some_and(|call| call.granted_approval().is_some()) {
+                    self.withdrawals.insert(record.seq);
+                }
+                if call.resumptions == 0 && *row != call.seq {
+                    self.superseded.insert(std::mem::replace(row, call.seq), call.seq);
+                }
+                states.insert(*row, call);
+            }
+            // A decision that ran is never left out of the summary.
+            if let Some(decision) = record.accepted_decision().filter(|_| record.kind == kind::REDEMPTION) {
+                self.superseded.remove(&decision);
+            }
+        }
+        self.states = Some(states);
     }
 
     /// The last decision about each call. `evidence/1` counts a call again each time that the agent repeats it.
     pub fn calls(&self, timeline: &[&'a Record]) -> Vec<&'a Record> {
         let decisions = || timeline.iter().copied().filter(|record| record.kind == kind::DECISION);
         if !self.is_v1 {
-            return decisions().filter(|record| !self.superseded.contains_key(&record.seq)).collect();
+            let resumes = |record: &Record| {
+                record.effect("resumes").is_some()
+                    && self.states.as_ref().is_some_and(|all| !all.contains_key(&record.seq))
+            };
+            return decisions()
+                .filter(|record| !self.superseded.contains_key(&record.seq) && !resumes(record))
+                .collect();
         }
         let replaced: BTreeSet<&str> = decisions().map(|record| record.effect_text("replaces")).collect();
         decisions().filter(|record| !replaced.contains(&*record.event_id)).collect()
@@ -52,7 +95,7 @@ impl<'a> Decisions<'a> {
     }
 }
 
-/// Groups decisions into calls with the tracker that reports use, so that both have the same totals.
+/// Groups decisions into calls with the tracker of `report/1`, so that both have the same totals.
 fn superseded(timeline: &[&Record]) -> BTreeMap<u64, u64> {
     let (mut tracker, mut latest, mut superseded) = (Tracker::default(), BTreeMap::new(), BTreeMap::new());
     for record in timeline {

@@ -234,7 +234,7 @@ fn vote(record: &Record, facts: &mut Facts) -> Headline {
     (headline.0, format!("{approver} {}", headline.1))
 }
 
-fn expiry(micros: &Value) -> Option<String> {
+pub fn expiry(micros: &Value) -> Option<String> {
     micros.as_decimal().map(|micros| time(Time(micros).min(Time::MAX)))
 }
 

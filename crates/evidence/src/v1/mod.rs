@@ -1,4 +1,4 @@
-//! Page formats `evidence/1` to `evidence/3`. Frozen: any change to the output invalidates existing directories. `testdata/evidence` pins them.
+//! Page formats `evidence/1` to `evidence/4`. Frozen: any change to the output invalidates existing directories. `testdata/evidence` pins them.
 //!
 //! The page runs no script and loads nothing. Its text comes from this module, proven entries and payloads, and the marked statement.
 
@@ -7,6 +7,7 @@ mod decisions;
 mod events;
 pub mod html;
 mod json;
+mod lifecycle;
 mod payloads;
 mod reasons;
 mod signatures;
@@ -31,8 +32,10 @@ use crate::{FORMAT_ELEMENT, Page};
 
 pub fn render(proven: &Proven, statement: &Statement) -> Result<Page, EvidenceError> {
     let selector = &statement.selector;
-    let shows_keys = statement.format == PageFormat::EvidenceV3;
-    let scope = Scope::new(selector, &proven.records, shows_keys)?;
+    let is_v4 = statement.format == PageFormat::EvidenceV4;
+    let has_keys = proven.records.iter().any(|record| [kind::SIGNERS, kind::SIGNATURE].contains(&&*record.kind));
+    let shows_keys = statement.format == PageFormat::EvidenceV3 || (is_v4 && has_keys);
+    let scope = Scope::new(statement, &proven.records, shows_keys)?;
     let signatures =
         if shows_keys { Signatures::verify(proven, &selector.tenant, &scope)? } else { Signatures::default() };
     let shown = scope.timeline.iter().chain(&scope.policies);
@@ -40,7 +43,7 @@ pub fn render(proven: &Proven, statement: &Statement) -> Result<Page, EvidenceEr
     if let Some(other) = proven.payloads.keys().find(|commitment| !commitments.contains(commitment)) {
         return Err(EvidenceError::file(&format!("{PAYLOADS}/{other}"), "its entry is outside the stated period"));
     }
-    let payloads = Payloads::new(&proven.payloads, &scope.timeline);
+    let payloads = Payloads::new(&proven.payloads, &scope.timeline, is_v4);
     let presences = || commitments.iter().map(|commitment| payloads.presence(commitment));
     let mut page = Page {
         html: head(proven, statement),
@@ -99,6 +102,7 @@ fn entry(
     let mut facts = Facts::default();
     let (class, mut sentence) = match signatures.headline(record) {
         Some(sentence) => (events::PEOPLE, sentence),
+        None if decisions.states.is_some() => lifecycle::describe(record, decisions, &mut facts),
         None => events::describe(record, decisions, &mut facts),
     };
     signatures.add_facts(record, &mut facts);

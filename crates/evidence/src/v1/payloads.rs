@@ -7,7 +7,7 @@ use assent_ledger::evidence::PAYLOADS;
 use assent_ledger::hash::Hash;
 
 use super::html::{block, entry_link, escape_lines, value};
-use super::json;
+use super::{json, lifecycle};
 use crate::record::{Record, kind};
 
 /// Longer payloads are truncated on the page.
@@ -20,6 +20,7 @@ pub struct Payloads<'a> {
     included: &'a BTreeMap<Hash, Vec<u8>>,
     /// Position of the erasure entry by commitment.
     erasures: BTreeMap<Hash, u64>,
+    is_v4: bool,
 }
 
 /// Whether the directory contains a payload.
@@ -32,9 +33,9 @@ pub enum Presence<'a> {
 }
 
 impl<'a> Payloads<'a> {
-    pub fn new(included: &'a BTreeMap<Hash, Vec<u8>>, timeline: &[&Record]) -> Self {
+    pub fn new(included: &'a BTreeMap<Hash, Vec<u8>>, timeline: &[&Record], is_v4: bool) -> Self {
         let erasures = timeline.iter().filter(|record| record.kind == kind::ERASED);
-        Payloads { included, erasures: erasures.filter_map(|r| Some((r.hash("commitment")?, r.seq))).collect() }
+        Payloads { included, erasures: erasures.filter_map(|r| Some((r.hash("commitment")?, r.seq))).collect(), is_v4 }
     }
 
     pub fn presence(&self, commitment: &Hash) -> Presence<'a> {
@@ -59,7 +60,9 @@ impl<'a> Payloads<'a> {
                 Presence::Erased(seq) => absent(&format!("<strong>Erased later</strong>; see {}.", entry_link(seq))),
                 Presence::Withheld => absent("<strong>Withheld.</strong> The preparer did not include this content."),
             };
-            out.push_str(&format!("<h4>{}</h4>\n{content}", label(record, &payload.role)));
+            let newer = lifecycle::label(&payload.role).filter(|_| self.is_v4);
+            let label = newer.map_or_else(|| label(record, &payload.role), str::to_owned);
+            out.push_str(&format!("<h4>{label}</h4>\n{content}"));
         }
         out
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use super::decisions::Decisions;
 use super::events::{caller, is_unenforced, verdict};
 use super::html::{Facts, count, exact_time, time, value};
+use super::lifecycle;
 use crate::Page;
 use crate::record::Record;
 use crate::scope::{Completeness, Scope, Selector, Subject};
@@ -21,7 +22,12 @@ pub fn html(selector: &Selector, scope: &Scope<'_>, decisions: &Decisions<'_>, p
         .add("Tool calls", call_totals(&calls))
         .add("Approvers&#39; votes", votes(&scope.timeline, decisions.is_v1))
         .add("Missing content", missing(page));
-    format!("<h2>Summary</h2>\n{}{}{}", facts.html(), completeness(selector, scope), table(&calls, &scope.timeline))
+    format!(
+        "<h2>Summary</h2>\n{}{}{}",
+        facts.html(),
+        completeness(selector, scope),
+        table(&calls, &scope.timeline, decisions)
+    )
 }
 
 fn period(selector: &Selector) -> String {
@@ -136,21 +142,28 @@ fn outcomes<'a>(timeline: &[&'a Record]) -> BTreeMap<&'a str, &'static str> {
     outcomes
 }
 
-fn table(calls: &[&Record], timeline: &[&Record]) -> String {
+fn table(calls: &[&Record], timeline: &[&Record], decisions: &Decisions<'_>) -> String {
     if calls.is_empty() || calls.len() > ROWS_MAX {
         return String::new();
     }
     let outcomes = outcomes(timeline);
     let row = |call: &&Record| {
-        let outcome = outcomes.get(&*call.event_id).or_else(|| outcomes.get(call.effect_text("approval")));
+        let tracked = decisions.states.as_ref().and_then(|states| states.get(&call.seq));
+        let outcome = match tracked {
+            Some(tracked) => lifecycle::afterwards(tracked),
+            None => outcomes.get(&*call.event_id).or_else(|| outcomes.get(call.effect_text("approval"))).copied(),
+        };
+        let other =
+            call.effect("replacement_tool").filter(|_| tracked.is_some() && call.text("effective") == "compute");
+        let other = other.and_then(|tool| tool.as_str()).map(|tool| format!(" &rarr; {}", value(tool)));
         let nothing = if call.text("effective") == "deny" { "&ndash;" } else { "nothing on this page" };
         format!(
             "<tr><td><a href=\"#entry-{seq}\">{seq}</a></td><td>{}</td><td>{}<br>{}</td><td><strong>{}</strong></td><td>{}</td></tr>\n",
             time(call.time),
             caller(call),
-            value(call.text("tool")),
+            value(call.text("tool")) + &other.unwrap_or_default(),
             decision(call),
-            outcome.copied().unwrap_or(nothing),
+            outcome.unwrap_or(nothing),
             seq = call.seq,
         )
     };

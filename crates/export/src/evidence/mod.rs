@@ -5,7 +5,7 @@ mod selection;
 use std::collections::BTreeMap;
 
 use assent_evidence::{
-    Files, PAGE, Page, PageFormat, Proven, Selector, Statement, Subject, file_bytes_max, kind, render, salts_file,
+    Files, PAGE, Page, PageFormat, Proven, Selector, Statement, Subject, file_bytes_max, render, salts_file,
 };
 use assent_ledger::evidence::{CONTENTS, Listed, PAYLOADS, SALTS};
 use assent_ledger::hash::Hash;
@@ -55,10 +55,6 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
         *id = entries.decision_id(id).await?;
     }
     let selection = entries.select(&statement.selector, request.with_policy).await?;
-    // Only where it adds something, because older verifiers cannot read the newer format.
-    if selection.shown.values().any(|record| record.kind == kind::SIGNERS) {
-        statement.format = PageFormat::EvidenceV3;
-    }
     let records: Vec<_> = selection.shown.values().chain(&selection.bounds).collect();
     let mut files = payloads(source, &request, &selection).await?;
     let warning = directory::add_proofs(source, &records, &mut statement, &mut files).await?;
@@ -85,7 +81,7 @@ fn statement(request: &EvidenceRequest) -> Result<Statement, ExportError> {
     if tenant.is_empty() || matches!(subject, Subject::Run(id) | Subject::Decision(id) if id.is_empty()) {
         return Err(ExportError::Request("--tenant, --run and --decision must not be empty".to_owned()));
     }
-    directory::statement(PageFormat::EvidenceV2, request.selector.clone(), &request.reason, &request.program)
+    directory::statement(PageFormat::EvidenceV4, request.selector.clone(), &request.reason, &request.program)
 }
 
 /// The payload files and their salts. Erased payloads and those that the credential cannot read are left out.

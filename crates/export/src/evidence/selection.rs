@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use assent_calls::CallTracker;
 use assent_evidence::{DecisionLinks, Record, Selector, Subject, kind};
+use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
 use assent_sdk::v1;
@@ -16,6 +18,14 @@ pub struct Selection {
     pub shown: BTreeMap<u64, Record>,
     /// The tenant's entries just before and just after the period. Their payloads are not disclosed.
     pub bounds: Vec<Record>,
+}
+
+/// Whether a call among a run's entries was requested in another run, or may have started in one. Looking for it costs the whole period.
+fn continues_elsewhere(run: &[Record]) -> bool {
+    let mut tracker = CallTracker::default();
+    let changed = run.iter().filter_map(|record| tracker.apply(&EntryView::parse(&record.leaf).ok()?).ok());
+    let calls: BTreeMap<_, _> = changed.flatten().map(|call| (call.id, call)).collect();
+    calls.values().any(|call| call.is_partial || (call.granted_approval().is_some() && !call.has_started()))
 }
 
 impl TenantEntries<'_> {
@@ -63,21 +73,36 @@ impl TenantEntries<'_> {
         let request = v1::EntriesRequest { from_time, until_time, ..Default::default() };
         match &selector.subject {
             Subject::Period => self.list(request, |_| true).await,
-            Subject::Run(id) => self.list(v1::EntriesRequest { run_id: id.clone(), ..request }, |_| true).await,
-            Subject::Decision(id) => self.linked(id, request).await,
+            Subject::Run(id) => {
+                let own = self.list(v1::EntriesRequest { run_id: id.clone(), ..request.clone() }, |_| true).await?;
+                if !continues_elsewhere(&own) {
+                    return Ok(own);
+                }
+                self.linked(DecisionLinks::of_approvals(&own), Some(id), request).await
+            }
+            Subject::Decision(id) => {
+                let linked = self.linked(DecisionLinks::new(id), None, request).await?;
+                if linked.iter().any(|record| record.kind == kind::DECISION && record.event_id == *id) {
+                    return Ok(linked);
+                }
+                let text =
+                    format!("tenant {} has no decision {id:?}; give its full id or its entry number", self.tenant);
+                Err(ExportError::Failed(text))
+            }
         }
     }
 
-    async fn linked(&self, id: &str, request: v1::EntriesRequest) -> Result<Vec<Record>, ExportError> {
-        let mut links = DecisionLinks::new(id);
+    /// The entries of some calls, and those of a run.
+    async fn linked(
+        &self,
+        mut links: DecisionLinks,
+        run: Option<&String>,
+        request: v1::EntriesRequest,
+    ) -> Result<Vec<Record>, ExportError> {
         loop {
             let known = links.clone();
-            let linked = self.list(request.clone(), |record| links.follow(record)).await?;
-            if !linked.iter().any(|record| record.kind == kind::DECISION && record.event_id == id) {
-                let text =
-                    format!("tenant {} has no decision {id:?}; give its full id or its entry number", self.tenant);
-                return Err(ExportError::Failed(text));
-            }
+            let selects = |record: &Record| links.follow(record) || (run.is_some() && record.run.as_ref() == run);
+            let linked = self.list(request.clone(), selects).await?;
             if links == known {
                 return Ok(linked);
             }

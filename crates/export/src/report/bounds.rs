@@ -93,7 +93,7 @@ async fn lead_in(entries: &TenantEntries<'_>, since: Time) -> Result<Time, Expor
     let request = v1::EntriesRequest {
         from_time: Time(oldest_use.saturating_sub(APPROVAL_MICROS_MAX)).to_string(),
         until_time: decisions.to_string(),
-        ..of_kind("assent.approval.requested")
+        ..of_kind(kind::APPROVAL_REQUESTED)
     };
     let approval = entries.find(request, |record| decimal(record, "expires") >= oldest_use).await?;
     Ok(approval.map_or(decisions, |record| record.time))

@@ -96,7 +96,7 @@ fn statement(request: ReportRequest) -> Result<ReportStatement, ExportError> {
         return Err(ExportError::Request(format!("a report has at most {ASSERTIONS_MAX} assertions")));
     }
     let selector = Selector { tenant, subject: Subject::Period, since, until };
-    Ok(ReportStatement { common: directory::statement(PageFormat::ReportV1, selector, &reason, &program)?, assertions })
+    Ok(ReportStatement { common: directory::statement(PageFormat::ReportV2, selector, &reason, &program)?, assertions })
 }
 
 fn store(sink: &mut impl ReportSink, path: &str, bytes: &[u8]) -> Result<Listed, ExportError> {

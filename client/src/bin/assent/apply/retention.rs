@@ -1,5 +1,6 @@
 //! A tenant's retention class and opt-ins.
 
+use assent_calls::kind;
 use assent_ledger::entry::EntryView;
 use assent_sdk::{ClientError, v1};
 use serde::Deserialize;
@@ -85,7 +86,7 @@ async fn status(ledger: Ledger<'_>, tenant: &str) -> Result<v1::RetentionRespons
 
 /// The class that was set last. No list has it, so the node scans the tenant's entries.
 async fn current(ledger: Ledger<'_>, tenant: &str) -> Result<u32, CliError> {
-    let kind = "assent.retention.set".to_owned();
+    let kind = kind::RETENTION_SET.to_owned();
     let request = v1::EntriesRequest { tenant: tenant.to_owned(), r#type: kind, ..Default::default() };
     let (mut entries, mut days) = (ledger.client.entries(request, ledger.context.deadline()).await?, 0);
     while let Some(record) = entries.next().await? {

@@ -2,7 +2,7 @@
 
 use std::io::{self, IsTerminal};
 
-use assent_calls::{ArgumentPath, Call};
+use assent_calls::{ArgumentPath, CallRecord};
 
 use super::display::{code_names, counted_votes};
 use super::limits::CSV_CELL_UNITS_MAX;
@@ -57,7 +57,7 @@ pub fn print_heading(out: Out, columns: &ArgumentColumns) -> Result<(), CliError
     print(out, mark, &cells.collect::<Vec<_>>())
 }
 
-pub fn print_row(out: Out, call: &Call, columns: &ArgumentColumns, arguments: &Content) -> Result<(), CliError> {
+pub fn print_row(out: Out, call: &CallRecord, columns: &ArgumentColumns, arguments: &Content) -> Result<(), CliError> {
     let decision = &call.decision;
     let votes = counted_votes(call).map(|vote| format!("{} {} {}", vote.approver, vote.action, vote.time));
     let mut cells = vec![call.id.to_string(), call.time.to_string(), call.requested_at.to_string()];
@@ -76,7 +76,7 @@ pub fn print_row(out: Out, call: &Call, columns: &ArgumentColumns, arguments: &C
         &code_names(&decision.codes),
         &call.approvers().join(", "),
         &votes.collect::<Vec<_>>().join(", "),
-        call.outcome.name(),
+        call.state.outcome_name(),
     ];
     cells.extend(texts.map(text));
     cells.push(call.duration_ms.map(|ms| value(&ms.to_string())).unwrap_or_default());

@@ -1,26 +1,36 @@
 //! Calls with their results.
 
-use assent_calls::{Call, Outcome, Vote};
+use assent_calls::{CallRecord, CallState, Vote};
 use serde_json::Value;
 
-use super::display::{self, code_names};
+use super::display::{self, binding_text, code_names};
 use super::history::{CallId, History};
 use super::listing::{Layout, Listing};
-use super::payloads::{Content, INPUT, REPLACEMENT, with_contents};
+use super::payloads::{Content, REPLACEMENT, with_contents};
 use crate::output::{CliError, fields, plain};
 
 /// Characters of a result in a list of calls.
 const RESULT_CHARS_MAX: usize = 200;
 
 /// Prints a call with its arguments and its result.
-pub async fn show(history: &History<'_>, call: &Call) -> Result<(), CliError> {
-    let (arguments, replacement) = (history.content(call, INPUT).await?, history.content(call, REPLACEMENT).await?);
+pub async fn show(history: &History<'_>, call: &CallRecord) -> Result<(), CliError> {
+    let arguments = history.read(call, call.arguments()).await?;
+    let requested = history.read(call, call.requested_arguments()).await?;
+    let replacement = history.content(call, REPLACEMENT).await?;
     let (result, is_redacted) = result(history, call).await?;
     let justification = history.content(call, "justification").await?;
     let conditions = history.content(call, "conditions").await?;
+    let user = history.read(call, call.end_user()).await?;
+    let question = history.read(call, call.question.as_ref()).await?;
+    let answer = history.read(call, call.answer.as_ref()).await?;
+    // A content without a label repeats `arguments`.
+    let label = |text, payload| if payload == call.arguments() { "" } else { text };
+    let texts =
+        [("end_user", "end user (claimed)", &user), ("question", "question", &question), ("answer", "answer", &answer)];
     let contents = [
+        ("requested_arguments", label("requested", call.requested_arguments()), &requested),
         ("arguments", "arguments", &arguments),
-        ("replacement", "replaced by", &replacement),
+        ("replacement", label("would be replaced by", call.payload(REPLACEMENT)), &replacement),
         ("conditions", "conditions", &conditions),
         ("result", if is_redacted { "result, redacted" } else { "result" }, &result),
         ("justification", "settled because", &justification),
@@ -30,19 +40,21 @@ pub async fn show(history: &History<'_>, call: &Call) -> Result<(), CliError> {
         if let Some(members) = value.as_object_mut() {
             members.insert("redacted".to_owned(), is_redacted.into());
         }
-        return out.line(&with_contents(&value, &contents.map(|(key, _, content)| (key, content)))?);
+        let (contents, texts) =
+            (contents.map(|(key, _, content)| (key, content)), texts.map(|(key, _, text)| (key, text)));
+        return out.line(&with_contents(&value, &contents, &texts)?);
     }
     out.emit(&value, || {
         let mut pairs = facts(call);
-        pairs.extend(contents.map(|(_, label, content)| (label, content.text().into_owned())));
+        pairs.extend(texts.into_iter().chain(contents).map(|(_, label, content)| (label, content.text().into_owned())));
         pairs.extend(next_command(call).map(|command| ("next", command)));
-        pairs.retain(|(_, text)| !text.is_empty());
+        pairs.retain(|(label, text)| !label.is_empty() && !text.is_empty());
         fields(&pairs)
     })
 }
 
 /// A call's result, and whether it is redacted. An agent with a shell can run these commands, and must not learn what the policy redacted.
-async fn result(history: &History<'_>, call: &Call) -> Result<(Content, bool), CliError> {
+async fn result(history: &History<'_>, call: &CallRecord) -> Result<(Content, bool), CliError> {
     match history.content(call, "output_redacted").await? {
         Content::Absent => Ok((history.content(call, "output").await?, false)),
         redacted => Ok((redacted, true)),
@@ -50,7 +62,7 @@ async fn result(history: &History<'_>, call: &Call) -> Result<(Content, bool), C
 }
 
 /// Calls as `assent calls` lists them, each with the start of its result.
-pub async fn with_results(history: &History<'_>, calls: Vec<Call>) -> Result<String, CliError> {
+pub async fn with_results(history: &History<'_>, calls: Vec<CallRecord>) -> Result<String, CliError> {
     let (mut whole, mut results) = (Vec::new(), Vec::new());
     for call in calls {
         // Its ID and its approvers are in earlier entries.
@@ -74,27 +86,29 @@ pub async fn with_results(history: &History<'_>, calls: Vec<Call>) -> Result<Str
     ))
 }
 
-fn facts(call: &Call) -> Vec<(&'static str, String)> {
+fn facts(call: &CallRecord) -> Vec<(&'static str, String)> {
     let mut pairs = vec![
         ("call", call.id.to_string()),
-        ("time", call.time.to_string()),
+        ("time", call.requested_at.to_string()),
         ("agent", display::agent(call)),
         ("on behalf of", call.decision.effects.chain.join(", ")),
         ("environment", format!("{} of {}", call.decision.environment, call.tenant)),
         ("tool", display::tool(call)),
-        ("run", call.run_id.clone()),
+        ("run", call.run_ids.join(", ")),
         ("decision", format!("{} (entry {})", call.decision_id, call.seq)),
         ("verdict", call.verdict()),
         ("codes", code_names(&call.decision.codes)),
-        ("rules", call.decision.rules.shown.join(", ")),
+        ("rules", call.rule_ids.join(", ")),
         ("approval", call.approval().map(|approval| approval.id.clone()).unwrap_or_default()),
+        ("valid for", binding_text(&call.binding).to_owned()),
+        ("start by", call.start_by.map(|time| time.to_string()).unwrap_or_default()),
     ];
     if let Some(identity) = &call.decision.effects.identity {
         pairs.push(("verified by", identity.issuer.clone()));
         pairs.extend(identity.claims.iter().map(|claim| ("claim", format!("{} = {}", claim.name, claim.value))));
     }
     pairs.extend(call.votes().map(|vote| ("approver", vote_text(vote))));
-    pairs.extend([("outcome", call.outcome.name().to_owned()), ("duration", display::duration(call))]);
+    pairs.extend([("outcome", call.state.outcome_name().to_owned()), ("duration", display::duration(call))]);
     pairs
 }
 
@@ -104,10 +118,14 @@ fn vote_text(vote: &Vote) -> String {
 }
 
 /// The command for a call that needs a person.
-fn next_command(call: &Call) -> Option<String> {
-    match call.outcome {
-        Outcome::Waiting => Some(format!("`assent approval resolve {} approve`, or deny", call.approval()?.id)),
-        Outcome::Unknown => Some(format!(
+fn next_command(call: &CallRecord) -> Option<String> {
+    match call.state {
+        CallState::Waiting => Some(format!("`assent approval resolve {} approve`, or deny", call.approval()?.id)),
+        CallState::Approved => Some(format!(
+            "the agent starts it by repeating it; `assent approval resolve {} deny` withdraws the approval",
+            call.approval()?.id
+        )),
+        CallState::Unknown => Some(format!(
             "`assent intents settle {} --seq {} --status success` if it had its effect, otherwise failure",
             call.decision_id, call.seq
         )),

@@ -1,26 +1,35 @@
 //! A call's fields, for people and for machines.
 
-use assent_calls::{Call, Decision, Vote};
+use assent_calls::{CallRecord, Decision, Vote};
 use serde_json::{Value, json};
 
 /// The subject, with the name that the agent gives itself.
-pub fn agent(call: &Call) -> String {
+pub fn agent(call: &CallRecord) -> String {
     let Decision { subject, agent, .. } = &call.decision;
     if agent.name.is_empty() { subject.clone() } else { format!("{subject} ({})", agent.name) }
 }
 
 /// The tool, with the one that the policy runs instead.
-pub fn tool(call: &Call) -> String {
+pub fn tool(call: &CallRecord) -> String {
     let Decision { tool, effects, .. } = &call.decision;
     effects.replacement_tool.as_ref().map_or_else(|| tool.clone(), |other| format!("{tool} -> {other}"))
 }
 
 /// The duration for people; empty if none was reported.
-pub fn duration(call: &Call) -> String {
+pub fn duration(call: &CallRecord) -> String {
     match call.duration_ms {
         None => String::new(),
         Some(ms @ 0..1_000) => format!("{ms} ms"),
         Some(ms) => format!("{}.{} s", ms / 1_000, ms % 1_000 / 100),
+    }
+}
+
+/// The calls that can use an approval with this binding; empty if an identical call in any run can.
+pub fn binding_text(binding: &str) -> &str {
+    match binding {
+        "end-user" => "this end user only",
+        "run" => "this run only",
+        other => other,
     }
 }
 
@@ -30,12 +39,12 @@ pub fn code_names(codes: &[u16]) -> String {
 }
 
 /// The votes that counted.
-pub fn counted_votes(call: &Call) -> impl Iterator<Item = &Vote> {
+pub fn counted_votes(call: &CallRecord) -> impl Iterator<Item = &Vote> {
     call.votes().filter(|vote| vote.counted)
 }
 
 /// The call for machines, without its payloads.
-pub fn to_json(call: &Call) -> Value {
+pub fn to_json(call: &CallRecord) -> Value {
     let Decision { agent, codes, effective, effects, environment, rules, subject, tool, verdict, .. } = &call.decision;
     let codes: Vec<Value> = codes.iter().map(|code| json!({"number": code, "name": code_name(*code)})).collect();
     let vote = |vote: &Vote| json!({"approver": vote.approver, "action": vote.action, "time": vote.time.to_string()});
@@ -46,8 +55,11 @@ pub fn to_json(call: &Call) -> Value {
         "environment": environment, "tool": tool, "replacement_tool": effects.replacement_tool, "verdict": verdict,
         "effective": effective, "codes": codes, "rules": rules.shown,
         "approval_id": call.approval().map(|approval| &approval.id), "approved_by": call.approvers(),
-        "votes": counted_votes(call).map(vote).collect::<Vec<_>>(), "outcome": call.outcome,
-        "duration_ms": call.duration_ms, "identity": effects.identity,
+        "votes": counted_votes(call).map(vote).collect::<Vec<_>>(), "outcome": call.state.outcome_name(),
+        "duration_ms": call.duration_ms, "identity": effects.identity, "call_id": call.call_id(), "state": call.state,
+        "expiry": call.expiry, "run_ids": call.run_ids, "effective_tool": call.effective_tool(),
+        "binding": Some(&call.binding).filter(|binding| !binding.is_empty()),
+        "start_by": call.start_by.map(|time| time.to_string()),
     })
 }
 

@@ -1,10 +1,10 @@
 //! The flags that select calls.
 
-use assent_calls::{Call, Condition, Outcome};
+use assent_calls::{CallRecord, Condition};
 use assent_ledger::ids::Time;
 use assent_sdk::guard::policy_name;
 use clap::Args;
-use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use clap::builder::{PossibleValue, PossibleValuesParser};
 
 use super::display::{code_name, counted_votes};
 use crate::clock;
@@ -21,19 +21,19 @@ pub struct Selection {
     /// Only calls that requested this tool, or in which a rule substituted it
     #[arg(long)]
     pub tool: Option<String>,
-    /// Only calls in this run
+    /// Only calls that were requested or ran in this run
     #[arg(long, value_name = "ID")]
     pub run: Option<String>,
 }
 
 impl Selection {
     /// Whether a call is selected.
-    pub fn admits(&self, call: &Call) -> bool {
+    pub fn admits(&self, call: &CallRecord) -> bool {
         let (decision, tools) = (&call.decision, [call.decision.tool.as_str(), call.effective_tool()]);
         self.agent.as_ref().is_none_or(|agent| [&decision.subject, &decision.agent.name].contains(&agent))
             && self.environment.as_ref().is_none_or(|environment| *environment == decision.environment)
             && self.tool.as_ref().is_none_or(|tool| tools.iter().any(|own| own == tool || *own == policy_name(tool)))
-            && self.run.as_ref().is_none_or(|run| *run == call.run_id)
+            && self.run.as_ref().is_none_or(|run| call.run_ids.contains(run))
     }
 }
 
@@ -48,6 +48,9 @@ pub struct Filter {
     /// Only calls made on behalf of this subject
     #[arg(long, value_name = "SUBJECT")]
     pub on_behalf_of: Option<String>,
+    /// Only calls for this end user, as the caller named them
+    #[arg(long, value_name = "ID")]
+    pub user: Option<String>,
     /// Only calls that people approved
     #[arg(long)]
     approved: bool,
@@ -62,41 +65,41 @@ pub struct Filter {
     verdict: Option<String>,
     /// Only calls with one of these comma-separated outcomes
     #[arg(long, value_delimiter = ',', value_parser = outcomes())]
-    outcome: Vec<Outcome>,
-    /// Only calls at or after this time
+    outcome: Vec<String>,
+    /// Only calls first requested at or after this time
     #[arg(long, value_name = "TIME", value_parser = clock::time)]
     pub since: Option<Time>,
-    /// Only calls before this time
+    /// Only calls first requested before this time
     #[arg(long, value_name = "TIME", value_parser = clock::time, conflicts_with = "follow")]
     pub until: Option<Time>,
     /// Only calls whose arguments satisfy a condition, such as 'amount > 500 and currency = "EUR"'
     #[arg(long = "where", value_name = "CONDITION", value_parser = condition)]
     pub condition: Option<Condition>,
-    /// Also list the calls that --where or --rule cannot judge
+    /// Also list the calls that --where, --user or --rule cannot judge
     #[arg(long)]
     pub include_unjudged: bool,
 }
 
 impl Filter {
-    /// Whether a call passes the filters that can judge every call: all but `--rule` and `--where`.
-    pub fn admits(&self, call: &Call) -> bool {
-        let decision = &call.decision;
+    /// Whether a call passes the filters that can judge every call: all but `--rule`, `--user` and `--where`.
+    pub fn admits(&self, call: &CallRecord) -> bool {
+        let (decision, words) = (&call.decision, [call.state.name(), call.state.outcome_name()]);
         self.selection.admits(call)
             && self.subject.as_ref().is_none_or(|subject| *subject == decision.subject)
             && self.on_behalf_of.as_ref().is_none_or(|subject| decision.effects.chain.contains(subject))
-            && (!self.approved || (decision.effects.approved_by.is_some() && decision.effects.approval.is_none()))
+            && (!self.approved || call.granted_approval().is_some())
             && self.approver.as_ref().is_none_or(|name| counted_votes(call).any(|vote| vote.approver == *name))
             && self.verdict.as_ref().is_none_or(|verdict| *verdict == decision.verdict)
-            && (self.outcome.is_empty() || self.outcome.contains(&call.outcome))
-            && self.since.is_none_or(|since| call.time >= since)
-            && self.until.is_none_or(|until| call.time < until)
+            && (self.outcome.is_empty() || self.outcome.iter().any(|word| words.contains(&word.as_str())))
+            && (self.user.is_none() || call.end_user().is_some())
+            && self.since.is_none_or(|since| call.requested_at >= since)
+            && self.until.is_none_or(|until| call.requested_at < until)
     }
 
     /// Whether a call passes `--rule`; `None` if the rule may be among those that its entry omits.
-    pub fn admits_rule(&self, call: &Call) -> Option<bool> {
+    pub fn admits_rule(&self, call: &CallRecord) -> Option<bool> {
         let (Some(rule), decision) = (&self.rule, &call.decision) else { return Some(true) };
-        let is_named =
-            decision.rules.shown.contains(rule) || decision.codes.iter().any(|code| code_name(*code) == *rule);
+        let is_named = call.rule_ids.contains(rule) || decision.codes.iter().any(|code| code_name(*code) == *rule);
         (is_named || decision.rules.shown.len() as u64 >= u64::from(decision.rules.total)).then_some(is_named)
     }
 }
@@ -105,19 +108,21 @@ fn condition(source: &str) -> Result<Condition, String> {
     Condition::parse(source).map_err(|error| format!("{}\n\n{}", error.message, error.pointer(source)))
 }
 
-fn outcomes() -> impl TypedValueParser<Value = Outcome> {
-    let values = Outcome::ALL.map(|outcome| {
-        PossibleValue::new(outcome.name()).help(match outcome {
-            Outcome::Denied => "Denied by the policy",
-            Outcome::Waiting => "Waiting for approval",
-            Outcome::Refused => "Denied by an approver",
-            Outcome::NotStarted => "Allowed but not started",
-            Outcome::Expired => "The approval or decision expired or became void before the call started",
-            Outcome::Running => "Started, with no outcome reported yet",
-            Outcome::Success => "Succeeded",
-            Outcome::Failure => "Failed without an effect",
-            Outcome::Unknown => "May or may not have had its effect",
-        })
-    });
-    PossibleValuesParser::new(values).try_map(|name| Outcome::from_name(&name).ok_or("unknown outcome"))
+fn outcomes() -> PossibleValuesParser {
+    let values = [
+        ("denied", "Denied by the policy"),
+        ("waiting", "Waiting for approval"),
+        ("refused", "Denied by an approver, or withdrawn"),
+        ("not-started", "Approved or allowed, but not started"),
+        ("approved", "Approved, until the agent repeats the call"),
+        ("allowed", "Allowed, until the decision is redeemed"),
+        ("expired", "Not voted on, started or resumed in time, or void"),
+        ("running", "Started, with no outcome reported yet"),
+        ("suspended", "Paused by its tool"),
+        ("success", "Succeeded"),
+        ("failure", "Failed without an effect"),
+        ("not-observed", "Passed on by an executor that does not see the outcome"),
+        ("unknown", "May or may not have had its effect"),
+    ];
+    PossibleValuesParser::new(values.map(|(name, help)| PossibleValue::new(name).help(help)))
 }

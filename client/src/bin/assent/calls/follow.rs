@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
-use assent_calls::{Call, Outcome, Tracker};
+use assent_calls::{CallRecord, CallState, CallTracker};
 use assent_sdk::ClientError;
 use tokio::time::sleep;
 
@@ -20,11 +20,11 @@ const HOLD: Duration = Duration::from_secs(2);
 /// Lists the calls that change after those that `tracker` has read. Returns only with an error.
 pub async fn follow(
     mut history: History<'_>,
-    tracker: Tracker,
+    tracker: CallTracker,
     filter: &Filter,
     listing: Listing,
 ) -> Result<(), CliError> {
-    let printed = tracker.open().map(|call| (call.id, call.outcome)).collect();
+    let printed = tracker.open().map(|call| (call.id, call.state)).collect();
     let mut follower = Follower { tracker, judge: Judge::new(filter), listing, printed, held: BTreeMap::new() };
     loop {
         match follower.run(&history).await {
@@ -38,13 +38,13 @@ pub async fn follow(
 }
 
 struct Follower<'a> {
-    tracker: Tracker,
+    tracker: CallTracker,
     judge: Judge<'a>,
     listing: Listing,
     /// The outcome with which each open call was last printed, by its id.
-    printed: BTreeMap<u64, Outcome>,
+    printed: BTreeMap<u64, CallState>,
     /// Calls whose line waits for their outcome, by their id.
-    held: BTreeMap<u64, (Instant, Call)>,
+    held: BTreeMap<u64, (Instant, CallRecord)>,
 }
 
 impl Follower<'_> {
@@ -66,7 +66,7 @@ impl Follower<'_> {
             let Some(record) = record else { return Ok(()) };
             for call in self.tracker.apply(&parse(&record)?)? {
                 let since = self.held.remove(&call.id).map_or_else(Instant::now, |(since, _)| since);
-                if !call.is_closed && matches!(call.outcome, Outcome::NotStarted | Outcome::Running) {
+                if !call.is_closed && matches!(call.state, CallState::Allowed | CallState::Running) {
                     self.held.insert(call.id, (since, call));
                 } else {
                     self.print(history, call).await?;
@@ -76,12 +76,12 @@ impl Follower<'_> {
     }
 
     /// Prints a call if its outcome has changed since its last line.
-    async fn print(&mut self, history: &History<'_>, call: Call) -> Result<(), CliError> {
+    async fn print(&mut self, history: &History<'_>, call: CallRecord) -> Result<(), CliError> {
         let before = match call.is_closed {
             true => self.printed.remove(&call.id),
-            false => self.printed.insert(call.id, call.outcome),
+            false => self.printed.insert(call.id, call.state),
         };
-        if before == Some(call.outcome) {
+        if before == Some(call.state) {
             return Ok(());
         }
         // Its ID and its approvers are in entries before the first one that was read.

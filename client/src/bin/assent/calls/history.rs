@@ -2,11 +2,12 @@
 
 use std::ops::Range;
 
-use assent_calls::{Call, MalformedEntry, Tracker};
+use assent_calls::{CallRecord, CallState, CallTracker, MalformedEntry};
 use assent_ledger::entry::EntryView;
 use assent_sdk::{Client, Entries, v1};
 
 use super::limits::{FIRST_WINDOW, GROWTH};
+use crate::clock::now;
 use crate::context::Context;
 use crate::local_node::LocalNode;
 use crate::output::CliError;
@@ -37,7 +38,7 @@ impl CallId {
         }
     }
 
-    fn names(&self, call: &Call) -> bool {
+    fn names(&self, call: &CallRecord) -> bool {
         match self {
             CallId::Seq(seq) => call.seq == *seq,
             CallId::Uuid(id) => call.decision_id == *id || call.approval().is_some_and(|known| known.id == *id),
@@ -77,26 +78,27 @@ impl<'a> History<'a> {
     }
 
     /// The tracker after the entries in a range.
-    pub(super) async fn fold(&self, range: Range<u64>) -> Result<Tracker, CliError> {
-        let (mut tracker, mut entries) = (Tracker::at(range.start), self.entries(range.start, false).await?);
+    pub(super) async fn fold(&self, range: Range<u64>) -> Result<CallTracker, CliError> {
+        let (mut tracker, mut entries) = (CallTracker::at(range.start), self.entries(range.start, false).await?);
         while let Some(record) = entries.next().await?.filter(|record| record.seq < range.end) {
+            tracker.has_gaps = entries.first_expired().is_some();
             tracker.apply(&parse(&record)?)?;
         }
         Ok(tracker)
     }
 
     /// The calls from position `from` on whose outcome is not final.
-    pub async fn open_from(&self, from: u64) -> Result<Vec<Call>, CliError> {
-        Ok(self.fold(from..u64::MAX).await?.into_open().filter(|call| !call.outcome.is_final()).collect())
+    pub async fn open_from(&self, from: u64) -> Result<Vec<CallRecord>, CliError> {
+        Ok(self.fold(from..u64::MAX).await?.into_open().filter(|call| !call.state.is_final()).collect())
     }
 
     /// The hexadecimal hash of the bundle that asked for an approval.
     pub async fn bundle_of(&self, approval_id: &str) -> Result<Option<String>, CliError> {
-        Ok(self.find(&CallId::Uuid(approval_id.to_owned())).await?.decision.bundle)
+        Ok(self.find(&CallId::Uuid(approval_id.to_owned())).await?.decision.bundle.clone())
     }
 
     /// One call in its present state.
-    pub(super) async fn find(&self, id: &CallId) -> Result<Call, CliError> {
+    pub async fn find(&self, id: &CallId) -> Result<CallRecord, CliError> {
         let (end, shown) = match id {
             CallId::Seq(seq) => (*seq, seq.to_string()),
             CallId::Uuid(id) => (self.size().await?, id.clone()),
@@ -108,17 +110,18 @@ impl<'a> History<'a> {
                 break;
             }
         }
-        found.ok_or_else(|| {
+        found.map(present).ok_or_else(|| {
             CliError::Failed(format!(
                 "there is no call {shown} that this credential may read; `assent calls` lists them"
             ))
         })
     }
 
-    async fn find_from(&self, from: u64, id: &CallId) -> Result<Option<Call>, CliError> {
-        let (mut tracker, mut entries) = (Tracker::at(from), self.entries(from, false).await?);
-        let mut found: Option<Call> = None;
+    async fn find_from(&self, from: u64, id: &CallId) -> Result<Option<CallRecord>, CliError> {
+        let (mut tracker, mut entries) = (CallTracker::at(from), self.entries(from, false).await?);
+        let mut found: Option<CallRecord> = None;
         while let Some(record) = entries.next().await? {
+            tracker.has_gaps = entries.first_expired().is_some();
             for call in tracker.apply(&parse(&record)?)? {
                 if found.as_ref().map_or_else(|| id.names(&call), |found| found.id == call.id) {
                     found = Some(call);
@@ -131,6 +134,11 @@ impl<'a> History<'a> {
         }
         Ok(found)
     }
+}
+
+/// A call as it is now. No entry records that a granted approval has expired.
+pub fn present(call: CallRecord) -> CallRecord {
+    if call.state == CallState::Approved { call.at(now()) } else { call }
 }
 
 /// The positions from which a search reads, each further before `end`; the last is 0.

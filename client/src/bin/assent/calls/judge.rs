@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use assent_calls::{Call, Truth};
+use assent_calls::{CallRecord, Truth};
 
 use super::filter::Filter;
 use super::history::History;
@@ -28,14 +28,25 @@ impl<'a> Judge<'a> {
     }
 
     /// The calls that pass the filter.
-    pub async fn select(&mut self, history: &History<'_>, mut calls: Vec<Call>) -> Result<Vec<Call>, CliError> {
+    pub async fn select(
+        &mut self,
+        history: &History<'_>,
+        mut calls: Vec<CallRecord>,
+    ) -> Result<Vec<CallRecord>, CliError> {
         let filter = self.filter;
         calls.retain(|call| filter.admits(call) && filter.admits_rule(call) != Some(false));
         let wanted = calls.iter().map(|call| (call, call.arguments().filter(|_| filter.condition.is_some())));
         let arguments = history.contents(wanted.collect()).await?;
-        let mut selected = Vec::new();
-        for (call, arguments) in calls.into_iter().zip(arguments) {
+        let users = calls.iter().map(|call| (call, call.end_user().filter(|_| filter.user.is_some())));
+        let (users, mut selected) = (history.contents(users.collect()).await?, Vec::new());
+        for ((call, arguments), user) in calls.into_iter().zip(arguments).zip(users) {
+            if matches!((&user, &filter.user), (Content::Bytes(own), Some(wanted)) if own != wanted.as_bytes()) {
+                continue;
+            }
             let result = self.satisfies(&arguments).and_then(|holds| match filter.admits_rule(&call) {
+                _ if holds && matches!(user, Content::Unreadable) => {
+                    Err("the end user was erased, or this credential may not read it".to_owned())
+                }
                 None if holds => Err("the entry names only the first of the rules that decided".to_owned()),
                 _ => Ok(holds),
             });
@@ -64,7 +75,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Counts an unjudged call, and returns whether to list it.
-    fn count(&mut self, cause: String, call: &Call) -> bool {
+    fn count(&mut self, cause: String, call: &CallRecord) -> bool {
         let (count, examples) = self.unjudged.entry(cause).or_default();
         *count += 1;
         examples.extend((examples.len() < EXAMPLES_MAX).then_some(call.id));

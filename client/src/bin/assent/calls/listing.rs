@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use assent_calls::{Call, PayloadRef};
+use assent_calls::{Approval, CallRecord, CallState, PayloadRef};
 use serde_json::value::RawValue;
 
 use super::csv::{self, ArgumentColumns};
-use super::display::{self, code_name, counted_votes};
+use super::display::{self, code_name};
 use super::history::History;
 use super::limits::{BATCH_CALLS_MAX, CELL_CHARS_MAX};
-use super::payloads::{INPUT, REPLACEMENT, with_contents};
+use super::payloads::{REPLACEMENT, with_contents};
 use crate::output::{CliError, Out, plain};
 
 const HEADING: [&str; 11] =
@@ -41,16 +41,23 @@ impl Listing {
     }
 
     /// Prints calls.
-    pub async fn print(&mut self, history: &History<'_>, calls: &[Call]) -> Result<(), CliError> {
+    pub async fn print(&mut self, history: &History<'_>, calls: &[CallRecord]) -> Result<(), CliError> {
         for calls in calls.chunks(BATCH_CALLS_MAX) {
             match &self.layout {
                 Layout::Table => self.lines(history, calls).await?.iter().try_for_each(|line| self.out.line(line))?,
                 Layout::JsonLines => {
-                    let inputs = history.contents(each(calls, |call| call.payload(INPUT))).await?;
+                    let ran = history.contents(each(calls, |call| call.arguments())).await?;
+                    let is_changed = |call: &CallRecord| call.arguments() != call.requested_arguments();
+                    let asked = each(calls, |call| call.requested_arguments().filter(|_| is_changed(call)));
+                    let asked = history.contents(asked).await?;
                     let replacements = history.contents(each(calls, |call| call.payload(REPLACEMENT))).await?;
-                    for ((call, input), replacement) in calls.iter().zip(&inputs).zip(&replacements) {
-                        let contents = [("arguments", input), ("replacement", replacement)];
-                        self.out.line(&with_contents(&display::to_json(call), &contents)?)?;
+                    let users = history.contents(each(calls, CallRecord::end_user)).await?;
+                    let others = asked.iter().zip(&replacements).zip(&users);
+                    for ((call, ran), ((asked, replacement), user)) in calls.iter().zip(&ran).zip(others) {
+                        let asked = if is_changed(call) { asked } else { ran };
+                        let contents =
+                            [("arguments", ran), ("requested_arguments", asked), ("replacement", replacement)];
+                        self.out.line(&with_contents(&display::to_json(call), &contents, &[("end_user", user)])?)?;
                     }
                 }
                 Layout::Csv(columns) => {
@@ -78,11 +85,11 @@ impl Listing {
     }
 
     /// The table's lines for some calls; the first ones come with the heading.
-    pub async fn lines(&mut self, history: &History<'_>, calls: &[Call]) -> Result<Vec<String>, CliError> {
+    pub async fn lines(&mut self, history: &History<'_>, calls: &[CallRecord]) -> Result<Vec<String>, CliError> {
         if calls.is_empty() {
             return Ok(Vec::new());
         }
-        let arguments = history.contents(each(calls, Call::arguments)).await?;
+        let arguments = history.contents(each(calls, |call| call.arguments())).await?;
         let heading = (!std::mem::replace(&mut self.has_heading, true)).then(|| HEADING.map(str::to_owned));
         let body =
             calls.iter().zip(&arguments).map(|(call, arguments)| row(call, brief(&arguments.text(), &self.leading)));
@@ -96,17 +103,16 @@ impl Listing {
 }
 
 fn each<'a>(
-    calls: &'a [Call],
-    payload: impl Fn(&'a Call) -> Option<&'a PayloadRef>,
-) -> Vec<(&'a Call, Option<&'a PayloadRef>)> {
+    calls: &'a [CallRecord],
+    payload: impl Fn(&'a CallRecord) -> Option<&'a PayloadRef>,
+) -> Vec<(&'a CallRecord, Option<&'a PayloadRef>)> {
     calls.iter().map(|call| (call, payload(call))).collect()
 }
 
-fn row(call: &Call, arguments: String) -> Row {
-    let time = call.time.to_string();
-    let mut approvers: Vec<&str> = counted_votes(call).map(|vote| vote.approver.as_str()).collect();
-    let mut listed = std::collections::BTreeSet::new();
-    approvers.retain(|approver| listed.insert(*approver));
+fn row(call: &CallRecord, arguments: String) -> Row {
+    let time = call.requested_at.to_string();
+    let approval = call.approval().filter(|_| call.state != CallState::Refused);
+    let approvers = approval.map(Approval::approvers).unwrap_or_default();
     let cells = [
         call.id.to_string(),
         format!("{}Z", time.split('.').next().unwrap_or_default()),
@@ -117,7 +123,7 @@ fn row(call: &Call, arguments: String) -> Row {
         call.verdict(),
         call.cause(code_name),
         approvers.join(", "),
-        call.outcome.name().to_owned(),
+        call.state.outcome_name().to_owned(),
         display::duration(call),
     ];
     cells.map(|text| cell(&text))

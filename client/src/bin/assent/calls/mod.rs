@@ -15,7 +15,7 @@ mod query;
 mod scan;
 
 use assent_calls::{ArgumentPath, Condition};
-pub use assent_calls::{Call, Outcome, verdict_text};
+pub use assent_calls::{CallRecord, CallState, verdict_text};
 use clap::{Args, Subcommand, ValueEnum};
 
 use crate::context::Context;
@@ -23,11 +23,10 @@ use crate::output::{CliError, EXPIRED_NOTE, Out, warn};
 use crate::tenant_scope;
 use csv::ArgumentColumns;
 pub use detail::with_results;
-pub use display::code_name;
+pub use display::{binding_text, code_name};
 use filter::Filter;
 pub use filter::Selection;
-use history::CallId;
-pub use history::{History, parse};
+pub use history::{CallId, History, parse};
 use limits::LISTED;
 use listing::{Layout, Listing};
 use query::Query;

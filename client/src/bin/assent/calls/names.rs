@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use assent_calls::Call;
+use assent_calls::CallRecord;
 use assent_sdk::guard::policy_name;
 use assent_sdk::v1;
 
@@ -35,7 +35,7 @@ impl Field {
         }
     }
 
-    fn values(self, call: &Call) -> Vec<String> {
+    fn values(self, call: &CallRecord) -> Vec<String> {
         let decision = &call.decision;
         match self {
             Field::Agent => vec![decision.subject.clone(), decision.agent.name.clone()],
@@ -66,7 +66,7 @@ impl<'a> Names<'a> {
         Names(all.into_iter().filter_map(|(field, name)| Some((field, name.as_deref()?, BTreeSet::new()))).collect())
     }
 
-    pub fn observe(&mut self, call: &Call) {
+    pub fn observe(&mut self, call: &CallRecord) {
         self.0.retain_mut(|(field, name, others)| {
             let values = field.values(call);
             let is_named = |value: &String| value == name || (*field == Field::Tool && policy_name(name) == *value);

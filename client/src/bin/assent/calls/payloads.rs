@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use assent_calls::{Call, PayloadRef};
+use assent_calls::{CallRecord, PayloadRef};
 use assent_ledger::hash::Hash;
 use assent_sdk::ClientError;
 use futures::{StreamExt, TryStreamExt};
@@ -15,8 +15,6 @@ use super::limits::PAYLOAD_REQUESTS_MAX;
 use crate::output::CliError;
 use crate::payload::{fetch_contents, fetch_of_entry};
 
-/// The role of the arguments that the agent sent.
-pub const INPUT: &str = "input";
 /// The role of the arguments that a rule or an approver substituted.
 pub const REPLACEMENT: &str = "replacement";
 
@@ -52,12 +50,21 @@ impl Content {
     }
 }
 
-/// A JSON object with contents as further members. They are not parsed into values, which would round long numbers.
-pub fn with_contents(object: &Value, contents: &[(&str, &Content)]) -> Result<String, CliError> {
+/// A JSON object with contents as further members. They are not parsed into values, which would round long numbers. `texts` are
+/// always strings or null.
+pub fn with_contents(
+    object: &Value,
+    contents: &[(&str, &Content)],
+    texts: &[(&str, &Content)],
+) -> Result<String, CliError> {
     let build = || {
         let mut members: BTreeMap<String, Box<RawValue>> = serde_json::from_str(&object.to_string())?;
         for (name, content) in contents {
             members.insert((*name).to_owned(), RawValue::from_string(content.to_json())?);
+        }
+        for (name, content) in texts {
+            let text = matches!(content, Content::Bytes(_)).then(|| content.text());
+            members.insert((*name).to_owned(), serde_json::value::to_raw_value(&text)?);
         }
         serde_json::to_string(&members)
     };
@@ -66,12 +73,15 @@ pub fn with_contents(object: &Value, contents: &[(&str, &Content)]) -> Result<St
 
 impl History<'_> {
     /// The call's newest payload of a role.
-    pub(super) async fn content(&self, call: &Call, role: &str) -> Result<Content, CliError> {
+    pub(super) async fn content(&self, call: &CallRecord, role: &str) -> Result<Content, CliError> {
         self.read(call, call.payload(role)).await
     }
 
     /// One payload of each call, in order.
-    pub(super) async fn contents(&self, wanted: Vec<(&Call, Option<&PayloadRef>)>) -> Result<Vec<Content>, CliError> {
+    pub(super) async fn contents(
+        &self,
+        wanted: Vec<(&CallRecord, Option<&PayloadRef>)>,
+    ) -> Result<Vec<Content>, CliError> {
         if wanted.iter().filter(|(_, payload)| payload.is_some()).count() > PAYLOAD_REQUESTS_MAX {
             match self.read_batches(&wanted).await {
                 // Batches are for admins and auditors; an agent reads its own payloads one by one.
@@ -83,13 +93,13 @@ impl History<'_> {
         reads.buffered(PAYLOAD_REQUESTS_MAX).try_collect().await
     }
 
-    async fn read(&self, call: &Call, payload: Option<&PayloadRef>) -> Result<Content, CliError> {
+    pub(super) async fn read(&self, call: &CallRecord, payload: Option<&PayloadRef>) -> Result<Content, CliError> {
         let Some(payload) = payload else { return Ok(Content::Absent) };
         let response = fetch_of_entry(self.context, &self.client, (&call.tenant, payload.seq), &payload.commitment);
         Ok(response.await?.map_or(Content::Unreadable, |response| Content::Bytes(response.content.to_vec())))
     }
 
-    async fn read_batches(&self, wanted: &[(&Call, Option<&PayloadRef>)]) -> Result<Vec<Content>, CliError> {
+    async fn read_batches(&self, wanted: &[(&CallRecord, Option<&PayloadRef>)]) -> Result<Vec<Content>, CliError> {
         let (mut by_tenant, mut read) = (BTreeMap::<&str, Vec<Hash>>::new(), BTreeMap::new());
         for (call, payload) in wanted {
             by_tenant.entry(&call.tenant).or_default().extend(payload.map(|payload| payload.commitment));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use assent_calls::{Call, Tracker};
+use assent_calls::{CallRecord, CallTracker, kind};
 use assent_ledger::ids::Time;
 use assent_sdk::{ClientError, v1};
 
@@ -23,7 +23,7 @@ pub struct Query<'a> {
     pub judge: Judge<'a>,
     pub names: Names<'a>,
     /// The state from which to follow the ledger.
-    pub tracker: Tracker,
+    pub tracker: CallTracker,
     /// Whether entries of the searched period have expired.
     pub has_expired: bool,
 }
@@ -35,7 +35,7 @@ impl<'a> Query<'a> {
             filter,
             judge: Judge::new(filter),
             names: Names::new(filter),
-            tracker: Tracker::default(),
+            tracker: CallTracker::default(),
             has_expired: false,
         }
     }
@@ -59,7 +59,7 @@ impl<'a> Query<'a> {
         Ok(count)
     }
 
-    async fn next_batch(&mut self, scan: &mut Scan<'_>) -> Result<Option<Vec<Call>>, CliError> {
+    async fn next_batch(&mut self, scan: &mut Scan<'_>) -> Result<Option<Vec<CallRecord>>, CliError> {
         let batch = scan.next_batch(&mut self.names).await?;
         self.has_expired |= scan.has_expired;
         if batch.is_empty() { Ok(None) } else { self.judge.select(self.history, batch).await.map(Some) }
@@ -78,20 +78,21 @@ impl<'a> Query<'a> {
     }
 
     /// Scans ever wider windows, from the period's end backwards, until it has enough calls.
-    async fn newest(&mut self, period: Range<u64>, size: u64, limit: usize) -> Result<Vec<Call>, CliError> {
+    async fn newest(&mut self, period: Range<u64>, size: u64, limit: usize) -> Result<Vec<CallRecord>, CliError> {
         let (mut found, mut end, mut width) = (BTreeMap::new(), period.end, FIRST_WINDOW.max(limit as u64));
         let mut newest_tracker = None;
         loop {
             let start = end.min(size).saturating_sub(width).max(period.start);
             let mut scan = Scan::new(self.history, &self.filter.selection, start..end).await?;
             while let Some(calls) = self.next_batch(&mut scan).await? {
-                found.extend(calls.into_iter().map(|call| (call.seq, call)));
+                found.extend(calls.into_iter().map(|call| (call.id, call)));
                 while found.len() > limit {
                     found.pop_first();
                 }
             }
             newest_tracker.get_or_insert(scan.into_tracker());
-            if found.len() == limit || start == period.start {
+            let has_newest = found.len() == limit && found.keys().next().is_some_and(|oldest| *oldest >= start);
+            if has_newest || start == period.start {
                 break;
             }
             (end, width) = (self.skip_back(period.start..start).await?, width.saturating_mul(GROWTH));
@@ -102,9 +103,9 @@ impl<'a> Query<'a> {
         // Listed calls of older windows can still change, too.
         let tracker = newest_tracker.unwrap_or_default();
         let (next, mut open) =
-            (tracker.next, tracker.into_open().map(|call| (call.seq, call)).collect::<BTreeMap<_, _>>());
-        open.extend(found.values().filter(|call| !call.is_closed).map(|call| (call.seq, call.clone())));
-        self.tracker = Tracker::resume(next, open.into_values());
+            (tracker.next, tracker.into_open().map(|call| (call.id, call)).collect::<BTreeMap<_, _>>());
+        open.extend(found.values().filter(|call| !call.is_closed).map(|call| (call.id, call.clone())));
+        self.tracker = CallTracker::resume(next, open.into_values());
         Ok(found.into_values().collect())
     }
 
@@ -120,7 +121,7 @@ impl<'a> Query<'a> {
             limit: 1,
             tenant: tenant.clone(),
             run_id: run_id.clone(),
-            r#type: "dare.policy.decision".to_owned(),
+            r#type: kind::DECISION.to_owned(),
             ..Default::default()
         };
         let newest = match client.newest_entries(request, context.deadline()).await {

@@ -1,39 +1,37 @@
-//! Reads the calls whose latest decision is in a range of positions, each once and complete.
+//! Reads the calls whose first decision is in a range of positions, each once and complete.
 //!
-//! A call's entries can be on both sides of the range. The scan reads earlier entries when it meets a call whose approval began before the
-//! range, and later entries until the calls of the range can no longer be decided again.
+//! The scan reads earlier entries when it meets a call that began before the range, and later entries until the calls of the range have ended
+//! or are running.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use assent_calls::{Call, Tracker};
+use assent_calls::{CallRecord, CallState, CallTracker, kind};
 use assent_ledger::entry::EntryView;
 use assent_sdk::{Entries, v1};
 
 use super::filter::Selection;
-use super::history::{History, parse};
+use super::history::{History, parse, present};
 use super::limits::{BATCH_BYTES_MAX, BATCH_CALLS_MAX, FIRST_WINDOW, GROWTH, LOOKAHEAD_ENTRIES, REORDERED_CALLS_MAX};
 use super::names::Names;
 use crate::output::CliError;
 
-/// A scan in progress. Its maps are keyed by the position of a call's latest decision.
+/// A scan in progress. Its maps are keyed by the position of a call's first decision.
 pub struct Scan<'a> {
     history: &'a History<'a>,
     selection: &'a Selection,
     range: Range<u64>,
     /// `None` when the scan has read all that it needs.
     entries: Option<Entries>,
-    tracker: Tracker,
+    tracker: CallTracker,
     /// The position at which the tracker started.
     start: u64,
     /// Entries read after the range.
     lookahead: u64,
-    open: BTreeMap<u64, Call>,
-    /// The keys in `open`, by the calls' ids.
-    keys: BTreeMap<u64, u64>,
-    /// The keys in `open` of the calls that have not started.
-    unstarted: BTreeSet<u64>,
-    ready: BTreeMap<u64, Call>,
+    open: BTreeMap<u64, CallRecord>,
+    /// The calls that any entry can still change, not only an outcome in their run.
+    idle: BTreeSet<u64>,
+    ready: BTreeMap<u64, CallRecord>,
     /// Whether an entry of the range has expired.
     pub has_expired: bool,
 }
@@ -44,20 +42,19 @@ impl<'a> Scan<'a> {
             history,
             selection,
             entries: Some(history.entries(range.start, false).await?),
-            tracker: Tracker::at(range.start),
+            tracker: CallTracker::at(range.start),
             start: range.start,
             range,
             lookahead: 0,
             open: BTreeMap::new(),
-            keys: BTreeMap::new(),
-            unstarted: BTreeSet::new(),
+            idle: BTreeSet::new(),
             ready: BTreeMap::new(),
             has_expired: false,
         })
     }
 
     /// The next selected calls, oldest first; empty at the end.
-    pub async fn next_batch(&mut self, names: &mut Names<'_>) -> Result<Vec<Call>, CliError> {
+    pub async fn next_batch(&mut self, names: &mut Names<'_>) -> Result<Vec<CallRecord>, CliError> {
         let (mut batch, mut bytes) = (Vec::new(), 0);
         while batch.len() < BATCH_CALLS_MAX && bytes < BATCH_BYTES_MAX {
             if let Some(call) = self.pop_ready() {
@@ -71,11 +68,11 @@ impl<'a> Scan<'a> {
     }
 
     /// The tracker after the last entry that was read.
-    pub fn into_tracker(self) -> Tracker {
+    pub fn into_tracker(self) -> CallTracker {
         self.tracker
     }
 
-    fn pop_ready(&mut self) -> Option<Call> {
+    fn pop_ready(&mut self) -> Option<CallRecord> {
         let is_overfull = self.ready.len() > REORDERED_CALLS_MAX;
         let first = self.ready.first_entry()?;
         let is_oldest = self.open.keys().next().is_none_or(|open| open > first.key());
@@ -87,16 +84,19 @@ impl<'a> Scan<'a> {
         let Some(entries) = &mut self.entries else { return Ok(false) };
         let record = entries.next().await?;
         self.has_expired = entries.first_expired().is_some_and(|seq| seq < self.range.end);
+        self.tracker.has_gaps |= entries.first_expired().is_some();
         let Some(record) = record else {
             self.finish();
             return Ok(true);
         };
         if record.seq >= self.range.end {
             self.lookahead += 1;
-            if self.unstarted.is_empty() && (self.open.is_empty() || self.lookahead > LOOKAHEAD_ENTRIES) {
+            if self.idle.is_empty() && (self.open.is_empty() || self.lookahead > LOOKAHEAD_ENTRIES) {
                 self.look_up_outcomes().await?;
-                self.finish();
-                return Ok(true);
+                if self.idle.is_empty() {
+                    self.finish();
+                    return Ok(true);
+                }
             }
         }
         for call in self.apply(&parse(&record)?).await? {
@@ -110,15 +110,18 @@ impl<'a> Scan<'a> {
 
     fn finish(&mut self) {
         self.entries = None;
-        self.ready.append(&mut self.open);
+        self.ready.extend(std::mem::take(&mut self.open).into_iter().map(|(id, call)| (id, present(call))));
     }
 
-    fn is_wanted(&self, call: &Call) -> bool {
-        self.range.contains(&call.seq) && self.selection.admits(call)
+    /// A search by run skips the ranges without that run's decisions, so there a later decision in the range counts too.
+    fn is_wanted(&self, call: &CallRecord) -> bool {
+        let by_run =
+            self.selection.run.is_some() && (self.range.contains(&call.seq) || self.open.contains_key(&call.id));
+        (by_run || self.range.contains(&call.id)) && self.selection.admits(call)
     }
 
     /// Applies an entry. If it continues a call that began before the tracker's start, the tracker is rebuilt from further back.
-    async fn apply(&mut self, entry: &EntryView<'_>) -> Result<Vec<Call>, CliError> {
+    async fn apply(&mut self, entry: &EntryView<'_>) -> Result<Vec<CallRecord>, CliError> {
         loop {
             let changed = self.tracker.apply(entry)?;
             if self.start == 0 || !changed.iter().any(|call| call.is_partial && self.is_wanted(call)) {
@@ -131,39 +134,46 @@ impl<'a> Scan<'a> {
         }
     }
 
-    fn update(&mut self, call: Call) {
-        if let Some(seq) = self.keys.remove(&call.id) {
-            self.open.remove(&seq);
-            self.unstarted.remove(&seq);
+    fn update(&mut self, call: CallRecord) {
+        let is_wanted = self.is_wanted(&call);
+        self.open.remove(&call.id);
+        self.idle.remove(&call.id);
+        // An approved call can start in the selected run, or with the selected tool, after the range.
+        let may_be_wanted =
+            is_wanted || (self.range.contains(&call.id) && !call.is_partial && call.approval().is_some());
+        let is_idle = !call.is_closed && !matches!(call.state, CallState::Running | CallState::Unknown);
+        self.idle.extend((may_be_wanted && is_idle).then_some(call.id));
+        if is_wanted {
+            let calls = if call.is_closed { &mut self.ready } else { &mut self.open };
+            calls.insert(call.id, call);
         }
-        if !self.is_wanted(&call) {
-            return;
-        }
-        if call.is_closed {
-            self.ready.insert(call.seq, call);
-            return;
-        }
-        self.unstarted.extend((!call.outcome.has_started()).then_some(call.seq));
-        self.keys.insert(call.id, call.seq);
-        self.open.insert(call.seq, call);
     }
 
     /// Reads the outcomes of the running calls from their runs. One that is never reported would otherwise cost the rest of the ledger.
+    /// A suspension makes its call idle, and the scan continues.
     async fn look_up_outcomes(&mut self) -> Result<(), CliError> {
-        let mut runs: BTreeMap<(String, String), Vec<Call>> = BTreeMap::new();
+        let mut runs: BTreeMap<(String, String), Vec<CallRecord>> = BTreeMap::new();
         for call in self.open.values() {
             runs.entry((call.tenant.clone(), call.run_id.clone())).or_default().push(call.clone());
         }
+        let mut found = BTreeMap::new();
         for ((tenant, run_id), calls) in runs {
-            let (from_seq, kind) = (self.tracker.next, "dare.tool.response".to_owned());
+            let (from_seq, kind) = (self.tracker.next, kind::OUTCOME.to_owned());
             let request = v1::EntriesRequest { from_seq, tenant, run_id, r#type: kind, ..Default::default() };
             let mut entries = self.history.client.entries(request, self.history.context.deadline()).await?;
-            let mut tracker = Tracker::resume(from_seq, calls);
+            let mut tracker = CallTracker::resume(from_seq, calls);
             while tracker.open().next().is_some()
                 && let Some(record) = entries.next().await?
             {
-                tracker.apply(&parse(&record)?)?.into_iter().for_each(|call| self.update(call));
+                for call in tracker.apply(&parse(&record)?)? {
+                    found.insert(call.id, call);
+                }
             }
+        }
+        let is_resumable = |call: &&CallRecord| matches!(call.state, CallState::Suspended | CallState::Expired);
+        self.idle.extend(found.values().filter(is_resumable).map(|call| call.id));
+        if self.idle.is_empty() {
+            found.into_values().for_each(|call| self.update(call));
         }
         Ok(())
     }

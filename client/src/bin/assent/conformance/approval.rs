@@ -7,6 +7,7 @@ use super::probes::unexpected;
 use super::record::DECISION;
 use super::report::{Found, Report};
 use super::{Deployment, RUN_PREFIX};
+use crate::approval::is_counted;
 
 const PART: &str = "waits";
 
@@ -149,8 +150,4 @@ impl Response {
             Response::Denied(response) => Err(Found::NotRun(format!("the call is denied, not escalated: {response}"))),
         }
     }
-}
-
-fn is_counted(ruling: &v1::RulingResponse) -> bool {
-    ruling.details.iter().any(|detail| detail.name == "counted" && detail.value == "true")
 }

@@ -1,5 +1,6 @@
 //! Checks of DARE's envelopes and records, and of the snapshots from which a run is replayed.
 
+use assent_calls::kind;
 use serde_json::{Value, json};
 
 use super::report::{Found, Report};
@@ -36,7 +37,7 @@ impl Deployment<'_> {
     /// Sends a call as an envelope; the response must have this status.
     async fn envelope(&self, call: &PlannedCall, part: &str, status: &str) -> Result<Value, Found> {
         let envelope = json!({
-            "schema_version": "v1", "event_type": "dare.tool.request", "run_id": self.run_of(part),
+            "schema_version": "v1", "event_type": kind::REDEMPTION, "run_id": self.run_of(part),
             "tenant_id": self.plan.tenant, "environment": self.plan.environment,
             "agent": {"identity": {"subject": self.plan.subject, "attested": true}},
             "tool": {"name": call.tool}, "inputs": {"payload": call.arguments},

@@ -1,11 +1,11 @@
 //! Checks of the memory firewall.
 
+use assent_calls::kind;
 use assent_sdk::{Client, ClientError, told, v1};
 
 use super::Deployment;
 use super::report::{Found, Report};
 
-const ACCESS: &str = "dare.memory.access";
 const VALUE: &[u8] = br#""conformance""#;
 /// The lifetime of the value. An agent cannot forget a quarantined value, so it must expire.
 const TTL_SECONDS: u64 = 300;
@@ -118,7 +118,7 @@ impl Deployment<'_> {
 
     async fn recorded(&self, part: &str, rulings: &[v1::RulingResponse]) -> Result<String, Found> {
         self.of_allowed_call(super::record::DECISION).await?;
-        let leaves = self.leaves(part, ACCESS).await?;
+        let leaves = self.leaves(part, kind::MEMORY_ACCESS).await?;
         match rulings.iter().find(|ruling| !leaves.iter().any(|(seq, _)| *seq == ruling.seq)) {
             Some(ruling) => Err(Found::Broken(format!("the run's record lacks the access at entry {}", ruling.seq))),
             None => Ok(format!("{} accesses recorded", rulings.len())),

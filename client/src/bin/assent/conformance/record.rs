@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use assent_calls::kind;
 use assent_ledger::entry::EntryView;
 use assent_sdk::{ClientError, Trust, v1};
 use serde_json::Value;
@@ -13,10 +14,10 @@ use super::Deployment;
 use super::report::{Found, Report};
 use crate::files;
 
-pub(super) const DECISION: &str = "dare.policy.decision";
-const BEGUN: &str = "dare.tool.request";
-const ENDED: &str = "dare.tool.response";
-const APPROVED: &str = "dare.hitl.decision";
+pub(super) const DECISION: &str = kind::DECISION;
+const BEGUN: &str = kind::REDEMPTION;
+const ENDED: &str = kind::OUTCOME;
+const APPROVED: &str = kind::VOTE;
 
 /// What `assent-verify replay` exits with when calls cannot be decided again, because their arguments are missing.
 const INCOMPLETE: i32 = 21;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use assent_calls::TextSearch;
+use assent_calls::{TextSearch, kind};
 use assent_ledger::hash::Hash;
 use assent_sdk::{Client, ClientError, v1};
 use clap::Args;
@@ -212,7 +212,7 @@ async fn complete(context: &Context, client: &Client, receipt: &mut Receipt, bec
 async fn record_earlier_erasures(context: &Context, client: &Client, receipt: &mut Receipt) -> Result<(), CliError> {
     let Some(from_seq) = receipt.contents.pending().map(|payload| payload.seq).min() else { return Ok(()) };
     let mut wanted: BTreeSet<Hash> = receipt.contents.pending().map(|payload| payload.commitment).collect();
-    let (tenant, kind) = (receipt.contents.tenant.clone(), "assent.payload.erased".to_owned());
+    let (tenant, kind) = (receipt.contents.tenant.clone(), kind::PAYLOAD_ERASED.to_owned());
     let request = v1::EntriesRequest { tenant, from_seq, r#type: kind, ..Default::default() };
     let (mut entries, mut erasures) = (client.entries(request, context.deadline()).await?, Vec::new());
     while !wanted.is_empty()

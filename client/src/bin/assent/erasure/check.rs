@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use assent_calls::kind;
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
 use assent_sdk::{Client, ClientError};
@@ -15,7 +16,7 @@ use crate::output::{CliError, counted};
 
 /// The position and commitment of the payload whose erasure an entry records.
 pub fn erased_payload(entry: &EntryView<'_>) -> Option<(u64, Hash)> {
-    let body = entry.body_value().ok().filter(|_| entry.kind == "assent.payload.erased")?;
+    let body = entry.body_value().ok().filter(|_| entry.kind == kind::PAYLOAD_ERASED)?;
     body.get("entry")?.as_decimal().zip(body.get("commitment")?.as_hash())
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 
-use assent_calls::{Call, PayloadRef, TextSearch, Tracker};
+use assent_calls::{CallRecord, CallTracker, PayloadRef, TextSearch, kind};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_sdk::{Client, v1};
@@ -86,7 +86,7 @@ pub async fn search(
         is_partial_match: options.partial,
         findings: Findings { since: options.since, ..Findings::default() },
         first_seq: None,
-        tracker: Tracker::default(),
+        tracker: CallTracker::default(),
         unmatched: BTreeMap::new(),
         matched: BTreeSet::new(),
         matched_links: BTreeSet::new(),
@@ -118,7 +118,7 @@ struct Search<'a> {
     is_partial_match: bool,
     findings: Findings,
     first_seq: Option<u64>,
-    tracker: Tracker,
+    tracker: CallTracker,
     /// The payloads so far of the open calls without a match, by the calls' ids.
     unmatched: BTreeMap<u64, Vec<Finding>>,
     /// The ids of the open calls with a match.
@@ -175,8 +175,7 @@ impl Search<'_> {
     fn count(&mut self, entry: &EntryView<'_>, contents: &[Option<Vec<u8>>]) {
         let first_seq = *self.first_seq.get_or_insert(entry.seq.0);
         self.findings.last_seq = entry.seq.0;
-        if entry.kind == "assent.payload.erased" && Body::of(entry).entry.parse().is_ok_and(|seq: u64| seq >= first_seq)
-        {
+        if entry.kind == kind::PAYLOAD_ERASED && Body::of(entry).entry.parse().is_ok_and(|seq: u64| seq >= first_seq) {
             self.findings.erased += 1;
         }
         for (payload, content) in entry.payloads().zip(contents) {
@@ -222,7 +221,7 @@ impl Search<'_> {
         finding.occurrence.as_ref().is_some_and(|found| found.is_whole || self.is_partial_match)
     }
 
-    fn add_to_call(&mut self, call: &Call, payloads: Vec<Finding>, has_match: bool) -> Result<(), CliError> {
+    fn add_to_call(&mut self, call: &CallRecord, payloads: Vec<Finding>, has_match: bool) -> Result<(), CliError> {
         if !has_match && !self.matched.contains(&call.id) {
             self.unmatched.entry(call.id).or_default().extend(payloads);
             return Ok(());

@@ -1,6 +1,7 @@
 //! `assent export --format dare`: writes a tenant's entries as DARE records (`docs/formats/dare-views.md`).
 
 mod batch;
+mod call;
 mod records;
 mod yaml;
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use assent_calls::kind;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::{TenantId, Time};
 use assent_sdk::{Client, v1};
@@ -11,7 +12,6 @@ use serde_json::Value;
 use crate::context::Context;
 use crate::output::CliError;
 
-const RETENTION_SET: &str = "assent.retention.set";
 const DAY_MICROS: u64 = 86_400_000_000;
 
 struct Gap {
@@ -49,7 +49,7 @@ impl Gaps {
     pub async fn starting_at(context: &Context, client: &Client, start: u64) -> Result<Gaps, CliError> {
         let mut gaps = Gaps { start, ..Gaps::default() };
         if start > 0 {
-            let request = v1::EntriesRequest { r#type: RETENTION_SET.to_owned(), ..Default::default() };
+            let request = v1::EntriesRequest { r#type: kind::RETENTION_SET.to_owned(), ..Default::default() };
             let mut entries = client.entries(request, context.deadline()).await?;
             while let Some(record) = entries.next().await?.filter(|record| record.seq < start) {
                 gaps.add(&EntryView::parse(&record.leaf).map_err(|e| CliError::Failed(e.to_string()))?);
@@ -70,11 +70,11 @@ impl Gaps {
         }
         (chain.next_tseq, chain.next_seq, chain.time) =
             (entry.tseq.0.saturating_add(1), entry.seq.0.saturating_add(1), entry.time);
-        if entry.kind == RETENTION_SET {
+        if entry.kind == kind::RETENTION_SET {
             let days = number(entry, "days").filter(|days| *days > 0);
             chain.has_own_class = days.is_some();
             chain.shortest_days = chain.shortest_days.into_iter().chain(days).min();
-        } else if entry.kind == "assent.retention.ended"
+        } else if entry.kind == kind::RETENTION_ENDED
             && let Some((from, through)) = number(entry, "from").zip(number(entry, "through"))
         {
             chain.gaps.retain(|gap| gap.positions.end <= from || through < gap.positions.start);

@@ -5,6 +5,7 @@ mod kinds;
 #[cfg(test)]
 pub mod tests;
 
+use assent_calls::{Body, kind};
 use assent_ledger::entry::{EntryView, PayloadView};
 use serde_json::{Value, json};
 
@@ -110,13 +111,19 @@ impl Event {
 /// The class, the activity and a summary.
 fn classification(entry: &EntryView<'_>, kind: &Kind, body: &Value) -> Value {
     let activity = match (entry.kind, text(body, "/op")) {
-        ("dare.memory.access", Some("read" | "query" | "release")) => Activity::Read,
-        ("dare.memory.access", Some("forget")) => Activity::Delete,
+        (kind::MEMORY_ACCESS, Some("read" | "query" | "release")) => Activity::Read,
+        (kind::MEMORY_ACCESS, Some("forget")) => Activity::Delete,
         _ => kind.activity,
     };
     let (id, name) = activity.id_and_name();
-    let message =
-        text(body, kind.resource.1).map_or(kind.summary.to_owned(), |name| format!("{}: {name}", kind.summary));
+    let summary = match entry.kind {
+        kind::OUTCOME if text(body, "/status") == Some("suspended") && text(body, "/verdict") == Some("allow") => {
+            "Tool call suspended"
+        }
+        kind::DECISION if text(body, "/effects/resumes").is_some() => "Tool call resumed",
+        _ => kind.summary,
+    };
+    let message = text(body, kind.resource.1).map_or(summary.to_owned(), |name| format!("{summary}: {name}"));
     json!({
         "category_uid": API_ACTIVITY / 1000, "category_name": "Application Activity",
         "class_uid": API_ACTIVITY, "class_name": "API Activity",
@@ -158,12 +165,10 @@ fn control(assessment: &Assessment, body: &Value) -> Value {
     })
 }
 
-/// The event id of the decision that an entry belongs to.
-fn correlation<'a>(entry: &'a EntryView<'_>, body: &'a Value) -> Option<&'a str> {
-    match entry.kind {
-        "dare.policy.decision" => Some(&entry.event_id),
-        _ => text(body, "/decision_id").or(text(body, "/decision")),
-    }
+/// The id of the call that an entry belongs to, or of the decision that caused it.
+fn correlation(entry: &EntryView<'_>, body: &Value) -> Option<String> {
+    let typed = Body::of(entry).ok();
+    typed.as_ref().and_then(|typed| typed.call_id(entry)).or(text(body, "/decision")).map(str::to_owned)
 }
 
 /// Content stays a string: parsing it as JSON would change long numbers and drop duplicate keys.

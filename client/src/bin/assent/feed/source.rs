@@ -1,5 +1,6 @@
 //! Reads the ledger for a feed, one page at a time. No stream stays open while the receiver is slow.
 
+use assent_calls::kind;
 use assent_ledger::entry::{EntryView, PayloadView};
 use assent_ledger::hash::leaf_hash;
 use assent_ledger::ids::Time;
@@ -114,7 +115,7 @@ impl<'a> Source<'a> {
     }
 
     async fn history_changed(&self, last: &Mark) -> Result<Failure, Failure> {
-        let restores = v1::EntriesRequest { r#type: "assent.ledger.restored".to_owned(), ..system_entries_after(last) };
+        let restores = v1::EntriesRequest { r#type: kind::LEDGER_RESTORED.to_owned(), ..system_entries_after(last) };
         let start = match self.first(restores).await?.filter(|restore| restore.seq <= last.seq) {
             Some(restore) => format!("--from {}", restore.seq),
             None => format!("--since {}", last.time),

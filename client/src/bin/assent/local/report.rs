@@ -51,7 +51,7 @@ struct WaitingCall {
     environment: String,
     tool: String,
     expires: String,
-    /// Whether another policy was activated since it began to wait, so that approving it has it decided again.
+    /// Whether another policy was activated since it began to wait, which may ask for another approval.
     policy_changed: bool,
     /// The command that approves it.
     command: String,
@@ -114,7 +114,7 @@ impl Report {
         ];
         if self.waiting.iter().any(|call| call.policy_changed) {
             sections.push(
-                "Where the policy has changed, the approval no longer counts: a vote makes the new policy decide the call.\n".to_owned(),
+                "Where the policy has changed, the approval counts only if the new policy asks for the same one; otherwise a vote makes it decide the call.\n".to_owned(),
             );
         }
         if self.environments.iter().any(|environment| environment.unsettled > 0) {

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use assent_calls::kind;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_sdk::{Client, v1};
@@ -119,7 +120,7 @@ fn to_text(response: &v1::ReadMessageResponse, message: &v1::RecordMessageReques
 pub async fn list(context: &Context, args: RecipientArgs) -> Result<(), CliError> {
     let ((client, subject), now) = (args.connect(context).await?, now());
     let from_time = Time(now.0.saturating_sub(LIFE_MICROS)).to_string();
-    let request = v1::EntriesRequest { r#type: "dare.agent.message".to_owned(), from_time, ..Default::default() };
+    let request = v1::EntriesRequest { r#type: kind::AGENT_MESSAGE.to_owned(), from_time, ..Default::default() };
     let (mut entries, mut rows) = (client.entries(request, context.deadline()).await?, Vec::new());
     while let Some(record) = entries.next().await? {
         let malformed = |error: String| CliError::Failed(format!("entry {} is malformed: {error}", record.seq));

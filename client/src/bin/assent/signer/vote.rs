@@ -24,7 +24,11 @@ pub async fn cast(
     let request = v1::VoteTermsRequest { tenant: String::new(), approval_id: vote.approval_id.clone() };
     let terms = client.vote_terms(request, context.deadline()).await?;
     if !terms.signable {
-        warn("This vote is not signed: the call no longer waits, or began to wait before the tenant's first key.");
+        warn(if vote.action() == v1::ApprovalAction::Deny {
+            "This denial is not signed, and needs no signature."
+        } else {
+            "This vote is not signed: the call no longer waits, or began to wait before the tenant's first key."
+        });
         return Ok(None);
     }
     let approval = lists::approval_of(context, &client, "", &vote.approval_id).await?.unwrap_or_default();

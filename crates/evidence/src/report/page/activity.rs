@@ -19,11 +19,23 @@ pub fn calls(figures: &Figures) -> String {
     if figures.by_agent.names() == 0 {
         return heading + &nothing("No call was decided.");
     }
+    let (counted, approved) = if figures.is_v2 {
+        (
+            "in the period in which it was first requested, and as it stood at the period&#39;s end. An arrow leads from the requested \
+             tool to the one that the policy ran instead",
+            "Approved by people, with or without changes, whether or not the agent has started it",
+        )
+    } else {
+        (
+            "under the tool that the agent requested and its last decision in the period",
+            "Allowed after people approved it, with or without changes",
+        )
+    };
     format!(
-        "{heading}<p>Each call is counted once, under the tool that the agent requested and its last decision in the period.</p>\n\
+        "{heading}<p>Each call is counted once, {counted}.</p>\n\
          <dl class=\"terms\">\n<dt>Allowed</dt><dd>Allowed by the policy as requested.</dd>\n\
          <dt>Changed</dt><dd>Allowed after the policy changed its arguments or tool.</dd>\n\
-         <dt>Approved</dt><dd>Allowed after people approved it, with or without changes.</dd>\n\
+         <dt>Approved</dt><dd>{approved}.</dd>\n\
          <dt>Not enforced</dt><dd>Allowed in observe mode; the policy would have denied, held or changed it.</dd>\n\
          <dt>Not approved</dt><dd>Held for approval, and refused, lapsed or still waiting.</dd>\n\
          <dt>Denied</dt><dd>Denied by the policy or by the ledger&#39;s own checks.</dd>\n</dl>\n\
@@ -92,8 +104,9 @@ fn time_cells(votes: &Votes) -> Vec<String> {
 pub fn executions(executions: &Executions) -> String {
     let references = ["EU AI Act Art. 12, 26(5)", "ISO/IEC 42001 A.6.2.6", "SOC 2 CC7.2, CC7.3"];
     let mut html = section("executions", "Executions and open intents", &references);
-    let Executions { started, refused, succeeded, failed, unknown, unobserved, rejected_reports, open, untracked } =
-        executions;
+    let Executions {
+        started, refused, succeeded, failed, unknown, unobserved, rejected_reports, open, untracked, ..
+    } = executions;
     let columns = [
         "Started",
         "Start refused",
@@ -113,7 +126,11 @@ pub fn executions(executions: &Executions) -> String {
     html.push_str("<h3>Open intents</h3>\n");
     let mut table = Table::new(&["Entry", "Started", "Tool", "Executor", "State"], &[]);
     for intent in open.values().take(LISTED_ROWS_MAX) {
-        let state = if intent.is_reported_unknown { "Reported as unknown" } else { "No outcome reported" };
+        let state = match (intent.is_reported_unknown, intent.is_suspended) {
+            (true, _) => "Reported as unknown",
+            (_, true) => "Suspended",
+            _ => "No outcome reported",
+        };
         let started = intent.started;
         table.row([
             started.seq.to_string(),

@@ -1,4 +1,4 @@
-//! The page of format `report/1`. It runs no script and loads nothing.
+//! The page of a report. It runs no script and loads nothing.
 
 mod activity;
 mod closing;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use assent_calls::kind;
 use assent_kernel::bundle::{CompiledBundle, compile_named};
 use assent_kernel::dare::Evidence;
 use assent_kernel::event::{BUNDLE_ROLE, EventBody};
@@ -58,7 +59,7 @@ impl<'a> BatchEvidence<'a> {
             client.entries(v1::EntriesRequest { tenant, r#type, from_seq, ..Default::default() }, context.deadline())
         };
         let (mut erased, mut sources) = (BTreeSet::new(), BTreeMap::new());
-        for kind in ["assent.payload.erased", "assent.bundle.offered"] {
+        for kind in [kind::PAYLOAD_ERASED, kind::BUNDLE_OFFERED] {
             let mut entries = of_kind(&tenant, kind, 0).await?;
             while let Some(recorded) = next(&mut entries).await? {
                 match &recorded.body {

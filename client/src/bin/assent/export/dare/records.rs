@@ -7,6 +7,7 @@ use assent_kernel::replay::Recorded;
 use assent_sdk::{Client, Entries, v1};
 
 use super::batch::{BatchEvidence, next};
+use super::call;
 use crate::context::Context;
 use crate::output::{CliError, EXPIRED_NOTE};
 
@@ -60,8 +61,9 @@ impl<'a> Records<'a> {
         self.evidence.load(&batch).await?;
         let (evidence, mut records) = (&self.evidence, Vec::new());
         for recorded in &batch {
+            let request = dare::tool_request_envelope(recorded, evidence);
             let views = [
-                ("ToolRequestEnvelope", dare::tool_request_envelope(recorded, evidence)),
+                ("ToolRequestEnvelope", request.map(|envelope| call::extend(envelope, recorded, evidence))),
                 ("PolicyDecisionRecord", dare::policy_decision_record(recorded, evidence)),
                 ("ToolResponseEnvelope", dare::tool_response_envelope(recorded, evidence)),
                 ("HITLDecisionRecord", dare::hitl_decision_record(recorded, evidence)),

@@ -1,5 +1,6 @@
 //! The security meaning of an entry: what Assent did, whether the activity succeeded, and how severe it is.
 
+use assent_calls::kind;
 use serde_json::Value;
 
 use super::kinds::Severity;
@@ -68,20 +69,20 @@ impl Assessment {
     pub fn of(kind: &str, usual: Severity, body: &Value) -> Assessment {
         let text = |field: &str| body.get(field).and_then(Value::as_str).unwrap_or_default();
         let control = control(kind, body);
-        let has_failed_locks = kind == "assent.storage.checked" && text("write_once") == "failed";
+        let has_failed_locks = kind == kind::STORAGE_CHECKED && text("write_once") == "failed";
         let status = match (kind, text("status"), control) {
-            (_, _, Control::Blocked | Control::Ignored) | ("dare.tool.response", "failure", _) => Status::Failure,
-            ("dare.tool.response", "success", _) => Status::Success,
-            ("dare.tool.response", ..) | ("dare.policy.decision", _, Control::Held) => Status::Unknown,
+            (_, _, Control::Blocked | Control::Ignored) | (kind::OUTCOME, "failure", _) => Status::Failure,
+            (kind::OUTCOME, "success", _) => Status::Success,
+            (kind::OUTCOME, ..) | (kind::DECISION, _, Control::Held) => Status::Unknown,
             _ if has_failed_locks => Status::Failure,
             _ => Status::Success,
         };
         let severity = match (kind, control) {
-            (_, Control::Quarantined) | ("assent.kill-switch.set", Control::Restricted) => Severity::High,
+            (_, Control::Quarantined) | (kind::KILL_SWITCH_SET, Control::Restricted) => Severity::High,
             (_, Control::Blocked | Control::Detected | Control::Restricted) => Severity::Medium,
             (_, Control::Rejected | Control::Ignored | Control::Replaced) => Severity::Low,
             _ if has_failed_locks => Severity::High,
-            ("assent.signers.changed", _) if text("action") == "recover" => Severity::High,
+            (kind::SIGNERS_CHANGED, _) if text("action") == "recover" => Severity::High,
             _ => usual,
         };
         Assessment { control, status, severity }
@@ -94,26 +95,26 @@ fn control(kind: &str, body: &Value) -> Control {
     let verdict = text("verdict");
     let enforced = body.get("effective").and_then(Value::as_str).unwrap_or(verdict);
     match (kind, enforced) {
-        ("dare.hitl.decision", _) => match (flag("counted"), text("status")) {
+        (kind::VOTE, _) => match (flag("counted"), text("status")) {
             (false, _) => Control::Ignored,
             (true, "used") => Control::Approved,
             (true, "pending") => Control::Held,
             (true, _) => Control::Rejected,
         },
-        ("assent.approval.requested", _) | (_, "escalate") => Control::Held,
-        ("assent.approval.expired" | "assent.approval.void", _) => Control::Rejected,
-        ("assent.kill-switch.set", _) if flag("engaged") => Control::Restricted,
-        ("assent.kill-switch.set", _) => Control::Released,
-        ("assent.run.mode", _) if flag("shadow") => Control::Detected,
-        ("assent.run.mode", _) => match text("to") {
+        (kind::APPROVAL_REQUESTED, _) | (_, "escalate") => Control::Held,
+        (kind::APPROVAL_EXPIRED | kind::APPROVAL_VOID, _) => Control::Rejected,
+        (kind::KILL_SWITCH_SET, _) if flag("engaged") => Control::Restricted,
+        (kind::KILL_SWITCH_SET, _) => Control::Released,
+        (kind::RUN_MODE, _) if flag("shadow") => Control::Detected,
+        (kind::RUN_MODE, _) => match text("to") {
             "quarantined" => Control::Quarantined,
             "normal" => Control::Released,
             _ => Control::Restricted,
         },
         (_, "deny") => Control::Blocked,
         (_, "compute") => Control::Replaced,
-        ("dare.tool.response", _) => Control::Logged,
-        ("dare.memory.access", "allow") if flag("quarantined") || text("op") == "quarantine" => Control::Quarantined,
+        (kind::OUTCOME, _) => Control::Logged,
+        (kind::MEMORY_ACCESS, "allow") if flag("quarantined") || text("op") == "quarantine" => Control::Quarantined,
         (_, "allow") if verdict != "allow" => Control::Detected,
         (_, "allow") if body.pointer("/effects/approved_by").is_some() => Control::Approved,
         (_, "allow") => Control::Allowed,
