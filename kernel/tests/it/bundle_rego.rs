@@ -180,6 +180,9 @@ fn the_input_document_has_every_documented_member() {
     // Only callers with a verified identity have it; `issuers::conditions` reads its members.
     paths.retain(|path| !path.starts_with("input.identity"));
     assert_eq!(decides("decision if input.identity"), RegoVote::Undefined);
+    // The same for a call with an end user, and `call_lifecycle`.
+    paths.retain(|path| path != "input.end_user");
+    assert_eq!(decides("decision if input.end_user"), RegoVote::Undefined);
     assert!(paths.len() > 15, "{paths:?}");
     for path in paths {
         let policy = format!("package assent\ndecision if {path} != \"no such value\"");

@@ -1,8 +1,8 @@
 //! Kernel version 13: the parts of a call's lifecycle that `call_model` does not generate, and the upgrade to it.
 
 use assent_kernel::command::{
-    ApprovalAction, ApprovalCommand, Caller, Command, CommandBody, Complete, Completion, ControlCommand, Evaluate, ExecutionCommand,
-    OfferedSource, QuestionAnswer, Role, RunCommand,
+    ApprovalAction, ApprovalCommand, Caller, Command, CommandBody, Complete, Completion, ControlCommand, Evaluate,
+    ExecutionCommand, OfferedSource, QuestionAnswer, Role, RunCommand,
 };
 use assent_kernel::event::{END_USER_ROLE, PolicyDecision};
 use assent_kernel::machine::CommandAnswer;
@@ -21,7 +21,7 @@ use crate::support::*;
 const SOURCE: &str = "
 name: desk
 version: 1
-tools: [{name: pay, class: any, action: do, category: write, schema: {type: object}}]
+tools: [{name: pay, class: any, action: do, category: reversible_write, schema: {type: object}}]
 principals: [{subject: 'agent-*', capabilities: [{class: any, actions: [do]}]}]
 contract: [{id: daily, tools: [pay], require: [{sum: amount, per: day, op: '<=', value: 1500}]}]
 rules:
@@ -38,8 +38,11 @@ fn ada() -> Caller {
     Caller { role: Role::Approver, ..agent("acme", Some("ada")) }
 }
 
-fn upgrade(world: &mut World, version: u32) {
-    world.must(operator(), control(ControlCommand::ActivateKernelVersion { version, supports: [1, 2, 3].map(NodeId).to_vec() }));
+pub fn upgrade(world: &mut World, version: u32) {
+    world.must(
+        operator(),
+        control(ControlCommand::ActivateKernelVersion { version, supports: [1, 2, 3].map(NodeId).to_vec() }),
+    );
 }
 
 fn world_at(version: u32, source: &str) -> World {
@@ -79,7 +82,18 @@ fn attempt(world: &mut World, request: &Command, status: Completion) -> bool {
     let redeem = ExecutionCommand::RedeemEvaluated { evaluated: request.request_id, subject: None, audience: None };
     let CommandAnswer::Decided { decision_id, seq, .. } = world.send_command(request) else { panic!() };
     let (content_type, (output, taint, fulfilled)) = ("application/json".into(), Default::default());
-    let complete = Complete { decision_id, seq, status, duration_ms: 1, content_type, output, redacted: None, taint, fulfilled, usage: None };
+    let complete = Complete {
+        decision_id,
+        seq,
+        status,
+        duration_ms: 1,
+        content_type,
+        output,
+        redacted: None,
+        taint,
+        fulfilled,
+        usage: None,
+    };
     execute(world, me(), redeem).0 == Allow && execute(world, me(), ExecutionCommand::Complete(complete)).0 == Allow
 }
 
@@ -102,13 +116,29 @@ pub fn with_every_command(mut world: World) -> World {
     let offer = CommandBody::OfferBundle(OfferedSource { tenant: tenant(of), source: SOURCE.into() });
     let bundle_hash = assent_kernel::bundle::bundle_hash(SOURCE.as_bytes());
     let activate = CommandBody::ActivateBundle { tenant: tenant(of), environment: "prod".into(), bundle_hash };
-    for body in [new_tenant(of), credential_of(&boss), register(of, "agent-1"), credential_of(&me), credential_of(&ada), offer, activate] {
+    for body in [
+        new_tenant(of),
+        credential_of(&boss),
+        register(of, "agent-1"),
+        credential_of(&me),
+        credential_of(&ada),
+        offer,
+        activate,
+    ] {
         world.must(operator(), body);
     }
     world.send(me.clone(), evaluate(for_user("ann", pay(400))));
     let approval = last_decision(&world).effects.approval.unwrap();
     let (action, justification) = (ApprovalAction::RequestMoreInfo, b"why?".to_vec());
-    world.send(ada, CommandBody::Approval(Box::new(ApprovalCommand { approval: approval.clone(), action, conditions: Vec::new(), justification })));
+    world.send(
+        ada,
+        CommandBody::Approval(Box::new(ApprovalCommand {
+            approval: approval.clone(),
+            action,
+            conditions: Vec::new(),
+            justification,
+        })),
+    );
     world.must(me, CommandBody::AnswerQuestion(Box::new(QuestionAnswer::new(approval, None, b"so".to_vec()))));
     world
 }
@@ -129,7 +159,8 @@ fn a_waiting_and_an_approved_call_each_run_once_after_the_upgrade() {
             let CommandBody::Evaluate(call) = &mut request.body else { panic!() };
             call.context.conversation.hidden_parameters = true;
             let ran = [0; 2].map(|_| {
-                let request = if keeps_request_id { request.clone() } else { world.command(me(), request.body.clone()) };
+                let request =
+                    if keeps_request_id { request.clone() } else { world.command(me(), request.body.clone()) };
                 attempt(&mut world, &request, Completion::Success)
             });
             assert_eq!(ran, [true, false], "{keeps_request_id} {minutes}");
@@ -166,7 +197,8 @@ fn rules_conditions_and_rego_read_the_end_user() {
         format!("{SOURCE}{rego}"),
     ] {
         let mut world = world_at(13, &source);
-        let verdicts = [for_user("auth0|ann", pay(1)), for_user("ben", pay(1)), pay(1)].map(|call| decide(&mut world, call).verdict);
+        let verdicts = [for_user("auth0|ann", pay(1)), for_user("ben", pay(1)), pay(1)]
+            .map(|call| decide(&mut world, call).verdict);
         assert_eq!(verdicts, [Allow, Deny, Deny], "{source}");
     }
 }
@@ -190,7 +222,11 @@ fn erasing_an_end_user_ends_their_approval_refusal_and_suspension() {
 #[test]
 fn a_negative_amount_gives_room_only_if_the_policy_asks() {
     let lower_bound = "value: 1500}, {sum: amount, per: day, op: '>=', value: -1500}";
-    let sources = [SOURCE.to_owned(), SOURCE.replace("per: day", "per: day, negative: subtract"), SOURCE.replace("value: 1500}", lower_bound)];
+    let sources = [
+        SOURCE.to_owned(),
+        SOURCE.replace("per: day", "per: day, negative: subtract"),
+        SOURCE.replace("value: 1500}", lower_bound),
+    ];
     let verdicts = sources.map(|source| {
         let mut world = world_at(13, &source);
         assert!(runs(&mut world, pay(-200), Completion::Success));
@@ -201,7 +237,10 @@ fn a_negative_amount_gives_room_only_if_the_policy_asks() {
 
 #[test]
 fn a_failure_returns_its_amount_to_its_run_and_keeps_its_count() {
-    let source = SOURCE.replace("per: day, op: '<=', value: 1500}", "per: run, op: '<=', value: 250}, {count: '*', per: run, op: '<=', value: 2}");
+    let source = SOURCE.replace(
+        "per: day, op: '<=', value: 1500}",
+        "per: run, op: '<=', value: 250}, {count: '*', per: run, op: '<=', value: 2}",
+    );
     let mut world = world_at(13, &source);
     // A call that never starts returns both.
     assert_eq!(decide(&mut world, pay(250)).verdict, Allow);
@@ -225,9 +264,12 @@ fn the_cap_on_waiting_calls_is_configurable_and_named() {
 #[test]
 fn a_new_process_starts_without_strikes_only_where_that_is_opted_in() {
     let opted_in = format!("{SOURCE}limits: {{strikes_per_process: true}}");
-    for (source, local_node, is_imposed, expected) in
-        [(SOURCE, false, false, Deny), (SOURCE, true, false, Allow), (&opted_in, false, false, Allow), (&opted_in, true, true, Deny)]
-    {
+    for (source, local_node, is_imposed, expected) in [
+        (SOURCE, false, false, Deny),
+        (SOURCE, true, false, Allow),
+        (&opted_in, false, false, Allow),
+        (&opted_in, true, true, Deny),
+    ] {
         let mut world = world_at(13, source);
         assert!(runs(&mut world, Evaluate { run_id: None, ..pay(200) }, Completion::Success));
         (0..5).for_each(|_| drop(decide(&mut world, Evaluate { run_id: None, ..pay(9_000) })));
@@ -236,7 +278,15 @@ fn a_new_process_starts_without_strikes_only_where_that_is_opted_in() {
         assert_eq!(before.mode, RunMode::Restricted);
         if is_imposed {
             let (tenant, run_id, justification) = (tenant("acme"), run_id.clone(), Vec::new());
-            world.must(admin("acme"), CommandBody::Run(Box::new(RunCommand::SetRunMode { tenant, run_id, mode: RunMode::Restricted, justification })));
+            world.must(
+                admin("acme"),
+                CommandBody::Run(Box::new(RunCommand::SetRunMode {
+                    tenant,
+                    run_id,
+                    mode: RunMode::Restricted,
+                    justification,
+                })),
+            );
         }
         let mut first = Evaluate { run_id: None, ..pay(1) };
         (first.context.conversation.new_process, first.context.conversation.local_node) = (true, local_node);
@@ -257,9 +307,16 @@ fn a_modified_call_resumes_as_modified_once_and_only_for_its_executor() {
         let request = world.command(caller, evaluate(Evaluate { subject: Some("agent-1".into()), ..pay(900) }));
         world.send_command(request.clone());
         let resumed = last_decision(&world);
-        assert_eq!((resumed.verdict, &resumed.codes[..], resumed.effects.call.as_ref()), (Compute, &[Resumed][..], Some(&id)));
+        assert_eq!(
+            (resumed.verdict, &resumed.codes[..], resumed.effects.call.as_ref()),
+            (Compute, &[Resumed][..], Some(&id))
+        );
         if request.caller != me() {
-            let redeem = ExecutionCommand::RedeemEvaluated { evaluated: request.request_id, subject: Some("agent-1".into()), audience: None };
+            let redeem = ExecutionCommand::RedeemEvaluated {
+                evaluated: request.request_id,
+                subject: Some("agent-1".into()),
+                audience: None,
+            };
             assert_eq!(execute(&mut world, request.caller.clone(), redeem), (Deny, vec![AudienceMismatch]));
         }
         request
@@ -275,7 +332,15 @@ fn quarantine_stops_a_resume() {
     let mut world = world_at(13, SOURCE);
     assert!(runs(&mut world, pay(10), Completion::Suspended));
     let (tenant, run_id, justification) = (tenant("acme"), "run-1".into(), Vec::new());
-    world.must(admin("acme"), CommandBody::Run(Box::new(RunCommand::SetRunMode { tenant, run_id, mode: RunMode::Quarantined, justification })));
+    world.must(
+        admin("acme"),
+        CommandBody::Run(Box::new(RunCommand::SetRunMode {
+            tenant,
+            run_id,
+            mode: RunMode::Quarantined,
+            justification,
+        })),
+    );
     denied(&decide(&mut world, pay(10)), &[RunQuarantined]);
 }
 

@@ -86,6 +86,7 @@ fn only_nodes_record_counts_and_none_is_empty_or_of_an_unknown_reader() {
 #[test]
 fn a_monitor_may_give_no_command() {
     let mut world = monitors_and_counts();
+    crate::call_lifecycle::upgrade(&mut world, 13);
     let bodies = random::FIXED[0].sent.iter().map(|command| &command.body);
     let one_of_each: std::collections::BTreeMap<_, _> = bodies.map(|body| (body.name(), body)).collect();
     assert!(one_of_each.len() > 30);

@@ -316,7 +316,7 @@ fn a_changed_record_of_each_kind_is_found() {
     let unseen = |found: &BTreeSet<String>| -> BTreeSet<&str> {
         EventBody::KINDS.iter().copied().filter(|kind| !found.contains(*kind)).collect()
     };
-    let scripted: [fn() -> World; 8] = [
+    let scripted: [fn() -> World; 9] = [
         corners,
         crate::issuers::short_exchange,
         crate::signed_approvals::short_signing,
@@ -324,6 +324,7 @@ fn a_changed_record_of_each_kind_is_found() {
         crate::readers::monitors_and_counts,
         crate::retention::short_retention,
         crate::version_8::archived,
+        || crate::call_lifecycle::with_every_command(World::ready(13)),
         || grants_world(3, 160),
     ];
     let random = (1..=4).flat_map(|seed| [(seed, &ADMINISTRATION[..]), (seed, &AGENTS[..])]);

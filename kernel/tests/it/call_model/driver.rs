@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use assent_kernel::bundle::bundle_hash;
 use assent_kernel::command::{
-    ApprovalAction, ApprovalCommand, Caller, Command, CommandBody, Complete, Completion, ControlCommand, Evaluate, ExecutionCommand,
-    KillTarget, OfferedSource, QuestionAnswer, Redeem, Role, RunRequest,
+    ApprovalAction, ApprovalCommand, Caller, Command, CommandBody, Complete, Completion, ControlCommand, Evaluate,
+    ExecutionCommand, KillTarget, OfferedSource, QuestionAnswer, Redeem, Role, RunRequest,
 };
 use assent_kernel::decide::request_hash;
 use assent_kernel::event::{END_USER_ROLE, EventBody, INPUT_ROLE, REPLACEMENT_ROLE};
@@ -47,6 +47,8 @@ pub struct Driver {
     handles: BTreeMap<usize, Handle>,
     /// The amounts that decisions have put in the place of the agent's.
     replacements: BTreeMap<Seq, Vec<u8>>,
+    /// The amount in each payload of arguments.
+    pub amounts: BTreeMap<Hash, i64>,
     pub executions: BTreeMap<usize, Execution>,
 }
 
@@ -54,9 +56,20 @@ fn inputs(amount: i64) -> Vec<u8> {
     format!(r#"{{"amount":{amount}}}"#).into_bytes()
 }
 
+fn amount(inputs: &[u8]) -> Option<i64> {
+    serde_json::from_slice::<serde_json::Value>(inputs).ok()?["amount"].as_i64()
+}
+
 impl Driver {
     pub fn new(world: &mut World, of: &'static str, version: u32) -> Driver {
-        let mut driver = Driver { tenant: of, version, handles: BTreeMap::new(), replacements: BTreeMap::new(), executions: BTreeMap::new() };
+        let mut driver = Driver {
+            tenant: of,
+            version,
+            handles: BTreeMap::new(),
+            replacements: BTreeMap::new(),
+            amounts: BTreeMap::new(),
+            executions: BTreeMap::new(),
+        };
         world.must(operator(), new_tenant(of));
         world.must(operator(), credential_of(&admin(of)));
         world.must(admin(of), register(of, AGENT));
@@ -83,7 +96,8 @@ impl Driver {
                 let mut asked = Evaluate { run_id: origin.run.clone(), inputs: inputs(*amount), ..call("refund", "") };
                 if self.version >= 13 {
                     let (claimed, known) = (&mut asked.context.conversation, CONVERSATIONS[origin.conversation]);
-                    (claimed.end_user, claimed.hidden_parameters) = (known.user.map(str::to_owned), known.hides_parameters);
+                    (claimed.end_user, claimed.hidden_parameters) =
+                        (known.user.map(str::to_owned), known.hides_parameters);
                 }
                 let command = world.command(self.agent(), evaluate(asked));
                 self.handles.entry(at).or_default().first.get_or_insert_with(|| command.clone());
@@ -99,7 +113,12 @@ impl Driver {
             Step::Settle { call } => {
                 let Redeem { decision_id, seq, .. } = self.handles[call].token.clone().unwrap().0;
                 self.executions.get_mut(call).unwrap().may_have_paid = false;
-                CommandBody::Execution(Box::new(ExecutionCommand::Settle { decision_id, seq, status: Completion::Failure, justification }))
+                CommandBody::Execution(Box::new(ExecutionCommand::Settle {
+                    decision_id,
+                    seq,
+                    status: Completion::Failure,
+                    justification,
+                }))
             }
             Step::Erase { call } => {
                 let (seq, commitment) = self.handles[call].erasable;
@@ -108,7 +127,10 @@ impl Driver {
             Step::Activate { policy, revision } => {
                 let source = policy.source(*revision).into_bytes();
                 let bundle_hash = bundle_hash(&source);
-                world.must(admin(self.tenant), CommandBody::OfferBundle(OfferedSource { tenant: tenant.clone(), source }));
+                world.must(
+                    admin(self.tenant),
+                    CommandBody::OfferBundle(OfferedSource { tenant: tenant.clone(), source }),
+                );
                 CommandBody::ActivateBundle { tenant, environment: "prod".into(), bundle_hash }
             }
             Step::Switch { switch, engaged } => {
@@ -120,7 +142,10 @@ impl Driver {
                 control(ControlCommand::KillSwitch { tenant, target, engaged: *engaged, justification })
             }
             Step::CloseRun { run } => {
-                world.must(self.agent(), CommandBody::CloseRun(RunRequest { run_id: run.clone(), subject: None, parent_run_id: None }));
+                world.must(
+                    self.agent(),
+                    CommandBody::CloseRun(RunRequest { run_id: run.clone(), subject: None, parent_run_id: None }),
+                );
                 return Effect::Nothing;
             }
         };
@@ -135,6 +160,12 @@ impl Driver {
         let mut opened = None;
         for entry in &applied.entries {
             let recorded = Recorded::read(&entry.leaf).unwrap();
+            self.amounts.extend(
+                entry
+                    .payloads
+                    .iter()
+                    .filter_map(|payload| Some((payload.commitment, amount(&payload.open().ok()?.bytes)?))),
+            );
             match &recorded.body {
                 Some(EventBody::ApprovalRequested(body)) => opened = Some(body.approval.clone()),
                 Some(EventBody::Decision(_)) => {
@@ -155,7 +186,9 @@ impl Driver {
     fn call(&mut self, world: &mut World, command: Command, at: usize, conduct: Conduct) -> Effect {
         let CommandBody::Evaluate(mut asked) = command.body.clone() else { unreachable!() };
         let answer = self.send(world, command, at);
-        let CommandAnswer::Decided { seq, decision_id, request_salt, terms, codes, .. } = answer else { panic!("{answer:?}") };
+        let CommandAnswer::Decided { seq, decision_id, request_salt, terms, codes, .. } = answer else {
+            panic!("{answer:?}")
+        };
         match terms.effective {
             Verdict::Deny => return Effect::Stops,
             Verdict::Escalate => return Effect::Waits,
@@ -163,7 +196,7 @@ impl Driver {
             Verdict::Allow => {}
         }
         let request_hash = request_hash(&tenant(self.tenant), Some(AGENT), &asked, terms.tool_schema.as_ref());
-        let amount = serde_json::from_slice::<serde_json::Value>(&asked.inputs).unwrap()["amount"].as_i64().unwrap();
+        let amount = amount(&asked.inputs).unwrap();
         let token = Some((Redeem { decision_id, seq, request_hash, request_salt, audience: None }, amount));
         let earlier = core::mem::replace(&mut self.handles.get_mut(&at).unwrap().token, token);
         if conduct == Conduct::Hold && !codes.contains(&ReasonCode::Resumed) {
@@ -184,7 +217,8 @@ impl Driver {
             return Effect::Stops;
         }
         let day = world.clock / (86_400 * SECOND);
-        self.executions.entry(at).or_insert(Execution { amount, day, may_have_paid: true }).may_have_paid = conduct != Conduct::Fail;
+        self.executions.entry(at).or_insert(Execution { amount, day, may_have_paid: true }).may_have_paid =
+            conduct != Conduct::Fail;
         let status = match conduct {
             Conduct::Succeed | Conduct::Hold => Completion::Success,
             Conduct::Fail => Completion::Failure,
@@ -193,7 +227,18 @@ impl Driver {
             Conduct::Crash => return Effect::Runs(amount),
         };
         let (content_type, (output, taint, fulfilled)) = ("application/json".into(), Default::default());
-        let complete = Complete { decision_id, seq, status, duration_ms: 1, content_type, output, redacted: None, taint, fulfilled, usage: None };
+        let complete = Complete {
+            decision_id,
+            seq,
+            status,
+            duration_ms: 1,
+            content_type,
+            output,
+            redacted: None,
+            taint,
+            fulfilled,
+            usage: None,
+        };
         let answer = world.send(self.agent(), CommandBody::Execution(Box::new(ExecutionCommand::Complete(complete))));
         assert!(matches!(answer, CommandAnswer::Ruled { verdict: Verdict::Allow, .. }), "{answer:?}");
         Effect::Runs(amount)
@@ -207,12 +252,21 @@ impl Driver {
             Vote::Ask => ApprovalAction::RequestMoreInfo,
         };
         let approval = self.handles[&at].approval.clone();
-        let body = ApprovalCommand { approval: approval.clone(), action, conditions: Vec::new(), justification: b"why?".to_vec() };
+        let body = ApprovalCommand {
+            approval: approval.clone(),
+            action,
+            conditions: Vec::new(),
+            justification: b"why?".to_vec(),
+        };
         let command = world.command(self.approver(approver), CommandBody::Approval(Box::new(body)));
         let counted = ("counted".to_owned(), "true".to_owned());
-        let is_counted = matches!(self.send(world, command, at), CommandAnswer::Ruled { details, .. } if details.contains(&counted));
+        let is_counted =
+            matches!(self.send(world, command, at), CommandAnswer::Ruled { details, .. } if details.contains(&counted));
         if is_counted && vote == Vote::Ask && self.version >= 13 {
-            world.must(self.agent(), CommandBody::AnswerQuestion(Box::new(QuestionAnswer::new(approval, None, b"so".to_vec()))));
+            world.must(
+                self.agent(),
+                CommandBody::AnswerQuestion(Box::new(QuestionAnswer::new(approval, None, b"so".to_vec()))),
+            );
         }
         Effect::Counted(is_counted)
     }

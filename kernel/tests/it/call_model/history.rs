@@ -90,23 +90,48 @@ pub enum Switch {
 /// `back` selects an earlier call that the action applies to, counted from the latest, so that a history stays valid without any of its steps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Action {
-    Call { conversation: usize, amount: i64, conduct: Conduct },
+    Call {
+        conversation: usize,
+        amount: i64,
+        conduct: Conduct,
+    },
     /// Makes an earlier call again, in its own conversation or another.
-    Repeat { back: usize, conversation: Option<usize>, conduct: Conduct },
+    Repeat {
+        back: usize,
+        conversation: Option<usize>,
+        conduct: Conduct,
+    },
     /// Sends the first request of a call that waited again, with its request id.
-    Resend { back: usize, conduct: Conduct },
+    Resend {
+        back: usize,
+        conduct: Conduct,
+    },
     /// Presents a token that was held.
-    Redeem { back: usize },
+    Redeem {
+        back: usize,
+    },
     /// An admin finds that a call without an outcome had no effect.
-    Settle { back: usize },
-    Vote { back: usize, approver: usize, vote: Vote },
-    Erase { back: usize },
+    Settle {
+        back: usize,
+    },
+    Vote {
+        back: usize,
+        approver: usize,
+        vote: Vote,
+    },
+    Erase {
+        back: usize,
+    },
     Activate(Policy),
     /// Engages a switch; the next such action releases it.
     Toggle(Switch),
-    CloseRun { conversation: usize },
+    CloseRun {
+        conversation: usize,
+    },
     /// Multiples of seven minutes never end within a minute of a deadline, and outlast every token.
-    Wait { minutes: u64 },
+    Wait {
+        minutes: u64,
+    },
     Restart,
 }
 
@@ -143,7 +168,11 @@ fn action(dice: &mut Dice, conversations: &[usize], amounts: &[i64]) -> Action {
         52..54 => Action::Settle { back },
         54..81 => {
             let (yes, modify) = (Vote::Approve, Vote::Modify(dice.pick(&[50, 450, 920])));
-            Action::Vote { back, approver: dice.below(3) as usize, vote: dice.pick(&[yes, yes, yes, yes, modify, Vote::Deny, Vote::Deny, Vote::Ask]) }
+            Action::Vote {
+                back,
+                approver: dice.below(3) as usize,
+                vote: dice.pick(&[yes, yes, yes, yes, modify, Vote::Deny, Vote::Deny, Vote::Ask]),
+            }
         }
         81..83 => Action::Erase { back },
         83..89 => Action::Activate(Policy {

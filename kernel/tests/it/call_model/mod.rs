@@ -5,14 +5,18 @@
 //! `ASSENT_SEEDS` sets the number of histories.
 
 mod driver;
+mod export;
 mod history;
 mod model;
+mod views;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use assent_kernel::command::{CommandBody, Genesis};
 use assent_kernel::machine::CommandAnswer;
+use assent_kernel::rules::version_in_force;
 use assent_kernel::state::StateKey;
+use assent_ledger::ids::Time;
 
 use crate::replay::{record, run};
 use crate::support::erasure::{in_leaves, replays_without_erased};
@@ -24,16 +28,18 @@ use model::{Effect, Model, State};
 const TENANTS: [&str; 2] = ["acme", "zeta"];
 const STEPS: usize = 40;
 
-/// The first step whose effect differs from the model's.
+/// The first step whose effect, or after which the reader's view, differs from the model's.
 #[derive(Debug)]
 struct Mismatch {
     step: usize,
     expected: Effect,
     actual: Effect,
+    view: Option<String>,
 }
 
 struct Trial {
     world: World,
+    reader: views::Reader,
     tenants: [(Model, Driver); 2],
 }
 
@@ -42,7 +48,7 @@ impl Trial {
         let mut world = World::new(1);
         world.must(operator(), CommandBody::Genesis(Box::new(Genesis { created: created(version), ..genesis() })));
         let tenants = TENANTS.map(|tenant| (Model::new(), Driver::new(&mut world, tenant, version)));
-        Trial { world, tenants }
+        Trial { world, reader: views::Reader::default(), tenants }
     }
 
     fn play(&mut self, history: &History, mut after_step: impl FnMut(&Trial)) -> Result<(), Mismatch> {
@@ -56,9 +62,15 @@ impl Trial {
                     let (expected, call) = model.apply(&step);
                     let actual = driver.perform(&mut self.world, &step, call.unwrap_or_default());
                     if actual != expected {
-                        return Err(Mismatch { step: number, expected, actual });
+                        return Err(Mismatch { step: number, expected, actual, view: None });
                     }
                 }
+            }
+            self.reader.catch_up(&self.world);
+            let now = Time(self.world.clock);
+            let view = self.tenants.iter().find_map(|(model, driver)| self.reader.difference(now, model, driver));
+            if view.is_some() && version_in_force(&self.world.state) >= 13 {
+                return Err(Mismatch { step: number, expected: Effect::Nothing, actual: Effect::Nothing, view });
             }
             after_step(self);
         }
@@ -87,8 +99,20 @@ impl Trial {
         self.wait(3_003);
         let is_left = |key: &&StateKey| {
             use StateKey::*;
-            matches!(key, Approval(..) | ApprovalDetails(..) | ApprovedDecision(..) | DecisionStatus(..) | EndUsers(..) | LeaseIndex(..)
-                | PendingCall(..) | PendingPayload(..) | RefusedCall(..) | StandingApproval(..) | SuspendedCalls(..))
+            matches!(
+                key,
+                Approval(..)
+                    | ApprovalDetails(..)
+                    | ApprovedDecision(..)
+                    | DecisionStatus(..)
+                    | EndUsers(..)
+                    | LeaseIndex(..)
+                    | PendingCall(..)
+                    | PendingPayload(..)
+                    | RefusedCall(..)
+                    | StandingApproval(..)
+                    | SuspendedCalls(..)
+            )
         };
         self.wait(1_505);
         let left: Vec<_> = self.world.state.records().map(|(key, _)| key).filter(is_left).collect();
@@ -153,7 +177,8 @@ fn the_kernel_follows_the_model_in_odd_histories() {
 /// A history without what version 12 would refuse.
 fn for_version_12(mut history: History) -> History {
     history.retain(|(_, action)| match action {
-        Action::Call { conversation, conduct, .. } | Action::Repeat { conversation: Some(conversation), conduct, .. } => {
+        Action::Call { conversation, conduct, .. }
+        | Action::Repeat { conversation: Some(conversation), conduct, .. } => {
             CONVERSATIONS[*conversation].user.is_none() && *conduct != Conduct::Suspend
         }
         Action::Repeat { conduct, .. } | Action::Resend { conduct, .. } => *conduct != Conduct::Suspend,
@@ -169,11 +194,16 @@ fn fault(history: &History, found: &Mismatch) -> Option<&'static str> {
     let activates = has(|action| matches!(action, Action::Activate(_)));
     let approves = has(|action| matches!(action, Action::Vote { vote: Vote::Approve, .. }));
     let denies = has(|action| matches!(action, Action::Vote { vote: Vote::Deny, .. }));
-    let fails = has(|action| matches!(action, Action::Call { conduct: Conduct::Fail, .. } | Action::Repeat { conduct: Conduct::Fail, .. }));
+    let fails = has(|action| {
+        matches!(action, Action::Call { conduct: Conduct::Fail, .. } | Action::Repeat { conduct: Conduct::Fail, .. })
+    });
     let is_negative = has(|action| matches!(action, Action::Call { amount: ..0, .. }));
+    assert_eq!(found.view, None);
     Some(match (found.expected, found.actual) {
         (Effect::Stops, Effect::Runs(_) | Effect::Waits) if is_negative => "a negative amount lifts the cap",
-        (Effect::Stops, Effect::Runs(_) | Effect::Waits) if denies && activates => "a refusal is lost after an activation",
+        (Effect::Stops, Effect::Runs(_) | Effect::Waits) if denies && activates => {
+            "a refusal is lost after an activation"
+        }
         (Effect::Runs(_), Effect::Stops) if approves && history.len() == 3 => "an approved call is charged twice",
         (Effect::Runs(_) | Effect::Waits, Effect::Stops) if fails && !approves => "failed calls use up the sum",
         (Effect::Counted(true), Effect::Counted(false)) if activates => "an activation voids a request",

@@ -116,31 +116,49 @@ impl Model {
 
     /// The step that an action stands for; `None` if it applies to nothing.
     pub fn resolve(&self, action: Action) -> Option<Step> {
-        let pick = |back: usize, fits: &dyn Fn(&Call) -> bool| (0..self.calls.len()).rev().filter(|at| fits(&self.calls[*at])).nth(back);
+        let pick = |back: usize, fits: &dyn Fn(&Call) -> bool| {
+            (0..self.calls.len()).rev().filter(|at| fits(&self.calls[*at])).nth(back)
+        };
         Some(match action {
-            Action::Call { conversation, amount, conduct } => Step::Call { origin: self.origin(conversation), amount, conduct },
+            Action::Call { conversation, amount, conduct } => {
+                Step::Call { origin: self.origin(conversation), amount, conduct }
+            }
             Action::Repeat { back, conversation, conduct } => {
                 let call = &self.calls[pick(back, &|call| call.has_waited || call.state == State::Suspended)?];
-                Step::Call { origin: self.origin(conversation.unwrap_or(call.first.conversation)), amount: call.requested, conduct }
+                Step::Call {
+                    origin: self.origin(conversation.unwrap_or(call.first.conversation)),
+                    amount: call.requested,
+                    conduct,
+                }
             }
             // The ledger remembers a request id for a day, and an approval serves the conversation that last asked for it.
             Action::Resend { back, conduct } => {
                 let fits = |call: &Call| {
-                    call.has_waited && self.now < call.created + 1_400 && !self.is_closed(&call.first)
+                    call.has_waited
+                        && self.now < call.created + 1_400
+                        && !self.is_closed(&call.first)
                         && call.request.as_ref().is_none_or(|request| request.origin == call.first)
                 };
                 Step::Resend { call: pick(back, &fits)?, conduct }
             }
             Action::Redeem { back } => Step::Redeem { call: pick(back, &|call| call.has_token)? },
-            Action::Settle { back } => Step::Settle { call: pick(back, &|call| matches!(call.state, State::Running | State::Unknown))? },
+            Action::Settle { back } => {
+                Step::Settle { call: pick(back, &|call| matches!(call.state, State::Running | State::Unknown))? }
+            }
             Action::Vote { back, approver, vote } => {
                 let fits = |call: &Call| call.has_waited && (call.state != State::Expired || call.request.is_none());
                 Step::Vote { call: pick(back, &fits)?, approver, vote }
             }
-            Action::Erase { back } => Step::Erase { call: pick(back, &|call| matches!(call.state, State::Waiting | State::Approved) && call.charged.is_none())? },
+            Action::Erase { back } => Step::Erase {
+                call: pick(back, &|call| {
+                    matches!(call.state, State::Waiting | State::Approved) && call.charged.is_none()
+                })?,
+            },
             Action::Activate(policy) => Step::Activate { policy, revision: self.revision + 1 },
             Action::Toggle(switch) => Step::Switch { switch, engaged: !self.engaged.contains(&switch) },
-            Action::CloseRun { conversation } => Step::CloseRun { run: self.origin(conversation).run.filter(|run| self.open.contains(run))? },
+            Action::CloseRun { conversation } => {
+                Step::CloseRun { run: self.origin(conversation).run.filter(|run| self.open.contains(run))? }
+            }
             Action::Wait { .. } | Action::Restart => return None,
         })
     }
@@ -150,9 +168,13 @@ impl Model {
         match *step {
             Step::Call { ref origin, amount, conduct } => return self.call(origin, amount, conduct),
             Step::Resend { call, conduct } => return (self.resend(call, conduct), Some(call)),
-            Step::Redeem { call } if self.calls[call].state == State::Allowed => return (self.run(call, Conduct::Succeed), Some(call)),
+            Step::Redeem { call } if self.calls[call].state == State::Allowed => {
+                return (self.run(call, Conduct::Succeed), Some(call));
+            }
             Step::Redeem { call } => return (Effect::Stops, Some(call)),
-            Step::Vote { call, approver, vote } => return (Effect::Counted(self.vote(call, approver, vote)), Some(call)),
+            Step::Vote { call, approver, vote } => {
+                return (Effect::Counted(self.vote(call, approver, vote)), Some(call));
+            }
             Step::Settle { call } => (self.calls[call].state, self.calls[call].charged) = (State::Failure, None),
             Step::Erase { call } => self.end(call, State::Expired),
             Step::Activate { policy, revision } => (self.policy, self.revision) = (policy, revision),
@@ -160,7 +182,9 @@ impl Model {
             Step::Switch { switch, engaged: true } => {
                 self.engaged.push(switch);
                 for call in &mut self.calls {
-                    if switch == Switch::Agent && matches!(call.state, State::Waiting | State::Approved | State::Allowed) {
+                    if switch == Switch::Agent
+                        && matches!(call.state, State::Waiting | State::Approved | State::Allowed)
+                    {
                         (call.state, call.request) = (State::Expired, None);
                     }
                     call.void();
@@ -180,7 +204,9 @@ impl Model {
             if !call.has_started {
                 call.charged = None;
             }
-            if matches!(call.state, State::Waiting | State::Approved) && call.request.as_ref().unwrap().deadline <= self.now {
+            if matches!(call.state, State::Waiting | State::Approved)
+                && call.request.as_ref().unwrap().deadline <= self.now
+            {
                 (call.state, call.request) = (State::Expired, None);
             }
         }
@@ -259,20 +285,25 @@ impl Model {
         let (call, request) = (&self.calls[at], self.calls[at].request.as_ref().unwrap());
         request.revision != self.revision
             && !self.is_stopped(origin)
-            && (call.requested >= self.policy.limit || self.verdict(origin, call.requested, request.required) == State::Waiting)
+            && (call.requested >= self.policy.limit
+                || self.verdict(origin, call.requested, request.required) == State::Waiting)
     }
 
     fn call(&mut self, origin: &Origin, amount: i64, conduct: Conduct) -> (Effect, Option<usize>) {
         if self.engaged.is_empty() {
             self.open.extend(origin.run.clone());
         }
-        let open = self.find(origin, amount, |call| matches!(call.state, State::Waiting | State::Approved | State::Allowed));
+        let open =
+            self.find(origin, amount, |call| matches!(call.state, State::Waiting | State::Approved | State::Allowed));
         if let Some(at) = open.filter(|at| self.calls[*at].state != State::Waiting) {
             return (self.start(at, origin, conduct), open);
         }
         let user = |origin: &Origin| CONVERSATIONS[origin.conversation].user;
-        let is_same = |call: &Call| call.origin.run == origin.run && user(&call.origin) == user(origin) && call.requested == amount;
-        let suspended = (0..self.calls.len()).filter(|at| self.calls[*at].state == State::Suspended && is_same(&self.calls[*at]));
+        let is_same = |call: &Call| {
+            call.origin.run == origin.run && user(&call.origin) == user(origin) && call.requested == amount
+        };
+        let suspended =
+            (0..self.calls.len()).filter(|at| self.calls[*at].state == State::Suspended && is_same(&self.calls[*at]));
         if let Some(at) = suspended.min_by_key(|at| self.calls[*at].suspension) {
             return (self.run(at, conduct), Some(at));
         }
@@ -318,7 +349,8 @@ impl Model {
     fn decide(&mut self, at: usize, origin: &Origin, conduct: Conduct) -> Effect {
         self.end(at, State::Denied);
         let amount = self.calls[at].requested;
-        let is_refused = self.find(origin, amount, |call| call.state == State::Refused && call.until > self.now).is_some();
+        let is_refused =
+            self.find(origin, amount, |call| call.state == State::Refused && call.until > self.now).is_some();
         match self.verdict(origin, amount, 0) {
             State::Waiting if !is_refused => self.open_request(at, origin, None),
             State::Allowed if !is_refused => self.allow(at, origin, amount, conduct),
@@ -343,7 +375,15 @@ impl Model {
 
     fn open_request(&mut self, at: usize, origin: &Origin, modified: Option<i64>) -> Effect {
         let (scope, revision, required) = (self.scope(origin), self.revision, self.policy.approvers);
-        let request = Request { origin: origin.clone(), scope, revision, required, votes: BTreeSet::new(), modified, deadline: self.now + 60 };
+        let request = Request {
+            origin: origin.clone(),
+            scope,
+            revision,
+            required,
+            votes: BTreeSet::new(),
+            modified,
+            deadline: self.now + 60,
+        };
         let call = &mut self.calls[at];
         (call.state, call.request, call.has_waited) = (State::Waiting, Some(request), true);
         Effect::Waits
@@ -380,13 +420,17 @@ impl Model {
         let call = self.calls[at].clone();
         let Some(mut request) = call.request else { return false };
         match (call.state, vote) {
+            (State::Waiting, _) if self.engaged.contains(&Switch::Tenant) && vote != Vote::Deny => {}
             (State::Waiting, _) if !self.engaged.is_empty() => self.end(at, State::Expired),
             (State::Waiting | State::Approved | State::Allowed, Vote::Deny) => {
-                (self.calls[at].state, self.calls[at].charged, self.calls[at].until) = (State::Refused, None, self.now + 10);
+                (self.calls[at].state, self.calls[at].charged, self.calls[at].until) =
+                    (State::Refused, None, self.now + 10);
                 return true;
             }
             (State::Waiting, Vote::Ask) => return true,
-            (State::Waiting, _) if self.is_superseded(at, &request.origin) => drop(self.decide(at, &request.origin, Conduct::Hold)),
+            (State::Waiting, _) if self.is_superseded(at, &request.origin) => {
+                drop(self.decide(at, &request.origin, Conduct::Hold))
+            }
             (State::Waiting, _) => {
                 if let Vote::Modify(amount) = vote {
                     (request.votes, request.modified) = (BTreeSet::new(), Some(amount));

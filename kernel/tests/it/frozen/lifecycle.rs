@@ -24,7 +24,9 @@ pub fn events() -> Vec<EventBody> {
     let firsts = events_of_calls::all().into_iter().filter(|body| kinds.insert(body.kind()));
     let extended = firsts.filter_map(|mut body| {
         match &mut body {
-            EventBody::Decision(body) => (body.effects.call, body.effects.resumes) = (some("call-id"), Some(Seq(1_301))),
+            EventBody::Decision(body) => {
+                (body.effects.call, body.effects.resumes) = (some("call-id"), Some(Seq(1_301)))
+            }
             EventBody::ToolRequest(body) => body.call = some("call-id"),
             EventBody::ToolResponse(body) => body.call = some("call-id"),
             EventBody::TokenExpired(body) => body.tokens[0].call = some("call-id"),
@@ -40,14 +42,17 @@ pub fn events() -> Vec<EventBody> {
 
 pub fn records() -> Vec<(StateKey, Record)> {
     let is_outstanding = |(key, _): &(StateKey, Record)| matches!(key, StateKey::Outstanding(_));
-    let Some((key, Record::Outstanding(mut call))) = records_of_calls::all().into_iter().find(is_outstanding) else { panic!() };
+    let Some((key, Record::Outstanding(mut call))) = records_of_calls::all().into_iter().find(is_outstanding) else {
+        panic!()
+    };
     let mut progress = CallProgress::default();
     (progress.id, progress.payloads) = ("call-id".into(), vec![("role".into(), b"bytes".to_vec())]);
     (progress.is_erased, progress.suspensions) = (true, 31);
     (progress.suspended_until, progress.executor) = (Some(Time(32)), some("executor"));
     (call.call, call.progress) = ([33; 16], progress);
     let mut details = ApprovalDetailsRecord::default();
-    (details.binding, details.is_grant, details.question, details.answer) = (Some(Binding::Run), true, Some(Seq(12)), Some(Seq(13)));
+    (details.binding, details.is_grant, details.question, details.answer) =
+        (Some(Binding::Run), true, Some(Seq(12)), Some(Seq(13)));
     let (mut users, mut suspended) = (EndUsersRecord::default(), SuspendedCallsRecord::default());
     users.aliases.push(("end-user".into(), "alias".into()));
     suspended.calls.push(([12; 16], Seq(13)));

@@ -100,6 +100,7 @@ const ADVICE: &[(ReasonCode, &str)] = &[
     (CapabilityNotGrantable, "Request no more than the bundle grants the subject."),
     (DelegationTooDeep, "Shorten the delegation chain."),
     (RateExceeded, "Wait and retry; the allowance refills over time."),
+    (TooManyWaiting, "Wait until approvers have voted, or raise `approvals.max_waiting` in the policy."),
     (BudgetExceeded, "Wait for the budget's next period, or raise the budget in the policy."),
     (CallerBudgetExceeded, "Raise or omit the budget in the request."),
     (
@@ -154,6 +155,7 @@ const ADVICE: &[(ReasonCode, &str)] = &[
     (MemoryAllowed, "Nothing; the access is recorded."),
     (MessageAccepted, "Nothing; deliver the message."),
     (CapabilityGranted, "Make the calls that the lease covers before it expires."),
+    (Resumed, "Nothing; redeem the decision before continuing the call."),
     (AllowedRulesPassed, "Nothing; redeem the decision before acting on it."),
     (AllowlistMatch, "Nothing; redeem the decision before acting on it."),
     (ContractSatisfied, "Nothing; redeem the decision before acting on it."),

@@ -10,6 +10,7 @@ use assent_kernel::decide::Decision;
 use assent_kernel::event::ACCUMULATE_ROLE;
 use assent_kernel::limits::*;
 use assent_kernel::machine::{CommandAnswer, decide_guarded};
+use assent_kernel::rules::version_in_force;
 use assent_kernel::taint::{TaintLabel, TaintSource};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::NodeId;
@@ -101,6 +102,14 @@ fn next_command(world: &mut World, dice: &mut Dice) -> Command {
     match dice.below(8) {
         0 | 1 => (command.caller, command.body) = stretched_call(world, dice),
         2 if !world.seen.approvals.is_empty() => (command.caller, command.body) = vote(world, dice),
+        // From version 13 on, only its repetition starts an approved call.
+        3 if version_in_force(&world.state) >= 13 => {
+            let waited = |answer: &CommandAnswer| matches!(answer, CommandAnswer::Decided { terms, .. } if terms.approval.is_some());
+            let sent = world.sent.iter().zip(&world.answers).rev().filter(|(_, answer)| waited(answer));
+            if let Some((waiting, _)) = sent.take(1 + dice.below(3) as usize).last() {
+                (command.caller, command.body) = (waiting.caller.clone(), waiting.body.clone());
+            }
+        }
         _ if matches!(command.body, CommandBody::Evaluate(_)) => {
             (command.caller, command.body) = stretched_call(world, dice)
         }
@@ -147,7 +156,7 @@ fn arguments(world: &World, dice: &mut Dice) -> String {
 }
 
 fn stretched_call(world: &World, dice: &mut Dice) -> (Caller, CommandBody) {
-    let context = CallContext {
+    let mut context = CallContext {
         span_id: Some(name(dice, "span")),
         on_behalf_of: if once_in(dice, 12) { list(dice, CHAIN_MAX, |_, _| long_subject()) } else { Vec::new() },
         taint: labels(dice),
@@ -157,6 +166,9 @@ fn stretched_call(world: &World, dice: &mut Dice) -> (Caller, CommandBody) {
         fulfils: Some(vec!["notify".into()]),
         ..CallContext::default()
     };
+    if version_in_force(&world.state) >= 13 && once_in(dice, 3) {
+        context.conversation.end_user = Some(padded("user", END_USER_BYTES_MAX + usize::from(once_in(dice, 40))));
+    }
     let run = format!("run-{}-", world.sent.len() / 150);
     let asked = Evaluate {
         environment: dice.pick(&environments()),

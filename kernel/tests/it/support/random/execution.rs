@@ -15,7 +15,8 @@ use super::once_in;
 use super::seen::recent;
 
 /// Suspensions need kernel version 13; `call_model` generates them.
-const OUTCOMES: [Completion; 4] = [Completion::Success, Completion::Failure, Completion::Unknown, Completion::NotObserved];
+const OUTCOMES: [Completion; 4] =
+    [Completion::Success, Completion::Failure, Completion::Unknown, Completion::NotObserved];
 
 /// What redeems a decision, if nothing is to run in the call's place.
 pub fn token_of(command: &Command, answer: &CommandAnswer) -> Option<Redeem> {
