@@ -331,3 +331,20 @@ scenarios:
       - {resolve: {as: tina, approval: asked, action: approve}, expect: {verdict: deny, codes: [APPROVAL_VOID]}}
       - {repeat: {step: asked}, save: again, expect: {verdict: escalate, codes: [APPROVAL_REQUIRED]}}
       - {resolve: {as: tina, approval: again, action: approve}, expect: {verdict: allow, codes: [APPROVED]}}
+  - name: too-many-calls-wait
+    bundle_text: |
+      name: waiting
+      version: "1"
+      tools: [{name: t, class: c, action: a, inputs: {n: {type: integer}}}]
+      principals: [{subject: agent-1, capabilities: [{class: c, actions: [a]}]}]
+      approvals: {max_waiting: 1}
+      rules: [{id: all, match: {}, decision: allow}]
+    baseline_text: |
+      name: baseline
+      version: "1"
+      rules: [{id: ask, match: {tool: t}, decision: escalate}]
+    steps:
+      - {evaluate: {tool: t, args: {n: 1}, run: r1}, expect: {verdict: escalate}}
+      - {evaluate: {tool: t, args: {n: 2}, run: r1}, expect: {verdict: deny, codes: [RATE_EXCEEDED, TOO_MANY_WAITING]}}
+      - {configure: {observe: true}}
+      - {evaluate: {tool: t, args: {n: 2}, run: r1}, expect: {verdict: deny, codes: [RATE_EXCEEDED, TOO_MANY_WAITING]}}

@@ -238,6 +238,7 @@ fn complete(step: &CompleteStep, saved: &BTreeMap<String, Answer>) -> Result<v1:
         None | Some("success") => v1::Completion::Success,
         Some("failure") => v1::Completion::Failure,
         Some("unknown") => v1::Completion::Unknown,
+        Some("suspended") => v1::Completion::Suspended,
         Some(_) => return Err(StepError::UnknownStatus),
     };
     let fulfilled = |kind: &String| {
@@ -319,6 +320,8 @@ fn evaluate(
     })
 }
 
+const END_USER: &str = "end_user=";
+
 fn context(step: &EvaluateStep, saved: &BTreeMap<String, Answer>) -> Result<v1::CallContext, StepError> {
     let parent_decision = match &step.parent {
         Some(name) => decided(saved, name)?.id.clone().unwrap_or_default(),
@@ -335,7 +338,14 @@ fn context(step: &EvaluateStep, saved: &BTreeMap<String, Answer>) -> Result<v1::
         parent_decision,
         on_behalf_of: step.on_behalf_of.clone(),
         taint: labels(&step.taint),
-        source_labels: step.source_labels.clone(),
+        // `EvaluateStep` cannot gain a field without breaking programs that build one. No real label contains `=`.
+        end_user: step
+            .source_labels
+            .iter()
+            .find_map(|label| label.strip_prefix(END_USER))
+            .unwrap_or_default()
+            .to_owned(),
+        source_labels: step.source_labels.iter().filter(|label| !label.starts_with(END_USER)).cloned().collect(),
         orm_risk_score_milli: step.risk_milli,
         budgets: Some(v1::CallerBudgets {
             tokens_remaining: step.budgets.get("tokens").copied(),

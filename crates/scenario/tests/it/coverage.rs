@@ -37,7 +37,7 @@ const NO_RULE: &[(u16, u16, &str)] = &[
     (801, 801, "orchestration rules make things stricter; the bundle knows none that is only tried"),
     (903, 904, "budgets and Rego, as above"),
     (905, 905, "what a rule that is only tried asks for nobody can approve"),
-    (906, 910, "leases, tokens, memory and messages are not up to rules"),
+    (906, 911, "leases, tokens, memory and messages are not up to rules"),
 ];
 
 /// Coverage of the cases: the reason codes that they assert, by mode.
