@@ -70,7 +70,7 @@ def test_on_a_phone_a_delegated_call_is_questioned_and_denied(visit: Visit, tena
     button(page, "Ask back").tap()
     page.get_by_label("Question").fill("Whose account is this?")
     page.wait_for_timeout(DOUBLE_TAP_MS)
-    button(page, "Record question").tap()
+    button(page, "Send question").tap()
     expect(page.get_by_role("region", name="Votes")).to_contain_text("ada@dunmore.example asked for more information")
 
     button(page, "Deny").tap()
@@ -82,11 +82,46 @@ def test_on_a_phone_a_delegated_call_is_questioned_and_denied(visit: Visit, tena
     page.wait_for_timeout(DOUBLE_TAP_MS)
     button(page, "Deny call").tap()
     expect(page.locator(".decision-bar")).to_contain_text("Denied.")
-    assert [tenant.payload(vote, "justification") for vote in votes(tenant)] == [
-        "Whose account is this?",
-        "wrong account",
-    ]
+    question, denial = votes(tenant)
+    assert tenant.payload(question, "question") == "Whose account is this?"
+    assert tenant.payload(denial, "justification") == "wrong account"
     assert "Use the account on file." in tenant.call("payouts.send", payout(90000), **delegated)["detail"]
+
+
+def test_an_approval_is_found_again_and_withdrawn_until_its_call_starts(visit: Visit, tenant: Tenant) -> None:
+    withdrawn, started = (tenant.ask("payouts.send", payout(cents)) for cents in (90000, 91000))
+    for approval in (withdrawn, started):
+        tenant.vote("approver2", approval, "approve")
+    page = visit(tenant, "approver", "/approvals")
+    approved = page.get_by_role("region", name="Approved calls")
+    approved.get_by_role("link").filter(has_text="90000").click()
+    button(page, "Withdraw approval").click()
+    assert_accessible(page)
+    page.get_by_label("Reason").fill("wrong account")
+    button(page, "Withdraw").click()
+    expect(page.locator(".decision-bar")).to_contain_text("Withdrawn.")
+    assert tenant.call("payouts.send", payout(90000))["verdict"] == "deny"
+
+    expect(approved).to_contain_text("1 approved, not started")
+    approved.get_by_role("link").click()
+    expect(button(page, "Withdraw approval")).to_be_visible()
+    tenant.call("payouts.send", payout(91000), run="claim-2")
+    expect(page.locator(".decision-bar")).to_contain_text("The call ran and succeeded.")
+    expect(button(page, "Withdraw approval")).to_have_count(0)
+    expect(approved).to_have_count(0)
+
+
+def test_the_end_user_and_the_agents_answer_are_shown_as_its_claims(visit: Visit, tenant: Tenant) -> None:
+    approval = tenant.ask("payouts.send", payout(90000), context={"end_user": "<b>lena</b>"})
+    tenant.vote("approver2", approval, "request-more-info", justification="Is there a receipt?")
+    page = visit(tenant, "approver", f"/approvals/{approval}")
+    for fact in ("<b>lena</b>", "as the agent claims", "for this end user only"):
+        expect(page.locator(".request-head")).to_contain_text(fact)
+    card = page.get_by_role("region", name="Question to the agent")
+    expect(card).to_contain_text("The agent has not answered.")
+    tenant.post("claims-1", f"approvals/{approval}/answer", answer="<i>Yes</i>\u202e")
+    expect(card.locator("blockquote")).to_have_text(["Is there a receipt?", "<i>Yes</i>U+202E"])
+    assert_accessible(page)
 
 
 def test_modifying_follows_the_schema_and_locks_other_arguments(visit: Visit, tenant: Tenant) -> None:

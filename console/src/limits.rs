@@ -51,7 +51,7 @@ pub const INBOX_MAX: usize = 500;
 pub const INBOX_PAGES_MAX: usize = 20;
 /// Characters of a call's arguments in the inbox.
 pub const PREVIEW_CHARS: usize = 200;
-/// Most entries of one type that are searched for those of an approval.
+/// Most requests of a run that are searched for an approval.
 pub const APPROVAL_ENTRIES_MAX: u64 = 2000;
 /// Longest wait for one node's status on the Cluster page.
 pub const NODE_TIMEOUT: Duration = Duration::from_secs(2);

@@ -14,7 +14,7 @@ fn page_at(tenant: &str, name: &str) -> v1::ListRequest {
     v1::ListRequest { tenant: tenant.to_owned(), after, limit: 1, ..Default::default() }
 }
 
-/// An approval, with its arguments if it is pending and the client may read them.
+/// An approval, with its arguments if its call has not started and the client may read them.
 pub async fn approval(client: &Client, tenant: &str, id: &str) -> Result<v1::ApprovalInfo, ApiError> {
     let page = client.approvals(page_at(tenant, id), deadline()).await?;
     page.approvals.into_iter().find(|approval| approval.approval_id == id).ok_or_else(|| {

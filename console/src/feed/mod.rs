@@ -1,5 +1,6 @@
 //! The ledger's entries as the index and the notifier consume them: in batches, from a saved position, with a check that the history is the same.
 
+pub(crate) mod body;
 pub(crate) mod database;
 mod limits;
 pub(crate) mod notice;
@@ -73,10 +74,13 @@ pub(crate) struct Batch {
     pub(crate) is_live: bool,
     /// Whether more entries are probably waiting.
     pub(crate) is_full: bool,
+    /// Whether the ledger has skipped expired entries among them.
+    pub(crate) has_gaps: bool,
 }
 
 enum Message {
-    Entry(EntryRecord),
+    /// With whether the listing has skipped expired entries so far.
+    Entry(EntryRecord, bool),
     Live,
     Failed(FeedError),
 }
@@ -116,16 +120,19 @@ impl Feed {
             tokio::time::sleep(BATCH_DELAY).await;
         }
         messages.extend(std::iter::from_fn(|| self.messages.try_recv().ok()).take(BATCH_ENTRIES));
-        let mut records = Vec::with_capacity(messages.len());
+        let (mut records, mut has_gaps) = (Vec::with_capacity(messages.len()), false);
         for message in messages {
             match message {
-                Message::Entry(record) => records.push(record),
+                Message::Entry(record, follows_gap) => {
+                    records.push(record);
+                    has_gaps |= follows_gap;
+                }
                 Message::Live => self.is_live = true,
                 // The dropped entries follow the consumer's mark, so it reads them again.
                 Message::Failed(error) => return Err(error),
             }
         }
-        Ok(Batch { is_live: self.is_live, is_full: records.len() >= BATCH_ENTRIES / 2, records })
+        Ok(Batch { is_live: self.is_live, is_full: records.len() >= BATCH_ENTRIES / 2, records, has_gaps })
     }
 }
 
@@ -173,7 +180,7 @@ async fn read(
         }
         while let Some(record) = entries.next().await? {
             from_seq = record.seq.saturating_add(1);
-            if sender.send(Message::Entry(record)).await.is_err() {
+            if sender.send(Message::Entry(record, entries.first_expired().is_some())).await.is_err() {
                 return Ok(());
             }
         }

@@ -1,10 +1,12 @@
 //! Notices: the entries that people are told about, in a webhook, a chat or the browser. A notice never contains a payload.
 
+use assent_calls::kind;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
-use assent_ledger::json::Value;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
+
+use super::body::Body;
 
 /// Characters that are encoded in a link. Every character with a meaning in a chat's markup is among them.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.');
@@ -120,92 +122,35 @@ impl NoticeReader {
     }
 
     /// The notice that this entry completes.
-    pub(crate) fn read(&mut self, entry: &EntryView<'_>, leaf_hash: &[u8]) -> Option<Notice> {
+    pub(crate) fn read(&mut self, entry: &EntryView<'_>, body: Body<'_>, leaf_hash: &[u8]) -> Option<Notice> {
         let notice = |kind| Notice::of(kind, entry, leaf_hash);
         let actor = || entry.actor.as_deref().map(str::to_owned);
         match entry.kind {
-            "assent.approval.requested" => {
-                let body = entry.body_value().ok()?;
-                self.request.replace(Notice {
-                    agent: text(&body, "subject"),
-                    tool: text(&body, "tool"),
-                    approval: text(&body, "approval"),
-                    expires: body.get("expires").and_then(Value::as_decimal).map(Time),
-                    ..notice(NoticeType::ApprovalRequested)
-                })
-            }
-            "dare.policy.decision" => {
+            kind::APPROVAL_REQUESTED => self.request.replace(Notice {
+                agent: body.owned("subject"),
+                tool: body.owned("tool"),
+                approval: body.owned("approval"),
+                expires: body.number("expires").map(Time),
+                ..notice(NoticeType::ApprovalRequested)
+            }),
+            kind::DECISION => {
                 let request = self.request.take()?;
-                let body = entry.body_value().ok();
-                let shown = body.as_ref().and_then(|body| body.get("rules")?.get("shown")?.as_list());
-                let rules = shown.unwrap_or_default().iter().filter_map(Value::as_str).map(str::to_owned).collect();
-                Some(Notice { rules, ..request })
+                let rules = body.get("rules").list("shown").filter_map(|rule| rule.0?.as_str()).map(str::to_owned);
+                Some(Notice { rules: rules.collect(), ..request })
             }
-            "assent.run.mode" => {
-                let body = entry.body_value().ok().filter(is_quarantine)?;
-                let trigger = text(&body, "trigger");
-                Some(Notice {
-                    agent: text(&body, "subject"),
-                    rules: text(&body, "rule").into_iter().collect(),
-                    actor: actor().filter(|_| trigger.as_deref() == Some("person")),
-                    trigger,
-                    ..notice(NoticeType::RunQuarantined)
-                })
-            }
-            "assent.kill-switch.set" => {
-                let body = entry.body_value().ok().filter(is_engaged)?;
-                let target = text(&body, "target");
-                let name_of = |kind| text(&body, "name").filter(|_| target.as_deref() == Some(kind));
-                let (agent, tool) = (name_of("agent"), name_of("tool"));
+            kind::RUN_MODE if body.text("to") == Some("quarantined") && !body.flag("shadow") => Some(Notice {
+                agent: body.owned("subject"),
+                rules: body.owned("rule").into_iter().collect(),
+                actor: actor().filter(|_| body.text("trigger") == Some("person")),
+                trigger: body.owned("trigger"),
+                ..notice(NoticeType::RunQuarantined)
+            }),
+            kind::KILL_SWITCH_SET if body.flag("engaged") => {
+                let name_of = |kind| body.owned("name").filter(|_| body.text("target") == Some(kind));
+                let (agent, tool, target) = (name_of("agent"), name_of("tool"), body.owned("target"));
                 Some(Notice { agent, tool, target, actor: actor(), ..notice(NoticeType::KillSwitchEngaged) })
             }
             _ => None,
         }
     }
-}
-
-/// The approvals that stop waiting because of an entry.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum EndedApprovals {
-    /// The approval with this id.
-    One(String),
-    /// Every approval of this agent. The kernel voids them without an entry of their own.
-    OfAgent(String),
-    /// Every approval of the tenant, also without entries.
-    All,
-}
-
-impl EndedApprovals {
-    /// The approvals that this entry ends, if any.
-    pub(crate) fn of(entry: &EntryView<'_>) -> Option<EndedApprovals> {
-        let body = || entry.body_value().ok();
-        match entry.kind {
-            "assent.approval.expired" | "assent.approval.void" => text(&body()?, "approval").map(Self::One),
-            "dare.hitl.decision" => {
-                let body = body().filter(|body| text(body, "status").as_deref() != Some("pending"))?;
-                text(&body, "approval").map(Self::One)
-            }
-            "assent.run.mode" => text(&body().filter(is_quarantine)?, "subject").map(Self::OfAgent),
-            "assent.tenant.offboarded" => Some(Self::All),
-            "assent.principal.disabled" => text(&body()?, "subject").map(Self::OfAgent),
-            "assent.kill-switch.set" => {
-                let body =
-                    body().filter(|body| is_engaged(body) && text(body, "target").as_deref() == Some("agent"))?;
-                text(&body, "name").map(Self::OfAgent)
-            }
-            _ => None,
-        }
-    }
-}
-
-fn text(body: &Value, field: &str) -> Option<String> {
-    body.get(field)?.as_str().map(str::to_owned)
-}
-
-fn is_quarantine(body: &Value) -> bool {
-    body.get("to").and_then(Value::as_str) == Some("quarantined") && body.get("shadow").is_none()
-}
-
-fn is_engaged(body: &Value) -> bool {
-    body.get("engaged") == Some(&Value::Bool(true))
 }

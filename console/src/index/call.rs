@@ -1,16 +1,22 @@
 //! A call as the index stores it.
 
-use assent_calls::Call;
+use assent_calls::{CallRecord, CallState, kind};
 use assent_kernel::reason::ReasonCode;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::body::Body;
 use super::limits::{CALL_ENTRIES_MAX, CALL_RULES_MAX};
 use super::run::{Label, Reservation};
 use super::shape::{Outcome, Shape, Verdict};
+use crate::feed::body::Body;
+use crate::feed::now;
+
+/// The name of a reason code.
+pub(crate) fn code_name(code: u16) -> &'static str {
+    ReasonCode::from_number(code).map_or("UNKNOWN", ReasonCode::name)
+}
 
 /// A row of `calls`. A call that needed approval has one row for all its decisions, at the position and time of the first.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,6 +38,11 @@ pub(crate) struct CallRow {
     pub(super) approval: Option<String>,
     duration_ms: Option<u64>,
     decision_seq: u64,
+    /// The end of its unused approval, which no entry marks.
+    start_by: Option<Time>,
+    pub(super) resumptions: u32,
+    /// Whether `reserved` counts. A call that does not start is refunded.
+    is_charged: bool,
     /// The positions of its first and its latest entries.
     pub(crate) entries: Vec<u64>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -49,10 +60,10 @@ impl CallRow {
     }
 
     /// Takes over the state that the tracker returned for an entry. That entry may merely be the first one after the call's deadline.
-    pub(super) fn update(&mut self, call: &Call, entry: &EntryView<'_>, body: Body<'_>) {
+    pub(super) fn update(&mut self, call: &CallRecord, entry: &EntryView<'_>, body: Body<'_>) {
         let is_about_call = call.last_seq == entry.seq.0;
-        let is_decision = call.seq == entry.seq.0;
-        if is_decision {
+        // A resumption repeats the terms of the decision that allowed the call.
+        if call.seq == entry.seq.0 && (call.resumptions == 0 || call.id == call.seq) {
             self.decide(call, body);
         }
         if is_about_call && self.entries.last() != Some(&entry.seq.0) {
@@ -61,30 +72,17 @@ impl CallRow {
             }
             self.entries.push(entry.seq.0);
         }
-        if is_about_call && entry.kind == "dare.tool.response" {
+        if is_about_call && entry.kind == kind::OUTCOME {
             for reservation in &mut self.reserved {
                 reservation.amount = body.get("usage").number(&reservation.unit).unwrap_or(reservation.amount);
             }
         }
-        self.duration_ms = call.duration_ms;
-        let is_timeout = !is_about_call || matches!(entry.kind, "assent.approval.expired" | "dare.hitl.decision");
-        self.shape.outcome = match (call.outcome, self.shape.outcome) {
-            (_, Outcome::Void) if !is_decision => Outcome::Void,
-            (assent_calls::Outcome::Denied, _) => Outcome::Denied,
-            (assent_calls::Outcome::Waiting, _) => Outcome::Waiting,
-            (assent_calls::Outcome::Refused, _) => Outcome::Refused,
-            (assent_calls::Outcome::NotStarted, _) => Outcome::Allowed,
-            (assent_calls::Outcome::Expired, Outcome::Allowed | Outcome::Unused) => Outcome::Unused,
-            (assent_calls::Outcome::Expired, _) if is_timeout => Outcome::Expired,
-            (assent_calls::Outcome::Expired, _) => Outcome::Void,
-            (assent_calls::Outcome::Running, _) => Outcome::Running,
-            (assent_calls::Outcome::Success, _) => Outcome::Success,
-            (assent_calls::Outcome::Failure, _) => Outcome::Failure,
-            (assent_calls::Outcome::Unknown, _) => Outcome::Unknown,
-        };
+        (self.duration_ms, self.start_by, self.resumptions) = (call.duration_ms, call.start_by, call.resumptions);
+        self.is_charged = call.state == CallState::Allowed || call.has_started();
+        self.shape.outcome = Outcome::of(call);
     }
 
-    fn decide(&mut self, call: &Call, body: Body<'_>) {
+    fn decide(&mut self, call: &CallRecord, body: Body<'_>) {
         let (decision, effects, shape) = (&call.decision, body.get("effects"), &mut self.shape);
         shape.environment.clone_from(&decision.environment);
         shape.agent.clone_from(&decision.subject);
@@ -100,7 +98,7 @@ impl CallRow {
         }
         let is_denied_by_rule = decision.codes.contains(&ReasonCode::RuleDenied.number());
         shape.denied_by = if is_denied_by_rule { decision.rules.shown.clone() } else { Vec::new() };
-        self.cause = call.cause(|code| ReasonCode::from_number(code).map_or("UNKNOWN", ReasonCode::name).to_owned());
+        self.cause = call.cause(|code| code_name(code).to_owned());
         self.is_declared = body.text("tool_schema").is_some();
         self.observe = decision.observe;
         self.rules_total = self.rules_total.max(decision.rules.total);
@@ -123,16 +121,18 @@ impl CallRow {
         }
     }
 
-    /// The amounts that the call holds or has used. An unused decision is refunded.
+    /// The amounts that the call holds or has used.
     pub(super) fn charges(&self) -> &[Reservation] {
-        if self.shape.outcome == Outcome::Unused { &[] } else { &self.reserved }
+        if self.is_charged { &self.reserved } else { &[] }
     }
 
     /// The call in the JSON API.
     pub(crate) fn to_json(&self) -> Value {
         let shape = &self.shape;
-        let reason = |code: &u16| json!({"code": code, "name": ReasonCode::from_number(*code).map_or("UNKNOWN", ReasonCode::name)});
+        let reason = |code: &u16| json!({"code": code, "name": code_name(*code)});
         let rules: Vec<_> = shape.rules.iter().filter(|rule| Some(*rule) != self.shadow_rule.as_ref()).collect();
+        // On an idle ledger, no later entry closes the call.
+        let has_lapsed = shape.outcome == Outcome::Approved && self.start_by.is_some_and(|time| time <= now());
         json!({
             "seq": self.seq,
             "tenant": self.tenant,
@@ -151,7 +151,7 @@ impl CallRow {
             "shadow_rule": self.shadow_rule,
             "reasons": self.codes.iter().map(reason).collect::<Vec<_>>(),
             "approval": self.approval,
-            "outcome": shape.outcome,
+            "outcome": if has_lapsed { Outcome::Unused } else { shape.outcome },
             "duration_ms": self.duration_ms,
             "decision_seq": self.decision_seq,
             "updated_seq": self.entries.last(),

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use assent_calls::kind;
 use assent_ledger::entry::EntryView;
 
-use super::body::Body;
 use super::limits::{EVENT_IDS_MAX, EVENT_NOTICES_MAX};
-use crate::feed::notice::{EndedApprovals, Notice};
+use crate::feed::body::Body;
+use crate::feed::notice::Notice;
 
 /// A bounded set of things that changed.
 #[derive(Debug, Clone, Default)]
@@ -55,18 +56,17 @@ impl Changes {
         if let Some(id) = body.owned("approval") {
             self.approvals.insert(id);
         }
-        self.approvals.more |=
-            matches!(EndedApprovals::of(entry), Some(EndedApprovals::OfAgent(_) | EndedApprovals::All));
         match entry.kind {
-            "assent.payload.erased" => {
+            kind::PAYLOAD_ERASED => {
                 self.erased.insert((body.number("entry").unwrap_or(0), body.owned("commitment").unwrap_or_default()));
                 // The payload may be the arguments of a waiting call.
                 self.approvals.more = true;
             }
-            "assent.bundle.offered" | "assent.bundle.activated" | "assent.bundle.runtime" => self.policy = true,
-            "assent.tenant.offboarded" | "assent.retention.ended" => self.erased.more = true,
-            "assent.tenant.configured" => self.policy = true,
-            "assent.kill-switch.set" => self.switches = true,
+            kind::BUNDLE_OFFERED | kind::BUNDLE_ACTIVATED | kind::BUNDLE_RUNTIME | kind::TENANT_CONFIGURED => {
+                self.policy = true
+            }
+            kind::TENANT_OFFBOARDED | kind::RETENTION_ENDED => self.erased.more = true,
+            kind::KILL_SWITCH_SET => self.switches = true,
             _ => {}
         }
     }

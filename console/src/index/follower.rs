@@ -84,6 +84,9 @@ impl Index {
         let mut was_live = false;
         loop {
             let batch = feed.next().await?;
+            if batch.has_gaps {
+                writer.expect_gaps();
+            }
             let (records, oldest) = (batch.records, self.oldest());
             let write = blocking(move || {
                 writer.store.check()?;

@@ -3,7 +3,6 @@
 //! Architecture Invariant: the index contains no payload and nothing that cannot be read from the ledger again. Every query runs in a
 //! [`Scope`], which has the entries that the ledger would give to the same person.
 
-mod body;
 mod call;
 pub(crate) mod changes;
 mod follower;
@@ -29,9 +28,11 @@ use serde::Serialize;
 use tempfile::TempDir;
 use tokio::sync::{Semaphore, broadcast, watch};
 
+pub(crate) use self::call::code_name;
 use self::changes::Update;
 use self::limits::{DAY, QUERY_TIMEOUT, READERS, UPDATES_AHEAD};
 use self::query::{Scope, Snapshot};
+pub(crate) use self::shape::Outcome;
 use self::store::Store;
 use crate::feed::database::{self, DatabaseError, blocking};
 use crate::feed::{Mark, SECOND, now};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use assent_calls::Call;
+use assent_calls::CallRecord;
 use assent_ledger::ids::Time;
 use rusqlite::{Connection, OptionalExtension, Statement};
 use serde_json::Value;
@@ -29,7 +29,7 @@ pub(super) struct Pending<'a> {
     /// By tenant and id.
     pub(super) runs: BTreeMap<(String, String), RunRow>,
     /// The tracker's latest state of each changed call.
-    pub(super) tracked: BTreeMap<u64, Call>,
+    pub(super) tracked: BTreeMap<u64, CallRecord>,
     /// The position and time of an entry, and its call.
     pub(super) parts: Vec<(u64, Time, u64)>,
     /// The position and time of an entry, its run, and its items.

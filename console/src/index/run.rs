@@ -5,9 +5,9 @@ use assent_ledger::ids::Time;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::body::Body;
 use super::call::CallRow;
 use super::limits::{RUN_BUDGETS_MAX, RUN_LABELS_MAX};
+use crate::feed::body::Body;
 
 /// The sources that can carry prompt injections.
 const UNTRUSTED: [&str; 4] = ["web", "rag", "email", "retrieved-doc"];

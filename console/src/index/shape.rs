@@ -7,6 +7,8 @@ use std::collections::{BTreeMap, HashMap};
 use std::ops::AddAssign;
 use std::sync::Arc;
 
+use assent_calls::{CallRecord, Expiry};
+use serde::de::value::{Error, StrDeserializer};
 use serde::{Deserialize, Serialize};
 
 use super::limits::{SHAPES_MAX, UNDECLARED_SHAPES_MAX};
@@ -37,27 +39,36 @@ impl Verdict {
     }
 }
 
-/// The state of a call. Unlike `assent_calls::Outcome`, it distinguishes the three ways to expire.
+/// The console's word for a [call's state](assent_calls::CallState), which distinguishes the three ways to expire.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(rename_all = "kebab-case")]
 pub(crate) enum Outcome {
     #[default]
     Denied,
     Waiting,
-    /// Denied by an approver.
+    Approved,
     Refused,
-    /// Its approval timed out.
     Expired,
-    /// Its approval was invalidated.
     Void,
-    /// Allowed, and not redeemed yet.
     Allowed,
-    /// Allowed, and not redeemed in time.
     Unused,
     Running,
+    Suspended,
     Success,
     Failure,
+    NotObserved,
     Unknown,
+}
+
+impl Outcome {
+    pub(crate) fn of(call: &CallRecord) -> Outcome {
+        match (call.state, call.expiry) {
+            (_, Some(Expiry::Void)) => Outcome::Void,
+            // A call that was suspended has run in part.
+            (_, Some(Expiry::Unused)) if !call.has_started() => Outcome::Unused,
+            (state, _) => Outcome::deserialize(StrDeserializer::<Error>::new(state.name())).unwrap_or(Outcome::Unknown),
+        }
+    }
 }
 
 /// The attributes of a call, except its tenant, run and time.

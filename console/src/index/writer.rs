@@ -5,24 +5,23 @@ use std::path::Path;
 use std::sync::Arc;
 
 use assent_bundles::history;
-use assent_calls::{Call, Tracker};
+use assent_calls::{CallRecord, CallTracker, kind};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_sdk::v1::EntryRecord;
 use rusqlite::Connection;
 use serde::{Deserialize, Serialize};
 
-use super::body::Body;
 use super::call::CallRow;
 use super::changes::Changes;
 use super::items;
 use super::limits::{DAY, NOTICE_AGE_MICROS, PRUNE_ROWS};
 use super::pending::{Pending, PendingCall};
 use super::run::RunRow;
-use super::shape::Outcome;
 use super::store::Store;
+use crate::feed::body::Body;
 use crate::feed::database::{DatabaseError, Result, meta, set_meta, signed};
-use crate::feed::notice::{EndedApprovals, NoticeReader};
+use crate::feed::notice::NoticeReader;
 use crate::feed::{Mark, now};
 
 /// The name of the last indexed entry in `meta`.
@@ -53,7 +52,7 @@ pub(super) struct Writer {
 
 /// The state that is carried from one entry to the next.
 struct Fold {
-    tracker: Tracker,
+    tracker: CallTracker,
     /// The behaviour rule that changed a run's mode, until the decision of the same command.
     behaviour: Option<String>,
     notices: NoticeReader,
@@ -71,11 +70,11 @@ impl Writer {
         }
         set_meta(&connection, COVERAGE, coverage)?;
         let mark: Option<Mark> = meta(&connection, MARK)?;
-        let open: Vec<Call> = connection
+        let open: Vec<CallRecord> = connection
             .prepare("SELECT data FROM open_calls")?
             .query_and_then([], |row| Ok(serde_json::from_str(&row.get::<_, String>(0)?)?))?
             .collect::<Result<_>>()?;
-        let mut tracker = Tracker::resume(mark.as_ref().map_or(0, |mark| mark.seq + 1), open);
+        let mut tracker = CallTracker::resume(mark.as_ref().map_or(0, |mark| mark.seq + 1), open);
         let request: Option<String> = meta(&connection, REQUEST)?.flatten();
         if let Some(entry) = request.as_ref().and_then(|leaf| EntryView::parse(leaf.as_bytes()).ok()) {
             // The calls that this entry's time closes were closed when it was first applied.
@@ -83,6 +82,11 @@ impl Writer {
         }
         let fold = Fold { tracker, behaviour: None, notices: NoticeReader::default(), request };
         Ok(Writer { store: Arc::new(store), mark, connection, fold, pruned: Time(0), days: coverage.days })
+    }
+
+    /// Notes that the ledger's retention has removed some of the entries that follow.
+    pub(super) fn expect_gaps(&mut self) {
+        self.fold.tracker.has_gaps = true;
     }
 
     /// Indexes a batch in one transaction, and returns its changes by tenant.
@@ -116,8 +120,10 @@ impl Writer {
         }
         let Some((record, entry)) = last else { return Ok(changes) };
         // A call can expire because of the time of another tenant's entry.
-        for PendingCall { row, .. } in pending.calls.values() {
-            changes.entry(row.tenant.clone()).or_default().position = Some(record.seq + 1);
+        for call in pending.tracked.values() {
+            let changes = changes.entry(call.tenant.clone()).or_default();
+            changes.position = Some(record.seq + 1);
+            call.approvals.iter().for_each(|approval| changes.approvals.insert(approval.id.clone()));
         }
         for (tenant, id) in pending.runs.keys() {
             let changes = changes.entry(tenant.clone()).or_default();
@@ -187,31 +193,14 @@ impl Fold {
             Vec::new()
         });
         let own_call = calls.iter().find(|call| call.last_seq == seq).map(|call| call.id);
-        if entry.kind == "assent.run.mode" {
+        if entry.kind == kind::RUN_MODE {
             self.behaviour = body.owned("rule").filter(|_| !body.flag("shadow"));
         }
         // The decision directly follows the change. Any other entry ends its relevance.
-        let behaviour = if entry.kind == "assent.run.mode" { None } else { self.behaviour.take() };
+        let behaviour = if entry.kind == kind::RUN_MODE { None } else { self.behaviour.take() };
         for call in calls {
-            let is_new = call.id == seq && !pending.calls.contains_key(&seq);
-            let new = is_new.then(|| PendingCall { row: CallRow::new(entry), stored_shape: None });
-            change_call(pending, call.id, new, |row| {
-                row.update(&call, entry, body);
-                if let Some(rule) = behaviour.as_deref().filter(|_| call.seq == seq) {
-                    row.blame(rule);
-                }
-            })?;
+            change_call(pending, &call, (entry, body), behaviour.as_deref())?;
             pending.tracked.insert(call.id, call);
-        }
-        if let Some(ended @ (EndedApprovals::OfAgent(_) | EndedApprovals::All)) = EndedApprovals::of(entry) {
-            let is_stopped = |call: &&Call| {
-                call.outcome == assent_calls::Outcome::Waiting
-                    && call.tenant == entry.tenant
-                    && !matches!(&ended, EndedApprovals::OfAgent(agent) if call.decision.subject != *agent)
-            };
-            for call in self.tracker.open().filter(is_stopped) {
-                change_call(pending, call.id, None, |row| row.shape.outcome = Outcome::Void)?;
-            }
         }
         pending.parts.extend(own_call.filter(|id| *id != seq).map(|id| (seq, entry.time, id)));
         if let Some(run) = run_id.and_then(|id| pending.runs.get_mut(&(entry.tenant.to_owned(), id.to_owned()))) {
@@ -220,12 +209,12 @@ impl Fold {
             pending.items.extend((!items.is_empty()).then_some((seq, entry.time, run.key, items)));
         }
         match entry.kind {
-            "assent.approval.requested" => self.request = String::from_utf8(record.leaf.to_vec()).ok(),
-            "dare.policy.decision" => self.request = None,
+            kind::APPROVAL_REQUESTED => self.request = String::from_utf8(record.leaf.to_vec()).ok(),
+            kind::DECISION => self.request = None,
             _ => {}
         }
         changes.note(entry, body);
-        let notice = self.notices.read(entry, &record.leaf_hash);
+        let notice = self.notices.read(entry, body, &record.leaf_hash);
         if let Some(notice) = notice.filter(|notice| now().0.saturating_sub(notice.time.0) < NOTICE_AGE_MICROS) {
             changes.announce(notice);
         }
@@ -233,15 +222,16 @@ impl Fold {
     }
 }
 
-/// Changes a stored call, or a `new` one, and keeps its run's counts in step.
+/// Stores a call's state, and keeps its run's counts in step. `behaviour` is the rule that has just changed the run's mode.
 fn change_call(
     pending: &mut Pending<'_>,
-    seq: u64,
-    new: Option<PendingCall>,
-    change: impl FnOnce(&mut CallRow),
+    record: &CallRecord,
+    (entry, body): (&EntryView<'_>, Body<'_>),
+    behaviour: Option<&str>,
 ) -> Result<()> {
-    let is_counted = new.is_none();
-    let Some(mut call) = (if is_counted { pending.take_call(seq)? } else { new }) else { return Ok(()) };
+    let is_counted = record.id != entry.seq.0 || pending.calls.contains_key(&record.id);
+    let new = || Some(PendingCall { row: CallRow::new(entry), stored_shape: None });
+    let Some(mut call) = (if is_counted { pending.take_call(record.id)? } else { new() }) else { return Ok(()) };
     let mut run = match &call.row.run {
         Some(id) => pending.run(&call.row.tenant, id, || None)?,
         None => None,
@@ -249,10 +239,13 @@ fn change_call(
     if let Some(run) = run.as_mut().filter(|_| is_counted) {
         run.count(&call.row, false);
     }
-    change(&mut call.row);
+    call.row.update(record, entry, body);
+    if let Some(rule) = behaviour.filter(|_| record.seq == entry.seq.0) {
+        call.row.blame(rule);
+    }
     if let Some(run) = run {
         run.count(&call.row, true);
     }
-    pending.calls.insert(seq, call);
+    pending.calls.insert(record.id, call);
     Ok(())
 }

@@ -15,18 +15,21 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use assent_calls::CallTracker;
+use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
-use assent_sdk::Client;
+use assent_sdk::v1::EntriesRequest;
+use assent_sdk::{Client, ClientError};
 use serde::Serialize;
 use tokio::sync::Notify;
 
 use self::config::{Endpoint, Format};
 use self::limits::{ENDPOINT_BACKOFF_SECONDS_MAX, POLL_INTERVAL, TEST_INTERVAL};
-use self::outbox::Outbox;
+use self::outbox::{Outbox, Position};
 use self::sender::Sender;
 use crate::feed::database::{self, DatabaseError};
 use crate::feed::notice::{Notice, NoticeReader, NoticeType};
-use crate::feed::{Feed, FeedError, RECONNECT_DELAY, now};
+use crate::feed::{Feed, FeedError, RECONNECT_DELAY, deadline, now};
 
 const FILE_NAME: &str = "notifications.db";
 
@@ -88,6 +91,27 @@ impl Route {
     }
 }
 
+/// A tracker that knows the calls of the queued requests: it has read the entries from the oldest of them up to `position`.
+async fn queued_calls(
+    client: &Client,
+    oldest: Option<Notice>,
+    position: &Position,
+) -> Result<CallTracker, ClientError> {
+    let mut tracker = CallTracker::default();
+    let Some(oldest) = oldest else { return Ok(tracker) };
+    let request = EntriesRequest { from_time: oldest.time.to_string(), ..EntriesRequest::default() };
+    let mut entries = client.entries(request, deadline()).await?;
+    while let Some(record) = entries.next().await? {
+        let Ok(entry) = EntryView::parse(&record.leaf) else { continue };
+        if position.mark.as_ref().map_or(entry.time >= position.since, |mark| record.seq > mark.seq) {
+            break;
+        }
+        // These entries have already cancelled their messages.
+        let _ = tracker.apply(&entry);
+    }
+    Ok(tracker)
+}
+
 /// The configured endpoints and their outbox.
 pub(crate) struct Notifier {
     routes: Vec<Route>,
@@ -142,9 +166,10 @@ impl Notifier {
     }
 
     async fn intake(self: &Arc<Self>, client: Client) -> Result<Infallible, IntakeError> {
-        let position = self.outbox.with(|queue| queue.position()).await?;
-        let mut feed = Feed::open(client, position.mark.as_ref(), position.since).await?;
-        let mut reader = NoticeReader::default();
+        let (position, oldest) = self.outbox.with(|queue| Ok((queue.position()?, queue.oldest_request()?))).await?;
+        let mut feed = Feed::open(client.clone(), position.mark.as_ref(), position.since).await?;
+        let tracker = queued_calls(&client, oldest, &position).await.map_err(FeedError::from)?;
+        let mut reader = (NoticeReader::default(), tracker);
         loop {
             let batch = feed.next().await?;
             let (records, notifier) = (batch.records, self.clone());

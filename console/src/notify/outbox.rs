@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use assent_calls::{CallState, CallTracker};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_sdk::v1::EntryRecord;
@@ -12,8 +13,9 @@ use serde::{Deserialize, Serialize};
 use super::config::Endpoint;
 use super::limits::{DROPPED_INTERVAL_MICROS, ENDPOINT_BACKOFF_SECONDS_MAX, MESSAGE_BACKOFF_SECONDS_MAX, RETRY_MICROS};
 use super::sender::Failure;
+use crate::feed::body::Body;
 use crate::feed::database::{self, Result, blocking, meta, set_meta, signed, unsigned};
-use crate::feed::notice::{EndedApprovals, Notice, NoticeReader, NoticeType};
+use crate::feed::notice::{Notice, NoticeReader, NoticeType};
 use crate::feed::{Mark, SECOND};
 
 const VERSION: u32 = 1;
@@ -119,18 +121,25 @@ impl Queue<'_> {
         set_meta(self.0, POSITION, &Position { mark: None, since })
     }
 
+    /// The oldest approval request that is queued.
+    pub(super) fn oldest_request(&self) -> Result<Option<Notice>> {
+        let sql = "SELECT notice FROM messages WHERE approval IS NOT NULL ORDER BY rowid LIMIT 1";
+        let text: Option<String> = self.0.query_row(sql, [], |row| row.get(0)).optional()?;
+        Ok(text.as_deref().map(serde_json::from_str).transpose()?)
+    }
+
     /// Queues and cancels the messages for a batch of entries, and advances the position.
     pub(super) fn apply(
         &self,
         records: &[EntryRecord],
-        reader: &mut NoticeReader,
+        (reader, tracker): &mut (NoticeReader, CallTracker),
         endpoints: &[&Endpoint],
     ) -> Result<()> {
         let mut position = self.position()?;
         let added: Vec<(String, Time)> = meta(self.0, ENDPOINTS)?.unwrap_or_default();
         for record in records {
             let Ok(entry) = EntryView::parse(&record.leaf) else { continue };
-            if let Some(notice) = reader.read(&entry, &record.leaf_hash) {
+            if let Some(notice) = reader.read(&entry, Body(entry.body_value().ok().as_ref()), &record.leaf_hash) {
                 for (endpoint, (_, added)) in endpoints.iter().zip(&added) {
                     if endpoint.serves(&notice.tenant)
                         && endpoint.events.contains(&notice.kind)
@@ -140,17 +149,12 @@ impl Queue<'_> {
                     }
                 }
             }
-            match EndedApprovals::of(&entry) {
-                Some(EndedApprovals::One(id)) => {
-                    self.0.execute("DELETE FROM messages WHERE tenant = ? AND approval = ?", (entry.tenant, id))?;
+            for call in tracker.apply(&entry).unwrap_or_default() {
+                // Only the latest approval of a waiting call needs votes.
+                for ended in call.approvals.iter().rev().skip(usize::from(call.state == CallState::Waiting)) {
+                    self.0
+                        .execute("DELETE FROM messages WHERE tenant = ? AND approval = ?", (&call.tenant, &ended.id))?;
                 }
-                Some(EndedApprovals::All) => {
-                    self.0.execute("DELETE FROM messages WHERE tenant = ? AND approval IS NOT NULL", [entry.tenant])?;
-                }
-                Some(EndedApprovals::OfAgent(agent)) => {
-                    self.0.execute("DELETE FROM messages WHERE tenant = ? AND agent = ?", (entry.tenant, agent))?;
-                }
-                None => {}
             }
             // After a crash, a half-read notice must be read again from its first entry.
             if !reader.is_inside_notice() {
@@ -181,7 +185,7 @@ impl Queue<'_> {
 
     fn insert(&self, endpoint: &str, notice: &Notice) -> Result<()> {
         let expires = notice.expires.map_or(notice.time.0.saturating_add(RETRY_MICROS), |time| time.0);
-        // Stopping an agent cancels only its approval requests.
+        // Only earlier releases read this column, and they can open the same file.
         let agent = notice.agent.as_ref().filter(|_| notice.approval.is_some());
         let (kind, text) = (notice.kind as u8, serde_json::to_string(notice)?);
         self.0.execute(

@@ -7,6 +7,11 @@ use crate::harness::{World, deadline};
 impl World {
     /// A call that is allowed, redeemed and completed. Returns the position of its decision.
     pub async fn executed(&self, run: &str, tool: &str, arguments: &str) -> u64 {
+        self.reported(run, tool, arguments, v1::Completion::Success).await
+    }
+
+    /// The same with any outcome.
+    pub async fn reported(&self, run: &str, tool: &str, arguments: &str, status: v1::Completion) -> u64 {
         let (agent, decision) = (self.client("agent"), self.call(run, tool, arguments).await);
         let (seq, decision_id, request_salt) = (decision.seq, decision.decision_id, decision.request_salt);
         let (environment, inputs) = ("prod".to_owned(), arguments.to_owned().into());
@@ -14,7 +19,7 @@ impl World {
         let redeem =
             v1::RedeemRequest { seq, decision_id: decision_id.clone(), request_salt, call, ..Default::default() };
         agent.redeem(redeem, deadline()).await.unwrap();
-        let status = v1::Completion::Success.into();
+        let status = status.into();
         let complete = v1::CompleteRequest { seq, decision_id, status, duration_ms: 7, ..Default::default() };
         agent.complete(complete, deadline()).await.unwrap();
         seq

@@ -127,3 +127,70 @@ async fn a_vote_reports_what_the_policy_then_decided() {
         }
     }
 }
+
+#[tokio::test]
+async fn an_approved_call_is_listed_and_can_be_withdrawn_until_it_starts() {
+    let world = World::start().await;
+    let (ada, bea) = (world.sign_in("approver").await, world.sign_in("approver2").await);
+    let listed = async || ada.get("/api/approvals?status=approved").await.json["approvals"].clone();
+    let id = world.waiting("r", "pay", r#"{"amount":1}"#).await;
+    assert_eq!(listed().await, json!([]));
+    vote(&ada, &id, json!({"action": "approve"})).await;
+    assert!(listed().await[0]["id"] == id && listed().await[0]["start_by"].is_string());
+    let shown = show(&bea, &id).await;
+    assert_eq!(json!([shown["outcome"], shown["may_withdraw"], shown["may_vote"]]), json!(["approved", true, false]));
+    for name in ["owner", "auditor"] {
+        assert_eq!(show(&world.sign_in(name).await, &id).await["may_withdraw"], false, "{name}");
+    }
+    let withdrawn = vote(&bea, &id, json!({"action": "deny", "reason": "wrong account"})).await.json;
+    assert!(withdrawn["message"].as_str().unwrap().starts_with("Withdrawn."), "{withdrawn}");
+    assert_eq!(world.call("r", "pay", r#"{"amount":1}"#).await.verdict(), v1::Verdict::Deny);
+    assert_eq!((&show(&ada, &id).await["outcome"], listed().await), (&json!("refused"), json!([])));
+
+    let id = world.waiting("r", "pay", r#"{"amount":2}"#).await;
+    vote(&ada, &id, json!({"action": "approve"})).await;
+    world.executed("another", "pay", r#"{"amount":2}"#).await;
+    let shown = show(&bea, &id).await;
+    assert_eq!(json!([shown["outcome"], shown["may_withdraw"], listed().await]), json!(["success", false, []]));
+    let late = vote(&bea, &id, json!({"action": "deny", "reason": "too late"})).await.json;
+    assert!(late["counted"] == false && late["message"].as_str().unwrap().starts_with("Not withdrawn"), "{late}");
+}
+
+#[tokio::test]
+async fn a_denied_attempt_does_not_end_an_approval() {
+    let world = World::start().await;
+    world.activate(&include_str!("bundle.yaml").replace("limit: 100000", "limit: 1")).await;
+    let (ada, arguments) = (world.sign_in("approver").await, r#"{"amount":1}"#);
+    let id = world.waiting("r", "pay", arguments).await;
+    vote(&ada, &id, json!({"action": "approve"})).await;
+    world.executed("r", "read", "{}").await;
+    assert_eq!(world.call("r", "pay", arguments).await.verdict(), v1::Verdict::Deny);
+    let shown = show(&ada, &id).await;
+    assert_eq!(json!([shown["outcome"], shown["result"]["verdict"]]), json!(["approved", "deny"]));
+    // Another run has its own budget.
+    world.executed("next", "pay", arguments).await;
+    let shown = show(&ada, &id).await;
+    assert_eq!(json!([shown["outcome"], shown["result"]["verdict"]]), json!(["success", "allow"]));
+}
+
+#[tokio::test]
+async fn approvers_read_the_end_user_a_question_and_its_answer() {
+    let world = World::start().await;
+    let (ada, agent) = (world.sign_in("approver").await, world.client("agent"));
+    let request = v1::EvaluateRequest {
+        environment: "prod".into(),
+        tool: "pay".into(),
+        inputs: "{}".into(),
+        context: Some(v1::CallContext { end_user: "lena".into(), ..Default::default() }),
+        ..Default::default()
+    };
+    let id = agent.evaluate(request, deadline()).await.unwrap().response.terms.unwrap().approval_id;
+    let asked = vote(&ada, &id, json!({"action": "ask", "reason": "which invoice?"})).await.json;
+    assert!(asked["message"].as_str().unwrap().contains("The agent and other approvers"), "{asked}");
+    let answer = v1::AnswerQuestionRequest { approval_id: id.clone(), answer: "no. 7".into(), ..Default::default() };
+    agent.answer(answer, deadline()).await.unwrap();
+    let told = |shown: Value| json!([shown["bound_to"], shown["end_user"], shown["question"], shown["answer"]]);
+    let (colleague, operator) = (world.sign_in("approver2").await, world.sign_in("operator").await);
+    assert_eq!(told(show(&colleague, &id).await), json!(["end-user", "lena", "which invoice?", "no. 7"]));
+    assert_eq!(told(show(&operator, &id).await), json!(["end-user", null, null, null]));
+}

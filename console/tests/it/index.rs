@@ -57,7 +57,7 @@ async fn calls_counts_and_timelines_describe_a_run_only_to_its_tenant() {
     assert_eq!((column(&rules["rules"], "denied"), &calls[3]["cause"]), (json!([0, 1, 0, 0]), &json!("never-drop")));
     let one = format!("/api/calls/{}", calls[2]["updated_seq"]);
     let detail = approver.get(&one).await.json;
-    assert_eq!((&detail["call"], detail["entries"].as_array().unwrap().len()), (&calls[2], 7));
+    assert_eq!((&detail["call"], detail["entries"].as_array().unwrap().len()), (&calls[2], 6));
 
     let timeline = approver.get("/api/runs/job%2F1/timeline").await.json;
     let budget = timeline["budgets"].as_array().unwrap().iter().find(|budget| budget["id"] == "all-calls").unwrap();
@@ -144,8 +144,26 @@ async fn the_index_continues_after_the_node_restarts() {
     world.cluster.start(0).unwrap();
     world.cluster.wait_ready().await.unwrap();
     world.resolve(&approval, ApprovalAction::Approve).await;
-    let calls = until(&browser, "/api/calls", |calls| calls["calls"][0]["outcome"] == "allowed").await;
+    let calls = until(&browser, "/api/calls", |calls| calls["calls"][0]["outcome"] == "approved").await;
     assert_eq!(calls["calls"].as_array().unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn a_call_keeps_one_row_through_its_states() {
+    let world = World::start().await;
+    let browser = world.sign_in("auditor").await;
+    let only = async |outcome: &str| {
+        until(&browser, &format!("/api/calls?outcome={outcome}"), |calls| calls["calls"] != json!([])).await;
+        assert_eq!(column(&browser.get("/api/calls").await.json["calls"], "outcome"), json!([outcome]));
+    };
+    world.resolve(&world.waiting("first", "pay", PAYMENT).await, ApprovalAction::Approve).await;
+    only("approved").await;
+    world.reported("second", "pay", PAYMENT, v1::Completion::Suspended).await;
+    only("suspended").await;
+    world.reported("second", "pay", PAYMENT, v1::Completion::NotObserved).await;
+    only("not-observed").await;
+    let timeline = browser.get("/api/runs/second/timeline").await.json;
+    assert_eq!(column(&timeline["items"], "kind"), json!(["opened", "call"]));
 }
 
 #[tokio::test]

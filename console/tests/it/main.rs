@@ -9,6 +9,7 @@ mod command;
 mod evidence;
 mod harness;
 mod index;
+mod invisible;
 mod notifications;
 mod policy;
 mod runs;

@@ -28,6 +28,7 @@ const ENTRY_NAMES = {
   "assent.approval.requested": "Approval requested",
   "dare.hitl.decision": "Vote",
   "assent.approval.signed": "Vote signed",
+  "assent.approval.answered": "Question answered",
   "assent.approval.expired": "Approval expired",
   "assent.approval.void": "Approval void",
   "dare.tool.request": "Redeemed",
@@ -38,9 +39,12 @@ const ENTRY_NAMES = {
 /** The payloads that people read, in the order in which they arise. */
 const PAYLOAD_NAMES = new Map([
   ["input", "Arguments"],
+  ["end_user", "End user, as the agent claims"],
   ["modified", "Arguments as an approver changed them"],
   ["replacement", "Arguments that run instead"],
   ["justification", "Approver's reason"],
+  ["question", "Approver's question"],
+  ["answer", "Agent's answer"],
   ["conditions", "Approver's conditions"],
   ["refusal", "Message to the agent"],
   ["output", "Result"],
@@ -106,11 +110,13 @@ function Body({ detail: { call, entries }, session }) {
   const payloads = entries
     .flatMap(({ seq, payloads }) => payloads.map(payload => ({ seq, payload })))
     .filter(({ payload }) => PAYLOAD_NAMES.has(payload.role))
-    // A call that waited repeats its arguments, and an approver's change, in each later decision.
+    // A call that waited repeats its arguments, its end user and an approver's change in each later decision.
     .filter(({ seq, payload: { role } }, at, all) => {
       const isVote = entries.some(entry => entry.seq === seq && entry.type === "dare.hitl.decision");
       return (
-        isVote || !["input", "modified"].includes(role) || at === all.findIndex(other => other.payload.role === role)
+        isVote ||
+        !["input", "end_user", "modified"].includes(role) ||
+        at === all.findIndex(other => other.payload.role === role)
       );
     });
   return html`<div class="row"><${Status} looks=${OUTCOMES} value=${call.outcome} /><${CallRemark} call=${call} /></div>
@@ -158,7 +164,9 @@ export function CallDetail({ session }) {
     {
       on: ["calls"],
       when: event =>
-        ["waiting", "allowed", "running", "unknown"].includes(detail.data?.call.outcome ?? "waiting") &&
+        ["waiting", "approved", "allowed", "running", "suspended", "unknown"].includes(
+          detail.data?.call.outcome ?? "waiting",
+        ) &&
         (event.more || event.runs.includes(detail.data?.call.run)),
     },
   );

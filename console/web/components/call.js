@@ -13,12 +13,15 @@ import { Text } from "./text.js";
 export const OUTCOMES = {
   success: { tone: "ok", icon: "check", label: "Succeeded", quiet: true },
   running: { tone: "info", icon: "play", label: "Running" },
+  suspended: { tone: "info", icon: "clock", label: "Suspended" },
   allowed: { tone: "ok", icon: "check", label: "Allowed", quiet: true },
+  approved: { tone: "ok", icon: "user", label: "Approved" },
   waiting: { tone: "warn", icon: "clock", label: "Waiting" },
   denied: { tone: "danger", icon: "ban", label: "Denied" },
   refused: { tone: "danger", icon: "x", label: "Refused" },
   failure: { tone: "neutral", icon: "alert", label: "Failed" },
   unknown: { tone: "warn", icon: "alert", label: "Unknown" },
+  "not-observed": { tone: "neutral", icon: "eye-off", label: "Not observed" },
   unused: { tone: "neutral", icon: "clock", label: "Not run" },
   expired: { tone: "neutral", icon: "clock", label: "Expired" },
   void: { tone: "neutral", icon: "x", label: "Void" },
@@ -57,7 +60,9 @@ export function CallRemark({ call }) {
     return html`<${Badge} tone="warn" icon="eye">Would ${would}<//>`;
   }
   if (call.effective === "compute") return html`<${Badge} tone="info" icon="swap">Substituted<//>`;
-  return call.waited && call.effective === "allow" ? html`<${Badge} icon="user">Approved<//>` : null;
+  return call.waited && call.effective === "allow" && !["approved", "refused"].includes(call.outcome)
+    ? html`<${Badge} icon="user">Approved<//>`
+    : null;
 }
 
 /**

@@ -1,8 +1,15 @@
 // Finds the characters that a reader would not see, or that change how their neighbours are displayed.
 
-// Controls, format and direction characters, surrogates, private and unassigned code points, unusual spaces, and
-// characters that fonts draw blank.
-const HIDDEN = String.raw`[[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800\uFFFC\u{1D159}]--[ ]]`;
+// The code points of `is_hidden` in crates/calls. A test compares the two.
+const TABLE = `
+  0-1F 7F-A0 AD 34F 600-605 61C 6DD 70F 890-891 8E2 115F-1160 1680 17B4-17B5 180B-180F 2000-200F 2028-202F 205F-206F
+  2800 3000 3164 E000-F8FF FDD0-FDEF FE00-FE0F FEFF FFA0 FFF0-FFFF 110BD 110CD 13430-1343F 16FE4 1BCA0-1BCA3 1D159
+  1D173-1D17A 1FFFE-1FFFF 2FFFE-2FFFF 3FFFE-3FFFF 4FFFE-4FFFF 5FFFE-5FFFF 6FFFE-6FFFF 7FFFE-7FFFF 8FFFE-8FFFF
+  9FFFE-9FFFF AFFFE-AFFFF BFFFE-BFFFF CFFFE-CFFFF DFFFE-10FFFF`;
+const RANGES = TABLE.replace(/\w+/g, "\\u{$&}").replace(/\s/g, "");
+
+// A browser also cannot draw lone surrogates, or code points that its version of Unicode does not assign.
+const HIDDEN = String.raw`[${RANGES}\p{Cs}\p{Cn}]`;
 const HIDDEN_IN_BLOCK = String.raw`[${HIDDEN}--[\n\t]]`;
 
 // No script needs more marks on one letter, and a pile of them is drawn as if it were one.

@@ -87,6 +87,8 @@
  * @property {string[]} conditions
  * @property {string[]} fields the arguments that may be changed; empty for all
  * @property {string} expires
+ * @property {string | null} start_by the deadline of an approved call that has not started
+ * @property {string | null} bound_to `end-user` or `run`
  * @property {string | null} successor
  * @property {string | null} preview
  */
@@ -98,6 +100,7 @@
  * @property {string} by
  * @property {string} action
  * @property {boolean} counted
+ * @property {string} status the request's status after the vote
  * @property {{ seq: number, commitment: string } | null} justification
  */
 
@@ -108,7 +111,11 @@
  * @property {boolean} arguments_modified whether `arguments` are an approver's version
  * @property {{ seq: number, commitment: string } | null} original
  * @property {{ seq: number, commitment: string } | null} modified
- * @property {{ verdict: string, cause: string, approval: string | null } | null} result the decision after the last vote
+ * @property {{ verdict: string, cause: string, approval: string | null } | null} result the latest decision after the votes
+ * @property {string | null} outcome the state of the call
+ * @property {string | null} end_user
+ * @property {string | null} question
+ * @property {string | null} answer
  * @property {string | null} void_reason
  * @property {string | null} binding identifies the call and the arguments that a vote refers to
  * @property {number | null} seq
@@ -123,6 +130,7 @@
  * @property {Vote[]} votes
  * @property {boolean} may_vote
  * @property {boolean} may_approve
+ * @property {boolean} may_withdraw
  * @property {string | null} why_not
  */
 

@@ -12,7 +12,7 @@ import { enableNotifications, notifications, notificationsOn } from "../lib/noti
 import { html } from "../lib/preact.js";
 import { href } from "../lib/router.js";
 import { useStore } from "../lib/store.js";
-import { Inbox } from "./approvals/inbox.js";
+import { Approved, Inbox } from "./approvals/inbox.js";
 import { Keys } from "./approvals/keys.js";
 import { Request } from "./approvals/request.js";
 
@@ -42,12 +42,12 @@ export default function Approvals(props) {
 function Requests({ session, id }) {
   // The ledger records a listing with arguments as a payload read. So the listing is polled without them, and
   // they are read only when it has changed.
+  const refresh = { on: ["approvals", "switches", "reset"], every: POLL_MS };
   /** @type {import("../lib/data.js").Resource<Listing>} */
-  const listing = useData(
-    "/api/approvals",
-    { preview: false },
-    { on: ["approvals", "switches", "reset"], every: POLL_MS },
-  );
+  const listing = useData("/api/approvals", { preview: false }, refresh);
+  /** @type {import("../lib/data.js").Resource<Listing>} */
+  const granted = useData("/api/approvals", { preview: false, status: "approved" }, refresh);
+  const approved = granted.data?.approvals ?? [];
   const waiting = listing.data?.approvals ?? [];
   const next = waiting.find(approval => approval.id !== id);
 
@@ -73,8 +73,11 @@ function Requests({ session, id }) {
       actions=${html`${keys}<${NotifyButton} />`}
     >
       <div class=${id || next ? "approvals-panes" : ""}>
-        <section class="card inbox" aria-label="Inbox"><${Loaded} resource=${listing}>${inbox}<//></section>
-        ${id ? html`<${Request} key=${id} id=${id} session=${session} listed=${waiting.find(approval => approval.id === id)} next=${next?.id} onVote=${listing.reload} />` : start}
+        <section class="card inbox" aria-label="Inbox">
+          <${Loaded} resource=${listing}>${inbox}<//>
+          ${approved.length > 0 && html`<${Approved} listing=${granted.data} selected=${id} />`}
+        </section>
+        ${id ? html`<${Request} key=${id} id=${id} session=${session} listed=${[...waiting, ...approved].find(approval => approval.id === id)} next=${next?.id} onVote=${() => (listing.reload(), granted.reload())} />` : start}
       </div>
     <//>
   </div>`;

@@ -1,19 +1,20 @@
 //! One request, with everything that an approver needs to answer it.
 
+use assent_calls::{PayloadRef, Vote};
 use assent_sdk::v1;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::ending::{self, Ending};
-use super::history::{self, Escalation, Vote};
+use super::history::{History, Redecision, payload};
 use super::policy;
-use super::request::{PENDING, Summary, binding, status};
+use super::request::{PENDING, Summary, binding, present, status};
 use crate::api::error::ApiError;
 use crate::api::extract::{ApiResult, Json, Path, Query, TenantQuery};
 use crate::api::lookup;
 use crate::api::payloads::{self, Availability, Payload};
 use crate::api::runs::Run;
 use crate::app::deadline;
+use crate::index::{Outcome, code_name};
 use crate::session::{Person, Role};
 
 /// The roles that read the arguments of a waiting call.
@@ -22,6 +23,7 @@ const REVIEWERS: [Role; 3] = [Role::Approver, Role::TenantAdmin, Role::Auditor];
 pub const VOTERS: [Role; 2] = [Role::Approver, Role::TenantAdmin];
 
 #[derive(Serialize)]
+#[allow(clippy::struct_excessive_bools, reason = "the fields of a JSON response")]
 pub struct Detail {
     #[serde(flatten)]
     summary: Summary,
@@ -32,8 +34,13 @@ pub struct Detail {
     /// Where to read the agent's arguments, and the latest change to them.
     original: Option<Value>,
     modified: Option<Value>,
-    #[serde(flatten)]
-    ending: Ending,
+    result: Option<Redecision>,
+    void_reason: Option<String>,
+    outcome: Option<Outcome>,
+    /// As the agent claims.
+    end_user: Option<String>,
+    question: Option<String>,
+    answer: Option<String>,
     binding: String,
     seq: Option<u64>,
     requested: Option<String>,
@@ -45,10 +52,11 @@ pub struct Detail {
     tool_category: Option<Value>,
     tool_risk_tier: Option<Value>,
     run: Option<Run>,
-    votes: Vec<Vote>,
+    votes: Vec<Value>,
     may_vote: bool,
     may_approve: bool,
-    /// Why one of the two is false.
+    may_withdraw: bool,
+    /// Why the person may not vote or approve.
     why_not: Option<String>,
 }
 
@@ -56,56 +64,80 @@ pub async fn show(person: Person, Path(id): Path<String>, Query(query): Query<Te
     let tenant = person.tenant_for(query.tenant.as_deref())?;
     let voter = person.acting_as(&VOTERS).ok();
     let info = lookup::approval(&person.client, &tenant, &id).await?;
-    let (run, (escalation, votes), policy) = tokio::try_join!(
+    let (run, history, policy) = tokio::try_join!(
         lookup::run(&person.client, &tenant, &info.run_id),
-        async { history::read(&person.client, &tenant, &info).await.map_err(ApiError::from) },
+        async { History::read(&person.client, &tenant, &info).await.map_err(ApiError::from) },
         read_policy(voter.as_ref().unwrap_or(&person), &tenant, &id),
     )?;
-    let arguments = arguments(&person, &tenant, &info, escalation.as_ref()).await?;
-    let ending = match votes.iter().find(|vote| vote.status != PENDING) {
-        Some(vote) => ending::read(&person.client, &tenant, &info, (vote.seq, vote.status.as_str())).await?,
-        None => Ending::default(),
-    };
-    let original = escalation.as_ref().and_then(|found| Some(history::reference(found.seq, found.input?)));
-    let inherited = escalation.as_ref().and_then(|found| Some(history::reference(found.seq, found.modified?)));
-    let modified = votes.iter().rev().filter(|vote| vote.counted).find_map(|vote| vote.modified.clone()).or(inherited);
-    let no_vote = match &voter {
-        _ if status(&info) != PENDING => Some("This request has ended.".to_owned()),
+    let (outcome, opened) = (history.outcome(&info), history.opened.as_ref());
+    let original = opened.and_then(|call| call.requested_arguments());
+    let arguments = arguments(&person, &tenant, &info, original).await?;
+    let changed = history.votes.iter().rev().filter(|vote| vote.counted).find_map(|vote| payload(vote, "modified"));
+    let modified = changed.or_else(|| opened?.payload("modified"));
+    let obstacle = match &voter {
         None => Some(format!("You are signed in as {}; only approvers can answer.", person.role.noun())),
         Some(voter) => policy::obstacle(voter, &info, &policy),
     };
+    let may_withdraw = obstacle.is_none() && !info.start_by.is_empty();
+    let no_vote = if status(&info) == PENDING { obstacle } else { Some("This request has ended.".to_owned()) };
     let has_agreed = voter.and_then(|voter| voter.subject).is_some_and(|subject| info.agreed.contains(&subject));
     let no_approval = match arguments.state {
+        Availability::Present if outcome == Some(Outcome::Void) => {
+            Some("The call's run has ended, so it cannot start.")
+        }
         Availability::Present => has_agreed.then_some("You have approved this call; it waits for other approvers."),
         Availability::Erased => Some("The arguments were erased, so this call cannot be approved."),
         _ => Some("The arguments cannot be shown in full, so this call cannot be approved."),
     };
     let reason = |id: &String| policy.reasons.iter().find(|reason| reason.name == *id).map(|reason| &reason.value);
-    let rules = escalation.iter().flat_map(|escalation| &escalation.decision.rules.shown);
+    let rules = opened.iter().flat_map(|call| &call.decision.rules.shown);
     let tool: Value = serde_json::from_str(&policy.tool).unwrap_or_default();
     Ok(Json(Detail {
         now: assent_time::now().to_string(),
         arguments,
         arguments_modified: modified.is_some() && !info.inputs.is_empty(),
-        original,
-        modified,
-        ending,
+        original: original.map(reference),
+        modified: modified.map(reference),
+        result: history.result,
+        void_reason: history.void_reason,
+        outcome,
+        end_user: present(info.end_user.clone()),
+        question: present(info.question.clone()),
+        answer: present(info.answer.clone()),
         binding: binding(&info),
         rules: rules.map(|id| json!({"id": id, "description": reason(id)})).collect(),
-        codes: escalation.as_ref().map(|found| history::code_names(&found.decision.codes)).unwrap_or_default(),
-        seq: escalation.as_ref().map(|escalation| escalation.seq),
-        requested: escalation.map(|escalation| escalation.time),
+        codes: opened.map(|call| code_names(&call.decision.codes)).unwrap_or_default(),
+        seq: opened.map(|call| call.seq),
+        requested: opened.map(|call| call.time.to_string()),
         schema: policy::schema(&tool).map(|schema| schema.to_string()),
         tool_description: tool.get("description").cloned(),
         tool_category: tool.get("category").cloned(),
         tool_risk_tier: tool.get("risk_tier").cloned(),
         run: run.map(|run| Run::new(tenant.clone(), run)),
-        votes,
+        votes: history.votes.iter().map(vote).collect(),
         may_vote: no_vote.is_none(),
         may_approve: no_vote.is_none() && no_approval.is_none(),
+        may_withdraw,
         why_not: no_vote.or(no_approval.map(str::to_owned)),
         summary: Summary::new(&tenant, info),
     }))
+}
+
+fn code_names(codes: &[u16]) -> Vec<&'static str> {
+    codes.iter().copied().map(code_name).collect()
+}
+
+/// Where a page can read a payload.
+fn reference(payload: &PayloadRef) -> Value {
+    json!({"seq": payload.seq, "commitment": payload.commitment.to_string()})
+}
+
+fn vote(vote: &Vote) -> Value {
+    json!({
+        "seq": vote.seq, "time": vote.time.to_string(), "by": vote.approver, "action": vote.action, "counted": vote.counted,
+        "status": vote.status, "codes": code_names(&vote.codes), "modified": payload(vote, "modified").map(reference),
+        "justification": payload(vote, "justification").or_else(|| payload(vote, "question")).map(reference),
+    })
 }
 
 async fn read_policy(person: &Person, tenant: &str, id: &str) -> Result<v1::ApprovalPolicyResponse, ApiError> {
@@ -121,15 +153,14 @@ async fn arguments(
     person: &Person,
     tenant: &str,
     info: &v1::ApprovalInfo,
-    escalation: Option<&Escalation>,
+    input: Option<&PayloadRef>,
 ) -> Result<Payload, ApiError> {
-    let input = escalation.and_then(|escalation| Some((escalation.seq, escalation.input?)));
     match input {
         _ if !info.inputs.is_empty() => Ok(Payload::of(&info.inputs)),
         _ if !REVIEWERS.contains(&person.role) => Ok(Payload::absent(Availability::Forbidden)),
         _ if info.status == PENDING => Ok(Payload::absent(Availability::Erased)),
-        Some((seq, commitment)) if person.role != Role::Approver => {
-            payloads::read(person, tenant.to_owned(), seq, commitment).await
+        Some(input) if person.role != Role::Approver => {
+            payloads::read(person, tenant.to_owned(), input.seq, input.commitment).await
         }
         _ => Ok(Payload::absent(Availability::Closed)),
     }

@@ -1,134 +1,138 @@
-//! The entries of one approval request: the decision that asked for it, and the votes.
+//! The call of one approval request, as the entries since that request describe it.
 
-use assent_calls::Decision;
-use assent_kernel::reason::ReasonCode;
+use assent_calls::{Body, CallRecord, CallTracker, PayloadRef, Vote, kind};
 use assent_ledger::entry::EntryView;
-use assent_ledger::hash::Hash;
 use assent_sdk::{Client, ClientError, v1};
-use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde::Serialize;
 
+use super::request::GRANTED;
 use crate::app::deadline;
+use crate::index::{Outcome, code_name};
 use crate::limits::APPROVAL_ENTRIES_MAX;
 
-/// The decision that a request belongs to.
-pub struct Escalation {
-    pub seq: u64,
-    pub time: String,
-    pub decision: Decision,
-    /// The commitment of the arguments that the agent sent.
-    pub input: Option<Hash>,
-    /// The commitment of the arguments as the approver of an earlier request changed them.
-    pub modified: Option<Hash>,
-}
-
-/// One vote, counted or not.
+/// The policy's latest decision on the call after the votes.
 #[derive(Serialize)]
-pub struct Vote {
-    pub seq: u64,
-    time: String,
-    by: String,
-    action: String,
-    pub counted: bool,
-    /// The request's status after the vote.
-    pub status: String,
-    codes: Vec<&'static str>,
-    justification: Option<Value>,
-    pub modified: Option<Value>,
+pub struct Redecision {
+    /// The enforced verdict.
+    pub verdict: String,
+    /// The rules or reason codes behind it.
+    pub cause: String,
+    /// The new request, if the call waits again.
+    pub approval: Option<String>,
 }
 
-#[derive(Deserialize, Default)]
-#[serde(default)]
-struct Body {
-    approval: String,
-    approver: String,
-    action: String,
-    counted: bool,
-    status: String,
-    codes: Vec<u16>,
+/// A request's entries, folded. It is empty if the request is not among its run's newest ones.
+#[derive(Default)]
+pub struct History {
+    /// The call when the request was opened.
+    pub opened: Option<CallRecord>,
+    /// The call after the latest entry about it.
+    pub call: Option<CallRecord>,
+    /// The votes on this request, counted or not.
+    pub votes: Vec<Vote>,
+    pub result: Option<Redecision>,
+    /// `policy`, `votes`, `run`, `stopped` or `erased`.
+    pub void_reason: Option<String>,
 }
 
-/// The names of reason codes.
-pub fn code_names(codes: &[u16]) -> Vec<&'static str> {
-    codes.iter().filter_map(|code| ReasonCode::from_number(*code)).map(ReasonCode::name).collect()
-}
-
-/// Where a page can read a payload.
-pub fn reference(seq: u64, commitment: Hash) -> Value {
-    json!({"seq": seq, "commitment": commitment.to_string()})
-}
-
-/// A request for the entries of one type in an approval's run.
-pub fn of_kind(tenant: &str, info: &v1::ApprovalInfo, kind: &str, from_seq: u64, limit: u64) -> v1::EntriesRequest {
-    let (tenant, run_id, r#type) = (tenant.to_owned(), info.run_id.clone(), kind.to_owned());
-    v1::EntriesRequest { from_seq, limit, tenant, run_id, r#type, ..Default::default() }
-}
-
-/// An entry with its body.
-pub fn parse<T: DeserializeOwned>(record: &v1::EntryRecord) -> Option<(EntryView<'_>, T)> {
-    let entry = EntryView::parse(&record.leaf).ok()?;
-    let body = serde_json::from_str(entry.body).ok()?;
-    Some((entry, body))
-}
-
-fn commitment(entry: &EntryView<'_>, role: &str) -> Option<Hash> {
-    entry.payloads().find(|payload| payload.role == role).map(|payload| payload.commitment)
-}
-
-/// Reads them from the request's run. Both are absent if the request is not among the run's newest ones.
-pub async fn read(
-    client: &Client,
-    tenant: &str,
-    info: &v1::ApprovalInfo,
-) -> Result<(Option<Escalation>, Vec<Vote>), ClientError> {
-    let Some(from_seq) = requested_at(client, tenant, info).await? else { return Ok((None, Vec::new())) };
-    let list = |kind: &str, limit| client.entries(of_kind(tenant, info, kind, from_seq, limit), deadline());
-    // The decision directly follows its request.
-    let record = list("dare.policy.decision", 1).await?.next().await?;
-    let escalation = record.as_ref().and_then(parse).map(|(entry, decision)| Escalation {
-        seq: entry.seq.0,
-        time: entry.time.to_string(),
-        decision,
-        input: commitment(&entry, "input"),
-        modified: commitment(&entry, "modified"),
-    });
-    let (mut entries, mut votes) = (list("dare.hitl.decision", APPROVAL_ENTRIES_MAX).await?, Vec::new());
-    while let Some(record) = entries.next().await? {
-        votes.extend(parse::<Body>(&record).filter(|(_, body)| body.approval == info.approval_id).map(vote));
+impl History {
+    /// Reads the request's run, and the run in which the call started if that is another one. A tenant can have too many entries to read all.
+    pub async fn read(client: &Client, tenant: &str, info: &v1::ApprovalInfo) -> Result<History, ClientError> {
+        let (mut history, id) = (History::default(), &info.approval_id);
+        let Some(from_seq) = requested_at(client, tenant, info).await? else { return Ok(history) };
+        let of_run =
+            |run_id, from_seq| v1::EntriesRequest { tenant: tenant.to_owned(), run_id, from_seq, ..Default::default() };
+        history.follow(client, of_run(info.run_id.clone(), from_seq), id).await?;
+        let is_spent = info.status == GRANTED && info.start_by.is_empty();
+        let Some(call) = history.call.as_ref().filter(|call| is_spent && !call.has_started()) else {
+            return Ok(history);
+        };
+        let (r#type, tool) = (kind::DECISION.to_owned(), info.tool.clone());
+        let until_time = call.start_by.map(|time| time.to_string()).unwrap_or_default();
+        let request = v1::EntriesRequest { r#type, tool, until_time, ..of_run(String::new(), call.seq + 1) };
+        let (mut decisions, mut last_use) = (client.entries(request, deadline()).await?, None);
+        while let Some(record) = decisions.next().await? {
+            if let Some((entry, Body::Decision(decision, _))) = parse(&record)
+                && decision.effects.approved_by.as_ref() == Some(id)
+            {
+                last_use = entry.run_id.as_deref().map(|run| of_run(run.to_owned(), record.seq));
+            }
+        }
+        if let Some(request) = last_use {
+            history.follow(client, request, id).await?;
+        }
+        Ok(history)
     }
-    Ok((escalation, votes))
+
+    /// Continues the call of approval `id` with a listing, until no entry can change it.
+    async fn follow(&mut self, client: &Client, request: v1::EntriesRequest, id: &str) -> Result<(), ClientError> {
+        let mut tracker = CallTracker::resume(request.from_seq, self.call.clone());
+        let mut entries = client.entries(request, deadline()).await?;
+        while let Some(record) = entries.next().await? {
+            let Ok(entry) = EntryView::parse(&record.leaf) else { continue };
+            let mut calls = tracker.apply(&entry).unwrap_or_default().into_iter();
+            let Some(call) = calls.find(|call| call.approvals.iter().any(|known| known.id == id)) else { continue };
+            let is_closed = call.is_closed;
+            // A call that is closed only by the time of this entry may have continued in another run.
+            if call.last_seq == record.seq {
+                self.update(call, &entry, id);
+            }
+            if is_closed {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn update(&mut self, call: CallRecord, entry: &EntryView<'_>, id: &str) {
+        let was_latest = self.call.as_ref().and_then(|call| call.approval()).is_some_and(|latest| latest.id == id);
+        let successor = &call.decision.effects.approval;
+        match Body::of(entry) {
+            Ok(Body::ApprovalVoid(void)) if void.approval == id => self.void_reason = Some(void.reason),
+            Ok(Body::Decision(..)) if was_latest && successor.as_deref() != Some(id) => {
+                let (verdict, cause) = (call.decision.effective.clone(), call.cause(|code| code_name(code).to_owned()));
+                self.result = Some(Redecision { verdict, cause, approval: successor.clone() });
+            }
+            _ => {}
+        }
+        if let Some(approval) = call.approvals.iter().find(|known| known.id == id) {
+            self.votes.clone_from(&approval.votes);
+        }
+        self.opened.get_or_insert_with(|| call.clone());
+        self.call = Some(call);
+    }
+
+    /// The call's state. `None` if the ledger has ended the request through an entry outside the run, such as a kill switch.
+    pub fn outcome(&self, info: &v1::ApprovalInfo) -> Option<Outcome> {
+        let call = self.call.clone()?.at(assent_time::now());
+        (info.status != "void" || !call.state.is_idle()).then(|| Outcome::of(&call))
+    }
+}
+
+/// A vote's payload.
+pub fn payload<'a>(vote: &'a Vote, role: &str) -> Option<&'a PayloadRef> {
+    vote.payloads.iter().find(|payload| payload.role == role)
+}
+
+fn parse(record: &v1::EntryRecord) -> Option<(EntryView<'_>, Body)> {
+    let entry = EntryView::parse(&record.leaf).ok()?;
+    let body = Body::of(&entry).ok()?;
+    Some((entry, body))
 }
 
 async fn requested_at(client: &Client, tenant: &str, info: &v1::ApprovalInfo) -> Result<Option<u64>, ClientError> {
     let request = v1::NewestEntriesRequest {
         tenant: tenant.to_owned(),
         run_id: info.run_id.clone(),
-        r#type: "assent.approval.requested".to_owned(),
+        r#type: kind::APPROVAL_REQUESTED.to_owned(),
         limit: APPROVAL_ENTRIES_MAX,
         ..Default::default()
     };
     let mut entries = client.newest_entries(request, deadline()).await?;
     while let Some(record) = entries.next().await? {
-        if parse::<Body>(&record).is_some_and(|(_, body)| body.approval == info.approval_id) {
+        if matches!(parse(&record), Some((_, Body::ApprovalRequested(body))) if body.approval == info.approval_id) {
             return Ok(Some(record.seq));
         }
     }
     Ok(None)
-}
-
-fn vote((entry, body): (EntryView<'_>, Body)) -> Vote {
-    let seq = entry.seq.0;
-    let payload = |role| commitment(&entry, role).map(|hash| reference(seq, hash));
-    Vote {
-        seq,
-        time: entry.time.to_string(),
-        by: body.approver,
-        action: body.action,
-        counted: body.counted,
-        status: body.status,
-        codes: code_names(&body.codes),
-        justification: payload("justification"),
-        modified: payload("modified"),
-    }
 }

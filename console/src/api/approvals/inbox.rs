@@ -4,7 +4,7 @@ use assent_sdk::{Client, v1};
 use axum::extract::State;
 use serde::{Deserialize, Serialize};
 
-use super::request::{PENDING, Summary};
+use super::request::{GRANTED, PENDING, Summary};
 use crate::api::error::ApiError;
 use crate::api::extract::{ApiResult, Json, Query};
 use crate::app::{App, deadline};
@@ -16,6 +16,8 @@ use crate::session::Person;
 enum Status {
     #[default]
     Pending,
+    /// Granted, with a call that has not started.
+    Approved,
     All,
 }
 
@@ -48,8 +50,13 @@ pub async fn list(State(app): State<App>, person: Person, Query(filter): Query<F
 }
 
 async fn read(client: &Client, tenant: &str, wanted: Status) -> Result<Inbox, ApiError> {
-    let status = if wanted == Status::Pending { PENDING } else { "" }.to_owned();
-    let mut request = v1::ListRequest { tenant: tenant.to_owned(), status, limit: LIST_PAGE, ..Default::default() };
+    let status = match wanted {
+        Status::Pending => PENDING,
+        Status::Approved => GRANTED,
+        Status::All => "",
+    };
+    let (name, status) = (tenant.to_owned(), status.to_owned());
+    let mut request = v1::ListRequest { tenant: name, status, limit: LIST_PAGE, ..Default::default() };
     let mut approvals = Vec::new();
     for _ in 0..INBOX_PAGES_MAX {
         let page = client.approvals(request.clone(), deadline()).await?;
@@ -59,7 +66,11 @@ async fn read(client: &Client, tenant: &str, wanted: Status) -> Result<Inbox, Ap
             break;
         }
     }
-    approvals.retain(|approval| wanted == Status::All || approval.status == PENDING);
+    approvals.retain(|approval| match wanted {
+        Status::Pending => approval.status == PENDING,
+        Status::Approved => approval.start_by.is_some(),
+        Status::All => true,
+    });
     approvals.sort_by(|a, b| match (a.status == PENDING, b.status == PENDING) {
         (true, true) => a.expires.cmp(&b.expires),
         (false, false) => b.expires.cmp(&a.expires),

@@ -1,7 +1,6 @@
 //! The inbox of calls that wait for approval, one request in full, and votes.
 
 mod detail;
-mod ending;
 mod history;
 mod inbox;
 mod policy;

@@ -10,6 +10,8 @@ use crate::limits::PREVIEW_CHARS;
 
 /// The status of a request that waits for votes.
 pub const PENDING: &str = "pending";
+/// The status of a request that enough approvers have agreed to.
+pub const GRANTED: &str = "used";
 
 /// A request for a page, without its arguments.
 #[derive(Serialize)]
@@ -32,6 +34,10 @@ pub struct Summary {
     conditions: Vec<String>,
     fields: Vec<String>,
     pub expires: String,
+    /// The deadline of an approved call that has not started.
+    pub start_by: Option<String>,
+    /// `end-user` or `run`, if no other can use the approval.
+    bound_to: Option<String>,
     successor: Option<String>,
     preview: Option<String>,
 }
@@ -59,9 +65,16 @@ impl Summary {
             conditions: info.conditions,
             fields: info.fields,
             expires: info.expires,
-            successor: Some(info.successor).filter(|id| !id.is_empty()),
+            start_by: present(info.start_by),
+            bound_to: present(info.binding),
+            successor: present(info.successor),
         }
     }
+}
+
+/// A text field of the protocol, in which empty means absent.
+pub fn present(text: String) -> Option<String> {
+    Some(text).filter(|text| !text.is_empty())
 }
 
 /// The request's status. The ledger records an expiry only with its next tick.

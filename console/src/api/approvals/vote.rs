@@ -12,8 +12,8 @@ use serde_json::{Value, json};
 use tokio::sync::{Mutex, MutexGuard};
 
 use super::detail::VOTERS;
-use super::ending::{self, Ending, Redecision};
-use super::request::{PENDING, binding};
+use super::history::{History, Redecision, payload};
+use super::request::{GRANTED, PENDING, binding};
 use crate::api::error::ApiError;
 use crate::api::extract::{ApiResult, Json, Path, Query, TenantQuery};
 use crate::api::lookup;
@@ -24,6 +24,7 @@ use crate::site::WebOrigin;
 
 /// Serializes the votes on one request, so that no `modify` from this console comes between another vote's check and its commit.
 static LOCKS: [Mutex<()>; 64] = [const { Mutex::const_new(()) }; 64];
+const APPROVED: &str = "Approved. The call runs when the agent repeats it, or immediately if the agent is waiting.";
 
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -79,12 +80,11 @@ pub async fn cast(
             voter.client.resolve_signed(draft.into_request(&assertion.signature()?), deadline()).await?
         }
     };
-    // A late vote ends nothing, so the entries after it are about other calls.
+    // A late vote changes nothing, so the call's history does not describe its effect.
     let is_late = detail(&ruling, "counted") != Some("true") && detail(&ruling, "status") != Some("void");
-    let status = detail(&ruling, "status").filter(|_| !is_late).unwrap_or_default();
     // The vote is recorded, so a failed read must not be reported as its failure.
-    let ending = ending::read(&voter.client, &tenant, &info, (ruling.seq, status)).await.unwrap_or_default();
-    Ok(Json(describe(action, &ruling, &ending)))
+    let history = if is_late { None } else { History::read(&voter.client, &tenant, &info).await.ok() };
+    Ok(Json(describe(action, &ruling, &history.unwrap_or_default())))
 }
 
 /// The terms to sign, if the approval demands signed votes.
@@ -169,17 +169,17 @@ fn detail<'a>(ruling: &'a v1::RulingResponse, name: &str) -> Option<&'a str> {
     ruling.details.iter().find(|detail| detail.name == name).map(|detail| detail.value.as_str())
 }
 
-fn describe(action: Action, ruling: &v1::RulingResponse, ending: &Ending) -> Value {
+fn describe(action: Action, ruling: &v1::RulingResponse, history: &History) -> Value {
     let codes: Vec<&str> = ruling.codes.iter().map(|code| code.name.as_str()).collect();
     let (counted, status) = (detail(ruling, "counted") == Some("true"), detail(ruling, "status"));
-    let result = ending.result.as_ref();
+    let result = history.result.as_ref().filter(|_| matches!(action, Action::Approve | Action::Modify));
     let successor = detail(ruling, "successor").or_else(|| result?.approval.as_deref());
     let own_verdict = || ruling.verdict().as_str_name().trim_start_matches("VERDICT_").to_ascii_lowercase();
     let verdict = result.map_or_else(own_verdict, |result| result.verdict.clone());
     let message = match result {
-        Some(result) => decided(counted, result),
-        None if counted => recorded(action, status).to_owned(),
-        None => why_void(ending).unwrap_or_else(|| why_not_counted(&codes)).to_owned(),
+        Some(result) => decided(counted, result, history.call.as_ref().is_some_and(|call| call.start_by.is_some())),
+        None if counted => recorded(action, status, history).to_owned(),
+        None => why_void(history).unwrap_or_else(|| why_not_counted(action, &codes)).to_owned(),
     };
     json!({
         "counted": counted, "status": status, "verdict": verdict, "codes": codes, "successor": successor,
@@ -188,14 +188,13 @@ fn describe(action: Action, ruling: &v1::RulingResponse, ending: &Ending) -> Val
 }
 
 /// The message for a vote after which the policy decided the call again.
-fn decided(counted: bool, result: &Redecision) -> String {
+fn decided(counted: bool, result: &Redecision, is_granted: bool) -> String {
     let cause = if result.cause.is_empty() { String::new() } else { format!(" ({})", result.cause) };
     let effect = match result.verdict.as_str() {
+        "deny" if is_granted => format!("denied the call{cause}. The approval is still valid, so it may run later."),
         "deny" => format!("denied the call{cause}. It will not run."),
         "escalate" => format!("opened a new request{cause}. The call keeps waiting."),
-        _ if counted => {
-            return "Approved. The call runs when the agent repeats it, or immediately if the agent is waiting.".into();
-        }
+        _ if counted => return APPROVED.to_owned(),
         _ => format!("allowed the call{cause}."),
     };
     if counted {
@@ -205,18 +204,24 @@ fn decided(counted: bool, result: &Redecision) -> String {
     }
 }
 
-fn recorded(action: Action, status: Option<&str>) -> &'static str {
+fn recorded(action: Action, status: Option<&str>, history: &History) -> &'static str {
+    let mut votes = history.votes.iter().filter(|vote| vote.counted);
     match (action, status) {
+        (Action::Deny, _) if votes.any(|vote| vote.status == GRANTED) => "Withdrawn. The call will not run.",
+        // Before kernel version 13, a question is a private justification.
+        (Action::Ask, _) if votes.any(|vote| payload(vote, "question").is_some()) => {
+            "The agent and other approvers can read your question. The call keeps waiting."
+        }
         (Action::Deny, _) => "Denied. The call will not run.",
         (Action::Ask, _) => "Your question is recorded. The call keeps waiting; also contact the agent's owner.",
         (_, Some(PENDING)) => "Your approval is recorded. The call waits for more approvers.",
         (_, Some("denied")) => "The call does not meet the conditions, so it is denied, and refused for ten minutes.",
-        _ => "Your approval is recorded. The request's page shows what the policy then decided.",
+        _ => APPROVED,
     }
 }
 
-fn why_void(ending: &Ending) -> Option<&'static str> {
-    match ending.void_reason.as_deref()? {
+fn why_void(history: &History) -> Option<&'static str> {
+    match history.void_reason.as_deref()? {
         "stopped" => Some(
             "The request is void: a kill switch is engaged, the agent is disabled, or the vote that changed the arguments was revoked.",
         ),
@@ -226,11 +231,14 @@ fn why_void(ending: &Ending) -> Option<&'static str> {
     }
 }
 
-fn why_not_counted(codes: &[&str]) -> &'static str {
+fn why_not_counted(action: Action, codes: &[&str]) -> &'static str {
     match codes.first().copied().unwrap_or_default() {
         "APPROVAL_EXPIRED" => "The request has expired. The agent must repeat the call.",
         "APPROVAL_VOID" => {
             "The request no longer counts, because of a kill switch or a change to the policy, the run or the agent."
+        }
+        "APPROVAL_CONSUMED" if action == Action::Deny => {
+            "Not withdrawn: the call has started, or its approval cannot be withdrawn any more."
         }
         "APPROVAL_CONSUMED" | "APPROVAL_DENIED" => "Other approvers have already decided.",
         "SEPARATION_OF_DUTIES" => "Not counted: the call is made for you or by an agent that you own.",

@@ -20,6 +20,9 @@ import { html } from "../../lib/preact.js";
 /** Events of the run that are shown with a request. The run's page has all. */
 const EARLIER_ITEMS = 20;
 
+/** @type {Record<string, string | undefined>} */
+const BINDINGS = { "end-user": "This call, for this end user only", run: "This call, in this run only" };
+
 /** @param {string[]} names */
 const lines = names => names.map(name => html`<div><${Text} value=${name} /></div>`);
 
@@ -44,6 +47,13 @@ export function Circumstances({ approval, session }) {
       ["Asked by", html`<${Text} value=${subject} />`],
       Boolean(approval.issuer) && ["Verified by", lines([approval.issuer, ...approval.claims])],
       on_behalf_of.length > 0 && ["On behalf of", lines(on_behalf_of)],
+      approval.end_user && [
+        "End user",
+        html`<div class="row">
+          <${Text} value=${approval.end_user} /><span class="muted">as the agent claims; not verified</span>
+        </div>`,
+      ],
+      ["Valid for", BINDINGS[approval.bound_to ?? ""] ?? "This call by this agent, in any run"],
       rules.length + codes.length > 0 && [
         approval.status === "pending" ? "Why it waits" : "Why it waited",
         rules.length ? reasons : html`<${Text} value=${codes.join(", ")} mono />`,
@@ -69,11 +79,30 @@ export function Circumstances({ approval, session }) {
   />`;
 }
 
+/** @param {string} text */
+const quote = text => html`<blockquote><${Text} value=${text} block /></blockquote>`;
+
+/**
+ * The latest question of an approver, and the agent's answer.
+ * @param {{ approval: Detail }} props
+ */
+export function Question({ approval: { question, answer } }) {
+  return html`<${Card} title="Question to the agent">
+    <div class="stack tight question">
+      ${quote(question ?? "")}
+      ${
+        answer
+          ? html`<h3>The agent's answer <span class="muted small plain">Written by the agent; not verified</span></h3>
+              ${quote(answer)}`
+          : html`<p class="muted">The agent has not answered.</p>`
+      }
+    </div>
+  <//>`;
+}
+
 /** @param {{ vote: import("../../lib/types.js").Vote, session: Session }} props */
 function VoteRow({ vote: { by, action, counted, time, justification }, session }) {
   const look = VOTES[action];
-  /** @param {string} text */
-  const quote = text => html`<blockquote><${Text} value=${text} block /></blockquote>`;
   return html`<li>
     <span class="timeline-marker ${(counted && look?.tone) || "neutral"}"
       ><${Icon} name=${look?.icon ?? "user"}

@@ -41,12 +41,13 @@ function merge(rows, approvals, { held, selected, now }) {
 }
 
 /**
- * The start of each waiting call's arguments, by approval.
+ * The start of each listed call's arguments, by approval.
  * @param {Approval[]} approvals
+ * @param {string} [status]
  */
-function usePreviews(approvals) {
+function usePreviews(approvals, status) {
   /** @type {import("../../lib/data.js").Resource<Listing>} */
-  const { data, error, reload } = useData("/api/approvals", {}, useErasure());
+  const { data, error, reload } = useData("/api/approvals", { status }, useErasure());
   const version = approvals.map(approval => `${approval.id} ${approval.agreed}`).join();
   const read = useRef(version);
   useEffect(() => {
@@ -71,7 +72,7 @@ function gist(start) {
 
 /** @param {{ row: Row, preview?: string | null, selected: boolean, now: number }} props */
 function InboxRow({ row: { approval, endedAt }, preview, selected, now }) {
-  const { id, tool, subject, agreed, required, expires } = approval;
+  const { id, tool, subject, agreed, required, expires, start_by } = approval;
   const ended = endedAt !== null;
   const values = useMemo(() => gist(preview ?? ""), [preview]);
   return html`<li>
@@ -81,12 +82,36 @@ function InboxRow({ row: { approval, endedAt }, preview, selected, now }) {
       aria-current=${selected ? "true" : undefined}
     >
       <span class="inbox-tool"><${Text} value=${tool} clip /></span>
-      ${ended ? html`<span class="muted small">No longer waiting</span>` : html`<${TimeLeft} expires=${expires} now=${now} />`}
+      ${ended ? html`<span class="muted small">No longer waiting</span>` : html`<${TimeLeft} expires=${start_by ?? expires} now=${now} />`}
       <span><${Agent} subject=${subject} /></span>
       <span>${!ended && required > 1 && html`<${Badge} icon="user">${agreed.length} of ${required}<//>`}</span>
       <span class="inbox-preview muted">${!ended && values}</span>
     </a>
   </li>`;
+}
+
+/**
+ * The approved calls that have not started, whose approval can be withdrawn.
+ * @param {{ listing: Listing, selected?: string }} props
+ */
+export function Approved({ listing: { approvals, more, now: reported }, selected }) {
+  const now = useConsoleTime(reported);
+  const previews = usePreviews(approvals, "approved");
+  return html`<section class="inbox-approved" aria-label="Approved calls">
+    <div class="inbox-head"><h2>${count(approvals.length)}${more ? "+" : ""} approved, not started</h2></div>
+    <ul>
+      ${approvals.map(
+        approval =>
+          html`<${InboxRow}
+            key=${approval.id}
+            row=${{ approval, endedAt: null }}
+            preview=${previews.get(approval.id)}
+            selected=${approval.id === selected}
+            now=${now}
+          />`,
+      )}
+    </ul>
+  </section>`;
 }
 
 /** @param {{ listing: Listing, selected?: string }} props */

@@ -16,12 +16,12 @@ import { plainText } from "../../lib/invisible.js";
 import { POLL_MS } from "../../lib/limits.js";
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../../lib/preact.js";
 import { href } from "../../lib/router.js";
-import { Circumstances, Earlier, Votes } from "./context.js";
+import { Circumstances, Earlier, Question, Votes } from "./context.js";
 import { standing } from "./ending.js";
 import { TimeLeft, useConsoleTime } from "./expiry.js";
 import { descriptions } from "./form.js";
 import { ModifyDialog } from "./modify.js";
-import { ApproveDialog, AskDialog, DenyDialog } from "./vote.js";
+import { ApproveDialog, AskDialog, DenyDialog, WithdrawDialog } from "./vote.js";
 
 /** @typedef {import("../../lib/types.js").ApprovalDetail} Detail */
 /** @typedef {import("../../lib/session.js").Session} Session */
@@ -31,7 +31,7 @@ const WITHHELD = {
   erased: "The arguments were erased, so this call cannot be approved.",
   forbidden: "Your role cannot read the arguments.",
   binary: "The arguments are not text and cannot be shown, so this call cannot be approved here.",
-  closed: "The ledger lists arguments only while a call waits.",
+  closed: "The ledger lists arguments only until a call starts or is refused.",
 };
 
 const CAPTIONS = { original: "As the agent sent them", modified: "As an approver changed them" };
@@ -41,7 +41,13 @@ const VIEWS = [
   { value: "raw", label: "Raw" },
 ];
 
-const DIALOGS = { approve: ApproveDialog, modify: ModifyDialog, deny: DenyDialog, ask: AskDialog };
+const DIALOGS = {
+  approve: ApproveDialog,
+  modify: ModifyDialog,
+  deny: DenyDialog,
+  withdraw: WithdrawDialog,
+  ask: AskDialog,
+};
 
 /** @param {{ approval: Detail, view: ReturnType<typeof useArguments>, session: Session }} props */
 function ArgumentsCard({ approval, view, session }) {
@@ -127,8 +133,8 @@ function PolicyChange({ approval: { environment, requested } }) {
   const activated = data?.active?.change?.time;
   if (!requested || !activated || Date.parse(activated) <= Date.parse(requested)) return null;
   return html`<${Notice} tone="warn" title="A policy was activated after this request">
-    If it differs from the earlier one, an approval does not count. Instead the new policy decides the call, and may
-    allow it, deny it or open a new request.
+    Your approval counts if that policy asks for the same approval. Otherwise the policy decides the call again, and may
+    deny it or open a new request.
   <//>`;
 }
 
@@ -149,6 +155,7 @@ function DecisionBar({ approval, obstacle, editable, next, open }) {
     const successor = id && html`<a class="button primary" href=${href(`/approvals/${id}`)}>Open the new request</a>`;
     return html`<div class="decision-bar">
       <p role="status"><strong>${label}.</strong> <${Text} value=${text} /></p>
+      ${approval.may_withdraw && html`<${Button} kind="danger" icon="x" onClick=${() => open("withdraw")}>Withdraw approval<//>`}
       ${successor || onward}
     </div>`;
   }
@@ -178,6 +185,7 @@ function Review({ detail, outdated, session, next, onVote }) {
   const expired = detail.status === "pending" && Date.parse(detail.expires) <= now;
   const approval = expired ? { ...detail, status: "expired" } : detail;
   const pending = approval.status === "pending";
+  const deadline = pending ? approval.expires : approval.start_by;
   const present = approval.arguments.state === "present";
   const view = useArguments(present ? approval.arguments.text : null);
   const [dialog, setDialog] = useState(/** @type {keyof typeof DIALOGS | null} */ (null));
@@ -213,7 +221,10 @@ function Review({ detail, outdated, session, next, onVote }) {
   }
 
   // A dialog stays open while the request changes under it, so that the person sees why it cannot be sent.
-  const ended = !pending && `This request is no longer waiting. ${standing(approval).text}`;
+  const ended =
+    dialog === "withdraw"
+      ? !approval.may_withdraw && `The approval cannot be withdrawn any more. ${standing(approval).text}`
+      : !pending && `This request is no longer waiting. ${standing(approval).text}`;
   const approves = dialog === "approve" || dialog === "modify";
   const Dialog = dialog && DIALOGS[dialog];
   const editable = approval.fields[0] !== "(none)" && view.list[0]?.name !== null;
@@ -223,7 +234,7 @@ function Review({ detail, outdated, session, next, onVote }) {
           <h2 ref=${heading} tabindex="-1" data-focus><${Text} value=${approval.tool} /></h2>
           <${Status} looks=${{ [approval.status]: standing(approval) }} value=${approval.status} />
         </div>
-        ${pending && html`<${TimeLeft} expires=${approval.expires} now=${now} />`}
+        ${deadline && html`<${TimeLeft} expires=${deadline} now=${now} />`}
       </div>
       <div class="row muted">
         ${approval.tool_description && html`<${Text} value=${approval.tool_description} block />`}
@@ -246,6 +257,7 @@ function Review({ detail, outdated, session, next, onVote }) {
     ${pending && approval.may_vote && html`<${PolicyChange} approval=${approval} />`}
     <${ArgumentsCard} approval=${approval} view=${view} session=${session} />
     <${OtherVersion} approval=${approval} session=${session} />
+    ${approval.question && html`<${Question} approval=${approval} />`}
     <div class="request-context">
       ${session.index && approval.run_id && html`<${Earlier} approval=${approval} />`}
       <${Votes} approval=${approval} session=${session} />

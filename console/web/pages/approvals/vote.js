@@ -139,8 +139,16 @@ export function ApproveDialog(props) {
   <//>`;
 }
 
-/** @param {VoteProps} props */
-export function DenyDialog(props) {
+/**
+ * A denial of an approved call withdraws its approval.
+ * @param {VoteProps} props
+ */
+export function WithdrawDialog(props) {
+  return html`<${DenyDialog} ...${props} withdraws />`;
+}
+
+/** @param {VoteProps & { withdraws?: boolean }} props */
+export function DenyDialog({ withdraws, ...props }) {
   const vote = useVote(props);
   const [reason, reasonInput] = useInput();
   const [message, messageInput] = useInput();
@@ -148,13 +156,16 @@ export function DenyDialog(props) {
   const send = () => tooLong || vote.run({ action: "deny", reason, tell_agent: message || undefined });
   return html`<${VoteDialog}
     ...${props}
-    title=${html`Deny <${Text} value=${props.approval.tool} />?`}
-    submit="Deny call"
+    title=${html`${withdraws ? "Withdraw the approval of" : "Deny"} <${Text} value=${props.approval.tool} />?`}
+    submit=${withdraws ? "Withdraw" : "Deny call"}
     kind="danger"
     vote=${vote}
     onSubmit=${send}
   >
-    <p>One denial ends the request. The same call is refused for the next ten minutes.</p>
+    <p>
+      ${withdraws ? "This stops the call unless it has started." : "One denial ends the request."} The same call is
+      refused for the next ten minutes.
+    </p>
     <${Field} label="Reason" hint="Auditors can read it. The agent cannot."
       ><input required pattern=".*\\S.*" ...${reasonInput}
     /><//>
@@ -175,13 +186,13 @@ export function AskDialog(props) {
   return html`<${VoteDialog}
     ...${props}
     title="Ask for more information"
-    submit="Record question"
+    submit="Send question"
     vote=${vote}
     onSubmit=${() => vote.run({ action: "ask", reason })}
   >
     <p>
-      The call keeps waiting. The ledger records your question but does not deliver it, so also contact the agent's
-      owner.
+      The agent and other approvers read your question, and the agent may show it to its user. The call keeps waiting,
+      and an answer appears on this page.
     </p>
     <${Field} label="Question"><textarea rows="3" required ...${reasonInput} /><//>
   <//>`;
