@@ -46,6 +46,9 @@ pub struct CallRecord {
     pub(crate) basis: Vec<PayloadRef>,
     pub(crate) lease: Option<String>,
     pub(crate) mode: String,
+    /// Whether its decision ends with its approval, as it does from kernel version 13 on.
+    #[serde(default)]
+    pub(crate) rests_on_grant: bool,
     /// The state and deadline to which it returns if its run's restriction is lifted.
     pub(crate) unrestricted: Option<(CallState, Option<Time>)>,
 }
@@ -150,6 +153,7 @@ impl CallRecord {
             basis: Vec::new(),
             lease: None,
             mode: String::new(),
+            rests_on_grant: false,
             unrestricted: None,
         }
     }
@@ -221,6 +225,7 @@ impl CallRecord {
             _ if self.start_by.is_some() && more.call.is_some() => self.enter(CallState::Approved, self.start_by),
             _ => self.enter(CallState::Denied, None),
         }
+        self.rests_on_grant = self.start_by.is_some() && more.call.is_some();
         (self.call.decision, self.lease, self.mode) = (decision, more.lease, more.mode);
     }
 

@@ -17,7 +17,7 @@ enum Loss {
     TokenWhileRestricted,
     /// Nothing: the restriction is lifted.
     Nothing,
-    /// Its approval. A decision that rests on it can still be redeemed.
+    /// Its approval. Before kernel version 13, a decision that rests on it can still be redeemed.
     Approval,
     /// Its decision and its approval, although the kernel can still continue the call: with new votes, or in a reopened run.
     Progress,
@@ -83,7 +83,7 @@ impl CallRecord {
                 call.lapse(entry.time, Expiry::Void);
                 call.unrestricted = (loss == Loss::TokenWhileRestricted).then_some(before);
             }
-            (Loss::Approval, CallState::Allowed) => call.start_by = None,
+            (Loss::Approval, CallState::Allowed) if !call.rests_on_grant => call.start_by = None,
             (Loss::Approval | Loss::Progress | Loss::Call, state) if state.is_idle() => {
                 // The outcome of a suspended call can still be reported.
                 let until = call.until.max(call.start_by).filter(|_| loss == Loss::Progress || call.has_started());

@@ -8,7 +8,7 @@ use assent_kernel::event::{Event, EventBody, OUTPUT_ROLE, PolicyDecision, ToolRe
 use assent_kernel::evolve::{EntryFacts, evolve};
 use assent_kernel::replay::Recorded;
 use assent_kernel::state::keys::{
-    ActiveBundleRecord, ApprovalStatus, BundleRecord, CredentialNameRecord, CredentialRecord, Vote,
+    ActiveBundleRecord, ApprovalDetailsRecord, ApprovalStatus, BundleRecord, CredentialNameRecord, CredentialRecord, Vote,
 };
 use assent_kernel::state::{MemoryState, Overlay, Record, StateKey, StateRead};
 use assent_kernel::verdict::Verdict;
@@ -74,7 +74,12 @@ impl DraftState {
 
     /// Applies a call at the position and with the id of its recorded decision, so that its recorded redemption and outcome find it.
     pub(super) fn apply(&mut self, recorded: &Recorded, call: &DraftCall) {
-        call.before.iter().for_each(|event| self.evolve(recorded, event, None));
+        for mut event in call.before.iter().cloned() {
+            if let (EventBody::ApprovalRequested(request), None) = (&mut event.body, &call.decision.effects.replaces) {
+                request.decision = None;
+            }
+            self.evolve(recorded, &event, None);
+        }
         self.evolve(recorded, &Event { body: call.decision.clone().into(), ..call.event.clone() }, None);
     }
 
@@ -101,6 +106,9 @@ impl DraftState {
         record.votes.iter_mut().for_each(|vote| vote.roles.clone_from(&record.roles));
         record.status = ApprovalStatus::Used;
         self.put(key, Record::Approval(record));
+        let mut details = ApprovalDetailsRecord::of(&self.records, &tenant, approval);
+        details.is_grant = true;
+        self.put(StateKey::ApprovalDetails(tenant.clone(), approval.to_owned()), Record::ApprovalDetails(details));
         self.put(
             StateKey::CredentialName(tenant.clone(), name.clone()),
             Record::CredentialName(CredentialNameRecord { token_hash }),

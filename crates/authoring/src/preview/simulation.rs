@@ -9,7 +9,7 @@ use assent_kernel::accumulator::DAY_MICROS;
 use assent_kernel::bundle::{CompiledBundle, compile};
 use assent_kernel::command::Command;
 use assent_kernel::event::{
-    ACCUMULATE_ROLE, BUNDLE_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, Effects, Event, EventBody, INPUT_ROLE,
+    ACCUMULATE_ROLE, BUNDLE_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, END_USER_ROLE, QUESTION_ROLE, Effects, Event, EventBody, INPUT_ROLE,
     JUSTIFICATION_ROLE, OUTPUT_ROLE, PolicyDecision, REFUSAL_ROLE,
 };
 use assent_kernel::reason::ReasonCode;
@@ -144,7 +144,7 @@ impl Simulation {
                 decision.environment == self.environment && time.0.saturating_add(DAY_MICROS) >= self.since.0
             }
             _ if time < self.since => false,
-            (Some(EventBody::Decision(decision)), INPUT_ROLE | CONTEXT_ROLE) => {
+            (Some(EventBody::Decision(decision)), INPUT_ROLE | CONTEXT_ROLE | END_USER_ROLE) => {
                 decision.environment == self.environment
             }
             // Loop detection compares the results of tools that only read.
@@ -152,7 +152,7 @@ impl Simulation {
                 let tool = response.tool.as_deref().and_then(|name| self.draft.tool(name));
                 tool.is_some_and(|tool| tool.category() == Some("read"))
             }
-            (Some(EventBody::HitlDecision(_)), role) => ![JUSTIFICATION_ROLE, REFUSAL_ROLE].contains(&role),
+            (Some(EventBody::HitlDecision(_)), role) => ![JUSTIFICATION_ROLE, QUESTION_ROLE, REFUSAL_ROLE].contains(&role),
             _ => false,
         }
     }
