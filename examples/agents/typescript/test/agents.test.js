@@ -65,7 +65,7 @@ test("an approval that was given while the process was down is used when a new o
   const pending = await node.assent("approval", "list", "--tenant", "acme", "--status", "pending");
   assert.equal(pending.length, AGENTS.length);
   for (const { approval_id } of pending) await node.approve(approval_id);
-  assert.deepEqual(await recorded(), each("allow"));
+  assert.deepEqual(await recorded(), each(""));
 
   assert.deepEqual(await run(first), each({ paid: [2000], said: PAID }));
   assert.deepEqual(await recorded(), each("allow redeemed success"));
