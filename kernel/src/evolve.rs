@@ -52,6 +52,9 @@ pub fn evolve(state: &mut impl StateWrite, at: &EntryFacts, event: &Event) {
 pub(crate) fn evolve_read(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, call: Option<CallDigest>) {
     advance(state, at, event);
     let tenant = &event.tenant;
+    if let EventBody::PayloadErased(body) = &event.body {
+        approvals::payload_erased(state, at, tenant, body.commitment);
+    }
     match &event.body {
         plain_events!() => event.body.evolve_plain(state, tenant, at.time),
         EventBody::LedgerCreated(body) => ledger::created(state, at, body),

@@ -6,7 +6,7 @@ use super::evidence::{Evidence, Gone};
 use super::{Json, SCHEMA_VERSION};
 use crate::command::Evaluate;
 use crate::decide::request_hash;
-use crate::event::{CONTEXT_ROLE, EventBody, INPUT_ROLE, Obligation, PolicyDecision};
+use crate::event::{CONTEXT_ROLE, END_USER_ROLE, EventBody, INPUT_ROLE, Obligation, PolicyDecision};
 use crate::replay::{Recorded, call_of};
 
 /// The record of a decision; `None` for any other entry.
@@ -108,8 +108,8 @@ pub(super) fn call(
     evidence: &impl Evidence,
 ) -> Option<Evaluate> {
     gone.bytes(recorded, INPUT_ROLE, field, evidence)?;
-    if recorded.commitment(CONTEXT_ROLE).is_some() {
-        gone.bytes(recorded, CONTEXT_ROLE, field, evidence)?;
+    for role in [CONTEXT_ROLE, END_USER_ROLE].into_iter().filter(|role| recorded.commitment(role).is_some()) {
+        gone.bytes(recorded, role, field, evidence)?;
     }
     call_of(recorded, decision, evidence).ok()
 }

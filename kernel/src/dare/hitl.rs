@@ -7,7 +7,7 @@ use super::evidence::{Evidence, Gone, base64_text};
 use super::response::decision_of;
 use super::{Json, SCHEMA_VERSION};
 use crate::command::CallContext;
-use crate::event::{CONDITIONS_ROLE, CONTEXT_ROLE, EventBody, JUSTIFICATION_ROLE, conditions};
+use crate::event::{CONDITIONS_ROLE, CONTEXT_ROLE, EventBody, JUSTIFICATION_ROLE, QUESTION_ROLE, conditions};
 use crate::replay::{Held, Recorded};
 
 /// The record of a person's answer; `None` for any other entry.
@@ -23,7 +23,8 @@ pub fn hitl_decision_record(recorded: &Recorded, evidence: &impl Evidence) -> Op
         Some(Held::Bytes(bytes)) => CallContext::decode(&bytes).ok()?.risk_score_milli,
         _ => None,
     });
-    let justification = gone.bytes(recorded, JUSTIFICATION_ROLE, "decision.justification", evidence);
+    let role = if recorded.commitment(QUESTION_ROLE).is_some() { QUESTION_ROLE } else { JUSTIFICATION_ROLE };
+    let justification = gone.bytes(recorded, role, "decision.justification", evidence);
     let justification = justification.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
     let conditions = gone.bytes(recorded, CONDITIONS_ROLE, "conditions", evidence);
     let conditions = conditions.map_or_else(|| answer.conditions.clone(), |bytes| conditions::read(&bytes));

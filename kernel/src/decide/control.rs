@@ -157,7 +157,7 @@ pub fn killed_since<'a>(
     all.into_iter().any(|target| switch(state, tenant, &target).is_some_and(|known| known.engaged_at >= since))
 }
 
-fn is_engaged(state: &impl StateRead, tenant: &TenantId, target: &KillTarget<impl AsRef<str>>) -> bool {
+pub(super) fn is_engaged(state: &impl StateRead, tenant: &TenantId, target: &KillTarget<impl AsRef<str>>) -> bool {
     switch(state, tenant, target).is_some_and(|known| known.engaged)
 }
 

@@ -54,11 +54,11 @@ pub(super) fn evaluate<S: StateRead>(
     let identity = credentials::identity(ctx.state, &ctx.command.caller);
     let asked = CallRequest { arguments, identity: identity.as_ref(), ..CallRequest::of(ctx.command, evaluate) };
     let mut events = Vec::with_capacity(1);
-    if let Some(decision) = resume::decide(ctx, &asked) {
-        events.push(decision);
-    } else if !approvals::decide_approved(ctx.state, (ctx.command, ctx.now), &asked, &mut events)?
-        && !approvals::decide_still_waiting(ctx, &asked, &mut events)?
-    {
+    if approvals::decide_approved(ctx.state, (ctx.command, ctx.now), &asked, &mut events)? {
+        return Ok(events);
+    }
+    events.extend(resume::decide(ctx, &asked));
+    if events.is_empty() && !approvals::decide_still_waiting(ctx, &asked, &mut events)? {
         decide_call(ctx, &asked, &mut events)?;
     }
     Ok(events)

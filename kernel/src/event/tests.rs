@@ -309,6 +309,9 @@ fn effects() -> Effects {
     };
     Effects {
         adjusted: Some("o-1".into()),
+        call: Some("d-0".into()),
+        new_process: true,
+        resumes: Some(Seq(3)),
         approval: Some("a-1".into()),
         approved_by: Some("a-2".into()),
         audience: Some("gw".into()),

@@ -1,5 +1,6 @@
 //! What events about approvals change: who has agreed, the call that waits, and what its caller gets to know on a retry.
 
+use assent_ledger::hash::Hash;
 use assent_ledger::ids::{TenantId, Time};
 
 use super::entry::EntryFacts;
@@ -16,7 +17,7 @@ use crate::reason::ReasonCode;
 use crate::rules::Version;
 use crate::state::keys::{
     ApprovalDetailsRecord, ApprovalRecord, ApprovalStatus, DecidedRecord, DecisionStatusRecord, DecisionTerms,
-    PendingCall, ReplacedDecision, Vote,
+    PendingCall, PendingPayloadRecord, ReplacedDecision, Vote,
 };
 use crate::state::{Record, StateKey, StateRead, StateWrite};
 use crate::verdict::Verdict;
@@ -122,6 +123,7 @@ fn waits(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &Pol
             .into_iter()
             .filter_map(|role| Some((role, at.commitment(role)?)))
     };
+    parts().for_each(|(_, commitment)| index_payload(state, tenant, id, commitment));
     // The call is decided again from these payloads: if one is missing, it would be another call than the one that people see.
     if parts().any(|(role, _)| payload(event, role).is_none()) {
         return;
@@ -155,6 +157,28 @@ fn waits(state: &mut impl StateWrite, at: &EntryFacts, event: &Event, body: &Pol
     pending_calls::set_identity(state, tenant, id, body.effects.identity.clone());
 }
 
+/// Lets the erasure of a payload find its approval, also in a replay that lacks the payload and therefore the call.
+fn index_payload(state: &mut impl StateWrite, tenant: &TenantId, id: &str, commitment: Hash) {
+    if has_lifecycle(state) {
+        let record = Record::PendingPayload(PendingPayloadRecord { approval: id.to_owned() });
+        state.put(StateKey::PendingPayload(tenant.clone(), commitment), record);
+    }
+}
+
+/// From kernel version 13 on, erasing a part of a call ends its approval and a decision that rests on it.
+pub(super) fn payload_erased(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, commitment: Hash) {
+    let indexed = state.get(&StateKey::PendingPayload(tenant.clone(), commitment));
+    let Some(Record::PendingPayload(PendingPayloadRecord { approval })) =
+        indexed.as_deref().filter(|_| has_lifecycle(state))
+    else {
+        return;
+    };
+    standing::withdraw(state, tenant, approval);
+    if pending(state, tenant, approval).is_some() {
+        stopped(state, at, tenant, approval);
+    }
+}
+
 fn payload<'a>(event: &'a Event, role: &str) -> Option<&'a PayloadIntent> {
     event.payloads.iter().find(|payload| payload.role == role)
 }
@@ -168,6 +192,13 @@ pub(super) fn answered(state: &mut impl StateWrite, at: &EntryFacts, event: &Eve
         return;
     }
     standing::withdraw(state, tenant, &body.approval);
+    if body.counted
+        && body.status != ApprovalStatus::Pending
+        && known.status == ApprovalStatus::Pending
+        && has_lifecycle(state)
+    {
+        standing::reclaim(state, tenant, &body.approval, known.expires);
+    }
     if at.commitment(QUESTION_ROLE).is_some() {
         change_details(state, tenant, &body.approval, |details| {
             (details.question, details.answer) = (Some(at.seq), None)
@@ -212,6 +243,7 @@ pub(super) fn answered(state: &mut impl StateWrite, at: &EntryFacts, event: &Eve
 
 /// Other arguments in place of the caller's; erased ones leave nothing to approve.
 fn modify(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, id: &str, modified: Option<&PayloadIntent>) {
+    at.commitment(MODIFIED_ROLE).into_iter().for_each(|commitment| index_payload(state, tenant, id, commitment));
     let key = StateKey::PendingCall(tenant.clone(), id.to_owned());
     let Some(Record::PendingCall(known)) = state.get(&key).as_deref().cloned() else { return };
     let call = modified.map(|payload| {
@@ -270,6 +302,8 @@ fn end(
     (mut record, status): (ApprovalRecord, ApprovalStatus),
     denied: Option<ReasonCode>,
 ) {
+    // Whether a granted approval is still unused follows from its call, which a replay may lack. Its end must not add an expiry.
+    let is_scheduled = record.status == ApprovalStatus::Used && status == ApprovalStatus::Void;
     record.status = status;
     let until = Time(at.time.0.saturating_add(REQUEST_WINDOW_SECONDS * 1_000_000));
     if status == ApprovalStatus::Used && standing::given(state, at, tenant, id, &record.conditions) {
@@ -278,11 +312,13 @@ fn end(
         record.expires = until;
         standing::keep_refused(state, tenant, id);
     } else {
-        record.expires = until;
+        record.expires = if is_scheduled { record.expires } else { until };
         standing::forget(state, tenant, id, &record.subject);
     }
     let key = StateKey::Approval(tenant.clone(), id.to_owned());
-    expiry::schedule(state, record.expires, key.clone());
+    if !is_scheduled {
+        expiry::schedule(state, record.expires, key.clone());
+    }
     if let Some(code) = denied {
         let decided = DecidedRecord {
             decision_id: record.decision.clone(),

@@ -45,7 +45,7 @@ pub(super) fn set_identity(
     }
 }
 
-/// Removes the call that an erased payload is part of, or holds conditions for. Its approval becomes void when somebody answers it, or expires.
+/// Removes the call that an erased payload is part of, or holds conditions for.
 pub(super) fn payload_erased(state: &mut impl StateWrite, tenant: &TenantId, commitment: Hash) {
     let indexed = state.get(&StateKey::PendingPayload(tenant.clone(), commitment));
     if let Some(Record::PendingPayload(indexed)) = indexed.as_deref() {

@@ -33,6 +33,15 @@ pub(super) fn waits(state: &mut impl StateWrite, tenant: &TenantId, id: &str, ca
     expiry::schedule(state, expires, key);
 }
 
+/// Makes the same call find this approval again, if a request that asks for other approvers has taken its place.
+pub(super) fn reclaim(state: &mut impl StateWrite, tenant: &TenantId, id: &str, expires: Time) {
+    if let Some(Record::PendingCall(call)) = state.named(StateKey::PendingCall, tenant, &[id]).as_deref()
+        && of_approval(state, tenant, id).is_none()
+    {
+        waits(state, tenant, id, call, expires);
+    }
+}
+
 /// The last vote has granted an approval until `expires`, from kernel version 13 on.
 pub(super) fn granted(state: &mut impl StateWrite, tenant: &TenantId, id: &str, expires: Time) {
     let found = of_approval(state, tenant, id);

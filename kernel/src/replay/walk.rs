@@ -17,7 +17,7 @@ use crate::event::{
 use crate::evolve::{EntryFacts, end_unredeemed, evolve};
 use crate::limits::{ENTRIES_PER_COMMAND_MAX, KERNEL_VERSIONS};
 use crate::reason::ReasonCode;
-use crate::rules::{Rules, version_in_force};
+use crate::rules::{Rules, Version, version_in_force};
 use crate::state::{MemoryState, Overlay, Record, StateKey, StateRead};
 
 /// The entries at hand, and what stood before them.
@@ -78,7 +78,7 @@ pub(super) fn walk<E, P: Payloads>(
         for recorded in window.drain(..taken.clamp(1, window.len())) {
             whole &= recorded.entry.seq.0 == start + count;
             lost.note(&recorded, payloads);
-            if let Some(earlier) = lost.superseded_by(&recorded) {
+            if let Some(earlier) = lost.superseded_by(&recorded, &state) {
                 change(&mut state, |overlay| end_unredeemed(overlay, &recorded.entry.tenant, earlier));
             }
             advance(&mut state, &recorded, payloads);
@@ -245,11 +245,16 @@ impl Lost {
     }
 
     /// The earlier decision that an approved decision or the end of its approval invalidates. The state finds it through the approval's call, which may be gone.
-    fn superseded_by(&mut self, recorded: &Recorded) -> Option<Seq> {
+    fn superseded_by(&mut self, recorded: &Recorded, state: &MemoryState) -> Option<Seq> {
         let decision = match recorded.body.as_ref()? {
             EventBody::Decision(decision) => decision,
             EventBody::HitlDecision(vote) if vote.counted => return self.approved.remove(&vote.approval),
             EventBody::ApprovalVoid(void) => return self.approved.remove(&void.approval),
+            EventBody::PayloadErased(erased) if Version::in_force(state).has_call_lifecycle() => {
+                let indexed = state.get(&StateKey::PendingPayload(recorded.entry.tenant.clone(), erased.commitment))?;
+                let Record::PendingPayload(indexed) = &*indexed else { return None };
+                return self.approved.remove(&indexed.approval);
+            }
             _ => return None,
         };
         let approval = decision.effects.approved_by.as_ref().filter(|approval| self.approvals.contains(*approval))?;

@@ -156,6 +156,7 @@ fn request(n: u64, m: u32, flag: bool, hash: Hash, text: &str) -> RequestRecord 
 fn execution_rows(n: u64, m: u32, flag: bool, hash: Hash) -> Vec<(StateKey, Record)> {
     let (tenant, text) = (TenantId::new("ab").unwrap(), "some:name".to_owned());
     let outstanding = OutstandingRecord {
+        progress: CallProgress::default(),
         tenant: tenant.clone(),
         decision_id: text.clone(),
         run_id: text.clone(),

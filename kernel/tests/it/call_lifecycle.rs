@@ -9,6 +9,7 @@ use assent_kernel::machine::CommandAnswer;
 use assent_kernel::reason::ReasonCode::{self, *};
 use assent_kernel::refusal::Refusal;
 use assent_kernel::state::keys::RunMode;
+use assent_kernel::taint::TaintSource;
 use assent_kernel::verdict::Verdict::{self, Allow, Compute, Deny, Escalate};
 use assent_ledger::entry::Entry;
 use assent_ledger::ids::{NodeId, Time};
@@ -16,6 +17,7 @@ use assent_ledger::ids::{NodeId, Time};
 use crate::replay::{record, run};
 use crate::support::calls::{activate_source, decide, denied, in_run, last_decision, run_record};
 use crate::support::erasure::{erase_all, in_state, replays_without_erased};
+use crate::support::runs::label;
 use crate::support::*;
 
 const SOURCE: &str = "
@@ -377,4 +379,38 @@ fn a_vote_does_not_count_under_a_policy_that_has_taken_the_voters_role() {
     assert_eq!((again.verdict, again.effects.call), (Escalate, Some(id)));
     assert_ne!(again.effects.approval, waiting.effects.approval);
     replays(&world);
+}
+
+#[test]
+fn a_condition_may_name_its_own_variable_end_user_in_version_12() {
+    let mut world =
+        world_at(12, &SOURCE.replace("match: {}", "match: {}, condition: 'args.users.all(end_user, end_user != 1)'"));
+    assert_eq!(decide(&mut world, in_run("pay", r#"{"amount":1,"users":[2]}"#, "run-1")).verdict, Allow);
+}
+
+#[test]
+fn a_vote_counts_for_a_request_whose_place_a_stricter_one_has_taken() {
+    let stricter =
+        "{id: web, match: {taintSources: [web]}, decision: escalate, approval: {required: 2}}\n  - {id: large";
+    for (action, expected) in [(ApprovalAction::Approve, Allow), (ApprovalAction::Deny, Deny)] {
+        let mut world = world_at(13, &SOURCE.replace("{id: large", stricter));
+        let waiting = decide(&mut world, pay(400));
+        let mut tainted = Evaluate { run_id: Some("run-2".into()), ..pay(400) };
+        tainted.context.taint.push(label(TaintSource::Web, "example.com"));
+        assert_ne!(decide(&mut world, tainted).effects.approval, waiting.effects.approval);
+        vote(&mut world, &waiting, action);
+        assert_eq!(decide(&mut world, pay(400)).verdict, expected);
+    }
+}
+
+#[test]
+fn only_the_same_idempotency_key_resumes_a_call() {
+    let mut world = world_at(13, SOURCE);
+    let keyed = |key: &str| {
+        let mut call = pay(10);
+        call.context.idempotency_key = Some(key.into());
+        call
+    };
+    assert!(runs(&mut world, keyed("first"), Completion::Suspended));
+    assert_eq!(["second", "first"].map(|key| decide(&mut world, keyed(key)).effects.resumes.is_some()), [false, true]);
 }

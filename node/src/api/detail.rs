@@ -43,16 +43,13 @@ impl Api {
         Some(denial::refusal(message.as_deref(), Some(refusal.expires)))
     }
 
-    /// The unanswered question about a waiting call, if it is for this response's end user or run.
+    /// The unanswered question about the approval that a call waits for.
     pub(super) fn question_for(&self, response: &EvaluateResponse) -> Option<String> {
         let id = response.terms.as_ref().map(|terms| terms.approval_id.as_str()).filter(|id| !id.is_empty())?;
         let leaf = self.node.store().entry(Seq(response.seq)).ok()??;
         let tenant = TenantId::new(EntryView::parse(&leaf).ok()?.tenant).ok()?;
         let details = ApprovalDetailsRecord::of(self.node.store().view().as_ref(), &tenant, id);
-        let leaf = self.node.store().entry(details.question.filter(|_| details.answer.is_none())?).ok()??;
-        let question = EntryView::parse(&leaf).ok()?;
-        let is_own = details.binding.is_some() || question.run_id.as_deref() == Some(&response.run_id);
-        Some(String::from_utf8_lossy(&is_own.then(|| self.stored_payload(&question, QUESTION_ROLE))??).into_owned())
+        self.stored_text(details.question.filter(|_| details.answer.is_none())?, QUESTION_ROLE)
     }
 
     /// The text of an entry's payload, unless it was erased.

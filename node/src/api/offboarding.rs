@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use assent_kernel::command::{Command, RequestId};
 use assent_kernel::decide::{Decision, decide};
 use assent_kernel::refusal::Refusal;
-use assent_kernel::state::keys::MemoryRecord;
+use assent_kernel::state::keys::{ApprovalStatus, MemoryRecord};
 use assent_kernel::state::{NamedKey, Record, StateKey, StateRead};
 use assent_ledger::ids::TenantId;
 use assent_proto::v1::{OffboardTenantRequest, OffboardTenantResponse};
@@ -135,13 +135,18 @@ fn count(
     let kinds: [NamedKey; 3] = [StateKey::Run, StateKey::PendingCall, StateKey::Memory];
     for kind in kinds {
         let mut examined = 0;
-        store.view().scan(&kind(tenant.clone(), String::new()).encode(), &mut |_, record| {
+        let view = store.view();
+        let is_refused = |key: &StateKey| {
+            let StateKey::PendingCall(_, id) = key else { return false };
+            matches!(view.named(StateKey::Approval, tenant, &[id]).as_deref(), Some(Record::Approval(known)) if known.status == ApprovalStatus::Denied)
+        };
+        view.scan(&kind(tenant.clone(), String::new()).encode(), &mut |key, record| {
             match &**record {
                 Record::Run(run) => {
                     response.open_runs += u64::from(!run.is_closed());
                     response.open_intents += u64::from(run.open_intents);
                 }
-                Record::PendingCall(_) => response.waiting_calls += 1,
+                Record::PendingCall(_) => response.waiting_calls += u64::from(!is_refused(key)),
                 Record::Memory(MemoryRecord::Entry(_)) => response.memory_values += 1,
                 _ => {}
             }

@@ -250,7 +250,8 @@ impl Parser<'_> {
     fn quantified(&mut self, quantifier: Quantifier, list: Box<Expr>) -> Result<Kind, Fault> {
         let at = self.at();
         let name = self.name()?;
-        if resolve(&name, None).is_some() || self.bound.contains(&name) {
+        // Bundles from before kernel version 13 may have a variable named `end_user`.
+        if resolve(&name, None).is_some_and(|known| known != Name::EndUser) || self.bound.contains(&name) {
             return Err(Fault::new(at, format!("`{name}` is already defined"), "rename the variable"));
         }
         self.expect(",")?;

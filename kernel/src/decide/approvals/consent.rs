@@ -7,9 +7,9 @@ use super::eligibility::{self, APPROVER};
 use super::policy_change::is_older;
 use super::{signatures, stricter};
 use crate::bundle::CompiledBundle;
-use crate::command::Role;
+use crate::command::{KillTarget, Role};
 use crate::decide::context::Context;
-use crate::decide::control::killed;
+use crate::decide::control::{is_engaged, killed};
 use crate::decide::credentials;
 use crate::decide::people::once_each;
 use crate::decide::subjects::of_subject;
@@ -47,9 +47,14 @@ pub(super) fn is_enough<S: StateRead>(
 
 /// Whether a person may not act any more. Those who answer need not be registered as principals; who is can be disabled.
 pub(super) fn is_stopped(state: &impl StateRead, tenant: &TenantId, person: &str) -> bool {
+    is_stopped_personally(state, tenant, person) || killed(state, tenant, [], None).is_some()
+}
+
+/// The same without the tenant's kill switch.
+pub(super) fn is_stopped_personally(state: &impl StateRead, tenant: &TenantId, person: &str) -> bool {
     let principal = state.get(&StateKey::Principal(tenant.clone(), person.to_owned()));
     let disabled = matches!(principal.as_deref(), Some(Record::Principal(known)) if known.disabled);
-    disabled || killed(state, tenant, [person], None).is_some()
+    disabled || is_engaged(state, tenant, &KillTarget::Agent(person))
 }
 
 /// Whether an earlier vote still counts. It outlives neither the person's access, nor their key, nor a restore.
@@ -57,7 +62,12 @@ pub(super) fn still_counts(state: &impl StateRead, tenant: &TenantId, approval: 
     credentials::votes_count(state, tenant, &vote.credential)
         && vote.seq >= of_subject(state, tenant, &vote.approver).void_before
         && !RestoredRecord::voids(state, vote.seq)
-        && !is_stopped(state, tenant, &vote.approver)
+        // A grant outlasts the tenant's kill switch, which denies the call for as long as it is engaged.
+        && !if Version::in_force(state).has_call_lifecycle() {
+            is_stopped_personally(state, tenant, &vote.approver)
+        } else {
+            is_stopped(state, tenant, &vote.approver)
+        }
         && signatures::still_holds(state, tenant, approval, vote)
         && is_still_eligible(state, tenant, approval, vote)
 }

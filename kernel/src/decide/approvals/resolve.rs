@@ -5,7 +5,7 @@ use std::sync::Arc;
 use assent_ledger::ids::{TenantId, Time};
 
 use super::anew::{WaitedCall, active, decide_anew, name_call};
-use super::consent::{Consent, grant_deadline, is_enough, is_stopped, still_counts};
+use super::consent::{Consent, grant_deadline, is_enough, is_stopped, is_stopped_personally, still_counts};
 use super::policy_change::{Requirement, is_older, requirement};
 use super::signatures::{self, VoteProof};
 use super::{approval, conditions, eligibility, stricter};
@@ -106,7 +106,9 @@ fn may_answer<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>)
     }
     // A credential that several people share cannot show that they are several.
     let person = ctx.command.caller.subject.as_deref().ok_or(ReasonCode::ApproverNotPermitted)?;
-    if is_stopped(ctx.state, answer.tenant, person) {
+    // The tenant's kill switch stops every principal, and an incident is when approvers most need to deny.
+    let is_exempt = is_denial(answer) && has_lifecycle(ctx) && !is_stopped_personally(ctx.state, answer.tenant, person);
+    if is_stopped(ctx.state, answer.tenant, person) && !is_exempt {
         return Err(ReasonCode::ApproverNotPermitted);
     }
     let bundle = answer.bundle(ctx);
@@ -118,9 +120,13 @@ fn may_answer<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>)
     if held.is_empty() { Err(ReasonCode::ApproverNotPermitted) } else { Ok(held) }
 }
 
+const fn is_denial(answer: &AnsweredApproval<'_>) -> bool {
+    matches!(answer.command.action, ApprovalAction::Deny | ApprovalAction::DenyWithMessage(_))
+}
+
 /// Whether the answer denies a granted approval whose call has not started.
 fn withdraws<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>) -> bool {
-    matches!(answer.command.action, ApprovalAction::Deny | ApprovalAction::DenyWithMessage(_))
+    is_denial(answer)
         && has_lifecycle(ctx)
         && grant_deadline(ctx.state, answer.tenant, &answer.command.approval, ctx.now).is_some()
 }

@@ -12,7 +12,7 @@ use crate::decide::signers::refused;
 use crate::event::{Event, PayloadIntent};
 use crate::limits::SIGNED_VOTES_MAX;
 use crate::refusal::Refusal;
-use crate::state::keys::{ApprovalRecord, ApprovalSignaturesRecord, SignersRecord, Vote};
+use crate::state::keys::{ApprovalRecord, ApprovalSignaturesRecord, ApprovalStatus, SignersRecord, Vote};
 use crate::state::{Record, StateKey, StateRead};
 
 /// A vote's signature, with the salt of its statement.
@@ -47,6 +47,9 @@ pub(super) fn verified<S: StateRead>(
     let origin = ledger(ctx.state).ok_or(Refusal::NotCreated)?.origin;
     let record = ApprovalSignaturesRecord::of(ctx.state, tenant, &command.approval)
         .ok_or_else(|| refused("the approval is older than the tenant's first key; vote without a signature"))?;
+    if known.status != ApprovalStatus::Pending {
+        return Err(refused("the approval is already granted; withdraw it without a signature"));
+    }
     let call = ctx.state.named(StateKey::PendingCall, tenant, &[&command.approval]);
     let arguments = match (&command.action, call.as_deref()) {
         (ApprovalAction::Modify(inputs), _) => inputs,

@@ -8,6 +8,7 @@ use crate::bundle::Outcome;
 use crate::command::{CallContext, Evaluate};
 use crate::decide::call::CallRequest;
 use crate::decide::context::Context;
+use crate::decide::digest_of_effect;
 use crate::decide::execution::may_continue;
 use crate::event::{CONDITIONS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, Event, PayloadIntent, REPLACEMENT_ROLE};
 use crate::evolve::digest_of_inputs;
@@ -91,11 +92,13 @@ fn find<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Option<(
     })
 }
 
-/// Whether a call with the tool and arguments of a suspended one is also made by the same subject, for the same people, in the same place.
+/// Whether a call with the tool and arguments of a suspended one is also made by the same subject, for the same people and effect, in the same place.
 fn is_same(asked: &CallRequest<'_>, known: &OutstandingRecord) -> bool {
     let (context, progress) = (&asked.evaluate.context, &known.progress);
     let before = CallContext::from_payloads(progress.payload(CONTEXT_ROLE), progress.payload(END_USER_ROLE));
+    let effect = context.idempotency_key.as_ref().map(|key| digest_of_effect(&known.environment, &known.tool, key));
     !progress.is_erased
+        && effect == known.effect
         && asked.subject() == Some(&known.subject)
         && asked.evaluate.environment == known.environment
         && context.on_behalf_of == known.chain

@@ -149,11 +149,10 @@ impl Model {
                 let fits = |call: &Call| call.has_waited && (call.state != State::Expired || call.request.is_none());
                 Step::Vote { call: pick(back, &fits)?, approver, vote }
             }
-            Action::Erase { back } => Step::Erase {
-                call: pick(back, &|call| {
-                    matches!(call.state, State::Waiting | State::Approved) && call.charged.is_none()
-                })?,
-            },
+            Action::Erase { back } => {
+                let is_open = |call: &Call| matches!(call.state, State::Waiting | State::Approved | State::Allowed);
+                Step::Erase { call: pick(back, &|call| is_open(call) && call.request.is_some())? }
+            }
             Action::Activate(policy) => Step::Activate { policy, revision: self.revision + 1 },
             Action::Toggle(switch) => Step::Switch { switch, engaged: !self.engaged.contains(&switch) },
             Action::CloseRun { conversation } => {
@@ -176,7 +175,10 @@ impl Model {
                 return (Effect::Counted(self.vote(call, approver, vote)), Some(call));
             }
             Step::Settle { call } => (self.calls[call].state, self.calls[call].charged) = (State::Failure, None),
-            Step::Erase { call } => self.end(call, State::Expired),
+            Step::Erase { call } => {
+                self.end(call, State::Expired);
+                self.calls[call].charged = None;
+            }
             Step::Activate { policy, revision } => (self.policy, self.revision) = (policy, revision),
             Step::Switch { switch, engaged: false } => self.engaged.retain(|known| *known != switch),
             Step::Switch { switch, engaged: true } => {
@@ -429,7 +431,7 @@ impl Model {
             }
             (State::Waiting, Vote::Ask) => return true,
             (State::Waiting, _) if self.is_superseded(at, &request.origin) => {
-                drop(self.decide(at, &request.origin, Conduct::Hold))
+                _ = self.decide(at, &request.origin, Conduct::Hold);
             }
             (State::Waiting, _) => {
                 if let Vote::Modify(amount) = vote {
@@ -451,7 +453,7 @@ impl Model {
         let tried = request.modified.filter(|_| !self.is_closed(&request.origin));
         match tried.map(|amount| self.verdict(&request.origin, amount, request.votes.len())) {
             Some(State::Denied) => self.end(at, State::Denied),
-            Some(State::Waiting) => drop(self.open_request(at, &request.origin, request.modified)),
+            Some(State::Waiting) => _ = self.open_request(at, &request.origin, request.modified),
             _ => {
                 let request = Request { deadline: request.deadline.max(self.now + 5), ..request };
                 (self.calls[at].state, self.calls[at].request) = (State::Approved, Some(request));
