@@ -25,6 +25,15 @@ pub enum CallResult {
     Unrecorded(String),
 }
 
+/// The texts for the model that accompany a result.
+#[derive(Default)]
+pub struct Remarks {
+    /// An approver's question about a waiting call.
+    pub question: Option<String>,
+    /// The call that ran, if an approver or a rule changed it.
+    pub notice: Option<String>,
+}
+
 #[derive(Serialize, Default)]
 struct Body<'a> {
     status: &'a str,
@@ -32,6 +41,10 @@ struct Body<'a> {
     message: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     approval_id: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    question: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    notice: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     output: Option<&'a RawValue>,
 }
@@ -52,7 +65,13 @@ impl CallResult {
 
     /// The response body.
     pub fn to_json(&self) -> String {
-        let mut body = Body { status: self.status().1, ..Body::default() };
+        self.to_json_with(&Remarks::default())
+    }
+
+    /// The response body of a call that was decided.
+    pub fn to_json_with(&self, remarks: &Remarks) -> String {
+        let (question, notice) = (remarks.question.as_deref(), remarks.notice.as_deref());
+        let mut body = Body { status: self.status().1, question, notice, ..Body::default() };
         match self {
             CallResult::Done(output) => body.output = Some(output),
             CallResult::Failed(failure) => {

@@ -1,17 +1,18 @@
-//! `POST /v1/call`.
+//! `POST /v1/call`, and `POST /v1/answer` for an approver's question about a call.
 
 use std::sync::Arc;
 
+use assent_sdk::ClientError;
 use assent_sdk::guard::{CallRequest, Rejection, Scope};
 use assent_telemetry::call;
 use axum::body::Body;
 use axum::extract::State;
-use axum::http::HeaderMap;
-use axum::response::{IntoResponse, Response};
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::Response;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::answer::CallResult;
+use crate::answer::{CallResult, json_response};
 use crate::callers::Caller;
 use crate::enforce::{Basis, Trail};
 use crate::error::Failure;
@@ -30,6 +31,37 @@ struct CallBody<'a> {
     run_id: Option<String>,
     idempotency_key: Option<String>,
     token: Option<String>,
+    end_user: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "a JSON object with `approval_id` and `answer`")]
+struct AnswerBody {
+    approval_id: String,
+    answer: String,
+}
+
+fn parse<'a, T: Deserialize<'a>>(text: &'a str) -> Result<T, BadRequest> {
+    serde_json::from_str(text).map_err(|error| BadRequest::new(format!("the request cannot be read: {error}")))
+}
+
+/// Records the answer to an approver's question about one of the caller's waiting calls.
+pub async fn answer(
+    State(gateway): State<Arc<Gateway>>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, BadRequest> {
+    let (Caller { subject, ledger }, text) = request::json(&gateway, &headers, body).await?;
+    let AnswerBody { approval_id, answer } = parse(&text)?;
+    match ledger.guard().answer(&gateway.scope(subject, String::new()), &approval_id, &answer).await {
+        Ok(()) => Ok(json_response(StatusCode::OK, r#"{"status":"done"}"#.to_owned())),
+        Err(error @ ClientError::Refused { .. }) => {
+            Err(BadRequest::new(format!("the answer was not recorded: {error}")))
+        }
+        Err(error) => {
+            Err(BadRequest(StatusCode::SERVICE_UNAVAILABLE, format!("the ledger did not confirm the answer: {error}")))
+        }
+    }
 }
 
 /// Runs a call if the ledger allows it.
@@ -38,9 +70,9 @@ pub async fn handle(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Response, BadRequest> {
-    let (Caller { subject, ledger }, text) = request::json(&gateway, &headers, body).await?;
-    let body: CallBody<'_> =
-        serde_json::from_str(&text).map_err(|error| BadRequest::new(format!("the request cannot be read: {error}")))?;
+    let (caller, text) = request::json(&gateway, &headers, body).await?;
+    let body: CallBody<'_> = parse(&text)?;
+    let Caller { subject, ledger } = caller.for_end_user(body.end_user).map_err(BadRequest::new)?;
     let (scope, token) = (gateway.scope(subject, body.run_id.unwrap_or_default()), body.token);
     let request = CallRequest {
         tool: body.tool,
@@ -49,9 +81,10 @@ pub async fn handle(
         ..CallRequest::default()
     };
     let basis = token.map_or_else(|| Basis::Claims(Box::default()), Basis::Token);
-    Ok(detached(gateway, ledger, scope, request, basis)
-        .await
-        .map_or_else(|overloaded| *overloaded, |(result, _)| result.into_response()))
+    Ok(match detached(gateway, ledger, scope, request, basis).await {
+        Ok((result, trail)) => json_response(result.status().0, result.to_json_with(&trail.remarks)),
+        Err(overloaded) => *overloaded,
+    })
 }
 
 /// Runs a call to its end. The error is the response of an overloaded gateway.

@@ -19,6 +19,13 @@ pub struct Caller {
     pub ledger: TracedLedger,
 }
 
+impl Caller {
+    /// The same caller, whose calls are for this end user if there is one.
+    pub fn for_end_user(mut self, end_user: Option<String>) -> Result<Caller, String> {
+        end_user.map_or(Ok(()), |name| self.ledger.name_end_user(&name)).map(|()| self)
+    }
+}
+
 /// The subjects that may call.
 pub enum Callers {
     /// Every client that reaches the gateway.

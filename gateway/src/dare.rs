@@ -108,7 +108,7 @@ fn response(result: &CallResult, trail: &Trail, span_id: &str) -> Option<String>
     let (decided, ended) = (|path| decision.pointer(path), |path| last.pointer(path));
     let list = |path| ended(path).and_then(Value::as_array).into_iter().flatten();
     let payload = |role: &str| list("/payloads").find(|payload| payload.get("role").is_some_and(|name| name == role));
-    let explanation = RawValue::from_string(result.to_json()).ok()?;
+    let explanation = RawValue::from_string(result.to_json_with(&trail.remarks)).ok()?;
     let (status, output) = match result {
         CallResult::Done(output) => ("success", output),
         CallResult::Failed(failure) if !failure.may_have_run => ("failure", &explanation),
@@ -124,7 +124,7 @@ fn response(result: &CallResult, trail: &Trail, span_id: &str) -> Option<String>
     let commitment = payload("output").and_then(|payload| payload.get("commitment")?.as_str());
     let duration = ended("/body/duration_ms").and_then(|value| value.as_str()?.parse::<u64>().ok());
     let obligations: Vec<&Value> = list("/body/fulfilled").filter_map(|item| item.get("type")).collect();
-    let rest = json!({
+    let mut rest = json!({
         "schema_version": "v1", "event_type": "dare.tool.response", "time": ended("/time"), "run_id": decided("/run_id"),
         "trace_id": decided("/trace_id"), "span_id": Some(span_id).filter(|id| !id.is_empty()), "tenant_id": tenant,
         "environment": decided("/body/environment"),
@@ -137,6 +137,9 @@ fn response(result: &CallResult, trail: &Trail, span_id: &str) -> Option<String>
         "evidence": {"ledger_event_id": ended("/event_id"), "replay_trace_step_id": decided("/event_id")},
         "assent": {"origin": origin, "seq": ended("/seq"), "entry_hash": last_hash, "erased": [], "missing": []},
     });
+    if let Some(notice) = &trail.remarks.notice {
+        rest.get_mut("assent")?.as_object_mut()?.insert("notice".to_owned(), json!(notice));
+    }
     let snapshot_uri = commitment.map(|commitment| format!("assent://{origin}/{tenant}/payloads/{commitment}"));
     let outputs =
         Outputs { content_type: "application/json", payload_redacted: output, encoding: "json", snapshot_uri };

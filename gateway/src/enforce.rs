@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use tokio_util::sync::CancellationToken;
 
-use crate::answer::CallResult;
+use crate::answer::{CallResult, Remarks};
 use crate::arguments::{Arguments, ArgumentsError};
 use crate::error::Failure;
 use crate::ledger::TracedLedger;
@@ -42,6 +42,8 @@ pub struct Trail {
     pub decision: Option<v1::EvaluateResponse>,
     /// The recorded outcome.
     pub outcome: Option<v1::RulingResponse>,
+    /// What the decision tells the model.
+    pub remarks: Remarks,
 }
 
 /// The record of a failure that has output.
@@ -69,6 +71,8 @@ enum TokenCallError {
         "idempotency_key has no effect with a token; send the key when you request the token, because the ledger checks it in the decision"
     )]
     IdempotencyKey,
+    #[error("an end user has no effect with a token; name the end user when you request the token")]
+    EndUser,
     #[error(transparent)]
     Invalid(TokenError),
     #[error("the token is for another call")]
@@ -78,7 +82,7 @@ enum TokenCallError {
 impl From<TokenCallError> for Rejection {
     fn from(error: TokenCallError) -> Rejection {
         match error {
-            TokenCallError::NotNormalized { .. } | TokenCallError::IdempotencyKey => {
+            TokenCallError::NotNormalized { .. } | TokenCallError::IdempotencyKey | TokenCallError::EndUser => {
                 Rejection::refused(&error.to_string())
             }
             TokenCallError::Invalid(_) | TokenCallError::OtherCall => {
@@ -107,6 +111,7 @@ impl Enforcer {
             Ok(permit) => permit,
             Err(rejection) => return CallResult::Rejected(rejection),
         };
+        trail.remarks.notice = permit.notice().map(|notice| self.secrets.scrub(notice));
         call::stage("run");
         let (result, labels) = match self.permitted_call(&permit) {
             Ok((tool, arguments)) => {
@@ -156,6 +161,7 @@ impl Enforcer {
                     CallRequest { reader: Reader::Exact, can_redact: true, path_roots: tool.path_roots(), ..request };
                 let decision = ledger.guard().decide(scope, &request, claims).await?;
                 trail.decision = Some(decision.response.clone());
+                trail.remarks.question = Some(decision.response.question.clone()).filter(|text| !text.is_empty());
                 ledger.guard().permit_decided(scope, &request, decision).await
             }
         }
@@ -170,6 +176,9 @@ impl Enforcer {
     ) -> Result<Permit, Rejection> {
         if !request.idempotency_key.is_empty() {
             return Err(TokenCallError::IdempotencyKey.into());
+        }
+        if ledger.end_user().is_some() {
+            return Err(TokenCallError::EndUser.into());
         }
         let token = match self.keys.verify(&ledger.client(), token, &ledger.executor).await {
             Ok(token) => token,

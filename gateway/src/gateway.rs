@@ -57,6 +57,9 @@ pub fn open_ledger(config: &Config, secrets: &Secrets) -> Result<(ReloadingClien
     if config.workload_identity && !config.callers.is_empty() && token.is_none() {
         return Err(GatewayError("`callers` need a tenant-wide credential in token_file".to_owned()));
     }
+    if config.redeem_as_gateway && token.is_none() {
+        return Err(GatewayError("redeem_as_gateway needs a tenant-wide credential in token_file".to_owned()));
+    }
     if let Some(path) = settings.identity_token_file.clone().or_else(|| settings.svid_key.clone()) {
         // For redaction only. Kubernetes mounts the file readable by everybody by default, which is no reason not to start.
         let _ = secrets.open(path);
@@ -84,7 +87,8 @@ impl Gateway {
             (token, _) => token,
         };
         let sessions = matches!(callers, Callers::Many(..)).then(|| SessionSigner::new(shared)).transpose()?;
-        let (ledger, enforcer) = (TracedLedger::new(&config.name, ledger), Enforcer::new(tools, secrets.clone()));
+        let (mut ledger, enforcer) = (TracedLedger::new(&config.name, ledger), Enforcer::new(tools, secrets.clone()));
+        ledger.redeems_as_gateway = config.redeem_as_gateway;
         Ok(Gateway { config, callers, ledger, enforcer, servers, sessions, capacity: Capacity::of_process(), tracer })
     }
 

@@ -21,6 +21,9 @@ pub struct TracedLedger {
     pub executor: Arc<str>,
     /// The gateway's metrics.
     pub metrics: Arc<Metrics>,
+    /// Whether the gateway's own credential redeems and reports, even if a caller's decides.
+    pub redeems_as_gateway: bool,
+    end_user: Option<String>,
     own: Arc<ReloadingClient>,
     checked: Arc<Mutex<Option<(Instant, Client, Deadline)>>>,
     forwarded: Option<ForwardedToken>,
@@ -32,6 +35,8 @@ impl TracedLedger {
         TracedLedger {
             executor: executor.into(),
             metrics: Arc::default(),
+            redeems_as_gateway: false,
+            end_user: None,
             own: Arc::new(own),
             checked: Arc::default(),
             forwarded: None,
@@ -49,9 +54,28 @@ impl TracedLedger {
         self.authorized(self.own.client())
     }
 
-    /// A guard with this credential.
+    /// Names the end user of one request's calls. A field must agree with the header, which a proxy may have set.
+    pub fn name_end_user(&mut self, end_user: &str) -> Result<(), String> {
+        match self.end_user.get_or_insert_with(|| end_user.to_owned()) {
+            known if known != end_user => Err("the request names two different end users".to_owned()),
+            known if known.is_empty() => Err("the end user is empty".to_owned()),
+            _ => Ok(()),
+        }
+    }
+
+    /// The end user that the request has named.
+    pub fn end_user(&self) -> Option<&str> {
+        self.end_user.as_deref()
+    }
+
+    /// A guard with this credential and end user.
     pub fn guard(&self) -> Guard {
-        Guard::new(Arc::new(self.clone()), self.executor.to_string())
+        let guard = Guard::new(Arc::new(self.clone()), self.executor.to_string());
+        let guard = guard.with_end_user(self.end_user().unwrap_or_default());
+        match self.redeems_as_gateway && self.forwarded.is_some() {
+            true => guard.with_reporter(Arc::new(TracedLedger { forwarded: None, ..self.clone() })),
+            false => guard,
+        }
     }
 
     fn authorized(&self, own: Client) -> Client {

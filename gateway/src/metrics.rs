@@ -16,7 +16,7 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
-const ROUTES: [&str; 4] = ["/v1/call", "/v1/dare/tool-request", "/v1/data", "/mcp"];
+const ROUTES: [&str; 5] = ["/v1/call", "/v1/answer", "/v1/dare/tool-request", "/v1/data", "/mcp"];
 
 type Labels = Vec<(&'static str, String)>;
 

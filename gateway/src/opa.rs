@@ -31,7 +31,10 @@ pub async fn handle(State(gateway): State<Arc<Gateway>>, uri: Uri, headers: Head
         let document = document(&gateway.config, uri.path())
             .ok_or_else(|| BadRequest(StatusCode::NOT_FOUND, advice.to_owned()))?;
         let decided = match call_of(&text) {
-            Ok(Some((tool, arguments))) => gateway.authorize(caller, tool, arguments).await,
+            Ok(Some((tool, arguments))) => match end_user_of(&text).and_then(|name| caller.for_end_user(name)) {
+                Ok(caller) => gateway.authorize(caller, tool, arguments).await,
+                Err(cause) => Err(Rejection::refused(&cause)),
+            },
             Ok(None) => Err(Rejection::Refused("input.tool is missing: nothing was decided".to_owned())),
             Err(Ambiguity::Syntax(error)) => {
                 return Err(BadRequest::new(format!("the request cannot be read: {error}")));
@@ -97,6 +100,14 @@ fn call_of(body: &str) -> Result<Option<(String, String)>, Ambiguity> {
         (args, arguments) => args.or(arguments).unwrap_or("{}"),
     };
     Ok(name.ok().map(|name| (name, arguments.to_owned())))
+}
+
+/// The end user in `input.end_user`.
+fn end_user_of(body: &str) -> Result<Option<String>, String> {
+    let input = member(body, "input", &["input"]).map_err(|ambiguity| ambiguity.to_string())?;
+    let name =
+        member(input.unwrap_or_default(), "end_user", &["end_user"]).map_err(|ambiguity| ambiguity.to_string())?;
+    serde_json::from_str(name.unwrap_or("null")).map_err(|_| "input.end_user must be a string".to_owned())
 }
 
 #[cfg(test)]

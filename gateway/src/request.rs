@@ -13,7 +13,10 @@ use crate::answer::{CallResult, refused};
 use crate::callers::Caller;
 use crate::gateway::Gateway;
 use crate::large::Ticket;
+use crate::mcp::headers::decoded;
 
+/// The header that names the end user, on every API.
+pub const END_USER: &str = "assent-end-user";
 /// Longest request of `/v1/call` and of OPA's API: the longest arguments that the ledger takes, with a margin.
 pub const CALL_BYTES_MAX: usize = 512 << 10;
 /// How long a client may take to send a body.
@@ -45,7 +48,16 @@ impl IntoResponse for BadRequest {
     }
 }
 
-/// The caller that sends a request. A web page in a browser on this machine is never one.
+/// The text of a header that may appear once.
+pub fn single_header(headers: &HeaderMap, name: &str) -> Result<Option<String>, BadRequest> {
+    if headers.get_all(name).iter().count() > 1 {
+        return Err(BadRequest::new(format!("the header {name} appears twice")));
+    }
+    let unreadable = || BadRequest::new(format!("the header {name} must be UTF-8, or =?base64?…?="));
+    headers.get(name).map(|value| decoded(value).ok_or_else(unreadable)).transpose()
+}
+
+/// The caller that sends a request, with the end user of its header. A web page in a browser on this machine is never one.
 pub async fn caller(gateway: &Gateway, headers: &HeaderMap, body: &mut Body) -> Result<Caller, BadRequest> {
     if headers.contains_key(header::ORIGIN) {
         return Err(BadRequest(StatusCode::FORBIDDEN, "requests from web pages are not accepted".to_owned()));
@@ -57,7 +69,8 @@ pub async fn caller(gateway: &Gateway, headers: &HeaderMap, body: &mut Body) -> 
         let discard = async { while let Some(Ok(_)) = body.frame().await {} };
         let _ = timeout_at(Instant::now() + DISCARD_TIMEOUT, discard).await;
     }
-    caller.map_err(|error| BadRequest(error.status(), error.to_string()))
+    let caller = caller.map_err(|error| BadRequest(error.status(), error.to_string()))?;
+    caller.for_end_user(single_header(headers, END_USER)?).map_err(BadRequest::new)
 }
 
 /// The caller and the JSON text of a request to `/v1/call` or to OPA's API.

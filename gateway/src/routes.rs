@@ -23,6 +23,7 @@ const READY_TIMEOUT: Duration = Duration::from_secs(2);
 pub fn router(gateway: Arc<Gateway>) -> Router {
     Router::new()
         .route("/v1/call", post(call::handle))
+        .route("/v1/answer", post(call::answer))
         .route("/v1/dare/tool-request", post(dare::handle))
         .route("/v1/data/{*path}", post(opa::handle))
         .layer(from_fn_with_state(gateway.tracer.clone(), traced::door))
@@ -33,7 +34,7 @@ pub fn router(gateway: Arc<Gateway>) -> Router {
         .fallback(|| async {
             refused(
                 StatusCode::NOT_FOUND,
-                "no such route; the routes are /v1/call, /v1/dare/tool-request, /v1/data/PATH and /mcp/SERVER",
+                "no such route; the routes are /v1/call, /v1/answer, /v1/dare/tool-request, /v1/data/PATH and /mcp/SERVER",
             )
         })
         .method_not_allowed_fallback(|| async {

@@ -19,13 +19,15 @@ QUESTION = {
 notes = {}
 
 
-def call(name, arguments, ask):
+def call(name, arguments, ask, state=None):
     with open(sys.argv[1], "a", encoding="utf-8") as log:
         log.write(json.dumps([name, arguments]) + "\n")
     if name == "note_write":
         notes[arguments["name"]] = arguments["text"]
     if name == "note_ask":
         return {"content": [{"type": "text", "text": json.dumps(ask())}]}
+    if name == "note_confirm" and state is None:
+        return {"resultType": "input_required", "requestState": "asked"}
     if name == "note_fail":
         return {"content": [{"type": "text", "text": "it broke halfway"}], "isError": True}
     text = "x" * 2_000_000 if name == "note_huge" else notes.get(arguments.get("name"), "")
@@ -44,7 +46,7 @@ def answer(message, ask):
             "serverInfo": {"name": "notes", "version": "1"},
         },
         "tools/list": lambda: {"tools": TOOLS},
-        "tools/call": lambda: call(params["name"], params.get("arguments", {}), ask),
+        "tools/call": lambda: call(params["name"], params.get("arguments", {}), ask, params.get("requestState")),
         "x/echo": lambda: params,
     }
     if method not in results:

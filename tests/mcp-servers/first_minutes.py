@@ -27,7 +27,7 @@ class Laptop:
         self.notes.mkdir()
         self.env = {"PATH": f"{programs}:{os.environ['PATH']}", "XDG_DATA_HOME": str(home)}
         server = work / "node/node_modules/@modelcontextprotocol/server-filesystem/dist/index.js"
-        args = ["mcp", "--name", "files", "--", "node", str(server), str(self.notes)]
+        args = ["mcp", "--name", "files", "--runs", "named", "--", "node", str(server), str(self.notes)]
         self.configuration: Json = {"mcpServers": {"files": {"command": str(programs / "assent"), "args": args}}}
 
     def client(self, steps: list[Json]) -> subprocess.Popen[str]:
@@ -104,7 +104,8 @@ def minutes(laptop: Laptop) -> None:
     tool = "tools:\n  - {name: move_file, class: files, action: write, schema: {type: object}}\n"
     rule = "rules:\n  - {id: ask-before-moving, match: {tool: move_file}, decision: escalate}\n"
     policy = policy.replace("tools:\n", tool, 1).replace("rules:\n", rule, 1)
-    (laptop.home / "files.yaml").write_text(policy)
+    # As in a starter policy.
+    (laptop.home / "files.yaml").write_text(policy + "approvals: {bind_to_run: true}\n")
     laptop.assent("assent policy activate files.yaml --tenant local --environment files")
 
     (said,) = laptop.ask(move)

@@ -1,6 +1,7 @@
 //! Invariant: through `assent mcp` a tool runs only when the ledger allows it, and its client sees a result only when it is on the record.
 
 mod calls;
+mod conversations;
 mod first_policy;
 mod pasted;
 mod starter;
@@ -100,9 +101,14 @@ struct Session {
 
 impl Session {
     fn start(home: &Home, flags: &[&str]) -> Session {
+        Session::with(home, &[flags, &["mcp"]].concat())
+    }
+
+    /// `words` contain `mcp`.
+    fn with(home: &Home, words: &[&str]) -> Session {
         let server = Path::new(env!("CARGO_MANIFEST_DIR")).join("../testdata/mcp/server.py");
         let mut command = home.command();
-        command.args(flags).args(["mcp", "--name", "notes", "--", "python3"]).arg(server).arg(home.log());
+        command.args(words).args(["--name", "notes", "--", "python3"]).arg(server).arg(home.log());
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let (to, from) = (child.stdin.take(), BufReader::new(child.stdout.take().unwrap()));
         let mut session = Session { child, to, from };

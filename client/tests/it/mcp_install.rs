@@ -44,16 +44,21 @@ fn only_the_commands_change_and_uninstall_restores_every_byte() {
     let program = fs::canonicalize(ASSENT).unwrap();
     let expected = COMMENTED
         .replace(r#""npx", //"#, &format!("{program:?}, //"))
-        .replace("[\n", "[\n\t\t\t\t\"mcp\", \"--name\", \"my-files\", \"--\", \"npx\",\n")
+        .replace("[\n", "[\n\t\t\t\t\"mcp\", \"--name\", \"my-files\", \"--runs\", \"named\", \"--\", \"npx\",\n")
         .replace(
             r#""/opt/My Tools/server""#,
-            &format!(r#"{program:?}, "args": ["mcp", "--name", "bare", "--", "/opt/My Tools/server"]"#),
+            &format!(
+                r#"{program:?}, "args": ["mcp", "--name", "bare", "--runs", "named", "--", "/opt/My Tools/server"]"#
+            ),
         )
         .replace(
             r#"[], "command": "serve""#,
-            &format!(r#"["mcp", "--name", "empty", "--", "serve"], "command": {program:?}"#),
+            &format!(r#"["mcp", "--name", "empty", "--runs", "named", "--", "serve"], "command": {program:?}"#),
         )
-        .replace(r#""uvx", "args": ["#, &format!(r#"{program:?}, "args": [ "mcp", "--name", "spaced", "--", "uvx","#));
+        .replace(
+            r#""uvx", "args": ["#,
+            &format!(r#"{program:?}, "args": [ "mcp", "--name", "spaced", "--runs", "named", "--", "uvx","#),
+        );
     for ((form, before), (_, after)) in saved_forms(COMMENTED).into_iter().zip(saved_forms(&expected)) {
         let home = Home::new();
         let content = || fs::read(home.path("mcp.json")).unwrap();
@@ -216,11 +221,14 @@ fn another_data_directory_is_pinned_and_a_lost_wrapper_is_repaired() {
     let run = |args: &[&str]| {
         assert!(home.command().env("XDG_DATA_HOME", home.path("data")).args(args).output().unwrap().status.success())
     };
-    let args = json!(["mcp", "--data-dir", data, "--name", "files", "--", "npx", "-y", "@a/files"]);
-    let expected = json!({"files": {"command": fs::canonicalize(ASSENT).unwrap(), "args": args}});
     let lost =
         PLAIN.replace(r#""npx", "args": ["#, r#""/gone/assent", "args": ["mcp", "--name", "files", "--", "npx", "#);
-    for before in [PLAIN, &lost] {
+    // A repair does not let a client name runs.
+    for (before, runs) in [(PLAIN, &["--runs", "named"][..]), (&lost, &[])] {
+        let args =
+            [&["mcp", "--data-dir", data.to_str().unwrap(), "--name", "files"], runs, &["--", "npx", "-y", "@a/files"]]
+                .concat();
+        let expected = json!({"files": {"command": fs::canonicalize(ASSENT).unwrap(), "args": args}});
         home.write("mcp.json", before);
         run(&INSTALL);
         assert_eq!(servers(&home, "mcp.json"), expected);
@@ -241,6 +249,6 @@ fn the_diff_shows_no_secret() {
     for command in [INSTALL, UNINSTALL] {
         let output = home.succeeds(&command);
         assert!(!output.contains("SECRET") && !output.contains("\\r") && !output.contains('\r'), "{output}");
-        assert!(output.contains(r#""mcp", "--name", "pg", "--", "npx", "-y""#), "{output}");
+        assert!(output.contains(r#""mcp", "--name", "pg", "--runs", "named", "--", "npx", "-y""#), "{output}");
     }
 }

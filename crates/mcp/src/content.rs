@@ -33,6 +33,33 @@ pub(super) fn with_member(message: &str, name: &str, value: String) -> Result<St
     serde_json::to_string(&fields).map_err(MessageError::new)
 }
 
+/// A JSON object of these names and JSON values.
+pub(super) fn object<'a>(members: impl Iterator<Item = (&'a str, &'a str)>) -> String {
+    let members: Vec<String> = members.map(|(name, value)| format!("{}:{value}", json::quoted(name))).collect();
+    format!("{{{}}}", members.join(","))
+}
+
+/// A tool's result with a text after its content; `None` if it has no list of content.
+pub(super) fn with_text(result: &str, text: &str) -> Option<String> {
+    let members = json::members(result).ok()?;
+    let (_, content) = members.iter().find(|(name, _)| name == "content")?;
+    let blocks = content.get().strip_prefix('[')?.strip_suffix(']')?.trim();
+    let comma = if blocks.is_empty() { "" } else { "," };
+    let content = format!("[{blocks}{comma}{}]", json!({"type": "text", "text": text}));
+    let members = members.iter().map(|(name, value)| (name.as_str(), value.get()));
+    Some(object(members.map(|(name, value)| (name, if name == "content" { content.as_str() } else { value }))))
+}
+
+/// Whether a result ends only one round of a call, which the client continues with the requested input.
+pub(super) fn is_input_required(result: &str) -> bool {
+    #[derive(Deserialize)]
+    struct Round {
+        #[serde(rename = "resultType")]
+        result_type: String,
+    }
+    serde_json::from_str(result).is_ok_and(|round: Round| round.result_type == "input_required")
+}
+
 /// What a server asks its client for before a call can go on, as the protocol does it from 2026-07-28 on: methods and their parameters.
 pub fn inner_requests(result: &str) -> Vec<(String, Option<String>)> {
     #[derive(Deserialize)]

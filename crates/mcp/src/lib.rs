@@ -1,8 +1,11 @@
 //! The Model Context Protocol, as far as somebody who stands between a client and a server has to understand it.
 
+mod answers;
 mod content;
+mod conversation;
 mod declared;
 mod guess;
+mod input_requests;
 mod mediator;
 mod message;
 mod questions;

@@ -2,25 +2,26 @@
 
 use std::collections::BTreeMap;
 
-use assent_sdk::guard::{CallRequest, Guard, Outcome, Permit, Rejection, Scope, label};
+use assent_sdk::guard::{CallRequest, Guard, Outcome, Permit, RecordError, Rejection, Scope, label};
 use assent_sdk::redaction::{NO_TASK, Redaction};
 use assent_sdk::{Client, ClientError, json, v1};
 
+use super::answers::take_answer;
 use super::content::{
-    inner_requests, is_done, is_not_begun, is_task, protocol_error, refusal, tool_error, with_member, with_result,
+    is_done, is_input_required, is_not_begun, is_task, protocol_error, refusal, tool_error, with_member, with_result,
+    with_text,
 };
+use super::conversation::Conversation;
 use super::declared::{ToolDeclaration, declared, hidden, without};
 use super::guess::Guess;
-use super::message::{Call, Id, Kind, Message, MessageError};
+use super::message::{Call, Id, Kind, Message};
 use super::questions::Questions;
 use super::redactions::{RedactionHold, Redactions};
 use super::request::{ClientMessage, method_call};
-use super::{INTERNAL_ERROR, METHOD_NOT_FOUND, reaches_in};
+use super::{INTERNAL_ERROR, INVALID_PARAMS, METHOD_NOT_FOUND, reaches_in};
 
 /// Methods that need no decision, but whose results bring content to the model.
 const CONTENT_METHODS: [&str; 4] = ["resources/read", "prompts/get", "tasks/get", "tasks/result"];
-/// Members of a result that decide how it is governed.
-const RESULT_MEMBERS: [&str; 4] = ["inputRequests", "resultType", "task", "isError"];
 
 /// Decides, records and redacts the messages of one client and one server. Clones share the redactions of running calls.
 #[derive(Clone)]
@@ -31,6 +32,9 @@ pub struct Mediator {
     pub scope: Scope,
     /// The server's name, which is the origin of its labels.
     server: String,
+    pub(super) conversation: Conversation,
+    /// Whether the client may name a run.
+    pub(super) accepts_runs: bool,
     redactions: Redactions,
     /// The requests of the server that wait for the client; `None` when their responses are not observed.
     questions: Option<Questions>,
@@ -39,7 +43,7 @@ pub struct Mediator {
 
 /// A client's message that may go to the server.
 pub struct Admission {
-    /// The message to send instead, and the tool that it calls, when the policy has replaced the call.
+    /// The message to send instead, and the tool that it calls, when the policy has replaced the call or it had an answer for the approvers.
     pub replacement: Option<(String, String)>,
     /// The request, until its response arrives.
     pub pending: Option<PendingRequest>,
@@ -50,14 +54,22 @@ pub struct PendingRequest {
     /// Its id.
     pub id: Id,
     method: String,
+    pub(super) conversation: Conversation,
     call: Option<Box<RunningCall>>,
 }
 
 struct RunningCall {
     permit: Permit,
-    /// Whether the tool seems to change nothing, so that a failure had no effect.
+    /// Whether the tool seems to change nothing.
     only_reads: bool,
     _hold: RedactionHold,
+}
+
+impl RunningCall {
+    /// Whether an error counts as a failure, and not as an unknown outcome. A guess must not return an amount to its cap.
+    fn is_harmless(&self) -> bool {
+        self.only_reads && !self.permit.may_have_amount()
+    }
 }
 
 /// The destination of a server's request or notification.
@@ -69,21 +81,6 @@ pub enum Delivery {
     Server(String),
     /// The message is dropped.
     Nobody,
-}
-
-/// An error in the input requests of a result, which is then withheld. Each message is written for the model.
-#[derive(Debug, thiserror::Error)]
-enum InputRequestError {
-    #[error("The result is withheld, because it is ambiguous: {0}.")]
-    Ambiguous(#[from] json::Ambiguity),
-    #[error("The result is withheld, because it is ambiguous: {0}.")]
-    Json(#[from] serde_json::Error),
-    #[error("The result is withheld, because it is ambiguous: {0}.")]
-    Message(#[from] MessageError),
-    #[error("The result is withheld, because it is ambiguous: an input request has no method.")]
-    NoMethod,
-    #[error("The tool requested input (`{method}`). {rejection}")]
-    Rejected { method: String, rejection: Rejection },
 }
 
 impl PendingRequest {
@@ -109,7 +106,8 @@ impl PendingRequest {
 impl Mediator {
     /// A mediator for the server of this name. `warn` logs what an operator should know.
     pub fn new(guard: Guard, scope: Scope, server: String, warn: fn(&str)) -> Mediator {
-        Mediator { guard, scope, server, redactions: Redactions::default(), questions: None, warn }
+        let (conversation, redactions) = (Conversation::default(), Redactions::default());
+        Mediator { guard, scope, server, conversation, accepts_runs: false, redactions, questions: None, warn }
     }
 
     /// Also records how the client responds to sampling and elicitation. All messages of the session must pass this mediator or its clones, and
@@ -145,7 +143,21 @@ impl Mediator {
         if let Some((permit, status)) = self.questions.as_ref().and_then(|questions| questions.answered(message)) {
             self.finish(&permit, status).await;
         }
-        let pending = |call| message.id.clone().map(|id| PendingRequest { id, method: message.method.clone(), call });
+        let invalid = |error| {
+            message.id.as_ref().map(|id| protocol_error(Some(id), INVALID_PARAMS, &format!("not forwarded: {error}")))
+        };
+        self.for_message(&message.text).map_err(invalid)?.decide(message, listed).await
+    }
+
+    async fn decide(
+        &self,
+        message: &ClientMessage,
+        listed: Option<&ToolDeclaration>,
+    ) -> Result<Admission, Option<String>> {
+        let pending = |call| {
+            let (method, conversation) = (message.method.clone(), self.conversation.clone());
+            message.id.clone().map(|id| PendingRequest { id, method, conversation, call })
+        };
         let Some(call) = &message.call else { return Ok(Admission { replacement: None, pending: pending(None) }) };
         let rejected = |rejection: Rejection| {
             if message.is_tool_call() {
@@ -171,15 +183,17 @@ impl Mediator {
         listed: Option<&ToolDeclaration>,
     ) -> Result<(Permit, Option<(String, String)>), Rejection> {
         let declaration_digest = listed.and_then(|tool| hex::decode(&tool.digest).ok()).unwrap_or_default();
-        let request = CallRequest { declaration_digest, ..call_request(call) };
+        let mut request = CallRequest { declaration_digest, ..call_request(call) };
+        let answer = message.is_tool_call().then(|| take_answer(&mut request.arguments)).flatten();
         let permit = match message.is_tool_call() {
-            true => self.guard.permit(&self.scope, &request).await?,
+            // Boxed, because a debug build has a copy of this future on the stack at each level.
+            true => Box::pin(self.permit_tool(&request, answer.as_deref())).await?,
             false => self.guard.permit_elsewhere(&self.scope, &request).await?,
         };
         if !permit.redaction.is_empty() && is_task(&message.text) {
             return Err(self.guard.abandon(&permit, NO_TASK).await);
         }
-        if !permit.is_replaced {
+        if !permit.is_replaced && answer.is_none() {
             return Ok((permit, None));
         }
         let replacement = Call { tool: permit.tool.clone(), arguments: permit.arguments.clone() };
@@ -192,7 +206,7 @@ impl Mediator {
     }
 
     /// Decides a method whose result is not recorded, and returns the redaction that the policy asks for. `id` is that of a server's request.
-    async fn pass(&self, call: &Call, id: Option<&Id>) -> Result<Redaction, Rejection> {
+    pub(super) async fn pass(&self, call: &Call, id: Option<&Id>) -> Result<Redaction, Rejection> {
         let permit = self.guard.permit_elsewhere(&self.scope, &call_request(call)).await?;
         let redaction = permit.redaction.clone();
         let unobserved = match self.questions.as_ref().zip(id) {
@@ -211,31 +225,38 @@ impl Mediator {
             return self.on_failure(pending, true, "the server sent no response").await;
         };
         let output = result.or(error).unwrap_or_default();
+        let permit = pending.call.as_ref().map(|call| &call.permit);
         let status = match (result, error) {
             (Some(result), _) if is_done(result) || (pending.method != "tools/call" && !result.starts_with('{')) => {
                 v1::Completion::Success
             }
-            (_, Some(error)) if is_not_begun(error) => v1::Completion::Failure,
+            (Some(result), _) if pending.method == "tools/call" && is_input_required(result) => {
+                v1::Completion::Suspended
+            }
+            // A tool may also pass on such an error of its client halfway, which must not return an amount.
+            (_, Some(error)) if is_not_begun(error) && !permit.is_some_and(Permit::may_have_amount) => {
+                v1::Completion::Failure
+            }
             _ => v1::Completion::Unknown,
         };
         let shown = match self.record(&pending, status, output).await {
             Ok(shown) => shown,
             Err(error) => return error,
         };
-        let more = match self.admit_input_requests(result.unwrap_or_default()).await {
+        let more = match self.serving([&pending]).admit_input_requests(result.unwrap_or_default()).await {
             Ok(more) => more,
             Err(cause) => return pending.error(&cause.to_string()),
         };
         let shown = more.shown(&shown).map_or(shown, |shown| shown.text);
-        let is_redacted =
-            !more.is_empty() || pending.call.as_ref().is_some_and(|call| !call.permit.redaction.is_empty());
+        let is_redacted = !more.is_empty() || permit.is_some_and(|permit| !permit.redaction.is_empty());
         if is_redacted && is_task(output) {
             return pending.error(&format!("The result is withheld: {NO_TASK}."));
         }
-        if !is_redacted {
+        let noticed = permit.and_then(Permit::notice).and_then(|notice| with_text(&shown, notice));
+        if !is_redacted && noticed.is_none() {
             return response.text.to_owned();
         }
-        with_result(response.text, shown)
+        with_result(response.text, noticed.unwrap_or(shown))
             .unwrap_or_else(|error| pending.error(&format!("The result cannot be shown: {error}.")))
     }
 
@@ -255,8 +276,7 @@ impl Mediator {
     /// Records that a request has no response, and returns the error response for the client.
     pub async fn on_failure(&self, pending: PendingRequest, may_have_run: bool, cause: &str) -> String {
         let Some(call) = &pending.call else { return pending.error(cause) };
-        let status = failure_status(may_have_run && !call.only_reads);
-        let output = match (may_have_run, call.only_reads) {
+        let output = match (may_have_run, call.is_harmless()) {
             (false, _) => format!("The call did not run: {cause}."),
             (true, true) => format!("The call failed: {cause}."),
             (true, false) => format!(
@@ -264,23 +284,37 @@ impl Mediator {
             ),
         };
         // The cause may quote the server, so it is labelled and redacted like a result.
+        let shown = self.complete(call, failure_status(may_have_run), output).await;
+        let shown = shown.unwrap_or_else(|error| self.unrecorded(error.to_string()));
+        let notice = call.permit.notice().filter(|_| may_have_run);
+        pending.error(&notice.map(|notice| format!("{shown} {notice}")).unwrap_or(shown))
+    }
+
+    /// Records how a round of a call has ended.
+    async fn complete(
+        &self,
+        call: &RunningCall,
+        status: v1::Completion,
+        output: String,
+    ) -> Result<String, RecordError> {
+        use v1::Completion::{Failure, Suspended, Unknown};
+        // A round that did not run leaves its call as the earlier rounds left it.
+        let is_suspended = status == Suspended || (status == Failure && call.permit.is_resumed());
+        let status = if is_suspended || status == Unknown { failure_status(!call.is_harmless()) } else { status };
         let outcome = Outcome { status, output, labels: vec![label("tool-output", &self.server)] };
-        let shown = self.guard.complete(&call.permit, outcome).await;
-        pending.error(&shown.unwrap_or_else(|error| self.unrecorded(error.to_string())))
+        match is_suspended {
+            true => self.guard.suspend(&call.permit, outcome).await,
+            false => self.guard.complete(&call.permit, outcome).await,
+        }
     }
 
     /// Records the output of a call, or content. The error is the response for the client.
     async fn record(&self, pending: &PendingRequest, status: v1::Completion, output: &str) -> Result<String, String> {
         let recorded = match &pending.call {
-            Some(call) => {
-                let status =
-                    if call.only_reads && status == v1::Completion::Unknown { v1::Completion::Failure } else { status };
-                let outcome =
-                    Outcome { status, output: output.to_owned(), labels: vec![label("tool-output", &self.server)] };
-                self.guard.complete(&call.permit, outcome).await.map_err(|error| error.to_string())
-            }
+            Some(call) => self.complete(call, status, output.to_owned()).await.map_err(|error| error.to_string()),
             None if CONTENT_METHODS.contains(&pending.method.as_str()) => {
-                let recorded = self.guard.record_content(&self.scope, &self.server, output).await;
+                let scope = self.serving([pending]).scope;
+                let recorded = self.guard.record_content(&scope, &self.server, output).await;
                 let withheld =
                     |error| format!("The result is withheld, because the ledger did not record it: {error}.");
                 recorded.map(|()| output.to_owned()).map_err(withheld)
@@ -293,31 +327,6 @@ impl Mediator {
     fn unrecorded(&self, error: String) -> String {
         (self.warn)(&error);
         error
-    }
-
-    /// A result that asks the model or the user for input passes only if the policy lets the server ask. Returns the redaction of those requests.
-    async fn admit_input_requests(&self, result: &str) -> Result<Redaction, InputRequestError> {
-        let mut redaction = Redaction::default();
-        if !result.starts_with('{') {
-            return Ok(redaction);
-        }
-        json::check_names(result, &RESULT_MEMBERS)?;
-        let members = json::members(result)?;
-        let Some((_, requests)) = members.iter().find(|(name, value)| name == "inputRequests" && value.get() != "null")
-        else {
-            return Ok(redaction);
-        };
-        json::check_duplicates(requests.get())?;
-        for (_, request) in json::members(requests.get())? {
-            if matches!(Message::read(request.get())?.kind, Kind::Answer { .. }) {
-                return Err(InputRequestError::NoMethod);
-            }
-        }
-        for (method, params) in inner_requests(result).into_iter().filter(|(method, _)| reaches_in(method)) {
-            let passed = self.pass(&method_call(&method, params.as_deref()), None).await;
-            redaction.extend(&passed.map_err(|rejection| InputRequestError::Rejected { method, rejection })?);
-        }
-        Ok(redaction)
     }
 
     /// Decides or records a server's request or notification, or an error that belongs to no request, and redacts it.

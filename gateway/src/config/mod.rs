@@ -20,6 +20,7 @@ const SECONDS_MAX: u64 = 24 * 3_600;
 /// The configuration file.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[allow(clippy::struct_excessive_bools, reason = "independent keys of a file")]
 pub struct Config {
     /// The address at which agents call, `host:port`.
     pub listen: String,
@@ -44,6 +45,9 @@ pub struct Config {
     /// Whether callers may send a trusted issuer's token, whose credential then makes their decisions.
     #[serde(default)]
     pub workload_identity: bool,
+    /// Whether the gateway's own credential redeems the calls of such callers, so that they cannot report the outcomes themselves.
+    #[serde(default)]
+    pub redeem_as_gateway: bool,
     /// Accepted `Host` names other than this machine's.
     #[serde(default)]
     pub hosts: Vec<String>,
@@ -142,6 +146,9 @@ impl Config {
             (None, true) if !self.workload_identity => return Err(format!("no caller is configured: {advice}")),
             (Some(_), false) => return Err(format!("`subject` and `callers` are both set: {advice}")),
             _ => {}
+        }
+        if self.redeem_as_gateway && !self.workload_identity {
+            return Err("redeem_as_gateway has no effect without `workload_identity`".to_owned());
         }
         for (key, address) in [
             ("listen", Some(&self.listen)),

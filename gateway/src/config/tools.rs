@@ -161,6 +161,22 @@ pub struct McpSettings {
     /// Longest silence while a request is open. Default: 300.
     #[serde(default = "mcp_seconds")]
     pub seconds: u64,
+    /// How calls are assigned to runs. A new run starts without taint.
+    #[serde(default)]
+    pub runs: Runs,
+}
+
+/// How the calls of an MCP server are assigned to runs.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Runs {
+    /// All calls of a subject use its implicit run.
+    #[default]
+    Shared,
+    /// A request can name its run.
+    Named,
+    /// Like `named`, and otherwise each session has its own run.
+    Session,
 }
 
 const fn mcp_seconds() -> u64 {

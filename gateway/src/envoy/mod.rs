@@ -11,6 +11,8 @@ use tonic::{Request, Response, Status};
 use crate::answer::CallResult;
 use crate::callers::Caller;
 use crate::gateway::Gateway;
+use crate::mcp::headers::decoded;
+use crate::request::END_USER;
 use crate::traced;
 use crate::workloads::AuthenticationError;
 use proxied::{Leniency, ProxiedRequest};
@@ -54,10 +56,11 @@ impl v3::authorization_server::Authorization for Authorizer {
         };
         let leniency =
             Leniency { paths: gateway.config.lenient_paths, missing_body: gateway.config.envoy_without_body };
+        let caller = caller.map(|caller| caller.for_end_user(end_user(&proxied)?));
         let decided = match (caller, proxied.arguments(leniency)) {
             (Err(error), _) => Err(unauthenticated(&error)),
-            (_, Err(cause)) => Err(Rejection::Denied(format!("Nothing was decided: {cause}."))),
-            (Ok(caller), Ok(arguments)) => {
+            (Ok(Err(cause)), _) | (_, Err(cause)) => Err(Rejection::Denied(format!("Nothing was decided: {cause}."))),
+            (Ok(Ok(caller)), Ok(arguments)) => {
                 let parent = proxied.header(TRACEPARENT).and_then(|parent| TraceContext::parse(&parent));
                 traced::serve(&gateway.tracer, parent, gateway.authorize(caller, TOOL.to_owned(), arguments)).await
             }
@@ -67,6 +70,13 @@ impl v3::authorization_server::Authorization for Authorizer {
         let allowed = |()| CheckResponse { status: Some(Verdict::default()), denied_response: None, ok_response };
         Ok(Response::new(decided.map_or_else(denied, allowed)))
     }
+}
+
+fn end_user(proxied: &ProxiedRequest) -> Result<Option<String>, String> {
+    // Invalid bytes were replaced, which could make two names equal.
+    let read = |text: String| decoded(&text.parse().ok().filter(|_| !text.contains('\u{fffd}'))?);
+    let unreadable = || format!("the header {END_USER} must be UTF-8, or =?base64?…?=");
+    proxied.header(END_USER).map(|text| read(text).ok_or_else(unreadable)).transpose()
 }
 
 fn unauthenticated(error: &AuthenticationError) -> Rejection {

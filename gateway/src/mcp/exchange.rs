@@ -21,7 +21,6 @@ use super::headers::{self, LAST_EVENT, SESSION, for_method};
 use super::reply::Reply;
 use super::server::Server;
 use crate::answer::{json_response, refused};
-use crate::callers::Caller;
 use crate::error::Failure;
 use crate::gateway::Gateway;
 use crate::traced;
@@ -57,18 +56,18 @@ pub struct Exchange {
 }
 
 impl Exchange {
-    /// A request of `caller` that was not sent yet.
+    /// A request that was not sent yet.
     pub fn new(
         gateway: &Gateway,
         server: Arc<Server>,
-        caller: &Caller,
+        mediator: Mediator,
         headers: HeaderMap,
         client: Downstream,
         is_open_ended: bool,
     ) -> Exchange {
         let capacity = &gateway.capacity;
         Exchange {
-            mediator: server.mediator(caller.ledger.guard(), &caller.subject, headers.get(SESSION).cloned()),
+            mediator,
             cancellations: server.cancellations.subscribe(),
             keep_alive: KEEP_ALIVE_MAX.min(Duration::from_secs(gateway.config.idle_seconds) / 3),
             shutdown: if is_open_ended { capacity.stopping.clone() } else { capacity.aborted.clone() },
@@ -126,6 +125,7 @@ impl Exchange {
             }
         };
         self.pending = admission.pending;
+        self.mediator = self.mediator.serving(&self.pending);
         if let Some(cancellation) = self.headers.get(SESSION).cloned().zip(message.cancels.clone()) {
             // It fails when nothing is open.
             let _ = server.cancellations.send(cancellation);

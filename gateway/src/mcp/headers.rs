@@ -39,7 +39,7 @@ pub fn cancels_by_closing(headers: &HeaderMap) -> bool {
 }
 
 /// The value of a header; one that is not plain ASCII is sent as `=?base64?…?=`.
-fn decoded(value: &HeaderValue) -> Option<String> {
+pub fn decoded(value: &HeaderValue) -> Option<String> {
     let text = core::str::from_utf8(value.as_bytes()).ok()?;
     match text.strip_prefix("=?base64?").and_then(|rest| rest.strip_suffix("?=")) {
         Some(encoded) => String::from_utf8(BASE64.decode(encoded).ok()?).ok(),

@@ -5,7 +5,7 @@ mod catalog;
 mod downstream;
 mod events;
 mod exchange;
-mod headers;
+pub mod headers;
 mod reply;
 pub mod route;
 pub mod server;

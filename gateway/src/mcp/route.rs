@@ -20,6 +20,9 @@ use crate::gateway::Gateway;
 use crate::request::{self, BadRequest};
 use crate::traced;
 
+/// The header that names a request's run.
+const RUN: &str = "assent-run";
+
 /// Answers a request of an MCP client.
 pub async fn handle(
     State(gateway): State<Arc<Gateway>>,
@@ -35,6 +38,9 @@ pub async fn handle(
         .ok_or_else(|| BadRequest(StatusCode::NOT_FOUND, "this gateway has no MCP server with this name".to_owned()))?;
     let mut passed = headers::of_client(&headers);
     open_session(&gateway, (&server.name, &subject), &mut passed)?;
+    let run = request::single_header(&headers, RUN)?;
+    let mediator = server.mediator(&caller, passed.get(SESSION).cloned(), run.as_deref());
+    let mediator = mediator.map_err(|error| BadRequest::new(error.to_string()))?;
     let mut ticket = server.large_requests.ticket();
     let message = match method {
         Method::POST => match read_message(request::bytes(body, MESSAGE_BYTES_MAX, Some(&mut ticket)).await?) {
@@ -59,7 +65,8 @@ pub async fn handle(
     let agent =
         message.as_ref().filter(|message| message.method == "initialize").and_then(|message| message.agent.clone());
     let (sender, response) = tokio::sync::oneshot::channel();
-    let exchange = Exchange::new(&gateway, server.clone(), &caller, passed, Downstream::Waiting(sender), is_open_ended);
+    let exchange =
+        Exchange::new(&gateway, server.clone(), mediator, passed, Downstream::Waiting(sender), is_open_ended);
     let tracer = gateway.tracer.clone();
     // A separate task, so that a client that leaves does not leave its call unrecorded.
     tokio::spawn(async move {

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use assent_mcp::{Id, Kind, Mediator, Message};
-use assent_sdk::guard::{Guard, Scope};
+use assent_ledger::hash::sha256;
+use assent_mcp::{Id, Kind, Mediator, Message, MessageError};
+use assent_sdk::guard::Scope;
 use assent_sdk::{Client, v1};
 use bytes::Bytes;
 use hyper::header::{self, HeaderMap, HeaderValue};
@@ -17,8 +18,9 @@ use super::catalog::Catalog;
 use super::headers::for_method;
 use super::reply::Reply;
 use crate::arguments::Arguments;
+use crate::callers::Caller;
 use crate::config::Config;
-use crate::config::tools::McpSettings;
+use crate::config::tools::{McpSettings, Runs};
 use crate::error::{Failure, GatewayError};
 use crate::large::LargeQueue;
 use crate::secrets::Secrets;
@@ -51,6 +53,7 @@ pub struct Server {
     /// The queue of its clients' large messages.
     pub large_requests: LargeQueue,
     large_replies: LargeQueue,
+    runs: Runs,
     service: Service,
     secrets: Secrets,
     /// One for each subject that has used the server.
@@ -90,6 +93,7 @@ impl Server {
             cancellations: broadcast::Sender::new(CANCELLATIONS_AHEAD),
             large_requests: LargeQueue::new(),
             large_replies: LargeQueue::new(),
+            runs: settings.runs,
             service,
             secrets: secrets.clone(),
             mediators: Mutex::default(),
@@ -102,18 +106,32 @@ impl Server {
         self.service.check()
     }
 
-    /// The mediator of a subject's session.
-    pub fn mediator(&self, guard: Guard, subject: &str, session: SessionId) -> Mediator {
+    /// The mediator of one request in a caller's session. `run` is the run that its header names.
+    pub fn mediator(&self, caller: &Caller, session: SessionId, run: Option<&str>) -> Result<Mediator, MessageError> {
+        let (guard, subject) = (caller.ledger.guard(), caller.subject.as_str());
         let new = || {
             let scope =
                 Scope { environment: self.environment.clone(), subject: subject.to_owned(), ..Scope::default() };
-            Mediator::new(guard.clone(), scope, self.name.clone(), |text| tracing::warn!("{}", text.escape_debug()))
+            let warn = |text: &str| tracing::warn!("{}", text.escape_debug());
+            let mediator = Mediator::new(guard.with_end_user(""), scope, self.name.clone(), warn);
+            if self.runs == Runs::Shared { mediator } else { mediator.with_named_runs() }
         };
         let mut mediator = lock(&self.mediators).entry(subject.to_owned()).or_insert_with(new).clone();
         // Each pod of a subject has its own credential.
         mediator.guard = guard;
+        if let Some(session) = session.as_ref().filter(|_| self.runs == Runs::Session) {
+            mediator.scope.run = self.run_of(subject, session);
+        }
         mediator.scope.agent = lock(&self.clients).get(&(subject.to_owned(), session)).cloned();
-        mediator
+        caller.ledger.end_user().map_or(Ok(()), |end_user| mediator.name_end_user(end_user))?;
+        run.map_or(Ok(()), |run| mediator.name_run(run))?;
+        Ok(mediator)
+    }
+
+    /// The run of a session: the same on every replica, and a digest, because a session id may be a secret.
+    fn run_of(&self, subject: &str, session: &HeaderValue) -> String {
+        let owner = json!(["assent mcp run", self.name, subject]).to_string();
+        format!("mcp-{:.32}", sha256(&[owner.as_bytes(), session.as_bytes()]).to_string())
     }
 
     /// Remembers the name of a session's client.
@@ -144,7 +162,8 @@ impl Server {
                     let message =
                         format!("{} redirects ({status}){target}, which is not followed; correct its url", self.name);
                     return Err(Failure {
-                        may_have_run: status.as_u16() == 303,
+                        // Servers send these after they have processed a request.
+                        may_have_run: matches!(status.as_u16(), 302 | 303),
                         message: self.secrets.scrub(&message),
                         output: None,
                     });

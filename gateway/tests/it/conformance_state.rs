@@ -138,10 +138,10 @@ async fn an_approved_call_is_replayed_as_one_call_and_a_packed_policy_is_tried_o
     export(&deployment);
     let rows = lines(&verify(&deployment, "replay export --run r --json").1);
     let (summary, rows) = rows.split_last().unwrap();
-    assert_eq!(rows.iter().map(|row| &row["cause"]).collect::<Vec<_>>(), ["call", "repeat", "vote", "repeat"]);
-    assert!(rows.iter().all(|row| row["call_seq"] == rows[0]["seq"]) && rows[2]["result"] == "approved");
-    assert!(summary["calls"] == 1 && summary["decisions"] == 4);
-    assert!(verify(&deployment, "replay export --run r").1.contains("vote on "));
+    assert_eq!(rows.iter().map(|row| &row["cause"]).collect::<Vec<_>>(), ["call", "repeat", "repeat"]);
+    assert!(rows.iter().all(|row| row["call_seq"] == rows[0]["seq"]) && rows[2]["result"] == "allowed, no outcome");
+    assert!(summary["calls"] == 1 && summary["decisions"] == 3);
+    assert!(verify(&deployment, "replay export --run r").1.contains("allowed, no outcome"));
 
     fs::create_dir(deployment.directory.path().join("policy")).unwrap();
     write(&deployment, "policy/bundle.yaml", format!("{POLICY}rego: {{result: {{allow: data.authz.allow}}}}\n"));
@@ -153,7 +153,7 @@ async fn an_approved_call_is_replayed_as_one_call_and_a_packed_policy_is_tried_o
     }
     deployment.ok("policy pack policy --out policy.bundle");
     let (code, text) = verify(&deployment, "what-if export --bundle policy.bundle");
-    assert!(code == Some(22) && text.contains("4 calls re-evaluated"), "{text}");
+    assert!(code == Some(22) && text.contains("3 calls re-evaluated"), "{text}");
 
     let explain =
         |inputs: &str| deployment.ok(&format!("policy explain policy --subject a --tool touch --inputs {inputs}"));

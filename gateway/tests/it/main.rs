@@ -3,6 +3,7 @@
 
 mod conformance;
 mod conformance_state;
+mod conversations;
 mod dare;
 mod generated;
 mod invariants;

@@ -257,3 +257,25 @@ async fn replicas_share_sessions_and_configured_callers_get_no_identity() {
     it.gateway = Gateway::configured(it.directory.path(), &format!("{}{callers}", it.settings));
     assert_eq!((it.call(&it.token("pod", "good-1")).await.0, it.call("old-agent").await.0), (200, 403));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_caller_cannot_report_the_outcome_of_a_call_that_the_gateway_has_redeemed() {
+    let mut it = Deployment::start().await;
+    let dir = it.directory.path().to_owned();
+    fs::copy(dir.join("static.toml"), dir.join("client.toml")).unwrap();
+    let token = it.token("pod", "good-1");
+    let caller = it.cluster.client().unwrap().with_forwarded(&assent_sdk::ForwardedToken::new(&token, TENANT));
+    // A tool whose outcome is unknown, so that its intent stays open.
+    let tool = "tools.web.shell = {command = ['false'], folder = '.'}";
+    for (setting, verdict) in [(false, v1::Verdict::Allow), (true, v1::Verdict::Deny)] {
+        let settings = "workload_identity = true\ntls = {cert = 'tls.crt', key = 'tls.key'}";
+        it.gateway = Gateway::configured(&dir, &format!("{settings}\nredeem_as_gateway = {setting}\n{tool}"));
+        let (_, response) = it.call(&token).await;
+        assert!(response.contains(r#""status":"unknown""#), "{response}");
+        let list = v1::ListRequest { tenant: TENANT.to_owned(), ..Default::default() };
+        let open = it.cluster.client().unwrap().intents(list, until()).await.unwrap().intents.pop().unwrap();
+        let status = v1::Completion::Failure.into();
+        let report = v1::CompleteRequest { decision_id: open.decision_id, seq: open.seq, status, ..Default::default() };
+        assert_eq!(caller.complete(report, until()).await.unwrap().verdict(), verdict, "{setting}");
+    }
+}

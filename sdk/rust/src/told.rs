@@ -1,8 +1,13 @@
-//! What a model is told of a call that did not run: why, and what it can do.
+//! The texts for a model whose call did not run, or was changed: why, and what it can do.
 
 use assent_proto::v1;
 
 use crate::client::Decision;
+use crate::json;
+use crate::redaction::Redaction;
+
+/// Longest arguments that the notice of a change repeats, in characters.
+const ARGUMENTS_CHARS_MAX: usize = 2_000;
 
 /// Reasons by number and name.
 pub fn codes(codes: &[v1::ReasonCode]) -> String {
@@ -48,6 +53,7 @@ fn advice(code: &str) -> Option<&'static str> {
             "No approver responded in time. Tell the user; repeating the call requests a new approval."
         }
         "EFFECT_REPEATED" => "Do not repeat the call; it was already allowed once.",
+        "TOO_MANY_WAITING" => "Tell the user, and call again when an approver has resolved the calls that wait.",
         "RATE_EXCEEDED" => "Wait before you call again.",
         "BUDGET_EXCEEDED" => "The budget does not cover this call. Continue without it, or tell the user.",
         "BEHAVIOUR_LOOP" => "Stop repeating the call; do something else, or tell the user.",
@@ -60,6 +66,35 @@ pub fn waits(approval: &str) -> String {
     format!(
         "This call did not run yet: it waits for approval {approval}. Tell the user that a person has to approve it \
          (`assent approval resolve {approval} approve`), and call again with the same arguments once it is given."
+    )
+}
+
+/// [`waits`], followed by an approver's question unless that is empty.
+pub(crate) fn waits_with_question(approval: &str, question: &str) -> String {
+    match question {
+        "" => waits(approval),
+        _ => format!("{} An approver asks: {}", waits(approval), json::quoted(question)),
+    }
+}
+
+/// The call runs as `tool` with `arguments` instead of the `requested` ones.
+pub(crate) fn changed(requested: &str, tool: &str, arguments: &str, redaction: &Redaction) -> String {
+    let mut shown = arguments.to_owned();
+    if arguments.chars().count() > ARGUMENTS_CHARS_MAX {
+        // A long argument must not hide the one that was changed.
+        let before = json::members(requested).unwrap_or_default();
+        let members = json::members(arguments).unwrap_or_default().into_iter().map(|(name, value)| {
+            let is_same = before.iter().any(|(known, old)| *known == name && old.get() == value.get());
+            format!("{}:{}", json::quoted(&name), if is_same { "\"(unchanged)\"" } else { value.get() })
+        });
+        shown = format!("{{{}}}", members.collect::<Vec<_>>().join(","));
+    }
+    let shown = redaction.shown(&shown).map_or(shown, |redacted| redacted.text);
+    let cut = if shown.chars().count() > ARGUMENTS_CHARS_MAX { "…" } else { "" };
+    let shown: String = shown.chars().take(ARGUMENTS_CHARS_MAX).collect();
+    format!(
+        "An approver or a policy rule changed this call. The result is that of `{tool}` with the arguments {shown}{cut}. Tell the user \
+         what was changed, and do not repeat the call to undo the change."
     )
 }
 
@@ -80,5 +115,12 @@ mod tests {
             assert!(advice(code).is_some_and(|advice| !advice.contains("Change the call")), "{code}");
         }
         assert_eq!(advice("RULE_DENIED"), None);
+    }
+
+    #[test]
+    fn a_long_argument_does_not_hide_a_change() {
+        let call = |amount: u32| format!(r#"{{"text":"{}","amount":{amount}}}"#, "x".repeat(3_000));
+        let notice = changed(&call(400), "refund", &call(50), &Redaction::default());
+        assert!(notice.contains(r#"`refund` with the arguments {"text":"(unchanged)","amount":50}."#), "{notice}");
     }
 }

@@ -182,7 +182,8 @@ fn an_approval_from_before_a_policy_change_leads_to_its_successor() {
     let mut session = session_under(&home, POLICY);
     let (told, _) = session.call("note_write", json!({"name": "plan", "text": "rest"}));
     assert!(!home.assent(&["local"]).contains("policy changed"));
-    std::fs::write(home.0.path().join("policy.yaml"), POLICY.replace(r#"version: "1""#, r#"version: "2""#)).unwrap();
+    let stricter = POLICY.replace("decision: escalate", "decision: escalate, approval: {fields: [text]}");
+    std::fs::write(home.0.path().join("policy.yaml"), stricter).unwrap();
     pasted(&home, "y", "assent policy activate policy.yaml");
     assert!(home.assent(&["local"]).contains("note_write (policy changed)"));
     let (_, shown) = paste(&home, "y", command_in(&told));

@@ -3,7 +3,7 @@
 use assent_mcp::ToolDeclaration;
 use assent_sdk::json::quoted;
 
-use super::{CASES_HEADER, LIMITS, Tool, case, header, unlisted_case};
+use super::{APPROVALS, CASES_HEADER, LIMITS, Tool, case, header, unlisted_case};
 
 /// The source of the quick start's agent.
 pub const PYTHON_AGENT: &str = include_str!("agent.py");
@@ -36,7 +36,7 @@ pub fn agent_tools() -> Vec<Tool> {
 pub fn preset_policy(name: &str, source: &str) -> String {
     let line = |line: &str| match line {
         _ if line.starts_with("name:") => format!("name: {}\n", quoted(name)),
-        _ if line.starts_with("version:") => format!("{line}\n{LIMITS}"),
+        _ if line.starts_with("version:") => format!("{line}\n{LIMITS}{APPROVALS}"),
         _ => format!("{line}\n"),
     };
     std::iter::once(header()).chain(source.lines().map(line)).collect()

@@ -15,6 +15,9 @@ pub const SCHEMA: &str = include_str!("../../../../docs/schemas/policy.json");
 pub const SCHEMA_FILE: &str = "policy.schema.json";
 /// The `limits` section of every generated policy.
 pub const LIMITS: &str = "limits:\n  strike_burst: 16 # this many denials within two seconds count as one strike\n";
+/// The `approvals` section of every generated policy.
+const APPROVALS: &str =
+    "approvals:\n  bind_to_run: true # an approval applies only to the end user or the named run that requested it\n";
 /// Most tools in a bundle.
 const TOOLS_MAX: usize = 2_000;
 /// Most tools that one rule names.
@@ -142,14 +145,14 @@ pub fn policy(name: &str, tools: &[Tool]) -> String {
                 unknown_tools: deny # tools that are not listed below\n";
     // Without pins each tool fits on one line.
     let tools: Vec<Tool> = tools.iter().map(|tool| Tool { digest: String::new(), ..tool.clone() }).collect();
-    text(name, &format!("version: \"1\"\n{mode}{LIMITS}"), &rules, &tools)
+    text(name, &format!("version: \"1\"\n{mode}{LIMITS}{APPROVALS}"), &rules, &tools)
 }
 
-/// A policy that records every call and stops none. [`LIMITS`] needs kernel version 12.
+/// A policy that records every call and stops none. With `has_limits` it has [`LIMITS`] and binds approvals to runs, which needs kernel version 13.
 pub fn observing_policy(name: &str, version: &str, tools: &[Tool], has_limits: bool) -> String {
     let mode = "mode: observe # or enforce: stop what the rules deny\n\
                 unknown_tools: observe # or deny: stop tools that are not listed below\n";
-    let limits = if has_limits { LIMITS } else { "" };
+    let limits = if has_limits { format!("{LIMITS}{APPROVALS}") } else { String::new() };
     // Invalid arguments are denied in observe mode too.
     let tools: Vec<Tool> = tools.iter().map(Tool::without_arguments).collect();
     text(name, &format!("version: {}\n{mode}{limits}", quoted(version)), "", &tools)

@@ -40,6 +40,36 @@ async fn the_guard_allows_denies_and_waits_for_an_approval_across_a_restart() {
 }
 
 #[tokio::test]
+async fn a_suspended_call_is_resumed_once_and_only_for_its_end_user() {
+    let directory = tempfile::tempdir().unwrap();
+    let (scope, call) = (Scope { environment: "prod".into(), ..Scope::default() }, call(5));
+    let ledger = open(directory.path()).await;
+    let guard = ledger.guard("bot").await.unwrap();
+    let (ann, bob) = (guard.with_end_user("ann"), guard.with_end_user("bob"));
+    let permit = ann.permit(&scope, &call).await.unwrap();
+    assert!(!permit.may_have_amount() && permit.notice().is_none());
+    ann.suspend(&permit, Outcome { status: v1::Completion::Unknown, ..Outcome::default() }).await.unwrap();
+    assert!(!bob.permit(&scope, &call).await.unwrap().is_resumed());
+    ann.abandon(&ann.permit(&scope, &call).await.unwrap(), "the tool is busy").await;
+    assert!(ann.permit(&scope, &call).await.unwrap().is_resumed(), "a round that did not start ends nothing");
+    assert!(!ann.permit(&scope, &call).await.unwrap().is_resumed());
+}
+
+#[tokio::test]
+async fn a_tool_with_hidden_parameters_shares_no_approval_between_runs() {
+    let directory = tempfile::tempdir().unwrap();
+    let ledger = open(directory.path()).await;
+    let guard = ledger.guard("bot").await.unwrap().with_hidden_parameters();
+    let approval = async |run: &str| {
+        let scope = Scope { environment: "prod".into(), run: run.into(), ..Scope::default() };
+        let Err(Rejection::Waits { approval_id, .. }) = guard.permit(&scope, &call(500_000)).await else { panic!() };
+        approval_id
+    };
+    assert_eq!(approval("one").await, approval("one").await);
+    assert_ne!(approval("one").await, approval("two").await);
+}
+
+#[tokio::test]
 async fn an_earlier_policy_can_be_activated_again_and_an_invalid_one_changes_nothing() {
     let directory = tempfile::tempdir().unwrap();
     let ledger = open(directory.path()).await;

@@ -2,6 +2,8 @@
 
 use std::time::Instant;
 
+use assent_ledger::entry::EntryView;
+use assent_ledger::receipt::Receipt;
 use assent_proto::v1;
 
 use crate::error::ClientError;
@@ -123,6 +125,10 @@ pub struct Permit {
     pub(super) decision_id: String,
     pub(super) seq: u64,
     pub(super) since: Instant,
+    /// The receipt of the decision; empty for a token.
+    pub(super) receipt: Vec<u8>,
+    pub(super) is_resumed: bool,
+    pub(super) notice: Option<String>,
     /// The run in which the call was decided.
     pub run: String,
     /// The tool that may run.
@@ -133,6 +139,31 @@ pub struct Permit {
     pub is_replaced: bool,
     /// The parts of the result that the agent may not read.
     pub redaction: Redaction,
+}
+
+impl Permit {
+    /// If an approver or a rule has changed the call, a text that tells the model what runs instead. Give it to the model with the result.
+    pub fn notice(&self) -> Option<&str> {
+        self.notice.as_deref()
+    }
+
+    /// Whether it continues a [suspended](super::Guard::suspend) call, whose earlier parts may have had an effect.
+    pub const fn is_resumed(&self) -> bool {
+        self.is_resumed
+    }
+
+    /// Whether the call may count towards a sum. The outcome `failure` then returns its amount, so report that only if the call surely had no effect.
+    pub fn may_have_amount(&self) -> bool {
+        self.is_resumed || self.has_payload("accumulate") != Some(false)
+    }
+
+    /// Whether the decision's entry has a payload of this role; `None` without a receipt.
+    pub(super) fn has_payload(&self, role: &str) -> Option<bool> {
+        let receipt = Receipt::parse(&self.receipt).ok()?;
+        let entry = EntryView::parse(receipt.leaf.as_bytes()).ok()?;
+        let has_role = entry.payloads().any(|payload| payload.role == role);
+        Some(has_role)
+    }
 }
 
 /// The outcome of a call, for the record.

@@ -5,6 +5,7 @@
 //! the call does not run again, because the redemption's request id is lost with the process.
 
 mod call;
+mod conversation;
 mod names;
 
 use std::sync::Arc;
@@ -28,6 +29,7 @@ use crate::json;
 use crate::redaction::{REDACT, Redaction};
 use crate::settings::ReloadingClient;
 use crate::told;
+use conversation::Conversation;
 
 /// How long a configured ledger may take for one request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -66,12 +68,26 @@ impl Ledger for ReloadingClient {
 pub struct Guard {
     ledger: Arc<dyn Ledger>,
     executor: String,
+    /// The source of the clients that redeem and report, if they have another credential.
+    reporter: Option<Arc<dyn Ledger>>,
+    conversation: Conversation,
 }
 
 impl Guard {
     /// A guard that redeems as `executor`, the name by which policies and tokens know it; it may be empty.
     pub fn new(ledger: Arc<dyn Ledger>, executor: String) -> Guard {
-        Guard { ledger, executor }
+        Guard { ledger, executor, reporter: None, conversation: Conversation::default() }
+    }
+
+    /// A guard that redeems and reports outcomes with a separate, tenant-wide credential. An agent that holds the deciding credential then cannot
+    /// report its own call as failed or suspended. Each call takes one more request.
+    #[must_use]
+    pub fn with_reporter(self, reporter: Arc<dyn Ledger>) -> Guard {
+        Guard { reporter: Some(reporter), ..self }
+    }
+
+    fn reporter(&self) -> &dyn Ledger {
+        self.reporter.as_deref().unwrap_or(&*self.ledger)
     }
 
     /// Sends a request to the ledger. A write must already have its request id, because it may be sent twice.
@@ -83,16 +99,7 @@ impl Guard {
     where
         F: Future<Output = Result<A, ClientError>>,
     {
-        use ClientError::{NotAccepted, OutcomeUnknown, Unavailable};
-        let (client, deadline) = self.ledger.connect().await?;
-        let answer = send(client, request.clone(), deadline).await;
-        if matches!(answer, Err(NotAccepted { .. } | OutcomeUnknown { .. } | Unavailable { .. }))
-            && let Some(connection) = self.ledger.reconnect().await
-        {
-            let (client, deadline) = connection?;
-            return send(client, request.clone(), deadline).await;
-        }
-        answer
+        send_to(&*self.ledger, request, send).await
     }
 
     /// Decides a call and redeems the decision.
@@ -106,7 +113,7 @@ impl Guard {
     }
 
     /// The first half of [`Guard::permit`], with the trace id and context that an agent claims. The decision may already be redeemed, so pass it
-    /// to [`Guard::permit_decided`]. The claims cannot set a tool's pin, path roots or obligations.
+    /// to [`Guard::permit_decided`]. The claims cannot set a tool's pin, path roots, obligations or end user.
     pub async fn decide(
         &self,
         scope: &Scope,
@@ -114,7 +121,9 @@ impl Guard {
         claims: &v1::EvaluateRequest,
     ) -> Result<Decision, Rejection> {
         call.check()?;
-        Ok(self.evaluate(scope, call, claims).await?)
+        let decision = self.evaluate(scope, call, claims).await?;
+        self.conversation.decided();
+        Ok(decision)
     }
 
     /// The second half of [`Guard::permit`].
@@ -132,18 +141,33 @@ impl Guard {
             v1::Verdict::Compute => replacement(call, &terms),
             v1::Verdict::Escalate => {
                 return Err(Rejection::Waits {
-                    message: told::waits(&terms.approval_id),
+                    message: told::waits_with_question(&terms.approval_id, &decision.response.question),
                     approval_id: terms.approval_id,
                 });
             }
             _ => return Err(Rejection::Denied(told::denied(&decision))),
         };
-        let v1::EvaluateResponse { decision_id, seq, run_id: run, request_salt, redemption, .. } = decision.response;
-        let (since, redaction) = (Instant::now(), Redaction::of(&terms));
-        let permit = Permit { decision_id, seq, since, run, tool, arguments, is_replaced, redaction };
-        match redemption {
+        let (response, redaction) = (decision.response, Redaction::of(&terms));
+        let notice = is_replaced.then(|| told::changed(&call.arguments, &tool, &arguments, &redaction));
+        let permit = Permit {
+            decision_id: response.decision_id,
+            seq: response.seq,
+            since: Instant::now(),
+            receipt: response.receipt.to_vec(),
+            is_resumed: response.codes.iter().any(|code| code.name == "RESUMED"),
+            notice,
+            run: response.run_id,
+            tool,
+            arguments,
+            is_replaced,
+            redaction,
+        };
+        match response.redemption {
             Some(ruling) => redeemed(&ruling)?,
-            None => drop(self.redeem(scope, &permit, &request_salt, Vec::new()).await?),
+            None => drop(self.redeem(scope, &permit, &response.request_salt, Vec::new()).await?),
+        }
+        if self.conversation.is_ignored_by(&permit) {
+            return Err(self.abandon(&permit, "it names an end user, which needs kernel version 13").await);
         }
         if permit.arguments.is_empty() {
             return Err(self
@@ -173,15 +197,16 @@ impl Guard {
             budgets: stated.budgets,
             approval_id: stated.approval_id,
             claims: stated.claims,
-            ..v1::CallContext::default()
+            ..self.conversation.context()
         };
+        let redeem = v1::Redemption { request_id: Client::request_id()?, audience: self.executor.clone() };
         let mut request = v1::EvaluateRequest {
             request_id: Client::request_id()?,
             run_id: scope.run.clone(),
             trace_id: claims.trace_id.clone(),
             agent: scope.agent.clone(),
             context: Some(context),
-            redeem: Some(v1::Redemption { request_id: Client::request_id()?, audience: self.executor.clone() }),
+            redeem: self.reporter.is_none().then_some(redeem),
             ..envelope(scope, &call.tool, &call.arguments)
         };
         loop {
@@ -212,6 +237,9 @@ impl Guard {
             decision_id: token.decision_id,
             seq: token.seq,
             since: Instant::now(),
+            receipt: Vec::new(),
+            is_resumed: false,
+            notice: None,
             run: scope.run.clone(),
             tool: call.tool.clone(),
             arguments: call.arguments.clone(),
@@ -251,7 +279,7 @@ impl Guard {
             ..v1::RedeemRequest::default()
         };
         let send = |client: Client, request, deadline| async move { client.redeem(request, deadline).await };
-        let ruling = self.request(&request, send).await?;
+        let ruling = send_to(self.reporter(), &request, send).await?;
         redeemed(&ruling).map(|()| ruling)
     }
 
@@ -271,11 +299,15 @@ impl Guard {
         self.complete(permit, Outcome { status: v1::Completion::NotObserved, ..Outcome::default() }).await.map(drop)
     }
 
-    /// Records that a permitted call does not start after all.
+    /// Records that a permitted call does not start after all. A resumed call is suspended again.
     pub async fn abandon(&self, permit: &Permit, cause: &str) -> Rejection {
         let rejection = Rejection::refused(cause);
+        let outcome = Outcome::not_started(&rejection.to_string());
         // If this fails the intent stays open, and the ledger lists it.
-        let _ = self.complete(permit, Outcome::not_started(&rejection.to_string())).await;
+        let _ = match permit.is_resumed {
+            true => self.suspend(permit, Outcome { status: v1::Completion::Unknown, ..outcome }).await,
+            false => self.complete(permit, outcome).await,
+        };
         rejection
     }
 
@@ -290,12 +322,16 @@ impl Guard {
         permit: &Permit,
         outcome: Outcome,
     ) -> Result<(String, v1::RulingResponse), RecordError> {
+        ruled(self.report(permit, outcome).await)
+    }
+
+    /// Sends an outcome, which the ruling may reject.
+    async fn report(&self, permit: &Permit, outcome: Outcome) -> Result<(String, v1::RulingResponse), ClientError> {
         let Outcome { status, output, labels } = outcome;
         let (shown, fulfilled) = permit.redaction.shown(&output).map(|shown| (shown.text, shown.fulfilled)).unzip();
         let (content_type, recorded) = payload(&output);
-        let unrecorded = |error: ClientError| RecordError(error.to_string());
         let request = v1::CompleteRequest {
-            request_id: Client::request_id().map_err(unrecorded)?,
+            request_id: Client::request_id()?,
             decision_id: permit.decision_id.clone(),
             seq: permit.seq,
             status: status.into(),
@@ -308,10 +344,7 @@ impl Guard {
             ..v1::CompleteRequest::default()
         };
         let send = |client: Client, request, deadline| async move { client.complete(request, deadline).await };
-        let ruling = self.request(&request, send).await.map_err(unrecorded)?;
-        if ruling.verdict() != v1::Verdict::Allow {
-            return Err(RecordError(told::codes(&ruling.codes)));
-        }
+        let ruling = send_to(self.reporter(), &request, send).await?;
         Ok((shown.unwrap_or(output), ruling))
     }
 
@@ -350,6 +383,36 @@ impl Guard {
             client.close_run(close, deadline).await
         };
         self.request(&(open, step, close), send).await.map(drop)
+    }
+}
+
+async fn send_to<Q: Clone, A, F>(
+    ledger: &dyn Ledger,
+    request: &Q,
+    send: impl Fn(Client, Q, Deadline) -> F,
+) -> Result<A, ClientError>
+where
+    F: Future<Output = Result<A, ClientError>>,
+{
+    use ClientError::{NotAccepted, OutcomeUnknown, Unavailable};
+    let (client, deadline) = ledger.connect().await?;
+    let answer = send(client, request.clone(), deadline).await;
+    if matches!(answer, Err(NotAccepted { .. } | OutcomeUnknown { .. } | Unavailable { .. }))
+        && let Some(connection) = ledger.reconnect().await
+    {
+        let (client, deadline) = connection?;
+        return send(client, request.clone(), deadline).await;
+    }
+    answer
+}
+
+/// A reported outcome, if the ledger has accepted it.
+fn ruled(
+    reported: Result<(String, v1::RulingResponse), ClientError>,
+) -> Result<(String, v1::RulingResponse), RecordError> {
+    match reported {
+        Ok((_, ruling)) if ruling.verdict() != v1::Verdict::Allow => Err(RecordError(told::codes(&ruling.codes))),
+        reported => reported.map_err(|error| RecordError(error.to_string())),
     }
 }
 

@@ -136,7 +136,7 @@ impl Relay {
                 }
             }
             (Landing::Cancelled, _) => None,
-            (Landing::Unsolicited, _) => match self.mediator().on_server_message(message).await {
+            (Landing::Unsolicited, _) => match self.mediator_of_running_calls().on_server_message(message).await {
                 Delivery::Client(text) => Some(text),
                 Delivery::Server(refusal) => {
                     // It fails when the server has exited.

@@ -16,14 +16,16 @@ mod server;
 mod up;
 mod visibility;
 
+use std::env::VarError;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
 use assent_mcp::Mediator;
+use assent_sdk::Client;
 use assent_sdk::guard::{Guard, Scope, is_name};
-use clap::Args;
+use clap::{Args, ValueEnum};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
@@ -61,12 +63,29 @@ pub struct McpArgs {
     /// Run ID [default: the agent's implicit run]
     #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
     run: String,
+    /// How calls are assigned to runs; a new run starts without taint
+    #[arg(long, value_enum, value_name = "MODE", default_value = "shared")]
+    runs: Runs,
+    /// Person whom the client serves; approvals apply only to this end user [default: $ASSENT_END_USER]
+    #[arg(long = "user", value_name = "ID")]
+    end_user: Option<String>,
     /// Subject to act as; requires a tenant-wide credential
     #[arg(long, default_value = "", hide_default_value = true)]
     subject: String,
     /// Command that starts the server
     #[arg(last = true, required = true, value_name = "COMMAND")]
     command: Vec<String>,
+}
+
+/// How calls are assigned to runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Runs {
+    /// All calls use the run of --run
+    Shared,
+    /// A request can name another run in its _meta
+    Named,
+    /// Like named, and without --run each session has its own run
+    Session,
 }
 
 /// Gives an environment of the local node a first policy, which only observes, unless it has one.
@@ -77,7 +96,29 @@ pub async fn prepare_environment(context: Context, node: LocalNode, environment:
 
 fn mediator(ledger: Arc<Ledger>, scope: Scope) -> Mediator {
     let server = scope.environment.clone();
-    Mediator::new(Guard::new(ledger, String::new()), scope, server, say).observing_responses()
+    Mediator::new(Guard::new(ledger, String::new()).with_new_process(), scope, server, say).observing_responses()
+}
+
+/// The mediator of this session, with the runs and the end user that the flags select.
+fn session_mediator(
+    ledger: Arc<Ledger>,
+    mut scope: Scope,
+    runs: Runs,
+    end_user: Option<String>,
+) -> Result<Mediator, CliError> {
+    if runs == Runs::Session && scope.run.is_empty() {
+        scope.run = format!("mcp-{}", Client::request_id()?);
+    }
+    let mediator = mediator(ledger, scope);
+    let mut mediator = if runs == Runs::Shared { mediator } else { mediator.with_named_runs() };
+    let variable = match std::env::var("ASSENT_END_USER") {
+        Err(VarError::NotUnicode(_)) => return Err(CliError::Usage("$ASSENT_END_USER is not UTF-8".to_owned())),
+        variable => variable.ok().filter(|name| !name.is_empty()),
+    };
+    if let Some(end_user) = end_user.or(variable) {
+        mediator.name_end_user(&end_user).map_err(|error| CliError::Usage(format!("--user: {error}")))?;
+    }
+    Ok(mediator)
 }
 
 /// The value of `flag`, if it can name an environment.
@@ -106,10 +147,11 @@ pub async fn run(context: Context, args: McpArgs) -> Result<ExitCode, CliError> 
         None => name::derived(&Guard::new(ledger.clone(), String::new()), catalogue.is_local, &args.command).await?,
     };
     let scope = Scope { environment, subject: args.subject, run: args.run, agent: None };
+    let mediator = session_mediator(ledger.clone(), scope, args.runs, args.end_user)?;
 
     let (server, from_server, to_server) = Server::start(&args.command)?;
     let (to_client, mut written) = lines::sink(std::io::stdout());
-    let relay = Relay::new(mediator(ledger.clone(), scope), catalogue, to_client, &to_server);
+    let relay = Relay::new(mediator, catalogue, to_client, &to_server);
     let connecting = tokio::spawn(async move {
         if let Err(error) = ledger.client().await {
             say(&format!("{error}; every call is refused until this is fixed"));

@@ -82,6 +82,13 @@ impl Relay {
         held(&self.mediator).clone()
     }
 
+    /// The mediator for a server's own message. Standard output does not show which call caused it, so it is attributed to the running ones.
+    pub(super) fn mediator_of_running_calls(&self) -> Mediator {
+        let (mediator, open) = (self.mediator(), self.open());
+        let sent = open.values().filter_map(|open| if let Open::Sent(sent) = open { Some(sent) } else { None });
+        mediator.serving(sent.filter(|sent| sent.is_call()))
+    }
+
     /// Notes the client's name and version.
     pub(super) fn introduce(&self, agent: v1::Agent) {
         held(&self.mediator).scope.agent = Some(agent);

@@ -129,25 +129,27 @@ pub async fn activate(context: &Context, args: ActivateArgs) -> Result<(), CliEr
     Ok(())
 }
 
-/// Explains how to get a ledger that supports `limits.strike_burst`. A node keeps running across an upgrade, and a ledger keeps its kernel version.
+/// Explains how to get a ledger that supports a starter policy. A node keeps running across an upgrade, and a ledger keeps its kernel version.
 fn explain_upgrade(context: &Context, error: &CliError) {
     let CliError::Client(ClientError::Refused { code, message, .. }) = error else { return };
-    let is_old_node = code == "BUNDLE_INVALID" && message.contains("no key `strike_burst`");
+    let is_old_node = code == "BUNDLE_INVALID"
+        && ["no key `strike_burst`", "no key `bind_to_run`"].iter().any(|cause| message.contains(cause));
     let steps = match context.own_node().and_then(|node| node.pid()) {
         Some(pid) if is_old_node => {
             format!(
-                "the local node still runs an earlier release. Stop it with `kill {pid}`, run `assent kernel activate 12`"
+                "the local node still runs an earlier release. Stop it with `kill {pid}`, run `assent kernel activate 13`"
             )
         }
         None if is_old_node => {
-            "the nodes run an earlier release. Have the operator upgrade them and run `assent kernel activate 12`"
+            "the nodes run an earlier release. Have the operator upgrade them and run `assent kernel activate 13`"
                 .to_owned()
         }
         _ if code != "NEEDS_KERNEL" => return,
-        Some(_) => "an earlier release created this ledger. Run `assent kernel activate 12`".to_owned(),
-        None => "an earlier release created this ledger. Have its operator run `assent kernel activate 12`".to_owned(),
+        Some(_) => "an earlier release created this ledger. Run `assent kernel activate 13`".to_owned(),
+        None => "an earlier release created this ledger. Have its operator run `assent kernel activate 13`".to_owned(),
     };
-    warn(&format!("note: {steps}, and repeat this command; or remove `limits.strike_burst` from the policy"));
+    let keys = "`approvals.bind_to_run`, and before version 12 `limits.strike_burst`,";
+    warn(&format!("note: {steps}, and repeat this command; or remove {keys} from the policy"));
 }
 
 fn warning(path: &str, lint: &bundle::Lint) -> String {

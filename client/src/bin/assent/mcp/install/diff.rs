@@ -41,6 +41,7 @@ fn is_harmless(text: &str, key: &str, previous: &str) -> bool {
     let is_program = is_path || !text.contains([' ', ':', '=']);
     match (key, previous) {
         ("command", _) | ("args" | "", "--" | "--name") => is_program,
+        ("args" | "", "--runs") => is_flag || text == "named",
         ("args" | "", _) if previous.starts_with('-') && !BEFORE_PATHS.contains(&previous) => is_flag,
         ("args" | "", _) => is_flag || is_path || text == "mcp",
         _ => false,

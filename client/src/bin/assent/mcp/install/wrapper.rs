@@ -125,7 +125,7 @@ impl Wrapper {
     }
 
     fn flags(&self, name: &str) -> Vec<String> {
-        [self.ledger.as_slice(), &["mcp", "--name", name, "--"].map(str::to_owned)].concat()
+        [self.ledger.as_slice(), &["mcp", "--name", name, "--runs", "named", "--"].map(str::to_owned)].concat()
     }
 
     /// The name that a key suggests, and the first one like it that no other server has.
