@@ -94,6 +94,8 @@ async fn erased_text_leaves_every_file_of_an_upgraded_cluster() {
 
     writes::since_version_12(&mut play).await;
     writes::everything(&mut play).await;
+    play.ok("Control.ActivateKernelVersion", "operator", json!({"version": 13})).await;
+    writes::since_version_13(&mut play).await;
     let last = play.ruled("Ledger.Evaluate", "agents", with_id(call("crm.read", json!({"n": 1}))), "allow").await;
     let size = last["seq"].as_u64().unwrap() + 1;
     eventually("the hosted node to catch up", || hosted.node.store().progress().borrow().size.0 >= size).await;

@@ -94,6 +94,39 @@ pub async fn since_version_12(play: &mut Play<'_>) {
     play.ruled("Memory.Read", "agents", json!({"act": act, "key": MARKER}), "allow").await;
 }
 
+/// Leaves an end user in each record that keeps one: a call that waits, one that is approved, one that was refused and one that is suspended.
+pub async fn since_version_13(play: &mut Play<'_>) {
+    let for_user = |tool: &str, inputs: Value| {
+        let mut asked = with_id(call(tool, inputs));
+        asked["context"] = json!({"end_user": MARKER});
+        asked
+    };
+    for action in ["request-more-info", "approve", "deny"] {
+        let waiting =
+            play.ruled("Ledger.Evaluate", "agents", for_user("mail.send", json!({"to": action})), "escalate").await;
+        let approval = &waiting["terms"]["approval_id"];
+        play.ok(
+            "Approvals.Resolve",
+            "approver",
+            json!({"approval_id": approval, "action": action, "justification": MARKER}),
+        )
+        .await;
+        if action == "request-more-info" {
+            play.ok(
+                "Approvals.Answer",
+                "agents",
+                json!({"approval_id": approval, "answer": MARKER, "subject": "agent-1"}),
+            )
+            .await;
+        }
+    }
+    let mut asked = for_user("crm.draft", json!({"text": MARKER}));
+    asked["redeem"] = with_id(json!({}));
+    let started = play.ruled("Ledger.Evaluate", "agents", asked, "compute").await;
+    let suspend = json!({"decision_id": started["decision_id"], "seq": started["seq"], "status": "suspended"});
+    play.ruled("Execution.Complete", "agents", suspend, "allow").await;
+}
+
 /// An approval with a condition, which a retry, a repeated call and its status all return.
 async fn conditions(play: &mut Play<'_>) {
     let asked = || with_id(call("mail.send", json!({"to": MARKER})));

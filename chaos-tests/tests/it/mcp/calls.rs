@@ -46,7 +46,10 @@ fn each_call_has_one_line_with_its_verdict_approver_and_outcome() {
     let calls = listed(&home, &[]);
     assert_eq!(column(&calls, "outcome"), ["success", "success", "success", "denied", "refused", "waiting"]);
     assert_eq!((&calls[0]["arguments"], &calls[2]["replacement"]), (&write, &json!({"name": "plan"})));
-    assert_eq!((&calls[2]["arguments"]["name"], &calls[2]["requested_arguments"]["name"]), (&json!("plan"), &json!("diary")));
+    assert_eq!(
+        (&calls[2]["arguments"]["name"], &calls[2]["requested_arguments"]["name"]),
+        (&json!("plan"), &json!("diary"))
+    );
     let table = home.assent(&["calls"]);
     let cells = |line: usize| table.lines().nth(line).unwrap().split("  ").map(str::trim).filter(|c| !c.is_empty());
     let approved =
@@ -155,6 +158,7 @@ fn the_default_listing_reads_no_more_of_a_longer_ledger() {
 
     // The approval is far before the entries that are read first.
     session.call("note_write", write);
-    let newest = &listed(&home, &["-n", "1"])[0];
+    assert_eq!(listed(&home, &["-n", "1"])[0]["tool"], "filler", "a call keeps the place of its request");
+    let newest = &listed(&home, &["-n", "1", "--tool", "note_write"])[0];
     assert_eq!((&newest["id"], &newest["votes"][0]["approver"]), (&id, &json!("me")), "{newest}");
 }

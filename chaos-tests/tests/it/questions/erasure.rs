@@ -21,12 +21,15 @@ async fn a_person_is_found_with_the_rest_of_their_calls_and_erased() {
     desk.complete(&desk.call("a", "note", r#"{"text": "customer 7"}"#).await, r#""{\"name\": \"MUSTERMANN\"}""#).await;
     desk.call("case-mustermann", "note", r#"{"text": "unnamed"}"#).await;
     desk.call("c", "note", r#"{"text": "Mustermannstr. 1"}"#).await;
+    // The switch voids this call, but its reason is not about the person.
+    desk.ok("agent", "evaluate --subject agent-1 --run d --tool note --user Mustermann").await;
+    desk.ok("admin", "kill-switch engage --tenant acme --tool note --because maintenance").await;
 
     let find = async |flags: &str| desk.json("auditor", &format!("payload find Mustermann {flags}")).await.remove(0);
     let found = find("").await;
-    let matches = ["input match", "input match", "input match", "output match"];
+    let matches = ["end_user match", "input match", "input match", "output match"];
     let related =
-        ["input same-call", "justification same-call", "output same-call", "salt same-call", "salt same-call"];
+        ["input same-call", "input same-call", "justification same-call", "output same-call", "salt same-call"];
     let mut expected = [&matches[..], &related].concat();
     expected.sort_unstable();
     assert_eq!(selected(&found), expected);

@@ -6,7 +6,6 @@ use assent_sdk::{Client, ClientError, v1};
 use clap::Args;
 use serde_json::{Value, json};
 
-use crate::calls::binding_text;
 use crate::context::Context;
 use crate::issuer::claims_json;
 use crate::output::{CliError, fields, table, warn};
@@ -267,6 +266,15 @@ fn approval_json(found: &v1::ApprovalInfo) -> Value {
         "claims": claims_json(&found.claims), "end_user": found.end_user, "binding": found.binding,
         "question": found.question, "answer": found.answer, "start_by": found.start_by,
     })
+}
+
+/// The calls that can use an approval with this binding; empty if an identical call in any run can.
+pub fn binding_text(binding: &str) -> &str {
+    match binding {
+        "end-user" => "this end user only",
+        "run" => "this run only",
+        other => other,
+    }
 }
 
 /// Whom a call is for, and what earlier votes have asked or changed.

@@ -85,7 +85,7 @@ fn root() -> PathBuf {
 #[test]
 fn unknown_and_hidden_words_are_found() {
     for (line, word) in [
-        ("approval answer ID", "answer"),
+        ("approval reply ID", "reply"),
         ("calls show {id} --full", "--full"),
         ("--json bundle active", "bundle"),
         ("--config c policy active", "active"),

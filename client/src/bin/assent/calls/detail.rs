@@ -3,10 +3,11 @@
 use assent_calls::{CallRecord, CallState, Vote};
 use serde_json::Value;
 
-use super::display::{self, binding_text, code_names};
+use super::display::{self, code_names};
 use super::history::{CallId, History};
 use super::listing::{Layout, Listing};
 use super::payloads::{Content, REPLACEMENT, with_contents};
+use crate::lists::binding_text;
 use crate::output::{CliError, fields, plain};
 
 /// Characters of a result in a list of calls.

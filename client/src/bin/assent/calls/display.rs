@@ -24,15 +24,6 @@ pub fn duration(call: &CallRecord) -> String {
     }
 }
 
-/// The calls that can use an approval with this binding; empty if an identical call in any run can.
-pub fn binding_text(binding: &str) -> &str {
-    match binding {
-        "end-user" => "this end user only",
-        "run" => "this run only",
-        other => other,
-    }
-}
-
 /// The names of reason codes.
 pub fn code_names(codes: &[u16]) -> String {
     codes.iter().copied().map(code_name).collect::<Vec<_>>().join(", ")

@@ -23,7 +23,7 @@ use crate::output::{CliError, EXPIRED_NOTE, Out, warn};
 use crate::tenant_scope;
 use csv::ArgumentColumns;
 pub use detail::with_results;
-pub use display::{binding_text, code_name};
+pub use display::code_name;
 use filter::Filter;
 pub use filter::Selection;
 pub use history::{CallId, History, parse};

@@ -156,7 +156,9 @@ impl Search<'_> {
             Scope::Run | Scope::Call => {}
         }
         let changed = self.tracker.apply(entry)?;
-        match changed.iter().find(|call| call.last_seq == entry.seq.0) {
+        // The reason for a kill switch does not belong to the calls that it voids.
+        let is_own = |_: &&CallRecord| !matches!(assent_calls::Body::of(entry), Ok(assent_calls::Body::Control(_)));
+        match changed.iter().find(|call| call.last_seq == entry.seq.0).filter(is_own) {
             Some(call) => self.add_to_call(call, payloads, has_match)?,
             None if has_match => self.select(payloads, Reason::SameEntry)?,
             None if !payloads.is_empty() && self.continues_matched_call(entry) => {

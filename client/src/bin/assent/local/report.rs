@@ -114,7 +114,9 @@ impl Report {
         ];
         if self.waiting.iter().any(|call| call.policy_changed) {
             sections.push(
-                "Where the policy has changed, the approval counts only if the new policy asks for the same one; otherwise a vote makes it decide the call.\n".to_owned(),
+                "Where the policy has changed, the approval counts only if the new policy asks for the same one; \
+                 otherwise a vote makes it decide the call.\n"
+                    .to_owned(),
             );
         }
         if self.environments.iter().any(|environment| environment.unsettled > 0) {
