@@ -193,13 +193,14 @@ export class Assent {
       const user = asked.request.context?.end_user ?? "";
       const job = {
         ...asked,
-        run: (given: unknown, name: string) => this.#runs.forUser(user, () => run(given as I, name)),
+        run: (given: unknown, name: string) => run(given as I, name),
         instead,
         onlyReads,
         tellModel,
         signal,
       };
-      return (await this.#executor.run(job)) as R;
+      // Around the executor, because the steps of a generator run in the context that it keeps.
+      return (await this.#runs.forUser(user, () => this.#executor.run(job))) as R;
     } catch (error) {
       throw attributed(error, tool);
     }

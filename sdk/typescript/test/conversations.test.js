@@ -70,6 +70,19 @@ test("the end user follows its run", async t => {
   assert.throws(() => assent.tool("read_notes", user, { user: "ann" }), /belongs to a call/);
 });
 
+test("a generator tool keeps the end user of its call", async t => {
+  const user = userProbe(t);
+  async function* steps() {
+    yield await user();
+    yield await user();
+  }
+  const [items, seen] = [assent.tool("read_notes", steps, { call: () => ({ user: "bea" }) }), []];
+  await assent.run("generator", { user: "ann" }, async () => {
+    for await (const item of items({})) seen.push(item, await user());
+  });
+  assert.deepEqual(seen, ["bea", "ann", "bea", "ann"]);
+});
+
 test("a worker that outlives its run does not serve that user", async t => {
   const user = userProbe(t);
   let worker;
