@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from types import SimpleNamespace
 from typing import Any
 
 import httpx
@@ -164,6 +165,45 @@ def test_another_client_resumes_a_call_and_a_replay_sees_one_call(node: Node, ru
         assert (later.value.wait(), first.call(*call, pause)) == ("approved", "sent")
         with pytest.raises(WaitsForApproval):
             first.call(*call, pause)
+
+
+def test_a_resumption_that_does_not_start_leaves_the_call_suspended(
+    node: Node, assent: Assent, run_name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    request = httpx.AsyncClient.request
+
+    async def cancelled_on_arrival(client: httpx.AsyncClient, **sent: Any) -> httpx.Response:
+        await request(client, **sent)
+        raise asyncio.CancelledError
+
+    async def never(_: object) -> None:
+        raise AssertionError
+
+    assent.start("forget", {}).finish("half done; continue?", "suspended")
+    with monkeypatch.context() as patch, pytest.raises(asyncio.CancelledError):
+        patch.setattr(httpx.AsyncClient, "request", cancelled_on_arrival)
+        asyncio.run(assent.call_async("forget", {}, never))
+    assert node.statuses(run_name, 2) == ["suspended", "suspended"]
+
+
+def test_the_confirmation_of_an_outer_tool_does_not_suspend_an_inner_one(
+    node: Node, assent: Assent, run_name: str
+) -> None:
+    context = type("ReadonlyContext", (), {"__module__": "google.adk.agents.readonly_context"})()
+    context.function_call_id = "call-1"
+    context.actions = SimpleNamespace(requested_tool_confirmations={}, requested_auth_configs={})
+
+    @assent.tool(leave_out=["tool_context"])
+    def draft_mail(tool_context: Any) -> str:
+        return "drafted"
+
+    @assent.tool(leave_out=["tool_context"])
+    def forget(tool_context: Any) -> str:
+        tool_context.actions.requested_tool_confirmations["call-1"] = "sure?"
+        return draft_mail(tool_context)
+
+    forget(context)
+    assert node.statuses(run_name) == ["success", "suspended"]
 
 
 def test_a_deferred_call_is_resumable_only_if_the_tool_says_so(node: Node, assent: Assent, run_name: str) -> None:

@@ -12,7 +12,7 @@ import { canonical, Items } from "./json.js";
 import type { Ledger } from "./ledger.js";
 import { watch } from "./mutations.js";
 import { collecting, failure, type Marks, standIn, typeNames } from "./outputs.js";
-import { type Permit, permit } from "./permit.js";
+import { type Permit, permit, unstarted } from "./permit.js";
 import { InvalidArgument, type Snapshot } from "./values.js";
 import type { EvaluateRequest } from "./wire.js";
 
@@ -112,7 +112,7 @@ export class Executor {
       job.signal?.throwIfAborted();
       inputs = job.inputs.restore(leave.decision.inputs);
     } catch (error) {
-      await leave.execution.complete("failure", failure(error)).catch(() => undefined);
+      await leave.execution.complete(unstarted(leave.decision.answer), failure(error)).catch(() => undefined);
       throw error;
     }
     let result: unknown;

@@ -38,12 +38,17 @@ export async function permit(
         ledger,
         { decision_id, seq },
         { name: call.tool, runId: request.run_id ?? "" },
-      ).complete("failure", failure(error));
+      ).complete(unstarted(answer.answer), failure(error));
       // Without this record the ledger lists the call as one that was started.
       await nothingRan.catch(() => undefined);
     }
     throw error;
   }
+}
+
+/** The outcome if the tool does not start. A resumed call stays suspended, because its earlier parts have run. */
+export function unstarted({ codes }: EvaluateResponse): "suspended" | "failure" {
+  return codes.some(({ name }) => name === "RESUMED") ? "suspended" : "failure";
 }
 
 /** Tells the enclosing tool and the hooks of a decision. */

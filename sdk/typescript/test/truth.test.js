@@ -116,6 +116,16 @@ test("another client resumes a call, and a replay sees one call", async () => {
   });
 });
 
+test("a resumption that does not start leaves the call suspended", async t => {
+  const [client, controller] = [node.client(), new AbortController()];
+  const call = (body, options) => client.run("unstarted", () => client.call("read_notes", {}, body, options));
+  const pause = () => Promise.reject(new Suspended());
+  await assert.rejects(call(pause), Suspended);
+  t.after(client.onDecision(() => controller.abort()));
+  await assert.rejects(call(assert.fail, { signal: controller.signal }), { name: "AbortError" });
+  assert.deepEqual(await node.statuses("unstarted"), ["suspended", "suspended"]);
+});
+
 test("the replay of an approved call is told that the call already ran", async () => {
   const pay = assent.tool("pay_invoice", () => "paid");
   const input = { invoiceId: "replayed", amount: 1500 };

@@ -78,6 +78,8 @@ class Execution:
         # Taken now, because the action may modify its arguments.
         self.identity = job.identity
         self._shared = Snapshot(job.shared)
+        # A request that is already in the context pauses the enclosing tool, not this one.
+        self._contexts = [each for each in job.shared if not awaits_user(each)]
 
     def refusal(self) -> Steps[None] | None:
         """If the arguments are no longer those that were decided, steps that record a failure and raise."""
@@ -87,12 +89,12 @@ class Execution:
     def _refused(self, error: ArgumentChanged) -> Steps[None]:
         # `Unrecorded` would tell the model that the tool was called.
         with suppress(Unrecorded):
-            yield from self._record("failure", failure(error), again=not self._executor.runs.strict)
+            yield from self._record(self.leave.unstarted, failure(error), again=not self._executor.runs.strict)
         raise error
 
     def returned(self, result: object) -> Steps[None]:
         """Reads the result now. If that is interrupted, the execution has not ended, and the interrupt is its outcome."""
-        if any(map(awaits_user, self.job.shared)):
+        if any(map(awaits_user, self._contexts)):
             return self._suspended(self._record("suspended", result, self.job.labels), self.job.labels)
         return self._record(status_of(result, self.job.only_reads), result, self.job.labels)
 

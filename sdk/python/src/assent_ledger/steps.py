@@ -128,6 +128,8 @@ class Permit(Generic[T]):
     tool: str = ""
     notice: str = ""
     """See `changes.notice_of`."""
+    unstarted: Status = "failure"
+    """The outcome if the tool does not start. A resumed call stays suspended, because its earlier parts have run."""
 
 
 def envelope(caller: Caller, call: Call) -> EvaluateRequest:
@@ -224,6 +226,8 @@ def permit(caller: Caller, call: Call, prepare: Callable[[Call], T]) -> Steps[Pe
         decision = yield from decide(caller, call, redeem=False)
     asked, redeemed = call, decision.get("redemption")
     where = (decision.get("decision_id", ""), decision.get("seq", 0))
+    codes = {code.get("name") for code in decision.get("codes", [])}
+    unstarted: Status = "suspended" if "RESUMED" in codes else "failure"
     leave = Permit(*where, time.monotonic(), None, decision.get("run_id", ""))
     try:
         announce(caller, asked, decision)
@@ -238,13 +242,12 @@ def permit(caller: Caller, call: Call, prepare: Callable[[Call], T]) -> Steps[Pe
         if redeemed and redeemed.get("verdict") == "allow" and not isinstance(error, GeneratorExit):
             # Nothing has run. Where this cannot be recorded either, the call stays among those without an outcome.
             with suppress(Unrecorded):
-                yield from complete(caller, replace(leave, tool=call.tool), "failure", failure(error))
+                yield from complete(caller, replace(leave, tool=call.tool), unstarted, failure(error))
         raise
     if redeemed is None:
         yield from redeem(caller, call, decision)
-    is_approved = any(code.get("name") == "APPROVED" for code in decision.get("codes", []))
     where, notice = (decision["decision_id"], decision["seq"]), notice_of(asked.tool, asked.arguments, decision)
-    return Permit(*where, time.monotonic(), run, leave.run_id, is_approved, call.tool, notice)
+    return Permit(*where, time.monotonic(), run, leave.run_id, "APPROVED" in codes, call.tool, notice, unstarted)
 
 
 def allowed(call: Call, decision: EvaluateResponse) -> Call:
@@ -362,7 +365,7 @@ def record(
 
 def cancelled(caller: Caller, permit: Permit[Any]) -> Steps[None]:
     """Records that a call was redeemed for a caller who no longer waited for it."""
-    return complete(caller, permit, "failure", {"error": CANCELLED})
+    return complete(caller, permit, permit.unstarted, {"error": CANCELLED})
 
 
 def status_of(result: object, only_reads: bool = False) -> Status:
