@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks the package: check.sh FOLDER PROGRAMS [--frameworks [oldest]]
 #
-# FOLDER is for everything that is made here: virtual environments, the wheel, caches. PROGRAMS has `assentd` and `assent`, against which
+# FOLDER is for everything that is made here: virtual environments, the wheel, caches. PROGRAMS has the built programs, against which
 # the tests run. With --frameworks the example agents run, too, in the newest or the oldest frameworks that they are written for.
 set -euo pipefail
 if [ $# -lt 2 ]; then
