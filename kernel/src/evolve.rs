@@ -39,7 +39,7 @@ pub(crate) use standing::of_approval as standing_of;
 use assent_ledger::ids::TenantId;
 
 use crate::command::KillTarget;
-use crate::event::{Event, EventBody, PayloadErased, plain_events};
+use crate::event::{Event, EventBody, PayloadErased, PolicyDecision, plain_events};
 use crate::state::keys::CallDigest;
 use crate::state::{Record, StateKey, StateWrite};
 
@@ -81,18 +81,7 @@ pub(crate) fn evolve_read(state: &mut impl StateWrite, at: &EntryFacts, event: &
         EventBody::RuntimeRulesSet(body) => control::runtime_set(state, event, body),
         EventBody::MemoryAccess(body) => memory::accessed(state, at, event, body),
         EventBody::AgentMessage(body) => message::checked(state, at, event, body),
-        EventBody::Decision(body) => {
-            let call = call.or_else(|| decided::call_of(event, body));
-            decided::decided(state, at, event, body, call);
-            orchestration::decided(state, event, body);
-            standing::decided(state, at, tenant, body);
-            match body.effects.resumes {
-                Some(before) => suspension::resumed(state, at, event, body, before),
-                None => execution::decided(state, at, event, body, call),
-            }
-            grants::decided(state, tenant, body);
-            approvals::decided(state, at, event, body);
-        }
+        EventBody::Decision(body) => decision(state, at, event, body, call),
         EventBody::ToolRequest(_) | EventBody::ToolResponse(_) | EventBody::TokenExpired(_) => {
             executed(state, at, event)
         }
@@ -122,6 +111,27 @@ pub(crate) fn evolve_read(state: &mut impl StateWrite, at: &EntryFacts, event: &
     if matches!(event.body, EventBody::LedgerCreated(_) | EventBody::KernelActivated(_)) {
         ledger::version_began(state, at);
     }
+}
+
+/// Applies a decision about a call.
+fn decision(
+    state: &mut impl StateWrite,
+    at: &EntryFacts,
+    event: &Event,
+    body: &PolicyDecision,
+    call: Option<CallDigest>,
+) {
+    let tenant = &event.tenant;
+    let call = call.or_else(|| decided::call_of(event, body));
+    decided::decided(state, at, event, body, call);
+    orchestration::decided(state, event, body);
+    standing::decided(state, at, tenant, body);
+    match body.effects.resumes {
+        Some(before) => suspension::resumed(state, at, event, body, before),
+        None => execution::decided(state, at, event, body, call),
+    }
+    grants::decided(state, tenant, body);
+    approvals::decided(state, at, event, body);
 }
 
 /// Removes what the state holds of an erased payload.

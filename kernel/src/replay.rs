@@ -38,7 +38,7 @@ use crate::event::{Event, EventBody};
 use crate::machine;
 use crate::refusal::Refusal;
 use crate::stamp::Stamp;
-use crate::state::StateRead;
+use crate::state::{Record, StateKey, StateRead};
 use compare::{Renames, differs, first_difference};
 use rebuild::{Rebuilt, Shown, rebuild};
 use recorded::computed_form;
@@ -220,9 +220,14 @@ fn salted_difference<P: Payloads>(step: &Step<'_, P>, recorded: &Recorded, comma
         return None;
     };
     let salt = step.payloads.request_salt(recorded.entry.seq)?;
-    let tool = body.bundle.and_then(|hash| step.state.bundle(&hash));
-    let schema = tool.and_then(|bundle| bundle.tool(&call.tool).map(crate::bundle::Tool::schema_hash));
     let tenant = &command.caller.tenant;
+    // A modified call is hashed with the active schema even if it is stopped before the bundle is read.
+    let active = || match step.state.named(StateKey::ActiveBundle, tenant, &[&call.environment]).as_deref() {
+        Some(Record::ActiveBundle(active)) => Some(active.bundle),
+        _ => None,
+    };
+    let bundle = body.bundle.or_else(active).and_then(|hash| step.state.bundle(&hash));
+    let schema = bundle.and_then(|bundle| bundle.tool(&call.tool).map(crate::bundle::Tool::schema_hash));
     let of = |schema| sha256(&[&salt, &decide::request_hash(tenant, command.subject(), call, schema).0]);
     // Calls that are stopped before their tool is looked up are hashed without a schema.
     let computed = of(schema.as_ref());

@@ -151,6 +151,11 @@ impl Default for ApprovalSettings {
 }
 
 impl ApprovalSettings {
+    /// Whether approvals without an end user are restricted to their named run.
+    pub const fn binds_to_run(&self) -> bool {
+        self.bind_to_run
+    }
+
     /// Whether people may tie their agreement to this condition.
     pub fn admits(&self, condition: &str) -> bool {
         ConditionKind::of(condition).is_none_or(|kind| self.conditions.contains(&kind))

@@ -28,6 +28,7 @@ use crate::state::{Record, StateKey, StateRead};
 pub(super) use conditions::are_met;
 pub use consent::{counting_votes, grant_deadline};
 pub(super) use open::{attach, held, wait_in};
+pub(super) use policy_change::is_forbidding;
 pub(super) use questions::answer;
 pub(super) use resolve::resolve;
 pub(super) use standing::{decide_approved, decide_still_waiting, refusal, starts};

@@ -25,7 +25,7 @@ pub(super) struct CallRequest<'a> {
 }
 
 /// What a call that waited for people was taken into when it was asked for.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub(super) struct EarlierAttempt<'a> {
     /// The latches that it moved, and to which step.
     pub(super) latches: &'a [(String, u8)],
@@ -35,6 +35,8 @@ pub(super) struct EarlierAttempt<'a> {
     pub(super) modified: bool,
     /// Whether the caller requests it again before people have answered.
     pub(super) still_waits: bool,
+    /// Whether the call has started, so that it holds its budgets and idempotency key.
+    pub(super) has_started: bool,
 }
 
 /// An approval that enough people have given.
@@ -55,7 +57,7 @@ pub(super) struct GrantedApproval<'a> {
 impl<'a> EarlierAttempt<'a> {
     /// The attempt that opened an approval.
     pub(super) fn of(pending: &'a PendingCall) -> Self {
-        EarlierAttempt { latches: &pending.latches, rates: &pending.rates, modified: false, still_waits: false }
+        EarlierAttempt { latches: &pending.latches, rates: &pending.rates, ..EarlierAttempt::default() }
     }
 }
 
@@ -72,6 +74,11 @@ impl<'a> CallRequest<'a> {
             again: None,
             approved_by: None,
         }
+    }
+
+    /// Whether a suspended call is only checked against a new policy.
+    pub(super) fn has_started(&self) -> bool {
+        self.again.is_some_and(|again| again.has_started)
     }
 
     /// Whether the contract's sums already include the call.

@@ -5,6 +5,7 @@ use assent_ledger::ids::{Seq, Time};
 use super::entry::EntryFacts;
 use super::execution::outstanding;
 use crate::command::CallContext;
+use crate::decide::policy_hash;
 use crate::event::{
     ACCUMULATE_ROLE, CONDITIONS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, Event, PolicyDecision, REPLACEMENT_ROLE,
 };
@@ -36,6 +37,7 @@ pub(super) fn suspended(state: &mut impl StateWrite, at: &EntryFacts, decision: 
     let until = Time(at.time.0.saturating_add(SUSPENSION_MICROS));
     record.progress.suspensions = record.progress.suspensions.saturating_add(1);
     record.progress.suspended_until = Some(until);
+    record.progress.policy = Some(policy_hash(state, &record.tenant, &record.environment));
     change_index(state, &record, |index| index.calls.push((record.call, decision)));
     state.put(StateKey::Outstanding(decision.0), Record::Outstanding(record));
     expiry::schedule(state, until, StateKey::Outstanding(decision.0));

@@ -330,6 +330,22 @@ fn a_modified_call_resumes_as_modified_once_and_only_for_its_executor() {
 }
 
 #[test]
+fn a_new_policy_stops_a_resume_only_if_it_forbids_the_call() {
+    let source = format!("{SOURCE}budgets: [{{id: once, scope: run, limit: 1, match: {{tool: pay}}}}]\n");
+    let changes = [("min: 5000", "min: 100", false), ("value: 1500", "value: 1", true), ("min: 300", "min: 1", true)];
+    for (old, new, resumes) in changes {
+        let changed = source.replace(old, new);
+        let mut world = world_at(13, &source);
+        let mut call = pay(200);
+        call.context.idempotency_key = Some("key".into());
+        assert!(runs(&mut world, call.clone(), Completion::Suspended));
+        activate_source(&mut world, &changed);
+        assert_eq!(runs(&mut world, call, Completion::Success), resumes, "{changed}");
+        replays(&world);
+    }
+}
+
+#[test]
 fn quarantine_stops_a_resume() {
     let mut world = world_at(13, SOURCE);
     assert!(runs(&mut world, pay(10), Completion::Suspended));

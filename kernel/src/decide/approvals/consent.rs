@@ -98,9 +98,11 @@ fn is_still_eligible(state: &impl StateRead, tenant: &TenantId, approval: &str, 
 }
 
 /// The deadline for starting the call of a granted approval; `None` once the call has started, or the approval has ended.
+/// Before kernel version 13 there are no grants.
 pub fn grant_deadline(state: &impl StateRead, tenant: &TenantId, approval: &str, now: Time) -> Option<Time> {
     let found = state.named(StateKey::Approval, tenant, &[approval]);
     let is_granted = matches!(found.as_deref(), Some(Record::Approval(known)) if known.status == ApprovalStatus::Used);
+    let is_granted = is_granted && Version::in_force(state).has_call_lifecycle();
     let (_, standing) = is_granted.then(|| standing_of(state, tenant, approval))??;
     Some(standing.expires).filter(|expires| *expires > now)
 }

@@ -3,12 +3,14 @@
 use assent_ledger::ids::TenantId;
 
 use super::anew::active;
+use super::consent::still_counts;
 use super::{approval, policy_hash, signatures};
 use crate::bundle::ApprovalNeed;
 use crate::decide::call::{CallRequest, EarlierAttempt};
 use crate::decide::context::Context;
 use crate::decide::evaluate::try_call;
 use crate::reason::ReasonCode;
+use crate::rules::Version;
 use crate::state::StateRead;
 use crate::state::keys::{ApprovalRecord, PendingCall};
 use crate::verdict::Verdict;
@@ -36,6 +38,24 @@ const FORBIDDING: [ReasonCode; 9] = [
     ReasonCode::RegoUndefined,
     ReasonCode::NoMatchingRule,
 ];
+
+/// Whether a denial is the policy's own, and not that of a limit or a switch.
+pub(in crate::decide) fn is_forbidding(codes: &[ReasonCode]) -> bool {
+    codes.iter().any(|code| FORBIDDING.contains(code))
+}
+
+/// The modified arguments with which a call is decided after its approval became void. An approver who lowered an amount must not see the
+/// original one paid; but arguments from someone whose vote has lapsed are dropped.
+pub(super) fn kept_modification<'a>(
+    state: &impl StateRead,
+    tenant: &TenantId,
+    (id, known): (&str, &ApprovalRecord),
+    pending: &'a PendingCall,
+) -> Option<&'a Vec<u8>> {
+    // A `modify` discards earlier votes, so it is the first.
+    let counts = || known.votes.first().is_none_or(|vote| still_counts(state, tenant, id, vote));
+    pending.modified.as_ref().filter(|_| Version::in_force(state).has_call_lifecycle() && counts())
+}
 
 /// Compares approval `id` with what the policy requires of `asked`, the call with the agent's own arguments. `signs` is whether a signed vote
 /// is about to be added.
@@ -66,7 +86,7 @@ pub(super) fn requirement<S: StateRead>(
         Verdict::Escalate if lacks_signatures || !covers(&known, &outcome.approval.unwrap_or_default()) => {
             Requirement::Other
         }
-        Verdict::Deny if outcome.codes.iter().any(|code| FORBIDDING.contains(code)) => Requirement::Other,
+        Verdict::Deny if is_forbidding(&outcome.codes) => Requirement::Other,
         Verdict::Escalate | Verdict::Deny => Requirement::Same,
     }
 }

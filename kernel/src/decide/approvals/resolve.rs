@@ -6,7 +6,7 @@ use assent_ledger::ids::{TenantId, Time};
 
 use super::anew::{WaitedCall, active, decide_anew, name_call};
 use super::consent::{Consent, grant_deadline, is_enough, is_stopped, is_stopped_personally, still_counts};
-use super::policy_change::{Requirement, is_older, requirement};
+use super::policy_change::{Requirement, is_older, kept_modification, requirement};
 use super::signatures::{self, VoteProof};
 use super::{approval, conditions, eligibility, stricter};
 use crate::bundle::{ApprovalNeed, CompiledBundle};
@@ -126,9 +126,7 @@ const fn is_denial(answer: &AnsweredApproval<'_>) -> bool {
 
 /// Whether the answer denies a granted approval whose call has not started.
 fn withdraws<S: StateRead>(ctx: &Context<'_, S>, answer: &AnsweredApproval<'_>) -> bool {
-    is_denial(answer)
-        && has_lifecycle(ctx)
-        && grant_deadline(ctx.state, answer.tenant, &answer.command.approval, ctx.now).is_some()
+    is_denial(answer) && grant_deadline(ctx.state, answer.tenant, &answer.command.approval, ctx.now).is_some()
 }
 
 /// Whether the call cannot be made any more, whatever people say.
@@ -331,7 +329,8 @@ fn under_another_policy<S: StateRead>(
     let (code, status, votes) = (ReasonCode::ApprovalVoid, ApprovalStatus::Void, answer.known.votes.len());
     let first = heard(ctx, answer, Heard { code, counted: false, status, roles: Vec::new(), votes });
     let mut events = vec![first, voided(ctx, answer, VoidReason::Policy)];
-    decide_waiting(ctx, answer, call, None, None, &mut events)?;
+    let modified = kept_modification(ctx.state, answer.tenant, (&answer.command.approval, &answer.known), call);
+    decide_waiting(ctx, answer, call, modified, None, &mut events)?;
     Ok(events)
 }
 

@@ -5,7 +5,7 @@ use assent_ledger::ids::{Seq, Time};
 
 use super::anew::{WaitedCall, decide_anew};
 use super::consent::{Consent, counting_votes, is_enough};
-use super::policy_change::{Requirement, covers, is_older, requirement};
+use super::policy_change::{Requirement, covers, is_older, kept_modification, requirement};
 use super::{anew, approval, binding, conditions, policy_hash, voided};
 use crate::bundle::ApprovalNeed;
 use crate::command::{Command, CommandBody};
@@ -107,7 +107,15 @@ impl StandingApproval {
             request_id: asked.request_id,
             evaluate: &evaluate,
             pending: &self.pending,
-            modified: self.pending.modified.as_ref().filter(|_| consent.is_ok()),
+            modified: match consent {
+                Ok(_) => self.pending.modified.as_ref(),
+                Err(_) => kept_modification(
+                    ctx.state,
+                    &asked.caller.tenant,
+                    (&self.standing.approval, &self.known),
+                    &self.pending,
+                ),
+            },
         };
         decide_anew(ctx, &waited, consent.as_ref().ok(), events)
     }

@@ -3,10 +3,11 @@
 use assent_ledger::ids::{Seq, Time};
 
 use super::judgement::{Judgement, ReplacementCall};
-use super::{called, identity, obligations, record};
+use super::{called, identity, obligations, record, try_call};
 use crate::bundle::Outcome;
 use crate::command::{CallContext, Evaluate};
-use crate::decide::call::CallRequest;
+use crate::decide::approvals::{is_forbidding, policy_hash};
+use crate::decide::call::{CallRequest, EarlierAttempt};
 use crate::decide::context::Context;
 use crate::decide::digest_of_effect;
 use crate::decide::execution::may_continue;
@@ -34,10 +35,8 @@ pub(super) fn decide<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>
     }
     let schema = |tool: &str| bundle.tool(tool).map(crate::bundle::Tool::schema_hash);
     let progress = &suspended.progress;
-    let replacement = progress.payload(REPLACEMENT_ROLE).map(|inputs| ReplacementCall {
-        evaluate: Evaluate { tool: suspended.tool.clone(), inputs: inputs.to_vec(), ..evaluate.clone() },
-        schema: schema(&suspended.tool),
-    });
+    let replacement =
+        replaced(evaluate, &suspended).map(|evaluate| ReplacementCall { evaluate, schema: schema(&suspended.tool) });
     let verdict = if replacement.is_some() { Verdict::Compute } else { Verdict::Allow };
     let mut judged = Judgement {
         run_id: Some(suspended.run_id.clone()),
@@ -88,7 +87,7 @@ fn find<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>) -> Option<(
         let Record::Outstanding(known) = &*found else { return None };
         let is_open =
             known.progress.suspended_until.unwrap_or(known.expires) > ctx.now && may_continue(ctx, seq, known);
-        (is_open && is_same(asked, known)).then(|| (seq, known.clone()))
+        (is_open && is_same(asked, known) && !is_forbidden(ctx, asked, known)).then(|| (seq, known.clone()))
     })
 }
 
@@ -105,4 +104,23 @@ fn is_same(asked: &CallRequest<'_>, known: &OutstandingRecord) -> bool {
         && before.is_some_and(|before| {
             before.end_user() == context.end_user() && before.path_roots().eq(context.path_roots())
         })
+}
+
+/// The call that runs instead of the requested one.
+fn replaced(requested: &Evaluate, known: &OutstandingRecord) -> Option<Evaluate> {
+    let inputs = known.progress.payload(REPLACEMENT_ROLE)?.to_vec();
+    Some(Evaluate { tool: known.tool.clone(), inputs, ..requested.clone() })
+}
+
+/// Whether the policy has changed since the suspension, and now forbids the call. An unchanged one is not asked, because the call's own
+/// taint could deny it.
+fn is_forbidden<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, known: &OutstandingRecord) -> bool {
+    if known.progress.policy == Some(policy_hash(ctx.state, &known.tenant, &known.environment)) {
+        return false;
+    }
+    let mut evaluate = replaced(asked.evaluate, known).unwrap_or_else(|| asked.evaluate.clone());
+    evaluate.context.approval_id = None;
+    let again = Some(EarlierAttempt { has_started: true, ..EarlierAttempt::default() });
+    try_call(ctx, &CallRequest { evaluate: &evaluate, arguments: None, again, ..*asked })
+        .is_some_and(|(effective, outcome)| effective == Verdict::Deny && is_forbidding(&outcome.codes))
 }

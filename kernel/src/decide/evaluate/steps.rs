@@ -139,7 +139,9 @@ fn structural<S: StateRead>(
 ) -> Result<Result<Cover, ReasonCode>, ReasonCode> {
     approvals::held(ctx, asked, called.subject)?;
     called::envelope(asked.evaluate, active, Some(called.tool))?;
-    charges::effect(ctx, asked, called.tool, judged)?;
+    if !asked.has_started() {
+        charges::effect(ctx, asked, called.tool, judged)?;
+    }
     run_mode::check(called, judged.observe)?;
     match policy::covered(ctx, asked, called, called.run_id, (called.tool, called.args)) {
         // A delegation that does not hold, or that somebody in it may not stand for, is no matter of policy.
@@ -168,7 +170,9 @@ fn vote<S: StateRead>(
     reasons.extend(capability.as_ref().err());
     // Nobody is charged for a call on his behalf that he has not passed the capability for.
     let chain = if capability.is_ok() { asked.evaluate.context.on_behalf_of.as_slice() } else { &[] };
-    reasons.extend(charges::charge(ctx, asked, called, called.tool, chain, judged).err());
+    if !asked.has_started() {
+        reasons.extend(charges::charge(ctx, asked, called, called.tool, chain, judged).err());
+    }
     if let Some(code) = reasons.first().filter(|_| !judged.observe) {
         judged.outcome = Outcome::deny(*code);
         return;

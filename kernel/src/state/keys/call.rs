@@ -1,5 +1,6 @@
 //! The records of a call's lifecycle, from kernel version 13 on.
 
+use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId, Time};
 
 use super::recent_calls::CallDigest;
@@ -28,6 +29,8 @@ record! {
         pub suspensions: u32,
         /// While it is suspended: the deadline for resuming it.
         pub suspended_until: Option<Time>,
+        /// The digest of the policy that was in force when it was last suspended.
+        pub policy: Option<Hash>,
         /// In a decision that resumes the call: the credential that ran it before.
         pub executor: Option<String> as Text<NAME_BYTES_MAX>,
     }

@@ -6,7 +6,8 @@ use super::history::{APPROVERS, Action, CONVERSATIONS, Conduct, Policy, Vote, ge
 use super::model::{Effect, Model, Step};
 use crate::support::archive::repository;
 
-const SEEDS: core::ops::Range<u64> = 0..4;
+/// Together these reach every state, a modified and a two-vote grant, each kill switch and a full cap.
+const SEEDS: [u64; 8] = [0, 1, 2, 3, 65, 89, 115, 411];
 
 fn word(value: impl core::fmt::Debug) -> String {
     format!("{value:?}").to_lowercase()
@@ -59,7 +60,7 @@ fn history(seed: u64) -> Vec<Value> {
 #[test]
 fn the_exported_histories_are_the_models() {
     let path = repository().join("testdata/call-histories.jsonl");
-    let made: String = SEEDS.flat_map(history).map(|line| line.to_string() + "\n").collect();
+    let made: String = SEEDS.into_iter().flat_map(history).map(|line| line.to_string() + "\n").collect();
     if std::env::var_os("ASSENT_BLESS").is_some() {
         std::fs::write(&path, &made).unwrap();
     }

@@ -306,7 +306,8 @@ impl Model {
         };
         let suspended =
             (0..self.calls.len()).filter(|at| self.calls[*at].state == State::Suspended && is_same(&self.calls[*at]));
-        if let Some(at) = suspended.min_by_key(|at| self.calls[*at].suspension) {
+        let permitted = suspended.filter(|at| self.calls[*at].amount < self.policy.limit);
+        if let Some(at) = permitted.min_by_key(|at| self.calls[*at].suspension) {
             return (self.run(at, conduct), Some(at));
         }
         if let Some(at) = open {
@@ -347,14 +348,15 @@ impl Model {
         }
     }
 
-    /// Decides a call that has no votes.
+    /// Decides a call that has no votes. An approver's modification outlasts them.
     fn decide(&mut self, at: usize, origin: &Origin, conduct: Conduct) -> Effect {
+        let modified = self.calls[at].request.as_ref().and_then(|request| request.modified);
         self.end(at, State::Denied);
-        let amount = self.calls[at].requested;
+        let amount = modified.unwrap_or(self.calls[at].requested);
         let is_refused =
             self.find(origin, amount, |call| call.state == State::Refused && call.until > self.now).is_some();
         match self.verdict(origin, amount, 0) {
-            State::Waiting if !is_refused => self.open_request(at, origin, None),
+            State::Waiting if !is_refused => self.open_request(at, origin, modified),
             State::Allowed if !is_refused => self.allow(at, origin, amount, conduct),
             _ => Effect::Stops,
         }
