@@ -14,6 +14,8 @@ const RUN_KEY: &str = "assent/run";
 pub(super) struct Conversation {
     end_user: Option<String>,
     run: Option<String>,
+    /// Whether a server's message may belong to any of several conversations.
+    pub(super) is_ambiguous: bool,
 }
 
 /// Sets a name. A second source, such as `_meta` after a proxy's header, must agree with the first.
@@ -84,12 +86,15 @@ impl Mediator {
         Ok(mediator)
     }
 
-    /// The mediator for what the server sends during these requests. It has their end user and run, if they all have the same.
+    /// The mediator for what the server sends during these requests. It has their end user and run, if they all have the same. Otherwise
+    /// it refuses the server's requests, which could reach the wrong person.
     #[must_use]
     pub fn serving<'a>(&self, requests: impl IntoIterator<Item = &'a PendingRequest>) -> Mediator {
         let mut all = requests.into_iter().map(|request| &request.conversation);
         let mut mediator = self.clone();
-        if let Some(conversation) = all.next().filter(|first| all.all(|other| other == *first)) {
+        let Some(conversation) = all.next() else { return mediator };
+        mediator.conversation.is_ambiguous = all.any(|other| other != conversation);
+        if !mediator.conversation.is_ambiguous {
             mediator.conversation = conversation.clone();
             if let Some(end_user) = &conversation.end_user {
                 mediator.guard = self.guard.with_end_user(end_user);

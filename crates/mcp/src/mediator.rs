@@ -125,7 +125,7 @@ impl Mediator {
     }
 
     /// Records an outcome without its content, which is the user's or the model's.
-    async fn finish(&self, permit: &Permit, status: v1::Completion) {
+    pub(super) async fn finish(&self, permit: &Permit, status: v1::Completion) {
         if let Err(error) = self.guard.complete(permit, Outcome { status, ..Outcome::default() }).await {
             (self.warn)(&format!("an intent remains open: {}", error.0));
         }
@@ -187,7 +187,7 @@ impl Mediator {
         let answer = message.is_tool_call().then(|| take_answer(&mut request.arguments)).flatten();
         let permit = match message.is_tool_call() {
             // Boxed, because a debug build has a copy of this future on the stack at each level.
-            true => Box::pin(self.permit_tool(&request, answer.as_deref())).await?,
+            true => Box::pin(self.permit_round(message, &request, answer.as_deref())).await?,
             false => self.guard.permit_elsewhere(&self.scope, &request).await?,
         };
         if !permit.redaction.is_empty() && is_task(&message.text) {
@@ -207,6 +207,11 @@ impl Mediator {
 
     /// Decides a method whose result is not recorded, and returns the redaction that the policy asks for. `id` is that of a server's request.
     pub(super) async fn pass(&self, call: &Call, id: Option<&Id>) -> Result<Redaction, Rejection> {
+        if self.conversation.is_ambiguous {
+            return Err(Rejection::refused(
+                "calls of several end users or runs are in flight, and it may belong to any of them",
+            ));
+        }
         let permit = self.guard.permit_elsewhere(&self.scope, &call_request(call)).await?;
         let redaction = permit.redaction.clone();
         let unobserved = match self.questions.as_ref().zip(id) {
@@ -245,7 +250,13 @@ impl Mediator {
         };
         let more = match self.serving([&pending]).admit_input_requests(result.unwrap_or_default()).await {
             Ok(more) => more,
-            Err(cause) => return pending.error(&cause.to_string()),
+            Err(cause) => {
+                // The client cannot continue a round that it has not seen.
+                if let Some(permit) = permit.filter(|_| status == v1::Completion::Suspended) {
+                    self.finish(permit, v1::Completion::Unknown).await;
+                }
+                return pending.error(&cause.to_string());
+            }
         };
         let shown = more.shown(&shown).map_or(shown, |shown| shown.text);
         let is_redacted = !more.is_empty() || permit.is_some_and(|permit| !permit.redaction.is_empty());

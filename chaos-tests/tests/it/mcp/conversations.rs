@@ -63,6 +63,30 @@ fn the_rounds_of_a_call_need_one_approval_and_one_charge_across_processes() {
 }
 
 #[test]
+fn a_call_that_starts_again_does_not_resume_the_suspended_one() {
+    let home = Home::new();
+    let mut session = session_under(&home, POLICY);
+    let call = json!({"name": "note_confirm", "arguments": {"amount": 30}});
+    vote(&home, &session.texts(call.clone()), &["approve"]);
+    assert_eq!(session.ask("tools/call", call.clone())["result"]["resultType"], "input_required");
+    assert!(session.texts(call).contains("waits for approval"));
+    assert_eq!(home.calls().len(), 1);
+    assert_eq!(home.assent(&["--json", "calls", "--outcome", "unknown"]).lines().count(), 1);
+}
+
+#[test]
+fn a_servers_request_is_refused_while_it_may_belong_to_either_end_user() {
+    let home = Home::new();
+    let mut session = Session::start(&home, &[]);
+    let batch = ["ann", "bob"].map(|user| {
+        let params = json!({"name": "note_ask", "_meta": {"assent/end-user": user}});
+        json!({"jsonrpc": "2.0", "id": user, "method": "tools/call", "params": params})
+    });
+    let response = session.line(&json!(batch).to_string()).to_string();
+    assert_eq!(response.matches("several end users").count(), 2, "{response}");
+}
+
+#[test]
 fn an_approval_serves_only_its_end_user() {
     let home = Home::new();
     let mut session = session_under(&home, POLICY);
