@@ -4,6 +4,7 @@
 //! in turn; what comes of each step must be the same. HTTP requests are made from the OpenAPI document that the node serves: a path, a
 //! field or a shape that the document has wrong fails here. A method of the protocol that the play leaves out fails, too.
 
+mod approvals;
 pub mod doors;
 mod line;
 pub mod play;

@@ -95,7 +95,7 @@ impl<'a> Play<'a> {
         self.policy().await;
         self.switches().await;
         self.calls().await;
-        self.approvals().await;
+        super::approvals::approvals(self).await;
         self.leases().await;
         self.memory().await;
         self.messages().await;
@@ -293,25 +293,6 @@ impl<'a> Play<'a> {
         }
         self.ok("Control.ErasePayload", "admin", erase).await;
         self.refused("Ledger.Payload", "agents", payload, "NOT_FOUND").await;
-    }
-
-    async fn approvals(&mut self) {
-        for (action, inputs) in [("approve", None), ("modify", Some(json!({"to": "b@example.com"}))), ("deny", None)] {
-            let asked = with_id(call("mail.send", json!({"to": format!("{action}@example.com")})));
-            let waiting = self.ruled("Ledger.Evaluate", "agents", asked.clone(), "escalate").await;
-            let id = &waiting["terms"]["approval_id"];
-            let more = json!({"approval_id": id, "action": "request-more-info", "justification": "whom is it for?"});
-            self.ok("Approvals.Resolve", "approver", more).await;
-            let mut fields = json!({"approval_id": id, "action": action});
-            if let Some(inputs) = inputs {
-                fields["inputs"] = inputs;
-            }
-            self.ok("Approvals.Resolve", "approver", fields).await;
-            self.ok("Ledger.Evaluate", "agents", asked).await;
-        }
-        let wrong = json!({"approval_id": "x", "action": "approve", "inputs": {}});
-        self.refused("Approvals.Resolve", "approver", wrong, "MALFORMED").await;
-        self.refused("Approvals.Resolve", "approver", json!({"approval_id": "x"}), "MALFORMED").await;
     }
 
     async fn leases(&mut self) {

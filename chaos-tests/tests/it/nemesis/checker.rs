@@ -19,7 +19,7 @@ pub enum Property {
     NotRecordedIsAbsent,
     /// Only an allowed decision is redeemed, and at most once.
     SingleRedemption,
-    /// One vote settles an approval, and only an approving one leads to an allowed call, once.
+    /// One vote settles an approval. An approving one leads to at most one allowed call, which is either redeemed or withdrawn.
     SingleApproval,
     /// No budget is overspent at any position of the ledger.
     BudgetKept,
@@ -70,7 +70,11 @@ fn lost_calls(history: &History, records: &[Record]) -> Vec<String> {
     for (call, answer) in history.acknowledged() {
         let record = by_seq.get(&answer.seq);
         let told = (&call.key, &answer.event_id, &answer.verdict);
-        if record.map(|record| (&record.key, &record.event_id, &record.verdict)) != Some(told) {
+        // A withdrawn call is answered with the entry of the withdrawal.
+        let is_withdrawn = call.operation == Operation::Collect
+            && answer.verdict == "deny"
+            && record.is_some_and(|record| matches!(record.fact, Fact::Vote { approves: false, counted: true, .. }));
+        if !is_withdrawn && record.map(|record| (&record.key, &record.event_id, &record.verdict)) != Some(told) {
             found.push(format!("{call}; the ledger has {record:?}"));
         }
     }
@@ -133,17 +137,30 @@ fn wrong_redemptions(records: &[Record]) -> Vec<String> {
 
 fn wrong_approvals(records: &[Record]) -> Vec<String> {
     let (mut found, mut settled, mut usable) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
+    // Approvals whose call has not been redeemed, and the approval of each allowed decision.
+    let (mut unredeemed, mut approval_of) = (BTreeSet::new(), BTreeMap::new());
     for record in records {
         match &record.fact {
+            Fact::Vote { approval, approves: false, counted: true } if unredeemed.remove(approval) => {
+                usable.remove(approval);
+            }
             Fact::Vote { approval, approves, counted: true } => {
                 if !settled.insert(approval) {
                     found.push(format!("entry {} counts a second vote on {approval}", record.seq));
                 } else if *approves {
                     usable.insert(approval);
+                    unredeemed.insert(approval);
                 }
             }
-            Fact::Approved { approval } if allows(record) && !usable.remove(approval) => {
-                found.push(format!("entry {} relies on {approval}, which was used or not given", record.seq));
+            Fact::Approved { approval } if allows(record) => {
+                approval_of.insert(&record.event_id, approval);
+                if !usable.remove(approval) {
+                    found.push(format!("entry {} relies on {approval}, which was used or not given", record.seq));
+                }
+            }
+            Fact::Redemption { decision } if allows(record) => {
+                let withdrawn = approval_of.remove(decision).filter(|approval| !unredeemed.remove(approval));
+                found.extend(withdrawn.map(|approval| format!("entry {} redeems withdrawn {approval}", record.seq)));
             }
             _ => {}
         }

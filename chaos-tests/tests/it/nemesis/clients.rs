@@ -9,7 +9,7 @@ use assent_chaos_tests::support::dice::Dice;
 use assent_chaos_tests::support::raw_client::with_token;
 use assent_chaos_tests::support::real_cluster::token_of;
 use assent_sdk::{Client, v1};
-use futures::future::join_all;
+use futures::future::{OptionFuture, join_all};
 use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, JoinSet};
 use tonic::transport::Channel;
@@ -93,7 +93,7 @@ impl Clients {
         }
     }
 
-    /// Two approvers approve and one denies; if the call is approved, executors race for it.
+    /// Two approvers approve. A third withdraws the approval while the agent repeats the call or executors race for it.
     async fn race_for_approval(self, node: usize) {
         let request = new_call("wire", &new_id());
         let Some(waiting) = self.evaluate(Operation::Escalate, &request, Route::from(node)).await else { return };
@@ -101,14 +101,19 @@ impl Clients {
         if approval.is_empty() {
             return;
         }
-        let actions = [v1::ApprovalAction::Approve, v1::ApprovalAction::Approve, v1::ApprovalAction::Deny];
-        let votes = (0..APPROVERS.len()).map(|n| self.vote(&approval, APPROVERS[n], actions[n], node + n));
-        if !join_all(votes).await.iter().flatten().any(|ruling| ruling.codes.iter().any(|code| code.name == "APPROVED"))
-        {
+        let vote = |n: usize, action| self.vote(&approval, APPROVERS[n], action, node + n);
+        let approvals = join_all([0, 1].map(|n| vote(n, v1::ApprovalAction::Approve))).await;
+        if !approvals.iter().flatten().any(|ruling| ruling.codes.iter().any(|code| code.name == "APPROVED")) {
             return;
         }
-        if let Some(decision) = self.evaluate(Operation::Collect, &request, Route::from(node + 1)).await {
-            self.redeem_concurrently(&request, &decision, node).await;
+        let withdraw = || vote(2, v1::ApprovalAction::Deny);
+        // The withdrawal races with the decision at one node, and with the redemptions at the others.
+        let is_early = node == 0;
+        let start = self.evaluate(Operation::Collect, &request, Route::from(node + 1));
+        let (started, _) = tokio::join!(start, OptionFuture::from(is_early.then(withdraw)));
+        if let Some(decision) = started.filter(|decision| decision.verdict() == v1::Verdict::Allow) {
+            let redeem = self.redeem_concurrently(&request, &decision, node);
+            tokio::join!(redeem, OptionFuture::from((!is_early).then(withdraw)));
         }
     }
 

@@ -108,6 +108,11 @@ impl Run {
         self.record(key).fact = Fact::Vote { approval: "wire".to_owned(), approves, counted };
     }
 
+    /// Redeems the approved call, as the last entry.
+    fn redeem_approved(&mut self) {
+        self.add("redeem-4", Operation::Redeem, 26, Fact::Redemption { decision: "approved".to_owned() }, None);
+    }
+
     fn set_time(&mut self, key: &str, start: u64, end: u64) {
         let call = self.call(key);
         (call.start, call.end) = (Duration::from_secs(start), Duration::from_secs(end));
@@ -138,6 +143,8 @@ fn a_sound_run_is_accepted() {
         run.expire_before("pay-3", "pay-1");
         run.set_verdict("pay-3", "allow");
     });
+    violates(&[], |run| run.set_vote("vote-2", false, true));
+    violates(&[], Run::redeem_approved);
 }
 
 #[test]
@@ -179,8 +186,12 @@ fn a_second_or_unfounded_redemption_is_rejected() {
 #[test]
 fn a_second_or_missing_approval_is_rejected() {
     let property = &[Property::SingleApproval];
-    violates(property, |run| run.set_vote("vote-2", false, true));
+    violates(property, |run| run.set_vote("vote-2", true, true));
     violates(property, |run| run.set_vote("vote-1", false, true));
+    violates(property, |run| {
+        run.set_vote("vote-2", false, true);
+        run.redeem_approved();
+    });
     violates(property, |run| run.record("late").fact = Fact::Approved { approval: "wire".to_owned() });
 }
 
