@@ -193,6 +193,7 @@ fn a_suggestion_allows_the_next_step_and_no_other_directory() {
     );
     let suggested = home.assent(&["policy", "suggest", "--environment", "notes"]);
     assert!(suggested.contains("# Not bounded: `step` of think") && suggested.contains("strike_burst"), "{suggested}");
+    assert!(suggested.contains("bind_to_run: true"), "{suggested}");
     home.write("suggested.yaml", &suggested);
     home.activate("suggested.yaml", "notes");
     assert!(!session.call("think", json!({"step": 4})).1);

@@ -8,7 +8,8 @@ use assent_kernel::event::{Event, EventBody, OUTPUT_ROLE, PolicyDecision, ToolRe
 use assent_kernel::evolve::{EntryFacts, evolve};
 use assent_kernel::replay::Recorded;
 use assent_kernel::state::keys::{
-    ActiveBundleRecord, ApprovalDetailsRecord, ApprovalStatus, BundleRecord, CredentialNameRecord, CredentialRecord, Vote,
+    ActiveBundleRecord, ApprovalDetailsRecord, ApprovalStatus, BundleRecord, CredentialNameRecord, CredentialRecord,
+    Vote,
 };
 use assent_kernel::state::{MemoryState, Overlay, Record, StateKey, StateRead};
 use assent_kernel::verdict::Verdict;

@@ -9,8 +9,8 @@ use assent_kernel::accumulator::DAY_MICROS;
 use assent_kernel::bundle::{CompiledBundle, compile};
 use assent_kernel::command::Command;
 use assent_kernel::event::{
-    ACCUMULATE_ROLE, BUNDLE_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, END_USER_ROLE, QUESTION_ROLE, Effects, Event, EventBody, INPUT_ROLE,
-    JUSTIFICATION_ROLE, OUTPUT_ROLE, PolicyDecision, REFUSAL_ROLE,
+    ACCUMULATE_ROLE, BUNDLE_ROLE, CONSTRAINTS_ROLE, CONTEXT_ROLE, END_USER_ROLE, Effects, Event, EventBody, INPUT_ROLE,
+    JUSTIFICATION_ROLE, OUTPUT_ROLE, PolicyDecision, QUESTION_ROLE, REFUSAL_ROLE,
 };
 use assent_kernel::reason::ReasonCode;
 use assent_kernel::replay::{BaseState, Payloads, Recorded, advance, command_of};
@@ -152,7 +152,9 @@ impl Simulation {
                 let tool = response.tool.as_deref().and_then(|name| self.draft.tool(name));
                 tool.is_some_and(|tool| tool.category() == Some("read"))
             }
-            (Some(EventBody::HitlDecision(_)), role) => ![JUSTIFICATION_ROLE, QUESTION_ROLE, REFUSAL_ROLE].contains(&role),
+            (Some(EventBody::HitlDecision(_)), role) => {
+                ![JUSTIFICATION_ROLE, QUESTION_ROLE, REFUSAL_ROLE].contains(&role)
+            }
             _ => false,
         }
     }

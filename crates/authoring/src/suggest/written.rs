@@ -94,6 +94,9 @@ impl Seen {
         if let Some(burst) = active.active.limits().strike_burst {
             text.push_str(&format!("limits:\n  strike_burst: {burst}\n"));
         }
+        if active.active.approvals().binds_to_run() {
+            text.push_str("approvals:\n  bind_to_run: true\n");
+        }
         text.push_str(if known().next().is_none() { "tools: []\n" } else { "tools:\n" });
         for (tool, calls) in known() {
             text.push_str(&declaration(tool, calls, open.contains(tool.name())));
