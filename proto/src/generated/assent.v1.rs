@@ -3121,7 +3121,7 @@ pub struct EvaluateResponse {
     /// Thousandths of the evaluated contract predicates that passed, as in the entry; absent if none was evaluated.
     #[prost(uint32, optional, tag = "14")]
     pub pass_ratio_milli: ::core::option::Option<u32>,
-    /// For a waiting call, an approver's unanswered question to this end user or run. Answer it with `Approvals.Answer`.
+    /// For a waiting call, an approver's unanswered question. Answer it with `Approvals.Answer`.
     #[prost(string, tag = "15")]
     pub question: ::prost::alloc::string::String,
 }

@@ -560,7 +560,7 @@ Field { name: "detail", number: 11, kind: Kind::String, label: Label::Single, ch
 Field { name: "redemption", number: 12, kind: Kind::Message(&RULING_RESPONSE), label: Label::Single, choice: None, doc: "The result of the requested redemption; absent if no call may run." },
 Field { name: "token", number: 13, kind: Kind::String, label: Label::Single, choice: None, doc: "The requested token (docs/formats/tokens.md); empty if no call may run or the decision is already redeemed." },
 Field { name: "pass_ratio_milli", number: 14, kind: Kind::Uint32, label: Label::Optional, choice: None, doc: "Thousandths of the evaluated contract predicates that passed, as in the entry; absent if none was evaluated." },
-Field { name: "question", number: 15, kind: Kind::String, label: Label::Single, choice: None, doc: "For a waiting call, an approver's unanswered question to this end user or run. Answer it with `Approvals.Answer`." },
+Field { name: "question", number: 15, kind: Kind::String, label: Label::Single, choice: None, doc: "For a waiting call, an approver's unanswered question. Answer it with `Approvals.Answer`." },
 ] };
 /// `DecisionTerms`.
 pub static DECISION_TERMS: Message = Message {

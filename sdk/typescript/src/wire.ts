@@ -190,7 +190,7 @@ export interface EvaluateResponse {
   detail?: string;
   /** Thousandths of the evaluated contract predicates that passed, as in the entry; absent if none was evaluated. */
   pass_ratio_milli?: number;
-  /** For a waiting call, an approver's unanswered question to this end user or run. Answer it with `Approvals.Answer`. */
+  /** For a waiting call, an approver's unanswered question. Answer it with `Approvals.Answer`. */
   question?: string;
   /** Canonical JSON (docs/formats/receipts.md). */
   receipt?: string;
