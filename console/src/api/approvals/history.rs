@@ -42,7 +42,19 @@ impl History {
         let Some(from_seq) = requested_at(client, tenant, info).await? else { return Ok(history) };
         let of_run =
             |run_id, from_seq| v1::EntriesRequest { tenant: tenant.to_owned(), run_id, from_seq, ..Default::default() };
-        history.follow(client, of_run(info.run_id.clone(), from_seq), id).await?;
+        let mut rest = of_run(info.run_id.clone(), from_seq);
+        // Only votes have changed a request that is still open, and its run may have written many other entries since.
+        if info.status == "pending" || !info.start_by.is_empty() {
+            history.follow(client, rest.clone(), id, |_| true).await?;
+            let after = |history: &History| history.call.as_ref().map_or(from_seq, |call| call.last_seq + 1);
+            let votes = v1::EntriesRequest { r#type: kind::VOTE.to_owned(), from_seq: after(&history), ..rest.clone() };
+            history.follow(client, votes, id, is_closed).await?;
+            if info.start_by.is_empty() {
+                return Ok(history);
+            }
+            rest.from_seq = after(&history);
+        }
+        history.follow(client, rest, id, is_closed).await?;
         let is_spent = info.status == GRANTED && info.start_by.is_empty();
         let Some(call) = history.call.as_ref().filter(|call| is_spent && !call.has_started()) else {
             return Ok(history);
@@ -59,25 +71,31 @@ impl History {
             }
         }
         if let Some(request) = last_use {
-            history.follow(client, request, id).await?;
+            history.follow(client, request, id, is_closed).await?;
         }
         Ok(history)
     }
 
-    /// Continues the call of approval `id` with a listing, until no entry can change it.
-    async fn follow(&mut self, client: &Client, request: v1::EntriesRequest, id: &str) -> Result<(), ClientError> {
+    /// Continues the call of approval `id` with a listing, until `is_last` holds for it.
+    async fn follow(
+        &mut self,
+        client: &Client,
+        request: v1::EntriesRequest,
+        id: &str,
+        is_last: fn(&CallRecord) -> bool,
+    ) -> Result<(), ClientError> {
         let mut tracker = CallTracker::resume(request.from_seq, self.call.clone());
         let mut entries = client.entries(request, deadline()).await?;
         while let Some(record) = entries.next().await? {
             let Ok(entry) = EntryView::parse(&record.leaf) else { continue };
             let mut calls = tracker.apply(&entry).unwrap_or_default().into_iter();
             let Some(call) = calls.find(|call| call.approvals.iter().any(|known| known.id == id)) else { continue };
-            let is_closed = call.is_closed;
+            let is_last = is_last(&call);
             // A call that is closed only by the time of this entry may have continued in another run.
             if call.last_seq == record.seq {
                 self.update(call, &entry, id);
             }
-            if is_closed {
+            if is_last {
                 break;
             }
         }
@@ -107,6 +125,10 @@ impl History {
         let call = self.call.clone()?.at(assent_time::now());
         (info.status != "void" || !call.state.is_idle()).then(|| Outcome::of(&call))
     }
+}
+
+fn is_closed(call: &CallRecord) -> bool {
+    call.is_closed
 }
 
 /// A vote's payload.
