@@ -222,7 +222,7 @@ class Desk:
         if line["do"] == "suspend":
             names = {"assent/run": line["run"], "assent/end-user": line["user"]}
             meta = {key: name for key, name in names.items() if name}
-            params = {"name": "refund", "arguments": arguments, "_meta": meta}
+            params = {"name": "refund", "arguments": arguments, "_meta": meta, "requestState": "asked"}
             request = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params}
             return gateway.post("/mcp/prod", json=request).text
         request = {"tool": "refund", "arguments": arguments, "run_id": line["run"], "end_user": line["user"]}

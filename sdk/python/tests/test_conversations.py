@@ -187,6 +187,9 @@ def test_a_question_reaches_the_agent_and_is_answered(node: Node, client: Assent
         later.answer("it is due")
         assert waits(client, run_name).question == ""
         ask(approval, "request-more-info", because="since when?")
+        assert waits(client, run_name).question == "since when?"
+        with client.run(run_name, user="someone else"):
+            assert "not recorded" in client.answer_approver(approval, "never")
         assert "can read your answer" in client.answer_approver(approval, "since May")
 
     with client.run(run_name):

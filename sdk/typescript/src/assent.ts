@@ -5,7 +5,7 @@ import { answerApprover, type ApprovalStatus, waitForApproval, type WaitOptions 
 import { noticeOf, withNotice } from "./changes.js";
 import { configured, type PlaceOptions, unconfigured } from "./config.js";
 import { base64, type Call, Decision } from "./decision.js";
-import { NotDecided } from "./errors.js";
+import { NotDecided, WaitsForApproval } from "./errors.js";
 import { attributed, Executor } from "./executor.js";
 import { isBuilding } from "./frameworks.js";
 import type { DecisionEvent, OutcomeEvent } from "./hooks.js";
@@ -43,6 +43,8 @@ import type {
   ResolveApprovalRequest,
   RulingResponse,
 } from "./wire.js";
+
+const QUESTIONS_MAX = 1000;
 
 const CALL_OPTIONS = [
   "taint",
@@ -96,6 +98,8 @@ export class Assent {
   readonly #runs: Runs;
   readonly #executor: Executor;
   readonly #operations: Operations;
+  /** The questions that the model may answer, each with its conversation. */
+  readonly #questions: string[] = [];
   readonly #delegators = new AsyncLocalStorage<string[]>();
   /** Requests, delegates and revokes leases. */
   readonly leases: Leases;
@@ -202,6 +206,10 @@ export class Assent {
       // Around the executor, because the steps of a generator run in the context that it keeps.
       return (await this.#runs.forUser(user, () => this.#executor.run(job))) as R;
     } catch (error) {
+      if (error instanceof WaitsForApproval && error.question) {
+        this.#questions.push(this.#inConversation(error.approvalId));
+        this.#questions.splice(0, this.#questions.length - QUESTIONS_MAX);
+      }
       throw attributed(error, tool);
     }
   }
@@ -271,6 +279,10 @@ export class Assent {
 
   /** The function of a tool `answer_approver`, with which the model answers an approver's question. */
   readonly answerApprover = async (input: { approvalId: string; answer: string }): Promise<string> => {
+    // The model writes the id itself, and could name another customer's.
+    if (!this.#questions.includes(this.#inConversation(input.approvalId))) {
+      return "The answer was not recorded. Repeat the waiting call to receive the question, then answer it.";
+    }
     try {
       await this.answer(input.approvalId, input.answer);
     } catch (error) {
@@ -279,6 +291,12 @@ export class Assent {
     }
     return "The approvers can read your answer. The call still waits for their approval.";
   };
+
+  /** An approval with the current end user, or else the current run. */
+  #inConversation(approvalId: string): string {
+    const { user, current } = this.#runs;
+    return JSON.stringify([approvalId, user, user ? "" : current?.id]);
+  }
 
   /** The calls that wait for people, for a credential of one who may answer. */
   approvals(): Promise<ApprovalInfo[]> {

@@ -150,6 +150,9 @@ test("a question reaches the agent and is answered", async () => {
     await waits.answer("it is due");
     assert.equal((await pay("asked")).question, "");
     await ask(approvalId, "since when?");
+    assert.equal((await pay("asked")).question, "since when?");
+    const foreign = () => assent.answerApprover({ approvalId, answer: "never" });
+    assert.match(await assent.run("asked", { user: "someone else" }, foreign), /not recorded/);
     assert.match(await assent.answerApprover({ approvalId, answer: "since May" }), /can read your answer/);
     return approvalId;
   };

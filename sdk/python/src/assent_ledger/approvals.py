@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import time
+from collections import deque
 from collections.abc import Callable, Mapping
 from typing import Any, Literal, cast
 from urllib.parse import quote, urlencode
@@ -13,6 +14,7 @@ from .asking import Steps, ask
 from .connection import Connection
 from .errors import Undecided
 from .replay import refuse_in_replay, replay_of
+from .scope import current
 from .values import data
 from .wire import AnswerQuestionRequest, ApprovalInfo, ResolveApprovalRequest, RulingResponse
 
@@ -27,6 +29,13 @@ STATUSES: Mapping[str, ApprovalStatus] = {
 }
 POLL_FIRST_SECONDS = 0.1
 POLL_LONGEST_SECONDS = 1.0
+QUESTIONS_MAX = 1000
+
+
+def in_conversation(approval_id: str) -> tuple[str, str, str | None]:
+    """An approval with the current end user, or else the current run."""
+    run_id, user = current().conversation
+    return approval_id, user, None if user else run_id
 
 
 class Approvals:
@@ -36,6 +45,11 @@ class Approvals:
         self._connection = connection
         self._patience = patience
         self._subject = subject
+        self._questions: deque[tuple[str, str, str | None]] = deque(maxlen=QUESTIONS_MAX)
+
+    def note_question(self, approval_id: str) -> None:
+        """Lets the model answer in the current conversation. It writes the id itself, and could name another customer's."""
+        self._questions.append(in_conversation(approval_id))
 
     def answer(self, approval_id: str, text: str) -> None:
         self._connection.do(self._answer(approval_id, text))
@@ -48,6 +62,8 @@ class Approvals:
 
         def answer_approver(approval_id: str, answer: str) -> str:
             """Answer the question that an approver asked about a call that waits for approval."""
+            if in_conversation(approval_id) not in self._questions.copy():
+                return "The answer was not recorded. Repeat the waiting call to receive the question, then answer it."
             try:
                 self.answer(approval_id, answer)
             except Undecided as error:

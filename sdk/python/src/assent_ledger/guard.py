@@ -186,6 +186,8 @@ class Guard:
                 error.tool = tool
                 if isinstance(error, WaitsForApproval):
                     error._approvals = self._approvals
+                    if error.question:
+                        self._approvals.note_question(error.approval_id)
                 if body := current().body:
                     error._nest(body.outermost)
             raise
