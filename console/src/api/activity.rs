@@ -50,8 +50,8 @@ async fn call(search: Search, Path(seq): Path<u64>) -> ApiResult<Value> {
 
 /// An entry, read with the person's own credential; `None` if the node has not applied it yet.
 async fn entry(search: &Search, tenant: &str, seq: u64) -> Result<Option<Value>, ApiError> {
-    let request = EntriesRequest { from_seq: seq, limit: 1, tenant: tenant.to_owned(), ..EntriesRequest::default() };
-    let record = search.person.client.entries(request, deadline()).await?.next().await?;
+    let request = EntriesRequest { from_seq: seq, tenant: tenant.to_owned(), ..EntriesRequest::default() };
+    let record = search.person.client.first_entry(request, deadline()).await?;
     let Some(record) = record.filter(|record| record.seq == seq) else { return Ok(None) };
     let malformed = |error: &dyn std::fmt::Display| ApiError::internal(format!("entry {seq} is malformed: {error}"));
     let entry = EntryView::parse(&record.leaf).map_err(|error| malformed(&error))?;

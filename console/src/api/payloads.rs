@@ -1,8 +1,7 @@
 //! Payloads, read with the person's own credential and never cached.
 
 use assent_ledger::hash::Hash;
-use assent_ledger::payload::commit;
-use assent_sdk::{ClientError, v1};
+use assent_sdk::ClientError;
 use axum::Router;
 use axum::routing::get;
 use serde::Serialize;
@@ -63,13 +62,8 @@ async fn show(
 
 /// Reads a payload of the entry at `seq`, and checks it against its commitment.
 pub async fn read(person: &Person, tenant: String, seq: u64, commitment: Hash) -> Result<Payload, ApiError> {
-    let request = v1::PayloadRequest { commitment: commitment.0.to_vec().into(), tenant, seq, ..Default::default() };
-    match person.client.payload(request, deadline()).await {
-        Ok(found) if found.salt.as_ref().try_into().is_ok_and(|salt| commit(salt, &found.content) == commitment) => {
-            Ok(Payload::of(&found.content))
-        }
-        Ok(_) => Err(ClientError::Protocol("the payload does not match its commitment".to_owned()).into()),
-        Err(ClientError::Refused { code, .. }) if code == "NOT_FOUND" => Ok(Payload::absent(Availability::Erased)),
+    match person.client.verified_payload((&tenant, seq), &commitment, deadline()).await {
+        Ok(found) => Ok(found.map_or(Payload::absent(Availability::Erased), |found| Payload::of(&found.content))),
         Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" => Ok(Payload::absent(Availability::Forbidden)),
         Err(error) => Err(error.into()),
     }

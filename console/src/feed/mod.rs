@@ -5,27 +5,22 @@ pub(crate) mod database;
 mod limits;
 pub(crate) mod notice;
 
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::Instant;
 
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_sdk::v1::{EntriesRequest, EntryRecord};
-use assent_sdk::{Client, ClientError, Deadline};
+use assent_sdk::{Client, ClientError, Deadline, Resumption};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
+pub(crate) use assent_time::now;
 pub(crate) use limits::RECONNECT_DELAY;
 use limits::{BATCH_DELAY, BATCH_ENTRIES, IDLE_INTERVAL, LAGGING_NODE_WAIT, LEDGER_TIMEOUT};
 
 /// Microseconds in a second.
 pub(crate) const SECOND: u64 = 1_000_000;
-
-/// The current time.
-pub(crate) fn now() -> Time {
-    let elapsed = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    Time(u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX))
-}
 
 /// The last entry that a consumer has processed. Its hash covers the origin and, through the chain, all earlier entries.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -151,14 +146,11 @@ pub(crate) fn deadline() -> Deadline {
 async fn check_history(client: &Client, mark: &Mark) -> Result<(), FeedError> {
     let started = Instant::now();
     loop {
-        let request = EntriesRequest { from_seq: mark.seq, limit: 1, ..EntriesRequest::default() };
-        match client.entries(request, deadline()).await?.next().await? {
-            Some(record) if hex::encode(&record.leaf_hash) == mark.hash => return Ok(()),
-            Some(record) if record.seq > mark.seq && client.has_expired(mark.seq, &mark.hash, deadline()).await? => {
-                return Ok(());
-            }
+        let request = EntriesRequest { limit: 1, ..EntriesRequest::default() };
+        match client.entries_after((mark.seq, &mark.hash), request, deadline()).await? {
+            Resumption::Continues(_) | Resumption::Expired(_) => return Ok(()),
             // After a failover, the node may not have applied the entry yet.
-            None if started.elapsed() < LAGGING_NODE_WAIT => tokio::time::sleep(RECONNECT_DELAY).await,
+            Resumption::Absent if started.elapsed() < LAGGING_NODE_WAIT => tokio::time::sleep(RECONNECT_DELAY).await,
             _ => return Err(FeedError::HistoryChanged),
         }
     }
@@ -171,19 +163,16 @@ async fn read(
     since: Time,
     sender: &mpsc::Sender<Message>,
 ) -> Result<(), FeedError> {
-    let mut from_seq = mark.map_or(0, |mark| mark.seq.saturating_add(1));
-    for follow in [false, true] {
-        let request = EntriesRequest { from_seq, from_time: since.to_string(), follow, ..EntriesRequest::default() };
-        let mut entries = client.entries(request, deadline()).await?;
-        if follow && sender.send(Message::Live).await.is_err() {
+    let from_seq = mark.map_or(0, |mark| mark.seq.saturating_add(1));
+    let request = EntriesRequest { from_seq, from_time: since.to_string(), ..EntriesRequest::default() };
+    let mut entries = client.entries(request, deadline()).await?;
+    loop {
+        let message = match entries.next().await? {
+            Some(record) => Message::Entry(record, entries.first_expired().is_some()),
+            None => entries.follow().await.map(|()| Message::Live)?,
+        };
+        if sender.send(message).await.is_err() {
             return Ok(());
         }
-        while let Some(record) = entries.next().await? {
-            from_seq = record.seq.saturating_add(1);
-            if sender.send(Message::Entry(record, entries.first_expired().is_some())).await.is_err() {
-                return Ok(());
-            }
-        }
     }
-    Ok(())
 }

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use assent_kernel::replay::Recorded;
 use assent_ledger::hash::Hash;
-use assent_ledger::payload::commit;
 use assent_sdk::{Client, ClientError, Deadline, Entries, v1};
 
 use crate::error::{AuthoringError, blocking};
@@ -26,24 +25,12 @@ impl Reader {
 
     /// A tenant's payloads in the order of their commitments; `None` for one that was erased.
     pub async fn payloads(&self, tenant: &str, commitments: &[Hash]) -> Result<Vec<Option<Vec<u8>>>, AuthoringError> {
-        let found = self.client.payloads(tenant, commitments, false, Deadline::after(self.timeout)).await;
+        let found = self.client.verified_payloads(tenant, commitments, Deadline::after(self.timeout)).await;
         let found = found.map_err(|error| match error {
             ClientError::Refused { code, .. } if code == "FORBIDDEN" => AuthoringError::Forbidden,
             error => error.into(),
         })?;
-        let checked = |(commitment, payload): (&Hash, Option<v1::PayloadResponse>)| {
-            payload.map(|payload| verified(commitment, &payload)).transpose()
-        };
-        commitments.iter().zip(found).map(checked).collect()
-    }
-}
-
-fn verified(commitment: &Hash, payload: &v1::PayloadResponse) -> Result<Vec<u8>, AuthoringError> {
-    match <[u8; 32]>::try_from(payload.salt.as_ref()) {
-        Ok(salt) if commit(&salt, &payload.content) == *commitment => Ok(payload.content.to_vec()),
-        _ => Err(AuthoringError::Failed(format!(
-            "the node returned bytes that do not match the commitment of payload {commitment}"
-        ))),
+        Ok(found.into_iter().map(|found| found.map(|found| found.content)).collect())
     }
 }
 

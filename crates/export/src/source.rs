@@ -7,8 +7,7 @@ use assent_evidence::{Record, kind};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Origin, Seq};
 use assent_ledger::keys::PublicKey;
-use assent_ledger::payload::commit;
-use assent_sdk::{CheckedCheckpoint, Client, ClientError, Deadline, TlogProof, Trust, v1};
+use assent_sdk::{CheckedCheckpoint, Client, ClientError, Deadline, TlogProof, Trust, VerifiedPayload};
 
 use crate::entries::{TenantEntries, of_kind};
 use crate::error::ExportError;
@@ -25,25 +24,6 @@ pub struct Source {
     pub payload_reader: Client,
     /// Time limit of each request.
     pub timeout: Duration,
-}
-
-/// A payload that matches its commitment.
-pub(crate) struct Payload {
-    pub salt: [u8; 32],
-    pub content: Vec<u8>,
-}
-
-impl Payload {
-    pub fn checked(commitment: &Hash, response: &v1::PayloadResponse) -> Result<Payload, ExportError> {
-        match <[u8; 32]>::try_from(response.salt.as_ref()) {
-            Ok(salt) if commit(&salt, &response.content) == *commitment => {
-                Ok(Payload { salt, content: response.content.to_vec() })
-            }
-            _ => Err(ExportError::Failed(format!(
-                "the node returned bytes that do not match the commitment of payload {commitment}"
-            ))),
-        }
-    }
 }
 
 impl Source {
@@ -98,16 +78,10 @@ impl Source {
     }
 
     /// `None` if the payload was erased or the credential may not read it.
-    pub(crate) async fn payload(&self, tenant: &str, commitment: Hash) -> Result<Option<Payload>, ExportError> {
-        let request = v1::PayloadRequest {
-            tenant: tenant.to_owned(),
-            commitment: commitment.as_bytes().to_vec().into(),
-            ..Default::default()
-        };
-        match self.payload_reader.payload(request, self.deadline()).await {
-            Ok(response) => Payload::checked(&commitment, &response).map(Some),
+    pub(crate) async fn payload(&self, tenant: &str, commitment: Hash) -> Result<Option<VerifiedPayload>, ExportError> {
+        match self.payload_reader.verified_payload((tenant, 0), &commitment, self.deadline()).await {
             Err(ClientError::Refused { .. }) => Ok(None),
-            Err(error) => Err(error.into()),
+            found => Ok(found?),
         }
     }
 }

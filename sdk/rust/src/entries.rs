@@ -1,8 +1,10 @@
-//! Listing entries, unverified. An interrupted stream resumes at the next entry, on another node if necessary.
+//! Listing entries, unverified. An interrupted stream resumes at the next entry, on another node if necessary. A follower that
+//! has stored its position resumes with [`Client::entries_after`].
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use assent_ledger::hash::leaf_hash;
 use assent_proto::v1;
 use tonic::metadata::MetadataValue;
 use tonic::{Response, Status, Streaming};
@@ -36,6 +38,23 @@ pub struct Entries {
     state: State,
     outage: Option<Outage>,
     first_expired: Option<u64>,
+    /// An entry that has been received but not returned.
+    ahead: Option<v1::EntryRecord>,
+}
+
+/// What a node has in the place of an entry that was read earlier.
+#[non_exhaustive]
+pub enum Resumption {
+    /// The same entry. These are the entries after it.
+    Continues(Entries),
+    /// The entry has expired. These are the remaining entries after it.
+    Expired(Entries),
+    /// Nothing from there on: the node is behind, or the ledger was restored from an older copy.
+    Absent,
+    /// Only later entries: the selection or the credential excludes the one at that position.
+    Omitted,
+    /// Another entry: the ledger was restored from an older copy, or is a different one.
+    Changed,
 }
 
 enum State {
@@ -69,9 +88,40 @@ impl Client {
             state: State::Interrupted,
             outage: None,
             first_expired: None,
+            ahead: None,
         };
         entries.open(deadline).await?;
         Ok(entries)
+    }
+
+    /// The first entry of a listing.
+    pub async fn first_entry(
+        &self,
+        request: v1::EntriesRequest,
+        deadline: Deadline,
+    ) -> Result<Option<v1::EntryRecord>, ClientError> {
+        self.entries(v1::EntriesRequest { limit: 1, ..request }, deadline).await?.next().await
+    }
+
+    /// Resumes a listing after the entry with this position and hexadecimal leaf hash. That entry is read again, to check that the ledger
+    /// still has the same history: the request's filters must admit it, and it counts towards the limit.
+    pub async fn entries_after(
+        &self,
+        (seq, hash): (u64, &str),
+        request: v1::EntriesRequest,
+        deadline: Deadline,
+    ) -> Result<Resumption, ClientError> {
+        let mut entries =
+            self.entries(v1::EntriesRequest { from_seq: seq, follow: false, ..request }, deadline).await?;
+        Ok(match entries.next().await? {
+            Some(first) if leaf_hash(&first.leaf).to_string() == hash => Resumption::Continues(entries),
+            Some(first) if first.seq <= seq => Resumption::Changed,
+            ahead if self.has_expired(seq, hash, Deadline::after(entries.resume_timeout)).await? => {
+                Resumption::Expired(Entries { ahead, ..entries })
+            }
+            Some(_) => Resumption::Omitted,
+            None => Resumption::Absent,
+        })
     }
 }
 
@@ -79,6 +129,9 @@ impl Entries {
     /// The next entry; `None` when the listing is complete. An error means that a node refused the caller, or that no
     /// node resumed the listing in time, or that a restore has lost entries that were returned (`HISTORY_CHANGED`).
     pub async fn next(&mut self) -> Result<Option<v1::EntryRecord>, ClientError> {
+        if let Some(record) = self.ahead.take() {
+            return Ok(Some(record));
+        }
         loop {
             let (message, since, repeats) = match &mut self.state {
                 State::Complete => return Ok(None),
@@ -116,6 +169,21 @@ impl Entries {
             }
             self.pause(Failure::from_status(&status)).await.inspect_err(|_| self.outage = None)?;
         }
+    }
+
+    /// The rest of the listing.
+    pub async fn collect(mut self) -> Result<Vec<v1::EntryRecord>, ClientError> {
+        let mut records = Vec::new();
+        while let Some(record) = self.next().await? {
+            records.push(record);
+        }
+        Ok(records)
+    }
+
+    /// Continues the listing with the entries that are recorded later, without a limit.
+    pub async fn follow(&mut self) -> Result<(), ClientError> {
+        (self.rest.follow, self.rest.limit) = (true, 0);
+        self.open(Deadline::after(self.resume_timeout)).await
     }
 
     /// The position of the first entry that the listing has skipped so far because it has expired. That entry is of the selected tenant or

@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 use assent_bundles::BundleSource;
 use assent_bundles::text::without_utf16;
 use assent_calls::kind;
-use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, sha256};
 use assent_sdk::{Client, ClientError, v1};
 use clap::{Args, Subcommand};
 use serde_json::json;
 
 use crate::activation::{self, Policy};
+use crate::calls::parse;
 use crate::context::Context;
 use crate::files;
 use crate::lists::{self, ListArgs};
@@ -169,11 +169,11 @@ pub async fn sources(
     while !wanted.is_empty()
         && let Some(record) = entries.next().await?
     {
-        let entry = EntryView::parse(&record.leaf).map_err(|e| CliError::Failed(e.to_string()))?;
+        let entry = parse(&record)?;
         let body = entry.body_value().map_err(|e| CliError::Failed(e.to_string()))?;
         let hash = body.get("bundle").and_then(|value| value.as_hash()).filter(|hash| wanted.remove(hash));
         if let Some((hash, source)) = hash.zip(entry.payloads().next()) {
-            let source = crate::payload::payload(context, client, tenant, &source.commitment).await?;
+            let source = crate::payload::payload(context, client, (tenant, 0), &source.commitment).await?;
             sources.extend(source.map(|source| (hash, source)));
         }
     }
@@ -193,7 +193,7 @@ async fn named(context: &Context, client: &Client, tenant: &str, kind: &str) -> 
     let mut entries = client.entries(request, context.deadline()).await?;
     let mut named = Vec::new();
     while let Some(record) = entries.next().await? {
-        let entry = EntryView::parse(&record.leaf).map_err(|e| CliError::Failed(e.to_string()))?;
+        let entry = parse(&record)?;
         let body = entry.body_value().map_err(|e| CliError::Failed(e.to_string()))?;
         let environment = body.get("environment").and_then(|value| value.as_str()).map(str::to_owned);
         let hash = body.get("bundle").and_then(|value| value.as_hash());

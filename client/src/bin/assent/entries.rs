@@ -190,9 +190,8 @@ fn note_if_empty(args: &EntriesArgs) -> Option<String> {
 
 pub async fn show(context: &Context, args: ShowArgs) -> Result<(), CliError> {
     let client = context.client()?;
-    let request = v1::EntriesRequest { from_seq: args.seq, limit: 1, ..Default::default() };
-    let mut entries = client.entries(request, context.deadline()).await?;
-    let record = entries.next().await?.filter(|record| record.seq == args.seq);
+    let request = v1::EntriesRequest { from_seq: args.seq, ..Default::default() };
+    let record = client.first_entry(request, context.deadline()).await?.filter(|record| record.seq == args.seq);
     let Some(record) = record else {
         return Err(CliError::Failed(format!(
             "there is no entry {} that this credential may read, or it has expired",

@@ -183,7 +183,7 @@ async fn called(
     for (tool, said) in latest {
         let mut declared = ToolDeclaration::by_name(&tool);
         if let Some((tenant, commitment)) = said
-            && let Some(bytes) = payload(context, &client, &tenant, &commitment).await?
+            && let Some(bytes) = payload(context, &client, (&tenant, 0), &commitment).await?
             && CallContext::decode(&bytes).is_ok_and(|said| said.source_labels.iter().any(|label| label == ONLY_READS))
         {
             declared.guess = Guess::Read;

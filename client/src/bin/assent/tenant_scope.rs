@@ -20,8 +20,8 @@ pub async fn resolve(context: &Context, client: &Client, named: String) -> Resul
 
 /// Refuses a tenant that does not exist. Every tenant has an entry.
 pub async fn require(context: &Context, client: &Client, tenant: &str) -> Result<(), CliError> {
-    let request = v1::EntriesRequest { tenant: tenant.to_owned(), limit: 1, ..Default::default() };
-    let first = client.entries(request, context.deadline()).await?.next().await?;
+    let request = v1::EntriesRequest { tenant: tenant.to_owned(), ..Default::default() };
+    let first = client.first_entry(request, context.deadline()).await?;
     first
         .map(drop)
         .ok_or_else(|| CliError::Failed(format!("there is no tenant {tenant}; `assent tenant list` lists them")))

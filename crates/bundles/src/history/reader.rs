@@ -5,7 +5,6 @@ use std::time::Duration;
 use assent_calls::kind;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::TenantId;
-use assent_ledger::payload::commit;
 use assent_sdk::{Client, ClientError, Deadline, v1};
 use futures::future::try_join_all;
 
@@ -42,11 +41,7 @@ async fn records(
     timeout: Duration,
 ) -> Result<Vec<v1::EntryRecord>, ClientError> {
     let request = v1::EntriesRequest { tenant: tenant.to_owned(), r#type: kind.to_owned(), ..Default::default() };
-    let (mut entries, mut records) = (client.entries(request, Deadline::after(timeout)).await?, Vec::new());
-    while let Some(record) = entries.next().await? {
-        records.push(record);
-    }
-    Ok(records)
+    client.entries(request, Deadline::after(timeout)).await?.collect().await
 }
 
 /// A version's source, checked against its commitment; `None` if it was erased or the credential may not read it.
@@ -57,21 +52,10 @@ pub async fn source(
     timeout: Duration,
 ) -> Result<Option<Vec<u8>>, ClientError> {
     let Some(commitment) = version.commitment else { return Ok(None) };
-    let request = v1::PayloadRequest {
-        tenant: tenant.to_owned(),
-        seq: version.seq,
-        commitment: commitment.as_bytes().to_vec().into(),
-        ..Default::default()
-    };
-    let response = match client.payload(request, Deadline::after(timeout)).await {
-        Err(ClientError::Refused { code, .. }) if code == "NOT_FOUND" || code == "FORBIDDEN" => return Ok(None),
-        response => response?,
-    };
-    let salt = <[u8; 32]>::try_from(response.salt.as_ref());
-    if !salt.is_ok_and(|salt| commit(&salt, &response.content) == commitment) {
-        return Err(ClientError::Protocol(format!("the source of {} does not match its commitment", version.hash)));
+    match client.verified_payload((tenant, version.seq), &commitment, Deadline::after(timeout)).await {
+        Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" => Ok(None),
+        found => Ok(found?.map(|found| found.content)),
     }
-    Ok(Some(response.content.to_vec()))
 }
 
 /// The files that a change altered; `None` if one of its sources cannot be read.

@@ -18,7 +18,7 @@ use assent_sdk::{ClientError, v1};
 use self::bounds::Bounds;
 use crate::directory;
 use crate::error::ExportError;
-use crate::source::{Payload, Source};
+use crate::source::Source;
 
 /// The content of a report to build.
 #[derive(Debug, Clone)]
@@ -162,7 +162,7 @@ impl<S: ReportSink> Writer<'_, S> {
             return Ok(arguments);
         }
         let commitments: Vec<Hash> = wanted.iter().map(|payload| payload.commitment).collect();
-        let fetched = self.source.payload_reader.payloads(self.tenant, &commitments, false, self.source.deadline());
+        let fetched = self.source.payload_reader.verified_payloads(self.tenant, &commitments, self.source.deadline());
         let payloads = match fetched.await {
             Ok(payloads) => payloads,
             Err(error @ ClientError::Refused { .. }) => {
@@ -171,10 +171,8 @@ impl<S: ReportSink> Writer<'_, S> {
             }
             Err(error) => return Err(error.into()),
         };
-        for (commitment, response) in commitments.iter().zip(payloads) {
-            let Some(payload) = response.map(|response| Payload::checked(commitment, &response)).transpose()? else {
-                continue;
-            };
+        for (commitment, payload) in commitments.iter().zip(payloads) {
+            let Some(payload) = payload else { continue };
             let saved = self.sink.payload(commitment, &payload.salt, &payload.content);
             saved.map_err(|error| ExportError::Failed(format!("cannot save the payloads: {error}")))?;
             arguments.add(&payload.salt, payload.content);

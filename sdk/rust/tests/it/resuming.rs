@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use assent_sdk::{Client, ClientError, Deadline, v1};
+use assent_ledger::hash::leaf_hash;
+use assent_sdk::{Client, ClientError, Deadline, Resumption, v1};
 use tonic::{Code, Status};
 
 use crate::double::{Double, Pki, failure};
@@ -69,6 +70,32 @@ async fn a_listing_never_continues_in_another_history() {
         }
         let error = entries.next().await.unwrap_err();
         assert!(matches!(&error, ClientError::Refused { code, .. } if code == "HISTORY_CHANGED"), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn a_stored_position_resumes_only_in_the_same_history() {
+    let (_pki, double, client) = cutting([]).await;
+    let hash = leaf_hash(&double.state.lock().unwrap().ledger().leaves[2]).to_string();
+    let resume = || client.entries_after((2, &hash), v1::EntriesRequest { limit: 3, ..Default::default() }, soon());
+    let Resumption::Continues(entries) = resume().await.unwrap() else { panic!("the history is the same") };
+    assert_eq!(Vec::from_iter(entries.collect().await.unwrap().iter().map(|record| record.seq)), [3, 4]);
+    double.state.lock().unwrap().ledger().leaves[2].push(b' ');
+    assert!(matches!(resume().await.unwrap(), Resumption::Changed));
+}
+
+#[tokio::test]
+async fn a_complete_listing_is_followed_only_in_the_same_history() {
+    for is_changed in [false, true] {
+        let (_pki, double, client) = cutting([]).await;
+        let mut entries = client.entries(v1::EntriesRequest { limit: 3, ..Default::default() }, soon()).await.unwrap();
+        while entries.next().await.unwrap().is_some() {}
+        double.state.lock().unwrap().ledger().leaves[2].extend(is_changed.then_some(b' '));
+        entries.follow().await.unwrap();
+        match entries.next().await {
+            Ok(next) => assert_eq!((is_changed, next.unwrap().seq), (false, 3)),
+            Err(error) => assert!(is_changed && error.to_string().contains("HISTORY_CHANGED"), "{error}"),
+        }
     }
 }
 

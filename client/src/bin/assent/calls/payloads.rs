@@ -13,7 +13,6 @@ use serde_json::value::RawValue;
 use super::history::History;
 use super::limits::PAYLOAD_REQUESTS_MAX;
 use crate::output::CliError;
-use crate::payload::{fetch_contents, fetch_of_entry};
 
 /// The role of the arguments that a rule or an approver substituted.
 pub const REPLACEMENT: &str = "replacement";
@@ -95,8 +94,9 @@ impl History<'_> {
 
     pub(super) async fn read(&self, call: &CallRecord, payload: Option<&PayloadRef>) -> Result<Content, CliError> {
         let Some(payload) = payload else { return Ok(Content::Absent) };
-        let response = fetch_of_entry(self.context, &self.client, (&call.tenant, payload.seq), &payload.commitment);
-        Ok(response.await?.map_or(Content::Unreadable, |response| Content::Bytes(response.content.to_vec())))
+        let content =
+            crate::payload::payload(self.context, &self.client, (&call.tenant, payload.seq), &payload.commitment);
+        Ok(content.await?.map_or(Content::Unreadable, Content::Bytes))
     }
 
     async fn read_batches(&self, wanted: &[(&CallRecord, Option<&PayloadRef>)]) -> Result<Vec<Content>, CliError> {
@@ -105,11 +105,11 @@ impl History<'_> {
             by_tenant.entry(&call.tenant).or_default().extend(payload.map(|payload| payload.commitment));
         }
         for (tenant, commitments) in by_tenant {
-            let contents = fetch_contents(self.context, &self.client, tenant, &commitments).await?;
-            read.extend(commitments.into_iter().zip(contents));
+            let contents = self.client.verified_payloads(tenant, &commitments, self.context.deadline()).await?;
+            read.extend(commitments.into_iter().zip(contents).filter_map(|(hash, found)| Some((hash, found?.content))));
         }
         let contents = wanted.iter().map(|(_, payload)| match payload {
-            Some(payload) => read.remove(&payload.commitment).flatten().map_or(Content::Unreadable, Content::Bytes),
+            Some(payload) => read.remove(&payload.commitment).map_or(Content::Unreadable, Content::Bytes),
             None => Content::Absent,
         });
         Ok(contents.collect())

@@ -37,12 +37,8 @@ impl Deployment<'_> {
         let tenant = self.plan.tenant.clone();
         let request = v1::EntriesRequest { tenant, run_id, r#type: kind.to_owned(), ..Default::default() };
         let wrap = |e: ClientError| Found::NotRun(format!("the record cannot be read: {e}"));
-        let mut entries = self.reader.entries(request, self.context.deadline()).await.map_err(wrap)?;
-        let mut found = Vec::new();
-        while let Some(entry) = entries.next().await.map_err(wrap)? {
-            found.push((entry.seq, entry.leaf.to_vec()));
-        }
-        Ok(found)
+        let entries = self.reader.entries(request, self.context.deadline()).await.map_err(wrap)?;
+        Ok(entries.collect().await.map_err(wrap)?.into_iter().map(|entry| (entry.seq, entry.leaf.to_vec())).collect())
     }
 
     /// Decision, beginning and end of the only call of a run, in this order.
@@ -92,15 +88,12 @@ impl Deployment<'_> {
             let view = EntryView::parse(leaf).map_err(|e| Found::Broken(e.to_string()))?;
             let inputs = view.payloads().find(|payload| payload.role == "input");
             let inputs = inputs.ok_or_else(|| Found::Broken("the decision has no input".to_owned()))?;
-            let request = v1::PayloadRequest {
-                commitment: inputs.commitment.as_bytes().to_vec().into(),
-                tenant: view.tenant.to_owned(),
-                seq: *seq,
-                ..v1::PayloadRequest::default()
-            };
-            let payload = match self.reader.payload(request, self.context.deadline()).await {
-                Ok(payload) => payload,
-                Err(ClientError::Refused { .. }) => {
+            let payload =
+                self.reader.verified_payload((view.tenant, *seq), &inputs.commitment, self.context.deadline());
+            let payload = match payload.await {
+                Ok(Some(payload)) => payload,
+                Err(ClientError::Protocol(problem)) => return Err(Found::Broken(problem)),
+                Ok(None) | Err(ClientError::Refused { .. }) => {
                     return Err(Found::LeftOut("requires an auditor's credential, which may read arguments"));
                 }
                 Err(error) => return Err(Found::not_run(error)),

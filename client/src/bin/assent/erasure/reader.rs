@@ -7,7 +7,6 @@ use super::limits::{BATCH_BYTES_MAX, BATCH_ENTRIES_MAX, BATCHES_MAX};
 use crate::calls::parse;
 use crate::context::Context;
 use crate::output::CliError;
-use crate::payload::fetch_contents;
 
 /// An entry, and the contents of its payloads in their order; `None` for one that the node does not have.
 pub type OpenedEntry = (v1::EntryRecord, Vec<Option<Vec<u8>>>);
@@ -47,12 +46,13 @@ async fn open(
         commitments.extend(parse(record)?.payloads().map(|payload| payload.commitment));
         counts.push(commitments.len() - before);
     }
-    let contents = fetch_contents(context, client, tenant, &commitments).await.map_err(|error| match error {
-        CliError::Client(ClientError::Refused { code, .. }) if code == "FORBIDDEN" => CliError::Failed(format!(
-            "this credential may not search the payloads of {tenant}; use that of a tenant admin or an auditor"
-        )),
-        error => error,
-    });
-    let mut contents = contents?.into_iter();
+    let contents =
+        client.verified_payloads(tenant, &commitments, context.deadline()).await.map_err(|error| match error {
+            ClientError::Refused { code, .. } if code == "FORBIDDEN" => CliError::Failed(format!(
+                "this credential may not search the payloads of {tenant}; use that of a tenant admin or an auditor"
+            )),
+            error => error.into(),
+        });
+    let mut contents = contents?.into_iter().map(|found| found.map(|found| found.content));
     Ok(batch.into_iter().zip(counts).map(|(record, count)| (record, contents.by_ref().take(count).collect())).collect())
 }

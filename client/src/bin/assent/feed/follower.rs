@@ -18,6 +18,7 @@ use super::position::{Cursor, Mark, Position, Scope, Start};
 use super::sink::{Reply, Sink};
 use super::source::{Source, fatal, gap};
 use super::state::State;
+use crate::calls::parse;
 use crate::context::Context;
 use crate::output::{CliError, warn};
 use crate::{clock, files};
@@ -119,8 +120,7 @@ impl<'a> Follower<'a> {
         let page = source.page(&position).await?;
         let (mut cursor, mut batch, mut bytes) = (position.cursor.clone(), Vec::new(), 0);
         for (index, record) in page.records.iter().enumerate() {
-            let malformed = |error| fatal(format!("entry {} is malformed: {error}", record.seq));
-            let entry = EntryView::parse(&record.leaf).map_err(malformed)?;
+            let entry = parse(record)?;
             if let Some(last) = cursor.last_entry.as_ref().filter(|last| !position.scope.is_next(last, &entry)) {
                 if record.seq <= last.seq + 1 || !source.may_skip_after(&position.scope, last).await? {
                     return Err(gap(record.seq));

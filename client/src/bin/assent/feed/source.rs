@@ -2,10 +2,8 @@
 
 use assent_calls::kind;
 use assent_ledger::entry::{EntryView, PayloadView};
-use assent_ledger::hash::leaf_hash;
 use assent_ledger::ids::Time;
-use assent_ledger::payload::commit;
-use assent_sdk::{Client, ClientError, v1};
+use assent_sdk::{Client, ClientError, Resumption, v1};
 
 use super::failure::{Failure, Outage, Peer};
 use super::limits::PAGE_ENTRIES;
@@ -69,31 +67,34 @@ impl<'a> Source<'a> {
                 position.origin, self.origin
             )));
         }
-        let (last, start) = (position.cursor.last_entry.as_ref(), position.start);
-        let request = v1::EntriesRequest {
-            tenant: position.scope.tenant.clone().unwrap_or_default(),
-            from_seq: last.map_or(start.seq, |last| last.seq),
-            from_time: start.time.filter(|_| last.is_none()).map(|time| time.to_string()).unwrap_or_default(),
-            limit: PAGE_ENTRIES,
-            ..Default::default()
-        };
-        let mut records = self.list(request).await?;
-        let is_last = (records.len() as u64) < PAGE_ENTRIES;
-        if let Some(last) = last {
-            if records.first().is_none_or(|first| first.seq > last.seq)
-                && self.may_skip_after(&position.scope, last).await?
-                && self.client.has_expired(last.seq, &last.leaf_hash, self.context.deadline()).await?
-            {
-                return Ok(Page { records, is_last });
+        let (scope, start) = (&position.scope, position.start);
+        let tenant = scope.tenant.clone().unwrap_or_default();
+        let request = v1::EntriesRequest { tenant, limit: PAGE_ENTRIES, ..Default::default() };
+        let (mut entries, repeated) = if let Some(last) = &position.cursor.last_entry {
+            let resumed = self.client.entries_after((last.seq, &last.leaf_hash), request, self.context.deadline());
+            match self.unless_stalled(resumed).await? {
+                Resumption::Continues(entries) => (entries, 1),
+                Resumption::Expired(entries) if self.may_skip_after(scope, last).await? => (entries, 0),
+                // The node may have been behind, and have received the entry since it ended the listing.
+                Resumption::Expired(mut entries) => match self.unless_stalled(entries.next()).await? {
+                    None => return Err(self.behind_or_restored(last).await?),
+                    Some(_) if scope.tenant.is_none() => return Err(gap(last.seq)),
+                    Some(_) => return Err(self.history_changed(last).await?),
+                },
+                Resumption::Absent => return Err(self.behind_or_restored(last).await?),
+                Resumption::Omitted if scope.tenant.is_none() => return Err(gap(last.seq)),
+                _ => return Err(self.history_changed(last).await?),
             }
-            match records.first() {
-                Some(first) if leaf_hash(&first.leaf).to_string() == last.leaf_hash => records.remove(0),
-                Some(first) if first.seq > last.seq && position.scope.tenant.is_none() => return Err(gap(last.seq)),
-                Some(_) => return Err(self.history_changed(last).await?),
-                None => return Err(self.behind_or_restored(last).await?),
-            };
+        } else {
+            let from_time = start.time.map(|time| time.to_string()).unwrap_or_default();
+            let request = v1::EntriesRequest { from_seq: start.seq, from_time, ..request };
+            (self.client.entries(request, self.context.deadline()).await?, 0)
+        };
+        let mut records = Vec::new();
+        while let Some(record) = self.unless_stalled(entries.next()).await? {
+            records.push(record);
         }
-        Ok(Page { records, is_last })
+        Ok(Page { is_last: records.len() as u64 + repeated < PAGE_ENTRIES, records })
     }
 
     /// Whether expiry can explain a gap in the listing at or after an entry. A tenant's credential has gaps in the whole ledger anyway.
@@ -143,38 +144,25 @@ impl<'a> Source<'a> {
 
     /// `None` only if the node does not have the payload: a refused credential must not look like an erasure.
     async fn payload(&self, entry: &EntryView<'_>, payload: &PayloadView<'_>) -> Result<Option<Vec<u8>>, Failure> {
-        let request = v1::PayloadRequest {
-            commitment: payload.commitment.as_bytes().to_vec().into(),
-            tenant: entry.tenant.to_owned(),
-            seq: entry.seq.0,
-            ..Default::default()
-        };
-        let response = match self.client.payload(request, self.context.deadline()).await {
-            Err(ClientError::Refused { code, .. }) if code == "NOT_FOUND" => return Ok(None),
-            response => response?,
-        };
-        let salt = <[u8; 32]>::try_from(response.salt.as_ref());
-        if !salt.is_ok_and(|salt| commit(&salt, &response.content) == payload.commitment) {
-            return Err(fatal(format!("the node returned a payload that entry {} does not commit to", entry.seq)));
+        let found =
+            self.client.verified_payload((entry.tenant, entry.seq.0), &payload.commitment, self.context.deadline());
+        match found.await {
+            Err(ClientError::Protocol(_)) => {
+                Err(fatal(format!("the node returned a payload that entry {} does not commit to", entry.seq)))
+            }
+            found => Ok(found?.map(|found| found.content)),
         }
-        Ok(Some(response.content.to_vec()))
     }
 
     async fn first(&self, request: v1::EntriesRequest) -> Result<Option<v1::EntryRecord>, Failure> {
-        Ok(self.list(v1::EntriesRequest { limit: 1, ..request }).await?.pop())
+        self.unless_stalled(self.client.first_entry(request, self.context.deadline())).await
     }
 
-    async fn list(&self, request: v1::EntriesRequest) -> Result<Vec<v1::EntryRecord>, Failure> {
-        let deadline = self.context.deadline();
-        let mut entries = self.client.entries(request, deadline).await?;
-        let mut records = Vec::new();
-        // A node can stop sending without closing the stream.
+    /// A node can stop sending without closing the stream.
+    async fn unless_stalled<T>(&self, read: impl Future<Output = Result<T, ClientError>>) -> Result<T, Failure> {
         let patience = self.context.deadline().remaining().saturating_mul(2);
         let stalled = |_| Outage::transient(Peer::Ledger, "the node stopped sending entries".to_owned());
-        while let Some(record) = tokio::time::timeout(patience, entries.next()).await.map_err(stalled)?? {
-            records.push(record);
-        }
-        Ok(records)
+        Ok(tokio::time::timeout(patience, read).await.map_err(stalled)??)
     }
 }
 
