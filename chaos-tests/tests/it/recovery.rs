@@ -99,6 +99,12 @@ async fn a_restore_voids_what_was_outstanding_and_the_root_key_replaces_a_lost_t
     let void = done(assent(&real, &list).await);
     assert!(void.contains(unused["decision_id"].as_str().unwrap()), "{void}");
     assert!(!void.contains(running["decision_id"].as_str().unwrap()), "{void}");
+    // The restore is not among the tenant's entries.
+    for scope in [format!(" --tenant {}", super::stored_ledgers::TENANT), String::new()] {
+        let calls = done(assent(&real, &format!("--json calls{scope}")).await);
+        let outcome = |line| serde_json::from_str::<Value>(line).unwrap()["outcome"].clone();
+        assert_eq!(Vec::from_iter(calls.lines().map(outcome)), ["running", "expired"], "{calls}");
+    }
 
     let second = door(&real.cluster).await;
     let mut after = play(&real.cluster, &second);

@@ -8,6 +8,7 @@ use assent_calls::{CallRecord, CallState, CallTracker};
 use assent_sdk::ClientError;
 use tokio::time::sleep;
 
+use super::entries::CallEntries;
 use super::filter::Filter;
 use super::history::{CallId, History, parse};
 use super::judge::Judge;
@@ -49,7 +50,7 @@ struct Follower<'a> {
 
 impl Follower<'_> {
     async fn run(&mut self, history: &History<'_>) -> Result<(), CliError> {
-        let mut entries = history.entries(self.tracker.next, true).await?;
+        let mut entries = CallEntries::open(history, self.tracker.next, true).await?;
         loop {
             let mut next = pin!(entries.next());
             let record = loop {

@@ -4,8 +4,9 @@ use std::ops::Range;
 
 use assent_calls::{CallRecord, CallState, CallTracker, MalformedEntry};
 use assent_ledger::entry::EntryView;
-use assent_sdk::{Client, Entries, v1};
+use assent_sdk::{Client, v1};
 
+use super::entries::CallEntries;
 use super::limits::{FIRST_WINDOW, GROWTH};
 use crate::clock::now;
 use crate::context::Context;
@@ -66,12 +67,6 @@ impl<'a> History<'a> {
         History::new(self.context, self.tenant)
     }
 
-    /// The entries from `from_seq` on.
-    pub async fn entries(&self, from_seq: u64, follow: bool) -> Result<Entries, CliError> {
-        let request = v1::EntriesRequest { from_seq, follow, tenant: self.tenant.clone(), ..Default::default() };
-        Ok(self.client.entries(request, self.context.deadline()).await?)
-    }
-
     /// The number of entries in the ledger.
     pub async fn size(&self) -> Result<u64, CliError> {
         Ok(self.client.cluster_info(self.context.deadline()).await?.size)
@@ -79,7 +74,8 @@ impl<'a> History<'a> {
 
     /// The tracker after the entries in a range.
     pub(super) async fn fold(&self, range: Range<u64>) -> Result<CallTracker, CliError> {
-        let (mut tracker, mut entries) = (CallTracker::at(range.start), self.entries(range.start, false).await?);
+        let (mut tracker, mut entries) =
+            (CallTracker::at(range.start), CallEntries::open(self, range.start, false).await?);
         while let Some(record) = entries.next().await?.filter(|record| record.seq < range.end) {
             tracker.has_gaps = entries.first_expired().is_some();
             tracker.apply(&parse(&record)?)?;
@@ -87,9 +83,9 @@ impl<'a> History<'a> {
         Ok(tracker)
     }
 
-    /// The calls from position `from` on whose outcome is not final.
+    /// The calls from position `from` on that can be settled.
     pub async fn open_from(&self, from: u64) -> Result<Vec<CallRecord>, CliError> {
-        Ok(self.fold(from..u64::MAX).await?.into_open().filter(|call| !call.state.is_final()).collect())
+        Ok(self.fold(from..u64::MAX).await?.into_open().filter(CallRecord::can_be_settled).collect())
     }
 
     /// The hexadecimal hash of the bundle that asked for an approval.
@@ -118,7 +114,7 @@ impl<'a> History<'a> {
     }
 
     async fn find_from(&self, from: u64, id: &CallId) -> Result<Option<CallRecord>, CliError> {
-        let (mut tracker, mut entries) = (CallTracker::at(from), self.entries(from, false).await?);
+        let (mut tracker, mut entries) = (CallTracker::at(from), CallEntries::open(self, from, false).await?);
         let mut found: Option<CallRecord> = None;
         while let Some(record) = entries.next().await? {
             tracker.has_gaps = entries.first_expired().is_some();

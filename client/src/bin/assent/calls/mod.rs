@@ -3,6 +3,7 @@
 mod csv;
 mod detail;
 mod display;
+mod entries;
 mod filter;
 mod follow;
 mod history;

@@ -8,8 +8,9 @@ use std::ops::Range;
 
 use assent_calls::{CallRecord, CallState, CallTracker, kind};
 use assent_ledger::entry::EntryView;
-use assent_sdk::{Entries, v1};
+use assent_sdk::v1;
 
+use super::entries::CallEntries;
 use super::filter::Selection;
 use super::history::{History, parse, present};
 use super::limits::{BATCH_BYTES_MAX, BATCH_CALLS_MAX, FIRST_WINDOW, GROWTH, LOOKAHEAD_ENTRIES, REORDERED_CALLS_MAX};
@@ -22,7 +23,7 @@ pub struct Scan<'a> {
     selection: &'a Selection,
     range: Range<u64>,
     /// `None` when the scan has read all that it needs.
-    entries: Option<Entries>,
+    entries: Option<CallEntries<'a>>,
     tracker: CallTracker,
     /// The position at which the tracker started.
     start: u64,
@@ -41,7 +42,7 @@ impl<'a> Scan<'a> {
         Ok(Scan {
             history,
             selection,
-            entries: Some(history.entries(range.start, false).await?),
+            entries: Some(CallEntries::open(history, range.start, false).await?),
             tracker: CallTracker::at(range.start),
             start: range.start,
             range,
