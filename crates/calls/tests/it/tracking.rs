@@ -179,7 +179,7 @@ fn what_an_entry_makes_void_depends_on_the_state() {
     let states = [Waiting, Approved, Allowed, Running, Suspended];
     let (all, token) = ([Expired, Expired, Expired, Running, Expired], [Waiting, Approved, Approved, Running, Expired]);
     let switch = |target, name| json!({"engaged": true, "name": name, "target": target});
-    let erased = |entry| json!({"commitment": "0".repeat(64), "entry": entry});
+    let erased = |entry, digit: &str| json!({"commitment": digit.repeat(64), "entry": entry});
     for (kind, body, binding, expected) in [
         (kind::KILL_SWITCH_SET, switch("agent", "a"), "", all),
         (kind::KILL_SWITCH_SET, switch("tool", "pay"), "", token),
@@ -189,8 +189,8 @@ fn what_an_entry_makes_void_depends_on_the_state() {
         (kind::RUN_MODE, json!({"subject": "a", "to": "restricted"}), "", token),
         (kind::RUN_CLOSED, json!({}), "end-user", token),
         (kind::RUN_CLOSED, json!({}), "run", all),
-        (kind::PAYLOAD_ERASED, erased("1"), "", [Expired, Expired, Allowed, Running, Suspended]),
-        (kind::PAYLOAD_ERASED, erased("3"), "", [Waiting, Approved, Allowed, Running, Expired]),
+        (kind::PAYLOAD_ERASED, erased("1", "0"), "", [Expired, Expired, Expired, Running, Suspended]),
+        (kind::PAYLOAD_ERASED, erased("3", "3"), "", [Waiting, Approved, Allowed, Running, Expired]),
         (kind::LEDGER_RESTORED, json!({}), "", [Waiting, Expired, Expired, Running, Expired]),
         (kind::TENANT_OFFBOARDED, json!({}), "", [Expired, Expired, Expired, Unknown, Expired]),
     ] {
