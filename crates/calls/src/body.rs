@@ -1,4 +1,6 @@
 //! Typed bodies of the entries that affect calls. Unknown fields are ignored and absent texts are empty, so that every kernel version can be read.
+//!
+//! The frozen rules read these types too: add fields, but never change or remove one.
 
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
@@ -165,9 +167,9 @@ pub struct Control {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Nested {
+pub(crate) struct Nested {
     effects: Continuation,
-    tokens: Vec<Execution>,
+    pub(crate) tokens: Vec<Execution>,
 }
 
 impl Body {
@@ -212,7 +214,7 @@ impl Body {
     }
 }
 
-fn parse<T: DeserializeOwned>(entry: &EntryView<'_>) -> Result<T, MalformedEntry> {
+pub(crate) fn parse<T: DeserializeOwned>(entry: &EntryView<'_>) -> Result<T, MalformedEntry> {
     serde_json::from_str(entry.body).map_err(|error| MalformedEntry { seq: entry.seq.0, problem: error.to_string() })
 }
 

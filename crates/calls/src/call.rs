@@ -1,9 +1,11 @@
 //! One tool call: its decision, the votes on it and its outcome.
 
+use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use serde::{Deserialize, Serialize};
 
 use crate::approval::{Approval, Vote};
+use crate::body::Ballot;
 use crate::decision::Decision;
 use crate::outcome::Outcome;
 use crate::reference::{PayloadRef, Position};
@@ -133,5 +135,50 @@ impl Call {
 
     fn is_replaced(&self) -> bool {
         self.decision.effective != "allow"
+    }
+
+    /// A call at the first decision that was read, without that decision's body. `earlier` is its id if that is not its first decision.
+    pub(crate) fn new(entry: &EntryView<'_>, earlier: Option<&String>) -> Call {
+        Call {
+            id: entry.seq.0,
+            seq: entry.seq.0,
+            last_seq: entry.seq.0,
+            first_decision_id: earlier.cloned().unwrap_or_else(|| entry.event_id.to_string()),
+            decision_id: entry.event_id.to_string(),
+            requested_at: entry.time,
+            time: entry.time,
+            tenant: entry.tenant.to_owned(),
+            run_id: entry.run_id.as_deref().unwrap_or_default().to_owned(),
+            decision: Decision::default(),
+            approvals: Vec::new(),
+            outcome: Outcome::Denied,
+            started: None,
+            ended: None,
+            duration_ms: None,
+            payloads: Vec::new(),
+            is_partial: earlier.is_some(),
+            is_closed: false,
+            is_evicted: false,
+        }
+    }
+
+    /// Adds a vote to its approval.
+    pub(crate) fn add_vote(&mut self, entry: &EntryView<'_>, ballot: Ballot) {
+        let Ballot { action, approval, approver, codes, counted, required, status, votes, .. } = ballot;
+        if let Some(approval) = self.approvals.iter_mut().rfind(|known| known.id == approval) {
+            if counted {
+                (approval.agreed, approval.required) = (votes, required);
+            }
+            let (seq, time, payloads) = (entry.seq.0, entry.time, PayloadRef::of(entry));
+            approval.add(Vote { seq, time, approver, action, counted, status, codes, payloads });
+        }
+    }
+
+    /// Adds a signature's payloads to the vote in the entry before it.
+    pub(crate) fn add_signature(&mut self, entry: &EntryView<'_>) {
+        let mut votes = self.approvals.iter_mut().flat_map(|approval| &mut approval.votes);
+        if let Some(vote) = votes.find(|vote| vote.seq + 1 == entry.seq.0) {
+            vote.payloads.extend(PayloadRef::of(entry));
+        }
     }
 }

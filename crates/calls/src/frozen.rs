@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
-use serde::Deserialize;
-use serde::de::DeserializeOwned;
 
-use crate::approval::{Approval, Vote};
+use crate::approval::Approval;
+use crate::body::{ApprovalRef, ApprovalRequest, Ballot, Control, Execution, Nested, parse};
 use crate::call::Call;
 use crate::decision::Decision;
 use crate::limits::{APPROVAL_MICROS_MAX, APPROVALS_PER_CALL_MAX, EXPIRY_GRACE_MICROS, OPEN_CALLS_MAX};
@@ -25,40 +24,6 @@ pub struct MalformedEntry {
     pub seq: u64,
     /// The parser's message.
     pub problem: String,
-}
-
-/// The fields of the entries that accompany a decision: approval requests, votes, redemptions, outcomes and expiries.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Event {
-    action: String,
-    approval: String,
-    approver: String,
-    codes: Vec<u16>,
-    counted: bool,
-    /// A position, except in the entries about approvals.
-    decision: String,
-    duration_ms: String,
-    expires: String,
-    reason: String,
-    required: u32,
-    roles: Vec<String>,
-    status: String,
-    tokens: Vec<Event>,
-    verdict: String,
-    votes: u32,
-}
-
-/// The fields of the entries that can stop a subject.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Stop {
-    engaged: bool,
-    name: String,
-    shadow: bool,
-    subject: String,
-    target: String,
-    to: String,
 }
 
 /// The predecessor of [`CallTracker`](crate::CallTracker), with the rules of issued evidence and reports. It misreads kernel version 13.
@@ -136,33 +101,29 @@ impl Tracker {
     fn continued(&mut self, entry: &EntryView<'_>) -> Result<Vec<Call>, MalformedEntry> {
         let at = Some(Position::of(entry));
         let call = match entry.kind {
-            "dare.policy.decision" => Some(self.decided(entry, body(entry)?)),
+            "dare.policy.decision" => Some(self.decided(entry, parse(entry)?)),
             "assent.approval.requested" => {
-                let Event { approval: id, expires, required, roles, .. } = body(entry)?;
-                let expires = expires.parse().ok().map(Time);
+                let ApprovalRequest { approval: id, expires, required, roles, .. } = parse(entry)?;
                 self.request = Some(Approval { id, requested: at, expires, required, roles, ..Approval::default() });
                 None
             }
-            "dare.hitl.decision" => self.voted(entry, body(entry)?),
-            "assent.approval.signed" => self.take_linked(&body::<Event>(entry)?.approval).map(|mut call| {
-                let mut votes = call.approvals.iter_mut().flat_map(|approval| &mut approval.votes);
-                if let Some(vote) = votes.find(|vote| vote.seq + 1 == entry.seq.0) {
-                    vote.payloads.extend(PayloadRef::of(entry));
-                }
+            "dare.hitl.decision" => self.voted(entry, parse(entry)?),
+            "assent.approval.signed" => self.take_linked(&parse::<ApprovalRef>(entry)?.approval).map(|mut call| {
+                call.add_signature(entry);
                 call
             }),
             "assent.approval.expired" | "assent.approval.void" => {
                 // Under another policy the call is decided again, and that decision follows.
-                let event = Some(body::<Event>(entry)?).filter(|event| event.reason != "policy");
+                let event = Some(parse::<ApprovalRef>(entry)?).filter(|event| event.reason != "policy");
                 let call = event.and_then(|event| self.take_linked(&event.approval));
                 call.map(|call| Call { outcome: Outcome::Expired, ended: at, is_closed: true, ..call })
             }
             "assent.token.expired" => {
-                let calls = body::<Event>(entry)?.tokens.into_iter().filter_map(|token| self.take_named(&token));
+                let calls = parse::<Nested>(entry)?.tokens.into_iter().filter_map(|token| self.take_named(&token));
                 return Ok(calls.map(|call| Call { outcome: Outcome::Expired, ended: at, ..call }).collect());
             }
             "assent.principal.disabled" | "assent.kill-switch.set" | "assent.run.mode" => {
-                let calls = self.take_waiting(entry, &body(entry)?).into_iter();
+                let calls = self.take_waiting(entry, &parse(entry)?).into_iter();
                 return Ok(calls
                     .map(|call| Call { outcome: Outcome::Expired, ended: at, is_closed: true, ..call })
                     .collect());
@@ -194,8 +155,8 @@ impl Tracker {
         Some(call)
     }
 
-    fn take_named(&mut self, event: &Event) -> Option<Call> {
-        self.take(event.decision.parse().ok()?)
+    fn take_named(&mut self, event: &Execution) -> Option<Call> {
+        self.take(event.decision?)
     }
 
     fn take_linked(&mut self, link: &str) -> Option<Call> {
@@ -203,7 +164,7 @@ impl Tracker {
     }
 
     /// Removes the waiting calls of the subject that an entry stops. Their approvals become void without an entry.
-    fn take_waiting(&mut self, entry: &EntryView<'_>, stop: &Stop) -> Vec<Call> {
+    fn take_waiting(&mut self, entry: &EntryView<'_>, stop: &Control) -> Vec<Call> {
         let subject = match entry.kind {
             "assent.kill-switch.set" => (stop.engaged && stop.target == "agent").then_some(&stop.name),
             "assent.run.mode" => (stop.to == "quarantined" && !stop.shadow).then_some(&stop.subject),
@@ -217,20 +178,18 @@ impl Tracker {
     }
 
     fn decided(&mut self, entry: &EntryView<'_>, decision: Decision) -> Call {
-        let (effects, seq, request) = (&decision.effects, entry.seq.0, self.request.take());
+        let (effects, request) = (&decision.effects, self.request.take());
         let named = [&effects.approved_by, &effects.approval];
         let earlier = named.into_iter().chain([&effects.replaces]).flatten().find_map(|link| self.take_linked(link));
-        let (id, first_decision_id, requested_at, mut is_partial, mut approvals) = match earlier {
-            Some(call) => (call.id, call.first_decision_id, call.requested_at, call.is_partial, call.approvals),
-            None => {
-                let first = effects.replaces.clone().unwrap_or_else(|| entry.event_id.to_string());
-                (seq, first, entry.time, effects.replaces.is_some(), Vec::new())
-            }
-        };
+        let mut call = Call::new(entry, effects.replaces.as_ref());
+        if let Some(Call { id, first_decision_id, requested_at, is_partial, approvals, .. }) = earlier {
+            call = Call { id, first_decision_id, requested_at, is_partial, approvals, ..call };
+        }
+        let Call { approvals, is_partial, .. } = &mut call;
         for id in named.into_iter().flatten() {
             if !approvals.iter().any(|approval| approval.id == *id) {
                 let requested = request.clone().filter(|request| request.id == *id);
-                is_partial |= requested.is_none();
+                *is_partial |= requested.is_none();
                 approvals.push(requested.unwrap_or_else(|| Approval { id: id.clone(), ..Approval::default() }));
             }
         }
@@ -240,33 +199,13 @@ impl Tracker {
             "escalate" => Outcome::Waiting,
             _ => Outcome::Denied,
         };
-        Call {
-            id,
-            seq,
-            last_seq: seq,
-            first_decision_id,
-            decision_id: entry.event_id.to_string(),
-            requested_at,
-            time: entry.time,
-            tenant: entry.tenant.to_owned(),
-            run_id: entry.run_id.as_deref().unwrap_or_default().to_owned(),
-            decision,
-            approvals,
-            outcome,
-            started: None,
-            ended: None,
-            duration_ms: None,
-            payloads: PayloadRef::of(entry),
-            is_partial,
-            is_closed: false,
-            is_evicted: false,
-        }
+        Call { decision, outcome, payloads: PayloadRef::of(entry), ..call }
     }
 
-    fn voted(&mut self, entry: &EntryView<'_>, event: Event) -> Option<Call> {
-        let Event { action, approval, approver, codes, counted, required, status, votes, .. } = event;
-        let mut call = self.take_linked(&approval)?;
-        let is_awaited = call.outcome == Outcome::Waiting && call.decision.effects.approval.as_ref() == Some(&approval);
+    fn voted(&mut self, entry: &EntryView<'_>, ballot: Ballot) -> Option<Call> {
+        let Ballot { approval, status, .. } = &ballot;
+        let mut call = self.take_linked(approval)?;
+        let is_awaited = call.outcome == Outcome::Waiting && call.decision.effects.approval.as_ref() == Some(approval);
         let end = match status.as_str() {
             "denied" => Some(Outcome::Refused),
             // A late vote is the only record of this expiry.
@@ -276,17 +215,11 @@ impl Tracker {
         if let Some(outcome) = end.filter(|_| is_awaited) {
             (call.outcome, call.ended, call.is_closed) = (outcome, Some(Position::of(entry)), true);
         }
-        if let Some(approval) = call.approvals.iter_mut().rfind(|known| known.id == approval) {
-            if counted {
-                (approval.agreed, approval.required) = (votes, required);
-            }
-            let (seq, time, payloads) = (entry.seq.0, entry.time, PayloadRef::of(entry));
-            approval.add(Vote { seq, time, approver, action, counted, status, codes, payloads });
-        }
+        call.add_vote(entry, ballot);
         Some(call)
     }
 
-    fn ended(&mut self, entry: &EntryView<'_>, event: &Event) -> Option<Call> {
+    fn ended(&mut self, entry: &EntryView<'_>, event: &Execution) -> Option<Call> {
         let mut call = self.take_named(event)?;
         call.outcome = match event.status.as_str() {
             "success" => Outcome::Success,
@@ -295,7 +228,7 @@ impl Tracker {
         };
         call.ended = Some(Position::of(entry));
         // A settlement follows the executor's report, and knows no duration.
-        call.duration_ms = call.duration_ms.or_else(|| event.duration_ms.parse().ok());
+        call.duration_ms = call.duration_ms.or(event.duration_ms);
         call.payloads.extend(PayloadRef::of(entry));
         Some(call)
     }
@@ -325,11 +258,7 @@ fn deadline(call: &Call) -> Option<Time> {
     Some(Time(expiry.max(call.time).0.saturating_add(EXPIRY_GRACE_MICROS)))
 }
 
-fn body<T: DeserializeOwned>(entry: &EntryView<'_>) -> Result<T, MalformedEntry> {
-    serde_json::from_str(entry.body).map_err(|error| MalformedEntry { seq: entry.seq.0, problem: error.to_string() })
-}
-
 /// A redemption or an outcome, unless the ledger rejected it.
-fn accepted(entry: &EntryView<'_>) -> Result<Option<Event>, MalformedEntry> {
-    Ok(Some(body::<Event>(entry)?).filter(|event| event.verdict == "allow"))
+fn accepted(entry: &EntryView<'_>) -> Result<Option<Execution>, MalformedEntry> {
+    Ok(Some(parse::<Execution>(entry)?).filter(|event| event.verdict == "allow"))
 }

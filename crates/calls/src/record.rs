@@ -6,12 +6,11 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use serde::{Deserialize, Serialize};
 
-use crate::approval::{Approval, Vote};
+use crate::approval::Approval;
 use crate::body::{ApprovalRequest, Ballot, Continuation, Execution};
 use crate::call::Call;
 use crate::decision::Decision;
 use crate::limits::{APPROVAL_MICROS_MAX, APPROVALS_PER_CALL_MAX, NAMES_PER_CALL_MAX, SUSPENSION_MICROS};
-use crate::outcome::Outcome;
 use crate::reference::{PayloadRef, Position};
 use crate::state::{CallState, Expiry};
 
@@ -117,29 +116,8 @@ impl CallRecord {
 
     /// A call before the first decision that was read. `earlier` is its id if that is not its first decision.
     pub(crate) fn new(entry: &EntryView<'_>, earlier: Option<&String>) -> CallRecord {
-        let call = Call {
-            id: entry.seq.0,
-            seq: entry.seq.0,
-            last_seq: entry.seq.0,
-            first_decision_id: earlier.cloned().unwrap_or_else(|| entry.event_id.to_string()),
-            decision_id: String::new(),
-            requested_at: entry.time,
-            time: entry.time,
-            tenant: entry.tenant.to_owned(),
-            run_id: String::new(),
-            decision: Decision::default(),
-            approvals: Vec::new(),
-            outcome: Outcome::Denied,
-            started: None,
-            ended: None,
-            duration_ms: None,
-            payloads: Vec::new(),
-            is_partial: earlier.is_some(),
-            is_closed: false,
-            is_evicted: false,
-        };
         CallRecord {
-            call,
+            call: Call::new(entry, earlier),
             state: CallState::Denied,
             expiry: None,
             start_by: None,
@@ -249,11 +227,11 @@ impl CallRecord {
     }
 
     pub(crate) fn voted(&mut self, entry: &EntryView<'_>, ballot: Ballot) {
-        let Ballot { action, approval, approver, codes, counted, expires, required, status, votes, .. } = ballot;
+        let Ballot { counted, expires, .. } = ballot;
         let payloads = PayloadRef::of(entry);
         let payload = |role: &str| payloads.iter().find(|payload| counted && payload.role == role).cloned();
-        if self.awaits(&approval) {
-            match (counted, status.as_str()) {
+        if self.awaits(&ballot.approval) {
+            match (counted, ballot.status.as_str()) {
                 (true, "denied") => self.end(entry, CallState::Refused, None),
                 (true, "used") => {
                     self.start_by = Some(expires.unwrap_or(self.voting_deadline().max(entry.time)));
@@ -274,20 +252,7 @@ impl CallRecord {
                 }
             }
         }
-        if let Some(approval) = self.call.approvals.iter_mut().rfind(|known| known.id == approval) {
-            if counted {
-                (approval.agreed, approval.required) = (votes, required);
-            }
-            let (seq, time) = (entry.seq.0, entry.time);
-            approval.add(Vote { seq, time, approver, action, counted, status, codes, payloads });
-        }
-    }
-
-    pub(crate) fn signed(&mut self, entry: &EntryView<'_>) {
-        let mut votes = self.call.approvals.iter_mut().flat_map(|approval| &mut approval.votes);
-        if let Some(vote) = votes.find(|vote| vote.seq + 1 == entry.seq.0) {
-            vote.payloads.extend(PayloadRef::of(entry));
-        }
+        self.call.add_vote(entry, ballot);
     }
 
     pub(crate) fn redeemed(&mut self, entry: &EntryView<'_>) {

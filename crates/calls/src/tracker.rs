@@ -118,7 +118,7 @@ impl CallTracker {
                 None
             }
             Body::Vote(ballot) => self.change(Key::Id(ballot.approval.clone()), |call| call.voted(entry, ballot)),
-            Body::VoteSigned(named) => self.change(Key::Id(named.approval), |call| call.signed(entry)),
+            Body::VoteSigned(named) => self.change(Key::Id(named.approval), |call| call.call.add_signature(entry)),
             Body::Answered(named) => {
                 self.change(Key::Id(named.approval), |call| call.answer = PayloadRef::of(entry).pop())
             }
