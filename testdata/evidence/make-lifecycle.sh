@@ -59,6 +59,7 @@ ask third '{"amount":5}' wire
 report suspended
 ask fourth '{"amount":6}'
 report suspended
+paused=$(now)
 assent kill-switch engage --tenant bank --agent agent
 until=$(now)
 assent kill-switch release --tenant bank --agent agent
@@ -70,5 +71,6 @@ evidence --run second "$out/run"
 evidence --until "$until" "$out/period"
 echo 'never ran with fewer than 1 approvers where amount >= 100' >assertions
 as iris report --tenant bank --until "$since" "$out/before"
+as iris report --tenant bank --until "$paused" "$out/paused"
 as iris report --tenant bank --since "$since" --until "$until" --assertions assertions "$out/report"
 cp dev/root.pub "$out"

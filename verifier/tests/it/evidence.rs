@@ -79,7 +79,11 @@ fn format_4_has_one_row_for_each_call_and_follows_it_into_other_runs() {
     let [run, period] = ["run", "period"].map(|name| Sample::load("lifecycle", name));
     let texts =
         ["1 on this page: 1 allowed after approval", "Which invoice?", "Invoice 7", "resumed its", "Verified; see"];
-    let rows = ["5 on this page", "withdrew the approval", "became void", "suspended and never resumed", " &rarr; "];
+    let totals =
+        "5 on this page: 1 allowed, 1 allowed after approval, 1 allowed with changes, 1 approved, 1 held for approval";
+    let first = period.proven().records.into_iter().find(|record| record.kind == "dare.policy.decision").unwrap();
+    assert!(period.page().contains(&format!("</thead>\n<tr><td><a href=\"#entry-{}\">", first.seq)));
+    let rows = [totals, "withdrew the approval", "became void", "suspended and never resumed", " &rarr; "];
     for (sample, texts) in [(run, texts), (period, rows)] {
         sample.expect(Verdict::Valid, "VALID: ");
         let page = sample.page();

@@ -65,9 +65,12 @@ fn format_2_counts_a_call_in_the_period_of_its_request_and_a_resumption_never() 
     expect(after.verify_report(&["--json"]), 22, &[r#""page_result":"holds""#, r#""examined":"3""#]);
     assert!(plain(&before.page()).contains("agent|1|0|0|0|0|1|0|"));
     let page = plain(&after.page());
-    for row in ["agent|4|1|1|1|0|1|0|", "wire -&gt; pay|1|", "\n3|0|1|0|0|0|0|", "pay|agent|Suspended|"] {
+    for row in ["agent|4|1|1|1|0|1|0|", "wire -&gt; pay|1|", "\n3|0|1|0|0|0|0|", "agent|Expired while suspended|"] {
         assert!(page.contains(row), "{row}\n{page}");
     }
+    let paused = Sample::load("lifecycle", "paused");
+    expect(paused.verify_report(&[]), 0, &["VALID: "]);
+    assert!(!page.contains("|Suspended|") && plain(&paused.page()).contains("pay|agent|Suspended|"));
 }
 
 #[test]

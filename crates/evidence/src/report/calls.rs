@@ -1,6 +1,6 @@
 //! The calls of a report, by the reading rules of its format.
 
-use assent_calls::{Call, CallRecord, CallState, CallTracker, MalformedEntry, Tracker};
+use assent_calls::{Call, CallRecord, CallTracker, MalformedEntry, Tracker};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 
@@ -25,12 +25,7 @@ impl From<Call> for Counted {
 
 impl From<CallRecord> for Counted {
     fn from(record: CallRecord) -> Counted {
-        let column = match (record.state, Column::of(&record)) {
-            (CallState::Refused, _) => Column::NotApproved,
-            (CallState::Denied, column) | (_, column @ Column::Unenforced) => column,
-            _ if record.granted_approval().is_some() => Column::Approved,
-            (_, column) => column,
-        };
+        let column = Column::of_record(&record);
         let tool = match (record.decision.tool.as_str(), record.effective_tool()) {
             (requested, ran) if requested == ran => ran.to_owned(),
             (requested, ran) => format!("{requested} -> {ran}"),

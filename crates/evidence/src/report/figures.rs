@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use assent_calls::{Call, Position};
+use assent_calls::{Call, CallRecord, CallState, Position};
 
 use super::calls::Counted;
 use super::changes::{Changes, short_version};
@@ -35,6 +35,16 @@ impl Column {
             _ if decision.effects.approved_by.is_some() => Column::Approved,
             "compute" => Column::Changed,
             _ => Column::Allowed,
+        }
+    }
+
+    /// The class in `report/2` and `evidence/4`, where votes after the latest decision count too.
+    pub fn of_record(record: &CallRecord) -> Column {
+        match (record.state, Column::of(record)) {
+            (CallState::Refused, _) => Column::NotApproved,
+            (CallState::Denied, column) | (_, column @ Column::Unenforced) => column,
+            _ if record.granted_approval().is_some() => Column::Approved,
+            (_, column) => column,
         }
     }
 
@@ -77,6 +87,8 @@ pub struct Intent {
     pub executor: String,
     pub is_reported_unknown: bool,
     pub is_suspended: bool,
+    /// Whether it was suspended and cannot be resumed.
+    pub is_expired: bool,
 }
 
 /// Redemptions and reported outcomes.
@@ -193,6 +205,11 @@ impl Executions {
         }
     }
 
+    /// Takes over a call's state, which can change without an entry about the call.
+    pub fn follow(&mut self, call: &CallRecord) {
+        self.open.entry(call.seq).and_modify(|intent| intent.is_expired = call.state == CallState::Expired);
+    }
+
     fn add_suspension(&mut self, record: &Record) {
         let Some(decision) = record.accepted_decision() else { return self.rejected_reports += 1 };
         self.open.entry(decision).and_modify(|intent| intent.is_suspended = true);
@@ -219,6 +236,7 @@ impl Executions {
             executor: record.text("redeemer").to_owned(),
             is_reported_unknown: false,
             is_suspended: false,
+            is_expired: false,
         };
         self.open.insert(decision, intent);
         if self.open.len() > NAMES_MAX {

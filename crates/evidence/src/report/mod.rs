@@ -24,6 +24,7 @@ pub use assertion::{
     Arguments, Assertion, AssertionError, AssertionResult, Cause, EntryList, Quote, Stage, Status, WantedPayload,
     parse_assertions,
 };
+pub(crate) use figures::Column;
 pub use period::{calendar_name, calendar_period};
 pub use reporter::{Report, Reporter};
 pub use statement::ReportStatement;

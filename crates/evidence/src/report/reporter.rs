@@ -1,6 +1,6 @@
 //! Folds a report's chain files into its figures, assertion results and page.
 
-use assent_calls::{Body, MalformedEntry};
+use assent_calls::{Body, CallTracker, MalformedEntry};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_ledger::json::Value;
@@ -53,6 +53,8 @@ pub struct Reporter {
     chain: Chain,
     /// Only the calls that involve an approval, because only they are decided more than once.
     approvals: Calls,
+    /// In `report/2`: all calls, to find the suspended ones that become void.
+    states: CallTracker,
     figures: Figures,
     checker: Checker,
     /// The position from which decisions were given to the checker.
@@ -67,6 +69,7 @@ impl Reporter {
             selector: statement.common.selector.clone(),
             chain: Chain::default(),
             approvals: Calls::new(format),
+            states: CallTracker::default(),
             figures: Figures { is_v2: format != PageFormat::ReportV1, ..Figures::default() },
             format,
             checker: Checker::new(&statement.assertions, added),
@@ -94,6 +97,9 @@ impl Reporter {
         }
         if is_within {
             self.figures.kinds.add(&[entry.kind], &[1]);
+        }
+        if self.figures.is_v2 {
+            self.states.apply(entry).map_err(malformed)?.iter().for_each(|call| self.figures.executions.follow(call));
         }
         if entry.kind == kind::DECISION {
             return self.add_decision(entry).map_err(malformed);

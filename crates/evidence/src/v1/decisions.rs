@@ -76,12 +76,20 @@ impl<'a> Decisions<'a> {
                 record.effect("resumes").is_some()
                     && self.states.as_ref().is_some_and(|all| !all.contains_key(&record.seq))
             };
-            return decisions()
-                .filter(|record| !self.superseded.contains_key(&record.seq) && !resumes(record))
-                .collect();
+            let mut calls: Vec<_> =
+                decisions().filter(|record| !self.superseded.contains_key(&record.seq) && !resumes(record)).collect();
+            if self.states.is_some() {
+                calls.sort_by_key(|record| self.call(record).map_or(record.seq, |call| call.id));
+            }
+            return calls;
         }
         let replaced: BTreeSet<&str> = decisions().map(|record| record.effect_text("replaces")).collect();
         decisions().filter(|record| !replaced.contains(&*record.event_id)).collect()
+    }
+
+    /// In `evidence/4`: the call whose last decision this is.
+    pub fn call(&self, record: &Record) -> Option<&CallRecord> {
+        self.states.as_ref()?.get(&record.seq)
     }
 
     /// Who replaced a decision's arguments, unless it can only have been the policy.

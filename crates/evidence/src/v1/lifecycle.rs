@@ -6,6 +6,7 @@ use super::decisions::Decisions;
 use super::events::{self, Headline, PEOPLE, caller};
 use super::html::{Facts, value};
 use crate::record::{Record, items, kind};
+use crate::report::Column;
 
 /// Like [`events::describe`], with the entries of kernel version 13.
 pub fn describe(record: &Record, decisions: &Decisions<'_>, facts: &mut Facts) -> Headline {
@@ -56,6 +57,15 @@ pub fn label(role: &str) -> Option<&'static str> {
         "end_user" => Some("The end user, as stated by the caller"),
         "question" => Some("The approver&#39;s question"),
         "answer" => Some("The agent&#39;s answer"),
+        _ => None,
+    }
+}
+
+/// A call's class in a report, if votes have made it differ from that of its last decision.
+pub fn voted_class(call: &CallRecord) -> Option<&'static str> {
+    match (Column::of_record(call), Column::of(call)) {
+        (Column::Approved, Column::NotApproved | Column::Denied) => Some("approved"),
+        (Column::NotApproved, _) => Some("held for approval"),
         _ => None,
     }
 }

@@ -19,7 +19,7 @@ pub fn html(selector: &Selector, scope: &Scope<'_>, decisions: &Decisions<'_>, p
     facts
         .add("Period", period(selector))
         .add("Entries", entries(&scope.timeline))
-        .add("Tool calls", call_totals(&calls))
+        .add("Tool calls", call_totals(&calls, decisions))
         .add("Approvers&#39; votes", votes(&scope.timeline, decisions.is_v1))
         .add("Missing content", missing(page));
     format!(
@@ -48,15 +48,16 @@ fn entries(timeline: &[&Record]) -> String {
     }
 }
 
-fn decision(record: &Record) -> String {
+fn decision(record: &Record, decisions: &Decisions<'_>) -> String {
     let unenforced = if is_unenforced(record) { " (policy not enforced)" } else { "" };
-    format!("{}{unenforced}", verdict(record, "effective"))
+    let class = decisions.call(record).and_then(lifecycle::voted_class);
+    format!("{}{unenforced}", class.unwrap_or(verdict(record, "effective")))
 }
 
-fn call_totals(calls: &[&Record]) -> String {
+fn call_totals(calls: &[&Record], decisions: &Decisions<'_>) -> String {
     let mut totals = BTreeMap::<String, usize>::new();
     for call in calls {
-        *totals.entry(decision(call)).or_default() += 1;
+        *totals.entry(decision(call, decisions)).or_default() += 1;
     }
     let totals: Vec<String> = totals.iter().map(|(decision, number)| format!("{number} {decision}")).collect();
     if calls.is_empty() {
@@ -148,7 +149,8 @@ fn table(calls: &[&Record], timeline: &[&Record], decisions: &Decisions<'_>) -> 
     }
     let outcomes = outcomes(timeline);
     let row = |call: &&Record| {
-        let tracked = decisions.states.as_ref().and_then(|states| states.get(&call.seq));
+        let tracked = decisions.call(call);
+        let (seq, requested_at) = tracked.map_or((call.seq, call.time), |call| (call.id, call.requested_at));
         let outcome = match tracked {
             Some(tracked) => lifecycle::afterwards(tracked),
             None => outcomes.get(&*call.event_id).or_else(|| outcomes.get(call.effect_text("approval"))).copied(),
@@ -159,12 +161,11 @@ fn table(calls: &[&Record], timeline: &[&Record], decisions: &Decisions<'_>) -> 
         let nothing = if call.text("effective") == "deny" { "&ndash;" } else { "nothing on this page" };
         format!(
             "<tr><td><a href=\"#entry-{seq}\">{seq}</a></td><td>{}</td><td>{}<br>{}</td><td><strong>{}</strong></td><td>{}</td></tr>\n",
-            time(call.time),
+            time(requested_at),
             caller(call),
             value(call.text("tool")) + &other.unwrap_or_default(),
-            decision(call),
+            decision(call, decisions),
             outcome.unwrap_or(nothing),
-            seq = call.seq,
         )
     };
     format!(

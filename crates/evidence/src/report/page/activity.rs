@@ -128,6 +128,7 @@ pub fn executions(executions: &Executions) -> String {
     for intent in open.values().take(LISTED_ROWS_MAX) {
         let state = match (intent.is_reported_unknown, intent.is_suspended) {
             (true, _) => "Reported as unknown",
+            _ if intent.is_expired => "Expired while suspended",
             (_, true) => "Suspended",
             _ => "No outcome reported",
         };
