@@ -85,6 +85,15 @@ impl CallRecord {
         self.started.is_some() || self.resumptions > 0 || self.outcome.has_started()
     }
 
+    /// Whether it has started and an administrator can still record its outcome. A suspended call that is void can be settled until its deadline.
+    pub fn can_be_settled(&self) -> bool {
+        match self.state {
+            CallState::Running | CallState::Suspended | CallState::Unknown => !self.is_closed,
+            CallState::Expired => self.has_started() && !self.is_closed,
+            _ => false,
+        }
+    }
+
     /// The arguments that the agent sent.
     pub fn requested_arguments(&self) -> Option<&PayloadRef> {
         self.payload("input")

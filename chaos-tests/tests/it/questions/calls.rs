@@ -151,6 +151,9 @@ async fn every_command_tells_the_same_story_of_one_call() {
     );
 
     desk.approve(&other).await;
+    let unstarted = desk.json("ann", "approval list --status approved").await;
+    assert!(matches!(&unstarted[..], [one] if one["approval_id"] == withdrawn && one["status"] == "used"));
+    assert!(desk.ok("ann", &format!("approval show {withdrawn}")).await.out.contains("approved, not started"));
     desk.ok("ann", &format!("approval resolve {withdrawn} deny")).await;
     assert_eq!(expect(&other, "lee", ["refused", "refused", "denied"]).await["approved_by"], json!([]));
     let erased = ask("mustermann").await;
@@ -160,4 +163,32 @@ async fn every_command_tells_the_same_story_of_one_call() {
         [&call["outcome"], &call["expiry"], &call["end_user"]],
         [&json!("expired"), &json!("void"), &Value::Null]
     );
+    let status = format!("status {}", text(&erased["request_id"]));
+    assert!(desk.ok("agent", &format!("{status} --subject {SUBJECT}")).await.out.contains(" expired: "));
+    assert!(desk.ok("auditor", &status).await.err.contains("only the credential or subject that sent"));
+    for (format, heading, cell) in [("csv", ",end_user", r#","'4711""#), ("table", "END USER", " 4711")] {
+        let listed = desk.ok("auditor", &format!("calls --format {format}")).await.out;
+        assert!(listed.lines().zip([heading, cell]).all(|(line, end)| line.ends_with(end)), "{listed}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_suspended_call_needs_settlement_once_it_cannot_resume() {
+    let desk = Desk::start("question-suspensions").await;
+    let mut ids = Vec::new();
+    for (tool, arguments) in [("note", "{}"), ("pay", r#"{"amount": 1, "to": "gone"}"#), ("pay", r#"{"amount": 2}"#)] {
+        let call = desk.call("a", tool, arguments).await;
+        let (id, seq) = (text(&call["decision_id"]), text(&call["seq"]));
+        desk.ok("agent", &format!("complete {id} --seq {seq} --status suspended")).await;
+        ids.push((id.to_owned(), format!("`assent intents settle {id} --seq {seq} --status failure`")));
+    }
+    desk.ok("admin", "kill-switch engage --tenant acme --tool note").await;
+    desk.ok("admin", "payload erase --tenant acme --matching gone --receipt r --yes").await;
+    for (id, command) in &ids {
+        assert!(desk.ok("auditor", &format!("calls show {id}")).await.out.contains(command), "{command}");
+    }
+    let settled = desk.json("admin", "intents settle --all --unreported-for 0s --status failure").await;
+    assert_eq!(settled[0]["settled"], json!([ids[0].0, ids[1].0]));
+    let calls = desk.json("auditor", "calls").await;
+    assert_eq!(calls.iter().map(|call| text(&call["state"])).collect::<Vec<_>>(), ["failure", "failure", "suspended"]);
 }

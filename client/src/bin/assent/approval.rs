@@ -17,7 +17,7 @@ use crate::shell::operand;
 /// Approval commands.
 #[derive(Debug, Subcommand)]
 pub enum Approval {
-    /// List approvals; `--status pending` lists those that wait for a vote
+    /// List approvals; `--status pending` lists those that wait for a vote, and `--status approved` those that can be withdrawn
     List(ListArgs),
     /// Show an approval with the call's arguments
     Show {

@@ -278,6 +278,12 @@ pub async fn status(context: &Context, args: StatusArgs) -> Result<(), CliError>
             return Err(ClientError::Protocol("the status has no state".to_owned()).into());
         }
     };
+    if state == "unknown" && !context.out().is_json() {
+        warn(
+            "note: only the credential or subject that sent a request can ask for its status, for up to 24 hours. With a tenant-wide \
+             credential, add --subject; `assent calls` shows the state of every call.",
+        );
+    }
     let now = match &decision {
         Some(decision) => Some(standing::of(context, &client, decision).await),
         None => None,

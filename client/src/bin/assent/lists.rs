@@ -151,15 +151,6 @@ pub async fn all_bundles(
     all(request, async |request| page(request).await.map(|page| (page.bundles, page.next_after))).await
 }
 
-/// The executions of the credential's tenant that started and have no known outcome.
-pub async fn started_intents(context: &Context, client: &Client) -> Result<Vec<v1::IntentInfo>, CliError> {
-    let request = v1::ListRequest { status: "redeemed".to_owned(), ..Default::default() };
-    all(request, async |request| {
-        client.intents(request, context.deadline()).await.map(|page| (page.intents, page.next_after))
-    })
-    .await
-}
-
 /// Runs.
 pub async fn runs(context: &Context, args: ListArgs) -> Result<(), CliError> {
     let args = args.among(&["normal", "restricted", "quarantined", "closed"])?;
@@ -184,18 +175,23 @@ pub async fn runs(context: &Context, args: ListArgs) -> Result<(), CliError> {
 
 /// Approvals.
 pub async fn approvals(context: &Context, args: ListArgs) -> Result<(), CliError> {
-    let args = args.among(&["pending", "used", "denied", "expired", "void"])?;
+    let mut args = args.among(&["pending", "approved", "used", "denied", "expired", "void"])?;
+    // The node lists an approval as used from its last vote on.
+    let only_unstarted = args.status == "approved";
+    if only_unstarted {
+        "used".clone_into(&mut args.status);
+    }
     let deadline = context.deadline();
     let page = |client: Client, request| async move { client.approvals(request, deadline).await };
     let row = |approval: v1::ApprovalInfo| {
-        let value = approval_json(&approval);
+        let (value, status) = (approval_json(&approval), status_text(&approval));
         let signed = if approval.signatures_required { " signed" } else { "" };
         let votes = format!("{} of {}{signed}", approval.agreed.len(), approval.required);
         let inputs = String::from_utf8_lossy(&approval.inputs).into_owned();
         let inputs = beginning(inputs, &approval.approval_id);
         let cells = vec![
             approval.approval_id,
-            if approval.start_by.is_empty() { approval.status } else { "used (not started)".to_owned() },
+            status,
             approval.tool,
             if approval.end_user.is_empty() {
                 approval.subject
@@ -210,8 +206,16 @@ pub async fn approvals(context: &Context, args: ListArgs) -> Result<(), CliError
         Row { cells, value }
     };
     let heading = ["APPROVAL", "STATUS", "TOOL", "SUBJECT", "AGREED", "ROLES", "EXPIRES", "ARGUMENTS"];
-    let rows = |page: v1::ApprovalsResponse| (page.approvals.into_iter().map(row).collect(), page.next_after);
+    let rows = |page: v1::ApprovalsResponse| {
+        let wanted = page.approvals.into_iter().filter(|approval| !only_unstarted || !approval.start_by.is_empty());
+        (wanted.map(row).collect(), page.next_after)
+    };
     show(context, args, &heading, page, rows).await
+}
+
+/// An approval's status for people.
+fn status_text(approval: &v1::ApprovalInfo) -> String {
+    if approval.start_by.is_empty() { approval.status.clone() } else { "approved, not started".to_owned() }
 }
 
 /// As much of a long text as has room in a table.
@@ -296,7 +300,7 @@ pub fn approval_text(found: &v1::ApprovalInfo) -> String {
     let any = |list: &[String], none: &str| if list.is_empty() { none.to_owned() } else { list.join(", ") };
     let mut pairs = vec![
         ("approval", found.approval_id.clone()),
-        ("status", found.status.clone()),
+        ("status", status_text(found)),
         ("tool", format!("{} in {}", found.tool, found.environment)),
         ("requested by", [&[found.subject.clone()][..], &found.on_behalf_of[..]].concat().join(" for ")),
         ("run", found.run_id.clone()),

@@ -26,7 +26,7 @@ pub struct SettleArgs {
     /// Sequence number of the decision's entry
     #[arg(long, conflicts_with = "all")]
     seq: Option<u64>,
-    /// Settle every selected call that was reported as unknown or has run too long without a report
+    /// Settle every selected call that was reported as unknown, has run too long without a report, or is suspended and cannot resume
     #[arg(long)]
     all: bool,
     #[command(flatten)]
@@ -123,15 +123,27 @@ async fn settle_all(history: &History<'_>, args: &SettleArgs) -> Result<ExitCode
     Ok(if settled.len() == calls.len() { ExitCode::SUCCESS } else { ExitCode::from(NOT_ALLOWED) })
 }
 
-/// The selected calls without an outcome, except those that may still be running.
+/// The selected calls without an outcome, except those that may still be running or resume.
 async fn unsettled(history: &History<'_>, args: &SettleArgs) -> Result<Vec<CallRecord>, CliError> {
-    let started = lists::started_intents(history.context, &history.client).await?;
+    let started = started_intents(history.context, &history.client).await?;
     let started: BTreeSet<u64> = started.iter().map(|intent| intent.seq).collect();
     let Some(oldest) = started.first() else { return Ok(Vec::new()) };
     let mut calls = history.open_from(*oldest).await?;
     calls.retain(|call| {
-        let is_over = call.state == CallState::Unknown || call.time <= args.unreported_for;
+        let is_over = match call.state {
+            CallState::Running => call.time <= args.unreported_for,
+            state => state != CallState::Suspended,
+        };
         is_over && started.contains(&call.seq) && args.selection.admits(call)
     });
     Ok(calls)
+}
+
+/// The executions of the credential's tenant that started and have no known outcome, including suspended ones.
+pub async fn started_intents(context: &Context, client: &Client) -> Result<Vec<v1::IntentInfo>, CliError> {
+    lists::all(v1::ListRequest::default(), async |request| {
+        let page = client.intents(request, context.deadline()).await?;
+        Ok((page.intents.into_iter().filter(|intent| !intent.redeemer.is_empty()).collect(), page.next_after))
+    })
+    .await
 }

@@ -33,7 +33,7 @@ const HEADING: [&str; 19] = [
 /// Digits that a spreadsheet shows without rounding or an exponent.
 const DIGITS_MAX: usize = 11;
 
-/// The columns after the fixed ones.
+/// The columns before the last one, `end_user`.
 #[derive(Debug, Default)]
 pub struct ArgumentColumns {
     /// One for each path.
@@ -52,12 +52,18 @@ impl ArgumentColumns {
 pub fn print_heading(out: Out, columns: &ArgumentColumns) -> Result<(), CliError> {
     let mark = if io::stdout().is_terminal() { "" } else { "\u{feff}" };
     let extra = columns.paths.iter().map(|path| text(&format!("arguments.{path}")));
-    let cells =
-        HEADING.map(str::to_owned).into_iter().chain(extra).chain(columns.whole.then(|| "arguments".to_owned()));
+    let last = columns.whole.then_some("arguments").into_iter().chain(["end_user"]).map(str::to_owned);
+    let cells = HEADING.map(str::to_owned).into_iter().chain(extra).chain(last);
     print(out, mark, &cells.collect::<Vec<_>>())
 }
 
-pub fn print_row(out: Out, call: &CallRecord, columns: &ArgumentColumns, arguments: &Content) -> Result<(), CliError> {
+pub fn print_row(
+    out: Out,
+    call: &CallRecord,
+    columns: &ArgumentColumns,
+    arguments: &Content,
+    end_user: &Content,
+) -> Result<(), CliError> {
     let decision = &call.decision;
     let votes = counted_votes(call).map(|vote| format!("{} {} {}", vote.approver, vote.action, vote.time));
     let mut cells = vec![call.id.to_string(), call.time.to_string(), call.requested_at.to_string()];
@@ -91,6 +97,7 @@ pub fn print_row(out: Out, call: &CallRecord, columns: &ArgumentColumns, argumen
         Content::Bytes(_) => text(&plain_json(&arguments.to_json())),
         other => text(&other.text()),
     }));
+    cells.push(text(&end_user.text()));
     print(out, "", &cells)
 }
 

@@ -130,6 +130,12 @@ fn next_command(call: &CallRecord) -> Option<String> {
             "`assent intents settle {} --seq {} --status success` if it had its effect, otherwise failure",
             call.decision_id, call.seq
         )),
+        CallState::Suspended | CallState::Expired if call.can_be_settled() => Some(format!(
+            "{}`assent intents settle {} --seq {} --status failure` ends it if it had no effect, which permits a retry",
+            if call.state == CallState::Suspended { "the agent resumes it by repeating it; " } else { "" },
+            call.decision_id,
+            call.seq
+        )),
         _ => None,
     }
 }

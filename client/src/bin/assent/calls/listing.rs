@@ -12,8 +12,21 @@ use super::limits::{BATCH_CALLS_MAX, CELL_CHARS_MAX};
 use super::payloads::{REPLACEMENT, with_contents};
 use crate::output::{CliError, Out, plain};
 
-const HEADING: [&str; 11] =
-    ["ID", "TIME", "AGENT", "ENVIRONMENT", "TOOL", "ARGUMENTS", "VERDICT", "RULE", "APPROVER", "OUTCOME", "DURATION"];
+/// The last column appears with the first call that has an end user.
+const HEADING: [&str; 12] = [
+    "ID",
+    "TIME",
+    "AGENT",
+    "ENVIRONMENT",
+    "TOOL",
+    "ARGUMENTS",
+    "VERDICT",
+    "RULE",
+    "APPROVER",
+    "OUTCOME",
+    "DURATION",
+    "END USER",
+];
 
 type Row = [String; HEADING.len()];
 
@@ -31,13 +44,15 @@ pub struct Listing {
     /// The paths of the arguments that a table shows first.
     leading: Vec<String>,
     has_heading: bool,
+    /// The number of columns in the table's latest heading.
+    columns: usize,
     widths: [usize; HEADING.len()],
 }
 
 impl Listing {
     pub fn new(layout: Layout, leading: Vec<String>) -> Self {
         let out = Out::new(matches!(layout, Layout::JsonLines));
-        Listing { layout, out, leading, has_heading: false, widths: Default::default() }
+        Listing { layout, out, leading, has_heading: false, columns: 0, widths: Default::default() }
     }
 
     /// Prints calls.
@@ -63,11 +78,12 @@ impl Listing {
                 Layout::Csv(columns) => {
                     let wanted = each(calls, |call| call.arguments().filter(|_| !columns.is_empty()));
                     let arguments = history.contents(wanted).await?;
+                    let users = history.contents(each(calls, CallRecord::end_user)).await?;
                     if !std::mem::replace(&mut self.has_heading, true) {
                         csv::print_heading(self.out, columns)?;
                     }
-                    for (call, arguments) in calls.iter().zip(&arguments) {
-                        csv::print_row(self.out, call, columns, arguments)?;
+                    for ((call, arguments), user) in calls.iter().zip(&arguments).zip(&users) {
+                        csv::print_row(self.out, call, columns, arguments, user)?;
                     }
                 }
             }
@@ -84,20 +100,26 @@ impl Listing {
         }
     }
 
-    /// The table's lines for some calls; the first ones come with the heading.
+    /// The table's lines for some calls; the first ones, and those that add a column, come with the heading.
     pub async fn lines(&mut self, history: &History<'_>, calls: &[CallRecord]) -> Result<Vec<String>, CliError> {
         if calls.is_empty() {
             return Ok(Vec::new());
         }
         let arguments = history.contents(each(calls, |call| call.arguments())).await?;
-        let heading = (!std::mem::replace(&mut self.has_heading, true)).then(|| HEADING.map(str::to_owned));
+        let users = history.contents(each(calls, CallRecord::end_user)).await?;
+        let needed = HEADING.len() - usize::from(calls.iter().all(|call| call.end_user().is_none()));
+        let heading = (needed > self.columns).then(|| HEADING.map(str::to_owned));
+        self.columns = self.columns.max(needed);
+        let body = calls.iter().zip(&arguments).zip(&users);
         let body =
-            calls.iter().zip(&arguments).map(|(call, arguments)| row(call, brief(&arguments.text(), &self.leading)));
+            body.map(|((call, arguments), user)| row(call, brief(&arguments.text(), &self.leading), &user.text()));
         let rows: Vec<Row> = heading.into_iter().chain(body).collect();
         for row in &rows {
             self.widths.iter_mut().zip(row).for_each(|(width, cell)| *width = cell.chars().count().max(*width));
         }
-        let line = |row: &Row| row.iter().zip(self.widths).map(|(cell, width)| format!("{cell:<width$}  ")).collect();
+        let line = |row: &Row| {
+            row.iter().zip(self.widths).take(self.columns).map(|(cell, width)| format!("{cell:<width$}  ")).collect()
+        };
         Ok(rows.iter().map(line).map(|line: String| line.trim_end().to_owned()).collect())
     }
 }
@@ -109,7 +131,7 @@ fn each<'a>(
     calls.iter().map(|call| (call, payload(call))).collect()
 }
 
-fn row(call: &CallRecord, arguments: String) -> Row {
+fn row(call: &CallRecord, arguments: String, end_user: &str) -> Row {
     let time = call.requested_at.to_string();
     let approval = call.approval().filter(|_| call.state != CallState::Refused);
     let approvers = approval.map(Approval::approvers).unwrap_or_default();
@@ -125,6 +147,7 @@ fn row(call: &CallRecord, arguments: String) -> Row {
         approvers.join(", "),
         call.state.outcome_name().to_owned(),
         display::duration(call),
+        end_user.to_owned(),
     ];
     cells.map(|text| cell(&text))
 }

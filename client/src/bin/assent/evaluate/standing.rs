@@ -56,7 +56,8 @@ impl Standing {
         let until = call.deadline().map(|until| format!(" until {until}")).unwrap_or_default();
         let what = match state {
             "waiting" => format!("waiting for approval{until}, approval {}", self.approval()),
-            "redeemed" => "redeemed, no outcome was reported yet".to_owned(),
+            "redeemed" => "running: redeemed, no outcome was reported yet".to_owned(),
+            "denied" => format!("{}: {why}", call.state.name()),
             _ if call.state == CallState::Approved => format!("approved{until}"),
             "replaced" => format!("allowed as a replacement call{until}"),
             _ if why.is_empty() => format!("{state}{until}"),

@@ -145,7 +145,7 @@ async fn environments(context: &Context, client: &Client, node: &LocalNode) -> R
     let active = lists::all_bundles(context, client, LocalNode::TENANT).await?;
     let hash = |bundle: &v1::ActiveBundleInfo| bundle.bundle_hash.as_ref().try_into().ok().map(Hash);
     let sources = bundle::sources(context, client, LocalNode::TENANT, active.iter().filter_map(hash).collect()).await?;
-    let (started, agent) = (lists::started_intents(context, client).await?, node.client().await?);
+    let (started, agent) = (crate::settlement::started_intents(context, client).await?, node.client().await?);
     let mut environments = Vec::new();
     for bundle in active {
         let summary = hash(&bundle).and_then(|hash| Summary::of(sources.get(&hash)?));
@@ -155,7 +155,10 @@ async fn environments(context: &Context, client: &Client, node: &LocalNode) -> R
         environments.push(Environment {
             mode: summary.map_or("unknown", |summary| summary.mode),
             hidden_tools: hidden.await?,
-            unsettled: started.iter().filter(|intent| intent.environment == name).count(),
+            unsettled: started
+                .iter()
+                .filter(|intent| intent.environment == name && intent.status != "suspended")
+                .count(),
             name,
         });
     }
