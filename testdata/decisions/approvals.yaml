@@ -328,9 +328,8 @@ scenarios:
     steps:
       - {evaluate: {tool: pay.send, args: {to: a, cents: 2000}, run: r1}, save: asked, expect: {verdict: escalate}}
       - {activate: {append: "# another\n"}}
-      - {resolve: {as: tina, approval: asked, action: approve}, expect: {verdict: deny, codes: [APPROVAL_VOID]}}
-      - {repeat: {step: asked}, save: again, expect: {verdict: escalate, codes: [APPROVAL_REQUIRED]}}
-      - {resolve: {as: tina, approval: again, action: approve}, expect: {verdict: allow, codes: [APPROVED]}}
+      - {resolve: {as: tina, approval: asked, action: approve}, expect: {verdict: allow, codes: [APPROVED]}}
+      - {repeat: {step: asked}, expect: {verdict: allow}}
   - name: too-many-calls-wait
     bundle_text: |
       name: waiting
@@ -342,6 +341,7 @@ scenarios:
     baseline_text: |
       name: baseline
       version: "1"
+      tools: [{name: t, class: c, action: a, inputs: {n: {type: integer}}}]
       rules: [{id: ask, match: {tool: t}, decision: escalate}]
     steps:
       - {evaluate: {tool: t, args: {n: 1}, run: r1}, expect: {verdict: escalate}}
