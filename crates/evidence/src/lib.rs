@@ -18,7 +18,6 @@ mod v1;
 
 use std::collections::BTreeMap;
 
-pub use assent_calls::is_hidden;
 pub use error::EvidenceError;
 pub use links::DecisionLinks;
 pub use proven::{Proven, cosignature_claim, file_bytes_max, salts_file};
@@ -33,6 +32,11 @@ pub const PAGE: &str = "index.html";
 pub const FORMAT_ELEMENT: &str = "<meta name=\"generator\"";
 /// Maximum number of entries and payloads in a directory. The signed list has to fit in one note.
 pub const FILES_MAX: usize = 7_000;
+
+/// Whether a character has to be shown by its code point; see [`assent_calls::is_hidden`].
+pub const fn is_hidden(c: char) -> bool {
+    assent_calls::is_hidden(c)
+}
 
 /// File contents by path relative to the directory.
 pub type Files = BTreeMap<String, Vec<u8>>;
