@@ -66,7 +66,7 @@ pub async fn show(person: Person, Path(id): Path<String>, Query(query): Query<Te
     let info = lookup::approval(&person.client, &tenant, &id).await?;
     let (run, history, policy) = tokio::try_join!(
         lookup::run(&person.client, &tenant, &info.run_id),
-        async { History::read(&person.client, &tenant, &info).await.map_err(ApiError::from) },
+        async { History::read(&person.client, &tenant, &info, false).await.map_err(ApiError::from) },
         read_policy(voter.as_ref().unwrap_or(&person), &tenant, &id),
     )?;
     let (outcome, opened) = (history.outcome(&info), history.opened.as_ref());

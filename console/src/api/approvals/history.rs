@@ -37,7 +37,13 @@ pub struct History {
 
 impl History {
     /// Reads the request's run, and the run in which the call started if that is another one. A tenant can have too many entries to read all.
-    pub async fn read(client: &Client, tenant: &str, info: &v1::ApprovalInfo) -> Result<History, ClientError> {
+    /// `has_voted` says that `info` was read before a vote.
+    pub async fn read(
+        client: &Client,
+        tenant: &str,
+        info: &v1::ApprovalInfo,
+        has_voted: bool,
+    ) -> Result<History, ClientError> {
         let (mut history, id) = (History::default(), &info.approval_id);
         let Some(from_seq) = requested_at(client, tenant, info).await? else { return Ok(history) };
         let of_run =
@@ -49,7 +55,7 @@ impl History {
             let after = |history: &History| history.call.as_ref().map_or(from_seq, |call| call.last_seq + 1);
             let votes = v1::EntriesRequest { r#type: kind::VOTE.to_owned(), from_seq: after(&history), ..rest.clone() };
             history.follow(client, votes, id, is_closed).await?;
-            if info.start_by.is_empty() {
+            if info.start_by.is_empty() && !has_voted {
                 return Ok(history);
             }
             rest.from_seq = after(&history);

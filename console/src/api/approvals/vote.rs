@@ -83,7 +83,7 @@ pub async fn cast(
     // A late vote changes nothing, so the call's history does not describe its effect.
     let is_late = detail(&ruling, "counted") != Some("true") && detail(&ruling, "status") != Some("void");
     // The vote is recorded, so a failed read must not be reported as its failure.
-    let history = if is_late { None } else { History::read(&voter.client, &tenant, &info).await.ok() };
+    let history = if is_late { None } else { History::read(&voter.client, &tenant, &info, true).await.ok() };
     Ok(Json(describe(action, &ruling, &history.unwrap_or_default())))
 }
 
