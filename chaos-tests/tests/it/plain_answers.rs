@@ -65,7 +65,7 @@ async fn answers_say_what_is_so() {
         let listed = play.ok("State.Approvals", who, json!({"status": "pending"})).await;
         assert_eq!(listed["approvals"][0]["inputs"], seen, "{who}: {listed}");
     }
-    let (tenant, source) = (play.own(), format!("{BUNDLE}\n# another one\n"));
+    let (tenant, source) = (play.own(), BUNDLE.replace("required: 1", "required: 2"));
     let offered = play.ok("Admin.OfferBundle", "admin", json!({"tenant": tenant, "source": source})).await;
     let activate = json!({"tenant": tenant, "environment": "prod", "bundle_hash": offered["bundle_hash"]});
     play.ok("Admin.ActivateBundle", "admin", activate).await;

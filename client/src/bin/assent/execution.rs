@@ -107,7 +107,7 @@ pub struct CompleteArgs {
 /// Commands about outstanding decisions.
 #[derive(Debug, Subcommand)]
 pub enum Intents {
-    /// List open decisions; states: waiting (not redeemed), redeemed (outcome not known), void (open when the ledger was restored)
+    /// List open decisions; states: waiting (not redeemed), redeemed (outcome not known), suspended, void (cannot start or resume)
     List(ListArgs),
     /// Record the outcome of a call whose executor crashed or reported `unknown`
     Settle(SettleArgs),
