@@ -26,7 +26,7 @@ principals:
         lease: {required: true}
         constraints: {arguments: [{argument: amount, op: "<=", value: 9}]}
 contract:
-  - {id: small, tools: [pay], require: [{argument: amount, op: "<=", value: 9}, {sum: amount, per: day, op: "<=", value: 99}]}
+  - {id: small, tools: [pay], require: [{argument: amount, op: "<=", value: 9}, {sum: amount, per: day, op: "<=", value: 99, negative: ignore}]}
 rules:
   - {id: ask, layer: project, match: {taint_sources: [web], taint_scope: run}, decision: escalate, approval: {required: 1}}
   - {id: less, match: {parameters: {amount: {min: 5}}}, decision: compute, compute: {set: {amount: 4}}}

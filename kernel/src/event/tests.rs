@@ -428,7 +428,11 @@ fn the_effects_json_is_frozen() {
         json(of_version_12),
         r#"{"acts":true,"in_burst":true,"refusal":{"approval":"a-0","entry":"4","expires":"6"}}"#
     );
-    let text = json(Effects { acts: false, in_burst: false, refusal: None, ..effects() });
+    let of_version_13 =
+        Effects { call: effects().call, new_process: true, resumes: effects().resumes, ..Effects::default() };
+    assert_eq!(json(of_version_13), r#"{"call":"d-0","new_process":true,"resumes":"3"}"#);
+    let before_13 = Effects { call: None, new_process: false, resumes: None, ..effects() };
+    let text = json(Effects { acts: false, in_burst: false, refusal: None, ..before_13 });
     let (seven, eight, nine) = ("07".repeat(32), "08".repeat(32), "09".repeat(32));
     assert_eq!(
         text,

@@ -141,7 +141,9 @@ pub fn with_every_command(mut world: World) -> World {
             justification,
         })),
     );
-    world.must(me, CommandBody::AnswerQuestion(Box::new(QuestionAnswer::new(approval, None, b"so".to_vec()))));
+    let answer = CommandBody::AnswerQuestion(Box::new(QuestionAnswer::new(approval, None, b"so".to_vec())));
+    world.must(me.clone(), answer.clone());
+    world.send(me, answer);
     world
 }
 

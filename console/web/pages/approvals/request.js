@@ -31,7 +31,7 @@ const WITHHELD = {
   erased: "The arguments were erased, so this call cannot be approved.",
   forbidden: "Your role cannot read the arguments.",
   binary: "The arguments are not text and cannot be shown, so this call cannot be approved here.",
-  closed: "The ledger lists arguments only until a call starts or is refused.",
+  closed: "The ledger lists arguments only until a call starts or its request ends.",
 };
 
 const CAPTIONS = { original: "As the agent sent them", modified: "As an approver changed them" };

@@ -99,23 +99,29 @@ fn next_command(world: &mut World, dice: &mut Dice) -> Command {
     while EXCLUDED.contains(&kinds::kind(&command.body)) {
         command = random_command(world);
     }
+    // From version 13 on, only its repetition starts an approved call.
+    if let Some(call) = just_voted_on(world).filter(|_| version_in_force(&world.state) >= 13) {
+        return Command { caller: call.caller.clone(), body: call.body.clone(), ..command };
+    }
     match dice.below(8) {
         0 | 1 => (command.caller, command.body) = stretched_call(world, dice),
         2 if !world.seen.approvals.is_empty() => (command.caller, command.body) = vote(world, dice),
-        // From version 13 on, only its repetition starts an approved call.
-        3 if version_in_force(&world.state) >= 13 => {
-            let waited = |answer: &CommandAnswer| matches!(answer, CommandAnswer::Decided { terms, .. } if terms.approval.is_some());
-            let sent = world.sent.iter().zip(&world.answers).rev().filter(|(_, answer)| waited(answer));
-            if let Some((waiting, _)) = sent.take(1 + dice.below(3) as usize).last() {
-                (command.caller, command.body) = (waiting.caller.clone(), waiting.body.clone());
-            }
-        }
         _ if matches!(command.body, CommandBody::Evaluate(_)) => {
             (command.caller, command.body) = stretched_call(world, dice)
         }
         _ => stretch(&mut command, dice),
     }
     command
+}
+
+/// The call that the latest command has voted on.
+fn just_voted_on(world: &World) -> Option<&Command> {
+    let CommandBody::Approval(vote) = &world.sent.last()?.body else { return None };
+    let waited = |answer: &CommandAnswer| match answer {
+        CommandAnswer::Decided { terms, .. } => terms.approval.as_ref() == Some(&vote.approval),
+        _ => false,
+    };
+    world.sent.iter().zip(&world.answers).find(|(_, answer)| waited(answer)).map(|(call, _)| call)
 }
 
 /// As `policies::list`, but more often past the limit: that costs only this command.
@@ -220,7 +226,7 @@ fn stretch(command: &mut Command, dice: &mut Dice) {
         CommandBody::Memory(asked) => match &mut **asked {
             MemoryCommand::Write(write) => (write.key, write.labels) = (name(dice, &write.key), labels(dice)),
             MemoryCommand::Release(release) => {
-                let first = release.items[0].clone();
+                let Some(first) = release.items.first().cloned() else { return };
                 let item = |dice: &mut Dice, n| RetrievedItem {
                     id: format!("key-{n}"),
                     labels: labels(dice),
