@@ -166,7 +166,7 @@ async fn every_command_tells_the_same_story_of_one_call() {
     let status = format!("status {}", text(&erased["request_id"]));
     assert!(desk.ok("agent", &format!("{status} --subject {SUBJECT}")).await.out.contains(" expired: "));
     assert!(desk.ok("auditor", &status).await.err.contains("only the credential or subject that sent"));
-    for (format, heading, cell) in [("csv", ",end_user", r#","'4711""#), ("table", "END USER", " 4711")] {
+    for (format, heading, cell) in [("csv --with-user", ",end_user", r#","'4711""#), ("table", "END USER", " 4711")] {
         let listed = desk.ok("auditor", &format!("calls --format {format}")).await.out;
         assert!(listed.lines().zip([heading, cell]).all(|(line, end)| line.ends_with(end)), "{listed}");
     }

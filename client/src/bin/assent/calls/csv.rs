@@ -33,13 +33,15 @@ const HEADING: [&str; 19] = [
 /// Digits that a spreadsheet shows without rounding or an exponent.
 const DIGITS_MAX: usize = 11;
 
-/// The columns before the last one, `end_user`.
+/// The optional columns. Programs rely on the positions of the others.
 #[derive(Debug, Default)]
 pub struct ArgumentColumns {
     /// One for each path.
     pub paths: Vec<ArgumentPath>,
     /// One with all arguments.
     pub whole: bool,
+    /// One with the end user.
+    pub end_user: bool,
 }
 
 impl ArgumentColumns {
@@ -52,7 +54,12 @@ impl ArgumentColumns {
 pub fn print_heading(out: Out, columns: &ArgumentColumns) -> Result<(), CliError> {
     let mark = if io::stdout().is_terminal() { "" } else { "\u{feff}" };
     let extra = columns.paths.iter().map(|path| text(&format!("arguments.{path}")));
-    let last = columns.whole.then_some("arguments").into_iter().chain(["end_user"]).map(str::to_owned);
+    let last = columns
+        .whole
+        .then_some("arguments")
+        .into_iter()
+        .chain(columns.end_user.then_some("end_user"))
+        .map(str::to_owned);
     let cells = HEADING.map(str::to_owned).into_iter().chain(extra).chain(last);
     print(out, mark, &cells.collect::<Vec<_>>())
 }
@@ -97,7 +104,7 @@ pub fn print_row(
         Content::Bytes(_) => text(&plain_json(&arguments.to_json())),
         other => text(&other.text()),
     }));
-    cells.push(text(&end_user.text()));
+    cells.extend(columns.end_user.then(|| text(&end_user.text())));
     print(out, "", &cells)
 }
 

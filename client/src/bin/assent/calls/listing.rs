@@ -78,7 +78,8 @@ impl Listing {
                 Layout::Csv(columns) => {
                     let wanted = each(calls, |call| call.arguments().filter(|_| !columns.is_empty()));
                     let arguments = history.contents(wanted).await?;
-                    let users = history.contents(each(calls, CallRecord::end_user)).await?;
+                    let users =
+                        history.contents(each(calls, |call| call.end_user().filter(|_| columns.end_user))).await?;
                     if !std::mem::replace(&mut self.has_heading, true) {
                         csv::print_heading(self.out, columns)?;
                     }

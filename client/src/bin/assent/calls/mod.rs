@@ -58,6 +58,9 @@ pub struct CallsArgs {
     /// With --format csv: add a column with one argument, such as amount or customer.id; repeatable
     #[arg(long, value_name = "PATH")]
     argument: Vec<ArgumentPath>,
+    /// With --format csv: add a column with the end user
+    #[arg(long)]
+    with_user: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -104,7 +107,11 @@ impl CallsArgs {
         let layout = match format {
             Format::Table => Layout::Table,
             Format::Jsonl => Layout::JsonLines,
-            Format::Csv => Layout::Csv(ArgumentColumns { paths: self.argument.clone(), whole: self.arguments }),
+            Format::Csv => Layout::Csv(ArgumentColumns {
+                paths: self.argument.clone(),
+                whole: self.arguments,
+                end_user: self.with_user,
+            }),
         };
         Listing::new(layout, self.filter.condition.as_ref().map(Condition::paths).unwrap_or_default())
     }
