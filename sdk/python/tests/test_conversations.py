@@ -178,6 +178,16 @@ def test_a_withdrawn_approval_is_denied(assent: Assent, alice: Assent, run_name:
     assert assent.recording(run_name).approvals == {later.approval_id: "denied"}
 
 
+def test_a_question_belongs_to_the_end_user_of_its_call(assent: Assent, alice: Assent, run_name: str) -> None:
+    approval = waits(assent, run_name, user="uma").approval_id
+    alice.resolve(approval, "request-more-info", because="why?")
+    with assent.run(run_name):
+        assert waits(assent, run_name, user="uma").question == "why?"
+        assert "not recorded" in assent.answer_approver(approval, "from another")
+    with assent.run(run_name, user="uma"):
+        assert "can read your answer" in assent.answer_approver(approval, "it is due")
+
+
 def test_a_question_reaches_the_agent_and_is_answered(node: Node, client: Assent, alice: Assent, run_name: str) -> None:
     def talk(ask: Any) -> None:
         approval = waits(client, run_name).approval_id

@@ -182,6 +182,7 @@ export class Assent {
   ): Promise<R> {
     const { instead = [], onlyReads = false, tellModel = false, signal } = options;
     checkOptions(tool, options, [...CALL_OPTIONS, "instead"], true);
+    let user = this.#runs.user;
     try {
       const replay = replayOf(tool, this.#runs.current?.id);
       if (replay) {
@@ -194,7 +195,7 @@ export class Assent {
       const asked = this.#request(tool, inputs, options);
       const confirmation = this.#runs.confirm(tool);
       if (confirmation) await confirmation;
-      const user = asked.request.context?.end_user ?? "";
+      user = asked.request.context?.end_user ?? "";
       const job = {
         ...asked,
         run: (given: unknown, name: string) => run(given as I, name),
@@ -207,7 +208,7 @@ export class Assent {
       return (await this.#runs.forUser(user, () => this.#executor.run(job))) as R;
     } catch (error) {
       if (error instanceof WaitsForApproval && error.question) {
-        this.#questions.push(this.#inConversation(error.approvalId));
+        this.#questions.push(this.#inConversation(error.approvalId, user));
         this.#questions.splice(0, this.#questions.length - QUESTIONS_MAX);
       }
       throw attributed(error, tool);
@@ -292,10 +293,9 @@ export class Assent {
     return "The approvers can read your answer. The call still waits for their approval.";
   };
 
-  /** An approval with the current end user, or else the current run. */
-  #inConversation(approvalId: string): string {
-    const { user, current } = this.#runs;
-    return JSON.stringify([approvalId, user, user ? "" : current?.id]);
+  /** An approval with its end user, or else the current run. */
+  #inConversation(approvalId: string, user = this.#runs.user): string {
+    return JSON.stringify([approvalId, user, user ? "" : this.#runs.current?.id]);
   }
 
   /** The calls that wait for people, for a credential of one who may answer. */

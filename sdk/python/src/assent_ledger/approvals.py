@@ -32,9 +32,9 @@ POLL_LONGEST_SECONDS = 1.0
 QUESTIONS_MAX = 1000
 
 
-def in_conversation(approval_id: str) -> tuple[str, str, str | None]:
-    """An approval with the current end user, or else the current run."""
-    run_id, user = current().conversation
+def in_conversation(approval_id: str, user: str = "") -> tuple[str, str, str | None]:
+    """An approval with the call's or the current end user, or else the current run."""
+    run_id, user = current().for_user(user).conversation
     return approval_id, user, None if user else run_id
 
 
@@ -47,9 +47,9 @@ class Approvals:
         self._subject = subject
         self._questions: deque[tuple[str, str, str | None]] = deque(maxlen=QUESTIONS_MAX)
 
-    def note_question(self, approval_id: str) -> None:
+    def note_question(self, approval_id: str, user: str) -> None:
         """Lets the model answer in the current conversation. It writes the id itself, and could name another customer's."""
-        self._questions.append(in_conversation(approval_id))
+        self._questions.append(in_conversation(approval_id, user))
 
     def answer(self, approval_id: str, text: str) -> None:
         self._connection.do(self._answer(approval_id, text))

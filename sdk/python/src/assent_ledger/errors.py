@@ -69,6 +69,7 @@ class WaitsForApproval(AssentError):
     """The call did not run yet: a person has to approve it. Then the same call runs, whoever asks for it again."""
 
     _approvals: Approvals | None = None
+    _user: str = ""
 
     def __init__(self, approval_id: str, already_ran: bool = False, question: str = "") -> None:
         self.approval_id = approval_id

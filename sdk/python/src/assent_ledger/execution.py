@@ -183,8 +183,11 @@ class Executor:
         try:
             leave = yield from permit(self.caller, job.call, lambda call: (call, job.prepare(call)))
         except WaitsForApproval as waits:
+            waits._user = job.call.user
             if job.identity in self.successes.copy():
-                raise WaitsForApproval(waits.approval_id, already_ran=True, question=waits.question) from None
+                repeated = WaitsForApproval(waits.approval_id, already_ran=True, question=waits.question)
+                repeated._user = job.call.user
+                raise repeated from None
             raise
         return Execution(self, job, leave)
 

@@ -187,7 +187,7 @@ class Guard:
                 if isinstance(error, WaitsForApproval):
                     error._approvals = self._approvals
                     if error.question:
-                        self._approvals.note_question(error.approval_id)
+                        self._approvals.note_question(error.approval_id, error._user)
                 if body := current().body:
                     error._nest(body.outermost)
             raise
