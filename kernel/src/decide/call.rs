@@ -83,7 +83,7 @@ impl<'a> CallRequest<'a> {
 
     /// Whether the contract's sums already include the call.
     pub(super) fn is_charged(&self) -> bool {
-        self.approved_by.is_some_and(|given| given.is_charged)
+        self.has_started() || self.approved_by.is_some_and(|given| given.is_charged)
     }
 
     /// The credential's subject, or the one that a tenant-wide credential states.

@@ -252,6 +252,9 @@ fn modify(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, id: &
         call
     });
     pending_calls::set(state, tenant, id, call);
+    if has_lifecycle(state) {
+        change_details(state, tenant, id, |details| details.is_modified = true);
+    }
 }
 
 pub(super) fn expired(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, body: &ApprovalExpired) {

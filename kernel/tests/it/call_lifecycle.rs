@@ -334,7 +334,12 @@ fn a_modified_call_resumes_as_modified_once_and_only_for_its_executor() {
 #[test]
 fn a_new_policy_stops_a_resume_only_if_it_forbids_the_call() {
     let source = format!("{SOURCE}budgets: [{{id: once, scope: run, limit: 1, match: {{tool: pay}}}}]\n");
-    let changes = [("min: 5000", "min: 100", false), ("value: 1500", "value: 1", true), ("min: 300", "min: 1", true)];
+    let changes = [
+        ("min: 5000", "min: 100", false),
+        ("value: 1500", "value: 250", true),
+        ("value: 1500", "value: 1", false),
+        ("min: 300", "min: 1", true),
+    ];
     for (old, new, resumes) in changes {
         let changed = source.replace(old, new);
         let mut world = world_at(13, &source);
@@ -343,6 +348,28 @@ fn a_new_policy_stops_a_resume_only_if_it_forbids_the_call() {
         assert!(runs(&mut world, call.clone(), Completion::Suspended));
         activate_source(&mut world, &changed);
         assert_eq!(runs(&mut world, call, Completion::Success), resumes, "{changed}");
+        replays(&world);
+    }
+}
+
+#[test]
+fn a_modification_outlasts_votes_and_policies() {
+    let requiring = |votes| SOURCE.replace("escalate}", &format!("escalate, approval: {{required: {votes}}}}}"));
+    for amount in [100, 400] {
+        let mut world = world_at(13, &requiring(2));
+        let eve = Caller { role: Role::Approver, credential: "eve".into(), ..agent("acme", Some("eve")) };
+        world.must(admin("acme"), credential_of(&eve));
+        let waiting = decide(&mut world, pay(900));
+        vote(&mut world, &waiting, ApprovalAction::Modify(format!(r#"{{"amount":{amount}}}"#).into()));
+        activate_source(&mut world, &requiring(3));
+        // Only 400 needs a successor. Its first vote is not the modifier's, and lapses.
+        let latest = if amount == 400 { decide(&mut world, pay(900)) } else { waiting };
+        let (approval, action) = (latest.effects.approval.unwrap(), ApprovalAction::Approve);
+        let approve = ApprovalCommand { approval, action, conditions: Vec::new(), justification: Vec::new() };
+        world.send(eve, CommandBody::Approval(Box::new(approve)));
+        world.must(admin("acme"), CommandBody::RevokeCredential { tenant: tenant("acme"), name: "eve".into() });
+        activate_source(&mut world, &SOURCE.replace("min: 300", "min: 1000"));
+        assert_eq!(decide(&mut world, pay(900)).verdict, Compute, "{amount}");
         replays(&world);
     }
 }

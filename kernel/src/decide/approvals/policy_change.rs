@@ -12,7 +12,7 @@ use crate::decide::evaluate::try_call;
 use crate::reason::ReasonCode;
 use crate::rules::Version;
 use crate::state::StateRead;
-use crate::state::keys::{ApprovalRecord, PendingCall};
+use crate::state::keys::{ApprovalDetailsRecord, ApprovalRecord, PendingCall};
 use crate::verdict::Verdict;
 
 /// What the policy in force requires of a call that has an approval.
@@ -52,8 +52,8 @@ pub(super) fn kept_modification<'a>(
     (id, known): (&str, &ApprovalRecord),
     pending: &'a PendingCall,
 ) -> Option<&'a Vec<u8>> {
-    // A `modify` discards earlier votes, so it is the first.
-    let counts = || known.votes.first().is_none_or(|vote| still_counts(state, tenant, id, vote));
+    let modifier = || known.votes.first().filter(|_| ApprovalDetailsRecord::of(state, tenant, id).is_modified);
+    let counts = || modifier().is_none_or(|vote| still_counts(state, tenant, id, vote));
     pending.modified.as_ref().filter(|_| Version::in_force(state).has_call_lifecycle() && counts())
 }
 

@@ -185,8 +185,10 @@ fn agreed<S: StateRead>(
     let Some(Record::PendingCall(call)) = call.as_deref() else { return Err(Refusal::ApprovalUnknown) };
     let votes = answer.known.votes.len();
     let refuse = |code| Heard { code, counted: false, status: ApprovalStatus::Pending, roles: Vec::new(), votes };
-    if is_superseded(ctx, answer, call) {
-        return under_another_policy(ctx, answer, call);
+    if is_superseded(ctx, answer, call)
+        && let Some(events) = under_another_policy(ctx, answer, call)?
+    {
+        return Ok(events);
     }
     let args = match arguments(ctx, answer, call) {
         Ok(args) => args,
@@ -320,18 +322,20 @@ fn arguments<S: StateRead>(
 }
 
 /// What people were asked under another policy says nothing under this one: the call is decided anew without their answers, and may
-/// well wait for people again.
+/// well wait for people again. `None` if the call is allowed as an approver has modified it: the approval then stays, because only through it
+/// does the agent's repetition find the modification.
 fn under_another_policy<S: StateRead>(
     ctx: &Context<'_, S>,
     answer: &AnsweredApproval<'_>,
     call: &PendingCall,
-) -> Result<Vec<Event>, Refusal> {
+) -> Result<Option<Vec<Event>>, Refusal> {
     let (code, status, votes) = (ReasonCode::ApprovalVoid, ApprovalStatus::Void, answer.known.votes.len());
     let first = heard(ctx, answer, Heard { code, counted: false, status, roles: Vec::new(), votes });
     let mut events = vec![first, voided(ctx, answer, VoidReason::Policy)];
     let modified = kept_modification(ctx.state, answer.tenant, (&answer.command.approval, &answer.known), call);
     decide_waiting(ctx, answer, call, modified, None, &mut events)?;
-    Ok(events)
+    let is_allowed = matches!(events.last().map(|event| &event.body), Some(EventBody::Decision(body)) if body.effective >= Verdict::Compute);
+    Ok((modified.is_none() || !is_allowed).then_some(events))
 }
 
 /// Decides the call that waited, as if its caller asked now; with `consent`, the approval is given.

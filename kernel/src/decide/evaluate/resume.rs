@@ -121,6 +121,11 @@ fn is_forbidden<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, kno
     let mut evaluate = replaced(asked.evaluate, known).unwrap_or_else(|| asked.evaluate.clone());
     evaluate.context.approval_id = None;
     let again = Some(EarlierAttempt { has_started: true, ..EarlierAttempt::default() });
-    try_call(ctx, &CallRequest { evaluate: &evaluate, arguments: None, again, ..*asked })
-        .is_some_and(|(effective, outcome)| effective == Verdict::Deny && is_forbidding(&outcome.codes))
+    try_call(ctx, &CallRequest { evaluate: &evaluate, arguments: None, again, ..*asked }).is_some_and(
+        |(effective, outcome)| {
+            // The contract saw this call alone.
+            effective == Verdict::Deny
+                && (is_forbidding(&outcome.codes) || outcome.codes.contains(&ReasonCode::ContractViolated))
+        },
+    )
 }

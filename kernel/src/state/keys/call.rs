@@ -43,6 +43,8 @@ record! {
         pub binding: Option<Binding>,
         /// Whether it was granted under version 13 or later, so that its last vote has charged nothing.
         pub is_grant: bool,
+        /// Whether its first vote has modified the call. A modification may also come from an earlier approval.
+        pub is_modified: bool,
         /// Position of the latest question.
         pub question: Option<Seq>,
         /// Position of the answer to that question.

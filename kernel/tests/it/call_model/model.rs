@@ -432,7 +432,7 @@ impl Model {
                 return true;
             }
             (State::Waiting, Vote::Ask) => return true,
-            (State::Waiting, _) if self.is_superseded(at, &request.origin) => {
+            (State::Waiting, _) if self.is_superseded(at, &request.origin) && !self.allows_modified(&request) => {
                 _ = self.decide(at, &request.origin, Conduct::Hold);
             }
             (State::Waiting, _) => {
@@ -449,6 +449,14 @@ impl Model {
             _ => {}
         }
         false
+    }
+
+    fn allows_modified(&self, request: &Request) -> bool {
+        request.modified.is_some_and(|amount| {
+            let is_refused = |call: &Call| call.state == State::Refused && call.until > self.now;
+            self.verdict(&request.origin, amount, 0) == State::Allowed
+                && self.find(&request.origin, amount, is_refused).is_none()
+        })
     }
 
     fn grant(&mut self, at: usize, request: Request) {
