@@ -265,7 +265,7 @@ pub(super) fn expired(state: &mut impl StateWrite, at: &EntryFacts, tenant: &Ten
 }
 
 pub(super) fn voided(state: &mut impl StateWrite, at: &EntryFacts, tenant: &TenantId, body: &ApprovalVoid) {
-    // For these reasons the call is decided anew, and that decision follows.
+    // For these reasons the call is decided again, and that decision follows.
     let is_continued = matches!(body.reason, VoidReason::Policy | VoidReason::Votes);
     void(state, at, tenant, &body.approval, (!is_continued).then_some(ReasonCode::ApprovalVoid));
 }
