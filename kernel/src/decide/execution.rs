@@ -10,12 +10,14 @@ use super::control::{killed, killed_since};
 use super::grants::reason;
 use super::subjects::of_subject;
 use crate::command::{Complete, Completion, Ended, ExecutionCommand, Redeem, RequestId};
-use crate::event::{Event, OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, PayloadIntent, ToolRequest, ToolResponse};
+use crate::event::{
+    ACCUMULATE_ROLE, Event, OUTPUT_REDACTED_ROLE, OUTPUT_ROLE, PayloadIntent, ToolRequest, ToolResponse,
+};
 use crate::idempotency::{may_be_known, request_key};
 use crate::limits::{CHAIN_MAX, SUSPENDED_CALLS_MAX, SUSPENSIONS_MAX};
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
-use crate::rules::{Rules, version_in_force};
+use crate::rules::{Rules, Version, version_in_force};
 use crate::state::keys::{Lapse, OutstandingRecord, RestoredRecord, RunMode, SuspendedCallsRecord};
 use crate::state::{Record, StateKey, StateRead};
 use crate::terms::issuer::is_exchanged_by;
@@ -237,7 +239,10 @@ fn completed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, complete: &C
         fulfilled: complete.fulfilled.clone(),
         missing,
         redeemer: ctx.command.caller.credential.clone(),
-        status: complete.status,
+        status: match &found {
+            Some(found) if refused.is_none() => credible_status(ctx, found, complete.status),
+            _ => complete.status,
+        },
         taint: complete.taint.clone(),
         tool: found.as_ref().map(|found| found.tool.clone()),
         usage: complete.usage,
@@ -245,6 +250,23 @@ fn completed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, complete: &C
     };
     let payloads = if refused.is_some() { Vec::new() } else { outputs(complete) };
     Event { run_id: found.map(|found| found.run_id), payloads, ..ctx.event(tenant, body) }
+}
+
+/// Whether the caller reports with another credential of the subject than the one that redeemed. That may be a renewed one, but also the agent's
+/// own while a gateway runs the call, so its report must not make the call runnable again.
+fn is_other_credential<S: StateRead>(ctx: &Context<'_, S>, found: &OutstandingRecord) -> bool {
+    let caller = &ctx.command.caller;
+    let has_redeemed = found.redeemed.as_ref().is_some_and(|redeemed| redeemed.redeemer == caller.credential);
+    Version::in_force(ctx.state).has_safe_sums() && caller.subject.is_some() && !has_redeemed
+}
+
+/// The outcome to record. A `failure` that would return an amount or free an idempotency key needs the credential that redeemed.
+fn credible_status<S: StateRead>(ctx: &Context<'_, S>, found: &OutstandingRecord, reported: Completion) -> Completion {
+    let frees = found.effect.is_some() || found.progress.payload(ACCUMULATE_ROLE).is_some();
+    match reported {
+        Completion::Failure if frees && is_other_credential(ctx, found) => Completion::Unknown,
+        _ => reported,
+    }
 }
 
 /// Why a running call cannot be suspended. It then stays open, and its executor reports another outcome.
@@ -259,6 +281,9 @@ fn not_suspendable<S: StateRead>(
     // A decision from before version 13 has not kept the terms on which it would resume.
     if found.progress.id.is_empty() || found.is_suspended() {
         return Some(ReasonCode::DecisionUnknown);
+    }
+    if is_other_credential(ctx, found) {
+        return Some(ReasonCode::SubjectMismatch);
     }
     let is_full = found.progress.suspensions >= SUSPENSIONS_MAX
         || SuspendedCallsRecord::of(ctx.state, &found.tenant, &found.run_id).calls.len() >= SUSPENDED_CALLS_MAX;
