@@ -1,8 +1,12 @@
-//! The operating system calls that differ between Linux and other Unix systems.
+//! The I/O that Assent's programs share: the HTTP client (feature `http`), atomic file writes, backoff, and operating system calls.
 //!
-//! Each function tries Linux's way first (`linux`) and falls back at run time to one that needs only POSIX and `ps` (`portable`). The tests
-//! run both on Linux.
+//! The functions at the root differ between Linux and other Unix systems. Each tries Linux's way first (`linux`) and falls back at run time to
+//! one that needs only POSIX and `ps` (`portable`). The tests run both on Linux.
 
+pub mod backoff;
+pub mod files;
+#[cfg(feature = "http")]
+pub mod http;
 mod linux;
 mod portable;
 pub mod process_group;

@@ -10,7 +10,7 @@ use tonic::{Request, Response, Status};
 
 pub(crate) use crate::batch::ANSWER_BYTES_MAX;
 use crate::batch::{self, Batchable};
-use crate::deadline::{Backoff, Deadline};
+use crate::deadline::{Deadline, backoff};
 use crate::endpoints::{Connection, Endpoints};
 use crate::error::{ClientError, Effect, Failure, History, Kind};
 use crate::traced::name_trace;
@@ -90,7 +90,7 @@ where
     Fut: Future<Output = Result<A, Failure>>,
 {
     let mut history = History::default();
-    let mut backoff = Backoff::new(endpoints.policy());
+    let mut backoff = backoff(endpoints.policy());
     let mut may_exchange_again = endpoints.exchanges();
     loop {
         let failure = match attempt(endpoints, deadline, message.clone(), &send).await {
@@ -102,7 +102,7 @@ where
             continue;
         }
         let again = !matches!((&kind, failure.effect), (_, Effect::Refused) | (Kind::Once, Effect::Unknown));
-        let pause = backoff.pause(failure.retry_after, jitter());
+        let pause = backoff.jittered_pause(failure.retry_after);
         if !again || deadline.remaining() <= pause {
             return Err(history.give_up(&kind, failure));
         }
@@ -154,12 +154,4 @@ where
         }
     }
     Err(failure)
-}
-
-/// A byte that differs between clients; without randomness the pauses are only less spread.
-pub(crate) fn jitter() -> u8 {
-    let mut byte = [0u8; 1];
-    let _ = getrandom::fill(&mut byte);
-    let [byte] = byte;
-    byte
 }

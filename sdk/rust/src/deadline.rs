@@ -2,6 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use assent_platform::backoff::Backoff;
+
 use crate::config::RetryPolicy;
 
 /// Deadlines further away than this are cut: an `Instant` cannot hold any duration.
@@ -42,54 +44,14 @@ impl Deadline {
     }
 }
 
-/// Pauses between attempts: doubling from the policy's first pause to its longest, each cut by up to a half at random
-/// so that clients that failed together do not come back together.
-#[derive(Debug)]
-pub(crate) struct Backoff {
-    next: Duration,
-    longest: Duration,
-}
-
-impl Backoff {
-    pub(crate) fn new(policy: &RetryPolicy) -> Self {
-        Backoff { next: policy.pause_first.min(policy.pause_longest), longest: policy.pause_longest }
-    }
-
-    /// The next pause, at least what the server asked for (itself bounded by the policy's longest pause).
-    pub(crate) fn pause(&mut self, asked: Duration, jitter: u8) -> Duration {
-        let base = self.next;
-        self.next = base.saturating_mul(2).min(self.longest);
-        let jittered = base / 2 + (base / 2) * u32::from(jitter) / 255;
-        jittered.max(asked.min(self.longest))
-    }
+/// The pauses between attempts that a policy specifies.
+pub(crate) fn backoff(policy: &RetryPolicy) -> Backoff {
+    Backoff::new(policy.pause_first, policy.pause_longest)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn policy(first_ms: u64, longest_ms: u64) -> RetryPolicy {
-        RetryPolicy {
-            pause_first: Duration::from_millis(first_ms),
-            pause_longest: Duration::from_millis(longest_ms),
-            ..RetryPolicy::default()
-        }
-    }
-
-    #[test]
-    fn pauses_double_up_to_the_longest() {
-        let mut backoff = Backoff::new(&policy(20, 100));
-        let pauses: Vec<u128> = (0..5).map(|_| backoff.pause(Duration::ZERO, 255).as_millis()).collect();
-        assert_eq!(pauses, [20, 40, 80, 100, 100]);
-    }
-
-    #[test]
-    fn jitter_takes_at_most_half_and_the_server_may_ask_for_more() {
-        let mut backoff = Backoff::new(&policy(100, 400));
-        assert_eq!(backoff.pause(Duration::ZERO, 0), Duration::from_millis(50));
-        assert_eq!(backoff.pause(Duration::from_millis(300), 0), Duration::from_millis(300));
-        assert_eq!(backoff.pause(Duration::from_secs(3600), 0), Duration::from_millis(400), "bounded by the policy");
-    }
 
     #[test]
     fn attempts_stay_within_the_deadline() {

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use assent_ledger::hash::leaf_hash;
+use assent_platform::backoff::Backoff;
 use assent_proto::v1;
 use tonic::metadata::MetadataValue;
 use tonic::{Response, Status, Streaming};
 
-use crate::call::{authorized, call, jitter};
+use crate::call::{authorized, call};
 use crate::client::{Client, ledger};
-use crate::deadline::{Backoff, Deadline};
+use crate::deadline::{Deadline, backoff};
 use crate::endpoints::Endpoints;
 use crate::error::{ClientError, Effect, Failure, History, Kind};
 
@@ -217,7 +218,7 @@ impl Entries {
     fn outage(&mut self) -> &mut Outage {
         self.outage.get_or_insert_with(|| Outage {
             deadline: Deadline::after(self.resume_timeout),
-            backoff: Backoff::new(self.endpoints.policy()),
+            backoff: backoff(self.endpoints.policy()),
             history: History::default(),
         })
     }
@@ -230,7 +231,7 @@ impl Entries {
         }
         let outage = self.outage();
         outage.history.note(&failure);
-        let pause = outage.backoff.pause(failure.retry_after, jitter());
+        let pause = outage.backoff.jittered_pause(failure.retry_after);
         if failure.effect == Effect::Refused || outage.deadline.remaining() <= pause {
             return Err(outage.history.give_up(&Kind::Read, failure));
         }

@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use assent_proto::v1;
 use assent_proto::v1::evaluate_result::Result as Item;
 
-use crate::call::{call, jitter};
+use crate::call::call;
 use crate::client::{Client, Decision, fill_id, ledger};
-use crate::deadline::{Backoff, Deadline};
+use crate::deadline::{Deadline, backoff};
 use crate::error::{ClientError, Effect, Failure, History, Kind};
 
 impl Client {
@@ -27,7 +27,7 @@ impl Client {
         }
         let mut done: BTreeMap<usize, Result<Decision, ClientError>> = BTreeMap::new();
         let mut open: Vec<(usize, History)> = (0..requests.len()).map(|i| (i, History::default())).collect();
-        let mut backoff = Backoff::new(self.endpoints.policy());
+        let mut backoff = backoff(self.endpoints.policy());
         while !open.is_empty() {
             let batch: Vec<v1::EvaluateRequest> =
                 open.iter().filter_map(|(position, _)| requests.get(*position).cloned()).collect();
@@ -68,7 +68,7 @@ impl Client {
                     }
                 }
             }
-            open = self.pause_or_give_up(again, &requests, &mut done, backoff.pause(asked, jitter()), deadline).await;
+            open = self.pause_or_give_up(again, &requests, &mut done, backoff.jittered_pause(asked), deadline).await;
         }
         Ok(done.into_values().collect())
     }
