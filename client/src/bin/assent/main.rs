@@ -3,85 +3,35 @@
 //! Exit codes: 0 done (for `evaluate`: allowed), 1 error, 2 wrong usage, 3 not allowed or a failed check, 141 the output's reader
 //! has gone.
 
-mod activation;
-mod anchor;
-mod apply;
-mod approval;
-#[cfg(feature = "policy")]
-mod attack;
-mod bundle;
-mod calls;
-mod capability;
-mod clock;
-mod cluster;
-mod completions;
-mod confirm;
-mod conformance;
+mod admin;
+mod agents;
+mod approvers;
+mod auditors;
 mod connection;
-mod console;
-mod context;
-mod control;
-mod credentials;
-mod decision;
-mod doctor;
-mod entries;
-mod envelope;
-mod erasure;
-mod evaluate;
-mod evidence;
-mod execution;
-mod export;
-mod feed;
 mod files;
+mod getting_started;
 mod help;
-mod hold;
-mod identity;
-#[cfg(feature = "policy")]
-mod init;
-mod issuer;
-mod key_files;
-mod keys;
-mod label;
-mod lists;
-mod local;
-mod local_node;
-mod login;
-mod mcp;
-mod mcp_state;
-mod memory;
-mod message;
-mod offboard;
-mod output;
-mod payload;
-mod policy;
-#[cfg(all(test, feature = "policy"))]
-mod printed;
-mod proofs;
-#[cfg(all(test, feature = "policy"))]
-mod reference;
-mod remaining_access;
-mod report;
-mod response;
-mod retention;
-mod run;
-mod seals;
-mod settlement;
-mod shell;
-mod signal;
-mod signer;
-#[cfg(test)]
-mod spellings;
-mod staged;
-mod tenant;
-mod tenant_scope;
-mod witness;
+mod operators;
+mod policies;
+mod terminal;
 
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
-use crate::context::Context;
-use crate::output::CliError;
+use crate::admin::{apply, erasure, issuer, tenant};
+use crate::agents::{capability, evaluate, execution, memory, message, run};
+use crate::approvers::{approval, control, signal, signer};
+use crate::auditors::{entries, evidence, export, feed, proofs, report, seals, witness};
+use crate::connection::context::{self, Context};
+#[cfg(feature = "policy")]
+use crate::getting_started::init;
+use crate::getting_started::{calls, completions, console, local, login, mcp};
+use crate::operators::{anchor, cluster, conformance, doctor, hold, keys};
+#[cfg(feature = "policy")]
+use crate::policies::attack;
+use crate::policies::{bundle, policy};
+use crate::terminal::output::{self, CliError};
 
 /// Authorize, record and audit the tool calls of AI agents
 #[derive(Debug, Parser)]

@@ -1,0 +1,118 @@
+//! `assent payload`: finding payloads by their text, erasing them, and checking the receipt.
+
+mod bulk;
+mod check;
+mod findings;
+mod limits;
+mod permanent;
+mod reader;
+mod receipt;
+mod search;
+
+use std::path::PathBuf;
+
+use assent_ledger::hash::Hash;
+use assent_sdk::v1;
+use clap::{Args, Subcommand};
+
+use crate::connection::context::Context;
+use crate::connection::tenant_scope;
+use crate::files;
+use crate::terminal::output::{CliError, warn};
+use crate::terminal::response::recorded;
+use crate::terminal::shell::word;
+use bulk::BulkArgs;
+use receipt::Receipt;
+use search::SearchOptions;
+
+/// Payload commands.
+#[derive(Debug, Subcommand)]
+pub enum Payload {
+    /// Find the payloads that contain a text, such as a person's name, and the other payloads of their calls
+    Find(FindArgs),
+    /// Erase one payload, or all that a search finds, permanently; all proofs remain valid
+    Erase(EraseArgs),
+    /// Check that the ledger records every erasure in a receipt
+    CheckReceipt {
+        /// The receipt of `assent payload erase`
+        #[arg(value_name = "FILE")]
+        file: PathBuf,
+    },
+}
+
+/// The texts to find.
+#[derive(Debug, Args)]
+pub struct FindArgs {
+    /// Texts, any of which is a match; case, escapes and Unicode forms are ignored
+    #[arg(value_name = "TEXT", required = true)]
+    texts: Vec<String>,
+    /// Tenant [default: the credential's]
+    #[arg(long, default_value = "", hide_default_value = true)]
+    tenant: String,
+    #[command(flatten)]
+    options: SearchOptions,
+    /// Write the result as a plan for `assent payload erase --receipt`; it contains no text
+    #[arg(long, short, value_name = "FILE")]
+    out: Option<PathBuf>,
+}
+
+/// The payloads to erase, and the reason.
+#[derive(Debug, Args)]
+pub struct EraseArgs {
+    /// Tenant
+    #[arg(long)]
+    tenant: String,
+    /// Sequence number of the entry that commits to the payload
+    #[arg(long, required_unless_present_any = ["matching", "receipt"], requires = "commitment")]
+    #[arg(conflicts_with_all = ["matching", "receipt", "dry_run", "scope", "partial", "since"])]
+    seq: Option<u64>,
+    /// Commitment of the payload, as `assent show` prints it
+    #[arg(long, value_name = "HASH", requires = "seq", conflicts_with_all = ["matching", "receipt"])]
+    commitment: Option<Hash>,
+    #[command(flatten)]
+    bulk: BulkArgs,
+    /// Reason, recorded as a payload of each erasure's entry
+    #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
+    because: String,
+}
+
+pub async fn run(context: &Context, command: Payload) -> Result<(), CliError> {
+    match command {
+        Payload::Find(args) => find(context, args).await,
+        Payload::Erase(args) => erase(context, args).await,
+        Payload::CheckReceipt { file } => check::check(context, &file).await,
+    }
+}
+
+async fn find(context: &Context, args: FindArgs) -> Result<(), CliError> {
+    let texts = search::texts(&args.texts)?;
+    files::refuse_existing(args.out.as_deref())?;
+    let client = context.reader(&args.tenant)?;
+    let tenant = tenant_scope::resolve(context, &client, args.tenant).await?;
+    let findings = search::search(context, &client, &tenant, (&texts, &args.options)).await?;
+    if let Some(path) = &args.out {
+        let origin = client.cluster_info(context.deadline()).await?.origin;
+        Receipt::open(path, &origin, &tenant)?.plan(&findings)?;
+    }
+    context.out().emit(&findings.to_json(), || findings.to_text())?;
+    if let Some(path) = args.out.filter(|_| !context.out().is_json()) {
+        let (tenant, path) = (word(&tenant), path.to_string_lossy());
+        warn(&format!("To erase them: `assent payload erase --tenant {tenant} --receipt {}`", word(&path)));
+    }
+    Ok(())
+}
+
+async fn erase(context: &Context, args: EraseArgs) -> Result<(), CliError> {
+    let Some((seq, commitment)) = args.seq.zip(args.commitment) else {
+        return bulk::erase(context, &args.tenant, &args.bulk, &args.because).await;
+    };
+    let request = v1::ErasePayloadRequest {
+        request_id: context.request_id(),
+        tenant: args.tenant,
+        seq,
+        commitment: commitment.as_bytes().to_vec().into(),
+        justification: args.because.into_bytes().into(),
+    };
+    let response = context.client()?.erase_payload(request, context.deadline()).await?;
+    recorded(context, &response, &format!("payload {commitment} of entry {seq} erased"))
+}

@@ -1,0 +1,9 @@
+//! The commands under "Tenant administrators" in `assent --help`.
+
+pub mod apply;
+pub mod erasure;
+pub mod issuer;
+pub mod offboard;
+pub mod remaining_access;
+pub mod retention;
+pub mod tenant;

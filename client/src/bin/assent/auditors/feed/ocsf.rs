@@ -1,0 +1,219 @@
+//! Maps an entry to an OCSF event of the class API Activity, with the security-control profile. Pure.
+
+mod assessment;
+mod kinds;
+#[cfg(test)]
+pub mod tests;
+
+use assent_calls::{Body, kind};
+use assent_ledger::entry::{EntryView, PayloadView};
+use serde_json::{Value, json};
+
+use super::position::Mark;
+use crate::getting_started::calls::code_name;
+use assessment::Assessment;
+use kinds::{Activity, Kind};
+pub use kinds::{Severity, known_types};
+
+const SCHEMA_VERSION: &str = "1.8.0";
+const API_ACTIVITY: u32 = 6003;
+/// Body fields that a SIEM has no use for: the hash of a token, and the secret that links a tenant to its opaque id.
+const WITHHELD_FIELDS: [&str; 2] = ["token_hash", "blind"];
+
+/// The content of a payload, if the user has chosen to send payloads.
+pub enum Content {
+    Bytes(Vec<u8>),
+    Erased,
+    TooLarge,
+}
+
+/// The OCSF event of an entry.
+pub struct Event {
+    pub mark: Mark,
+    pub severity: Severity,
+    value: Value,
+    line: String,
+}
+
+impl Event {
+    /// `previous_seq` is the position of the feed's previous event. `contents` is empty, or has an item for each of the entry's payloads.
+    pub fn new(
+        entry: &EntryView<'_>,
+        mark: Mark,
+        previous_seq: Option<u64>,
+        contents: &[Content],
+    ) -> Result<Event, serde_json::Error> {
+        let mut body: Value = serde_json::from_str(entry.body)?;
+        if let Some(fields) = body.as_object_mut() {
+            fields.retain(|name, _| !WITHHELD_FIELDS.contains(&name.as_str()));
+        }
+        let kind = Kind::of(entry.kind);
+        let assessment = Assessment::of(entry.kind, kind.severity, &body);
+        let payloads = entry.payloads().enumerate().map(|(index, found)| payload(&found, contents.get(index)));
+        let payloads: Vec<Value> = payloads.collect();
+        let is_truncated = contents.iter().any(|content| matches!(content, Content::TooLarge));
+        let position = json!({
+            "metadata": {
+                "version": SCHEMA_VERSION, "profiles": ["security_control"],
+                "product": {"name": "Assent", "vendor_name": "Assent", "version": env!("CARGO_PKG_VERSION")},
+                "uid": mark.leaf_hash, "original_event_uid": entry.event_id, "sequence": entry.seq.0,
+                "log_name": entry.origin, "tenant_uid": entry.tenant, "event_code": entry.kind,
+                "correlation_uid": correlation(entry, &body), "original_time": entry.time.to_string(),
+                "is_truncated": is_truncated.then_some(true),
+            },
+            "unmapped": {
+                "tseq": entry.tseq.0, "previous_seq": previous_seq, "prev": entry.prev.to_string(),
+                "tprev": entry.tprev.to_string(), "trace_id": entry.trace_id, "payloads": payloads,
+            },
+        });
+        let parts =
+            [classification(entry, &kind, &body), parties(entry, &kind, &body), control(&assessment, &body), position];
+        let fields =
+            parts.into_iter().filter_map(|part| if let Value::Object(part) = part { Some(part) } else { None });
+        let mut value = Value::Object(fields.flatten().collect());
+        prune(&mut value);
+        set(&mut value, "/unmapped", "body", body);
+        Ok(Event { mark, severity: assessment.severity, line: value.to_string(), value })
+    }
+
+    /// The event as one line of JSON.
+    pub fn line(&self) -> &str {
+        &self.line
+    }
+
+    /// The string at a JSON pointer.
+    pub fn text(&self, pointer: &str) -> Option<&str> {
+        self.value.pointer(pointer)?.as_str()
+    }
+
+    /// Whether a payload or the body was left out because of its size.
+    pub fn is_truncated(&self) -> bool {
+        self.value.pointer("/metadata/is_truncated").is_some()
+    }
+
+    /// Removes the largest payload content or, if none is left, the body. Returns `false` if there is nothing to remove.
+    pub fn shrink(&mut self) -> bool {
+        let Some(unmapped) = self.value.get_mut("unmapped").and_then(Value::as_object_mut) else { return false };
+        let payloads = unmapped.get_mut("payloads").and_then(Value::as_array_mut).into_iter().flatten();
+        let included = payloads.filter_map(Value::as_object_mut).filter(|payload| payload.contains_key("content"));
+        if let Some(largest) = included.max_by_key(|payload| payload.get("length").and_then(Value::as_u64)) {
+            largest.retain(|name, _| name != "content" && name != "encoding");
+            largest.insert("status".to_owned(), json!("too_large"));
+        } else if unmapped.remove("body").is_none() {
+            return false;
+        }
+        set(&mut self.value, "/metadata", "is_truncated", json!(true));
+        self.line = self.value.to_string();
+        true
+    }
+}
+
+/// The class, the activity and a summary.
+fn classification(entry: &EntryView<'_>, kind: &Kind, body: &Value) -> Value {
+    let activity = match (entry.kind, text(body, "/op")) {
+        (kind::MEMORY_ACCESS, Some("read" | "query" | "release")) => Activity::Read,
+        (kind::MEMORY_ACCESS, Some("forget")) => Activity::Delete,
+        _ => kind.activity,
+    };
+    let (id, name) = activity.id_and_name();
+    let summary = match entry.kind {
+        kind::OUTCOME if text(body, "/status") == Some("suspended") && text(body, "/verdict") == Some("allow") => {
+            "Tool call suspended"
+        }
+        kind::DECISION if text(body, "/effects/resumes").is_some() => "Tool call resumed",
+        _ => kind.summary,
+    };
+    let message = text(body, kind.resource.1).map_or(summary.to_owned(), |name| format!("{summary}: {name}"));
+    json!({
+        "category_uid": API_ACTIVITY / 1000, "category_name": "Application Activity",
+        "class_uid": API_ACTIVITY, "class_name": "API Activity",
+        "activity_id": id, "activity_name": name, "type_uid": API_ACTIVITY * 100 + id,
+        "time": entry.time.0 / 1000, "message": message,
+    })
+}
+
+/// The actor, the operation and its target. OCSF requires a source endpoint; the ledger has no addresses, so it names the actor.
+fn parties(entry: &EntryView<'_>, kind: &Kind, body: &Value) -> Value {
+    let actor = entry.actor.as_deref();
+    let (resource_type, pointer) = kind.resource;
+    json!({
+        "actor": {
+            "user": {"name": actor}, "session": {"uid": entry.run_id},
+            "app_name": text(body, "/agent/name").or(actor.is_none().then_some("Assent")),
+        },
+        "src_endpoint": {"name": actor.unwrap_or(entry.origin), "instance_uid": text(body, "/agent/instance_id")},
+        "api": {"operation": text(body, "/tool").unwrap_or(entry.kind), "request": {"uid": text(body, "/request_id")}},
+        "resources": text(body, pointer).map(|name| json!([{"type": resource_type, "name": name}])),
+    })
+}
+
+/// The attributes of the security-control profile, the status and the severity.
+fn control(assessment: &Assessment, body: &Value) -> Value {
+    let codes = list(body, "/codes").filter_map(|code| u16::try_from(code.as_u64()?).ok());
+    let codes: Vec<String> = codes.map(code_name).collect();
+    let policy = text(body, "/bundle").or(text(body, "/policy"));
+    let rules: Vec<&str> = list(body, "/rules/shown").filter_map(Value::as_str).chain(text(body, "/rule")).collect();
+    let (action, disposition) = assessment.control.action_and_disposition();
+    let (status, severity) = (assessment.status, assessment.severity);
+    json!({
+        "action_id": action.0, "action": action.1, "disposition_id": disposition.0, "disposition": disposition.1,
+        "status_id": status as u8, "status": format!("{status:?}"),
+        "status_code": codes.first(), "status_detail": (!codes.is_empty()).then(|| codes.join(", ")),
+        "severity_id": severity as u8, "severity": format!("{severity:?}"), "is_alert": severity == Severity::High,
+        "policy": {"uid": policy, "name": (!rules.is_empty()).then(|| rules.join(", "))},
+        "duration": text(body, "/duration_ms").and_then(|ms| ms.parse::<i64>().ok()),
+    })
+}
+
+/// The id of the call that an entry belongs to, or of the decision that caused it.
+fn correlation(entry: &EntryView<'_>, body: &Value) -> Option<String> {
+    let typed = Body::of(entry).ok();
+    typed.as_ref().and_then(|typed| typed.call_id(entry)).or(text(body, "/decision")).map(str::to_owned)
+}
+
+/// Content stays a string: parsing it as JSON would change long numbers and drop duplicate keys.
+fn payload(payload: &PayloadView<'_>, content: Option<&Content>) -> Value {
+    let (status, content, encoding) = match content {
+        None => ("withheld", None, None),
+        Some(Content::Erased) => ("erased", None, None),
+        Some(Content::TooLarge) => ("too_large", None, None),
+        Some(Content::Bytes(bytes)) => match std::str::from_utf8(bytes) {
+            Ok(text) => ("included", Some(text.to_owned()), None),
+            Err(_) => ("included", Some(hex::encode(bytes)), Some("hex")),
+        },
+    };
+    json!({
+        "role": payload.role, "commitment": payload.commitment.to_string(), "content_type": payload.content_type,
+        "length": payload.length, "status": status, "content": content, "encoding": encoding,
+    })
+}
+
+fn text<'a>(body: &'a Value, pointer: &str) -> Option<&'a str> {
+    body.pointer(pointer)?.as_str()
+}
+
+fn list<'a>(body: &'a Value, pointer: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
+    body.pointer(pointer).and_then(Value::as_array).into_iter().flatten()
+}
+
+fn set(value: &mut Value, pointer: &str, name: &str, field: Value) {
+    if let Some(object) = value.pointer_mut(pointer).and_then(Value::as_object_mut) {
+        object.insert(name.to_owned(), field);
+    }
+}
+
+/// Removes nulls, and the objects and lists that are then empty. Returns whether anything is left.
+fn prune(value: &mut Value) -> bool {
+    match value {
+        Value::Null => false,
+        Value::Object(fields) => {
+            fields.retain(|_, field| prune(field));
+            !fields.is_empty()
+        }
+        Value::Array(items) => {
+            items.retain_mut(prune);
+            !items.is_empty()
+        }
+        _ => true,
+    }
+}

@@ -1,0 +1,118 @@
+//! `assent seals`, `seal` and `checkpoint`.
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use assent_sdk::{Client, ClientError, v1};
+use clap::Args;
+use serde_json::json;
+
+use crate::connection::context::Context;
+use crate::files;
+use crate::terminal::output::{CliError, fields, table, warn};
+use crate::terminal::response::recorded;
+
+/// Longest wait for the cosignatures of a seal.
+const COSIGNED_WAIT: Duration = Duration::from_secs(5);
+/// Time between two looks for them.
+const COSIGNED_POLL: Duration = Duration::from_millis(50);
+
+/// Which seals.
+#[derive(Debug, Args)]
+pub struct SealsArgs {
+    /// Only seals of at least this size
+    #[arg(long, value_name = "SIZE", default_value_t = 0)]
+    from: u64,
+    /// Maximum number of seals [default: the node's limit]
+    #[arg(long, short = 'n', value_name = "N", default_value_t = 0, hide_default_value = true)]
+    limit: u32,
+}
+
+/// A seal now; it waits for the cosignatures.
+#[derive(Debug, Args)]
+pub struct SealArgs {}
+
+/// The newest checkpoint.
+#[derive(Debug, Args)]
+pub struct CheckpointArgs {
+    /// Write the signed checkpoint to a new file, for `assent-verify --known-checkpoint`
+    #[arg(short, long, value_name = "FILE")]
+    out: Option<PathBuf>,
+}
+
+pub async fn list(context: &Context, args: SealsArgs) -> Result<(), CliError> {
+    let seals = context.client()?.seals(args.from, args.limit, context.deadline()).await?;
+    let yes = |b: bool| if b { "yes" } else { "no" }.to_owned();
+    let rows: Vec<Vec<String>> = seals
+        .iter()
+        .map(|s| {
+            let root = hex::encode(&s.root);
+            let span = format!("{}-{}", s.start, s.size);
+            vec![span, s.size.to_string(), s.reason.clone(), yes(s.cosigned), yes(s.anchored), root, s.sink_uri.clone()]
+        })
+        .collect();
+    let value: Vec<serde_json::Value> = seals
+        .iter()
+        .map(|s| {
+            json!({
+                "start": s.start.to_string(), "size": s.size.to_string(), "root": hex::encode(&s.root),
+                "reason": s.reason, "cosigned": s.cosigned, "anchored": s.anchored, "sink_uri": s.sink_uri,
+                "checkpoint": String::from_utf8_lossy(&s.checkpoint), "manifest": String::from_utf8_lossy(&s.manifest),
+            })
+        })
+        .collect();
+    context
+        .out()
+        .emit(&value.into(), || table(&["SPAN", "SIZE", "REASON", "COSIGNED", "ANCHORED", "ROOT", "WHERE"], &rows))
+}
+
+pub async fn seal(context: &Context, _: SealArgs) -> Result<(), CliError> {
+    let request = v1::SealNowRequest { request_id: context.request_id() };
+    let client = context.client()?;
+    let answer = client.seal_now(request, context.deadline()).await?;
+    if !is_cosigned(context, &client, answer.first_seq).await? {
+        warn("no quorum has cosigned the seal yet; `assent seals` shows when it has");
+    }
+    recorded(context, &answer, "sealed")
+}
+
+/// Waits until a checkpoint covers the seal, so that proofs of what it seals can be made at once.
+async fn is_cosigned(context: &Context, client: &Client, seal: u64) -> Result<bool, CliError> {
+    let until = Instant::now() + COSIGNED_WAIT;
+    while Instant::now() < until {
+        match client.checkpoint(context.deadline()).await {
+            Ok(newest) if newest.size > seal => return Ok(true),
+            // A ledger has no checkpoint before its first seal is co-signed.
+            Ok(_) | Err(ClientError::Refused { .. }) => tokio::time::sleep(COSIGNED_POLL).await,
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Ok(false)
+}
+
+pub async fn checkpoint(context: &Context, args: CheckpointArgs) -> Result<(), CliError> {
+    if let Some(path) = &args.out {
+        files::refuse_existing([path.as_path()])?;
+    }
+    let (client, trust) = context.verifying_client()?;
+    let answer = client.checkpoint(context.deadline()).await?;
+    let checked = trust.checkpoint(&client, &answer.note).await?;
+    if let Some(path) = &args.out {
+        files::write_public(path, &answer.note)?;
+    }
+    let checkpoint = checked.verified.checkpoint();
+    let cosigners: Vec<String> = checked.cosigned.valid.iter().map(|c| c.node.to_string()).collect();
+    let value = json!({
+        "origin": checkpoint.origin.as_str(), "size": checkpoint.size.to_string(), "root": checkpoint.root.to_string(),
+        "cosigners": cosigners, "note": String::from_utf8_lossy(&answer.note),
+    });
+    context.out().emit(&value, || {
+        fields(&[
+            ("checkpoint", "verified".to_owned()),
+            ("ledger", checkpoint.origin.to_string()),
+            ("size", checkpoint.size.to_string()),
+            ("root", checkpoint.root.to_string()),
+            ("cosigned by", cosigners.join(", ")),
+        ])
+    })
+}

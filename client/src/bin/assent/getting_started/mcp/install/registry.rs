@@ -1,0 +1,106 @@
+//! The servers that `install` has seen, and their names. Two entries get one name only if they start the same server in the same way.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use super::super::program::{Program, digest};
+use super::document::{Document, Entry};
+use super::location;
+use crate::connection::local_node::{LocalNode, SERVERS};
+use crate::files;
+use crate::getting_started::mcp_state;
+use crate::terminal::output::CliError;
+
+/// The remembered entries. Commands and variables hold secrets, so only salted digests of them are stored.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Registry {
+    salt: String,
+    /// By [`Identity::place`].
+    entries: BTreeMap<String, Record>,
+}
+
+/// An entry that is or was wrapped.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct Record {
+    /// The server's name.
+    pub name: String,
+    /// The wrapper's flags, up to `--`.
+    pub flags: Vec<String>,
+    /// [`Identity::server`] when the entry was last seen.
+    server: String,
+    /// Whether that differs from the time before.
+    #[serde(skip)]
+    pub has_changed: bool,
+}
+
+/// The digests that identify an entry.
+pub struct Identity {
+    /// Of its file, its key and its program. This survives a new token or argument.
+    place: String,
+    /// Of everything that its server is started with.
+    server: String,
+}
+
+fn file() -> Result<PathBuf, CliError> {
+    Ok(LocalNode::of_user()?.path(SERVERS).join("installed.json"))
+}
+
+impl Registry {
+    /// Reads it.
+    pub fn read() -> Result<Registry, CliError> {
+        let mut registry: Registry = mcp_state::read(&file()?)?;
+        if registry.salt.is_empty() {
+            registry.salt = hex::encode(files::random()?.as_slice());
+        }
+        Ok(registry)
+    }
+
+    /// Writes it.
+    pub fn save(&self) -> Result<(), CliError> {
+        mcp_state::save(&file()?, self)
+    }
+
+    /// The identity of an entry whose server has this command.
+    pub fn identity(&self, path: &Path, document: &Document<'_>, entry: &Entry<'_>, command: &[String]) -> Identity {
+        let file = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        let origin = format!("{}\0{}", file.display(), entry.project.unwrap_or_default());
+        let program = Program::of(command, Path::new("")).identity;
+        let place = digest(&[self.salt.clone(), origin.clone(), entry.key.to_owned(), program]);
+        // A project's servers run in its directory, where the same words may mean other files.
+        let scope = if entry.project.is_none() && location::is_user_wide(path) { String::new() } else { origin };
+        Identity {
+            place,
+            server: digest(&[self.salt.clone(), scope, digest(command), digest(&document.settings(entry))]),
+        }
+    }
+
+    /// What is remembered of an entry.
+    pub fn get(&self, identity: &Identity) -> Option<&Record> {
+        self.entries.get(&identity.place)
+    }
+
+    /// Remembers an entry's name and flags.
+    pub fn insert(&mut self, identity: &Identity, name: String, flags: Vec<String>) {
+        let record = Record { name, flags, server: identity.server.clone(), has_changed: false };
+        self.entries.insert(identity.place.clone(), record);
+    }
+
+    /// Notes how a remembered entry is started now.
+    pub fn refresh(&mut self, identity: &Identity) {
+        if let Some(record) = self.entries.get_mut(&identity.place).filter(|record| record.server != identity.server) {
+            (record.server, record.has_changed) = (identity.server.clone(), true);
+        }
+    }
+
+    /// Whether any entry has this name.
+    pub fn knows(&self, name: &str) -> bool {
+        self.entries.values().any(|record| record.name == name)
+    }
+
+    /// Whether an entry that starts a different server has this name.
+    pub fn is_shared(&self, name: &str, identity: &Identity) -> bool {
+        self.entries.values().any(|record| record.name == name && record.server != identity.server)
+    }
+}

@@ -1,0 +1,11 @@
+//! The commands under "Getting started" in `assent --help`.
+
+pub mod calls;
+pub mod completions;
+pub mod console;
+#[cfg(feature = "policy")]
+pub mod init;
+pub mod local;
+pub mod login;
+pub mod mcp;
+pub mod mcp_state;

@@ -1,0 +1,174 @@
+//! `assent anchor fetch`: the first version of each object into a folder. A plain copy of the bucket would take whatever was laid over them.
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use assent_ledger::archive::ledger_prefix;
+use assent_ledger::ids::Origin;
+use assent_ledger::witness::AttestationName;
+use assent_storage::{Location, Storage, StoredObject};
+use clap::Args;
+use futures::{StreamExt, TryStreamExt};
+use serde_json::json;
+
+use super::{AT_ONCE, links, span_of};
+use crate::connection::context::Context;
+use crate::terminal::output::{CliError, warn};
+
+/// Bytes of one request.
+const READ_BYTES: usize = 16 << 20;
+/// Covered objects that are named. A lifecycle rule puts a delete marker on every old object.
+const WARNINGS_MAX: u64 = 20;
+
+/// What, and where to.
+#[derive(Debug, Args)]
+pub struct FetchArgs {
+    /// Storage URL, read with your credentials and without contacting a node [default: the one that the nodes use]
+    #[arg(long, value_name = "URL")]
+    storage: Option<Location>,
+    /// Only this tenant's part, through presigned URLs; needs no storage credentials
+    #[arg(long, conflicts_with = "storage")]
+    tenant: Option<String>,
+    /// Output directory
+    #[arg(value_name = "DIR")]
+    out: PathBuf,
+}
+
+/// What was fetched.
+#[derive(Default)]
+pub struct Fetched {
+    /// Where the last span ends.
+    pub size: u64,
+    /// Objects that were not in the folder yet.
+    pub objects: u64,
+    /// Their bytes.
+    pub bytes: u64,
+    /// Objects with a later version or a delete marker.
+    pub covered: u64,
+    /// The opaque id of the one tenant.
+    pub tenant_id: Option<String>,
+}
+
+pub async fn run(context: &Context, args: FetchArgs) -> Result<(), CliError> {
+    let origin =
+        context.origin_flag().map(Origin::new).transpose().map_err(|e| CliError::Usage(format!("--origin: {e}")))?;
+    let ledger = origin.as_ref().map(ledger_prefix).unwrap_or_default();
+    let Fetched { size, objects, bytes, covered, tenant_id } = match args.tenant {
+        Some(tenant) => links::fetch(context, tenant, &args.out).await?,
+        None => everything(&super::open(context, args.storage).await?, &ledger, &args.out).await?,
+    };
+    if covered > WARNINGS_MAX {
+        warn(&format!("{} more objects were overwritten or deleted", covered - WARNINGS_MAX));
+    }
+    if size == 0 {
+        let of = origin.map(|origin| format!(" of {origin}")).unwrap_or_default();
+        return Err(CliError::Failed(format!("the storage contains no anchored span{of}")));
+    }
+    let value = json!({
+        "folder": args.out, "size": size.to_string(), "objects": objects, "bytes": bytes, "covered": covered, "tenant_id": tenant_id,
+    });
+    context.out().emit(&value, || {
+        let (out, only) = (args.out.display(), tenant_id.map(|id| format!(" --tenant {id}")).unwrap_or_default());
+        let pin = origin.map(|origin| format!(" --origin {origin}")).unwrap_or_default();
+        format!("{out} has the archive up to size {size}; {objects} objects with {bytes} bytes are new\ncheck it with: assent-verify {out} --root-key FILE{pin}{only}")
+    })
+}
+
+/// `ledger` is the directory of one ledger, or empty for all.
+async fn everything(storage: &Storage, ledger: &str, out: &Path) -> Result<Fetched, CliError> {
+    links::keep_for(out, "everybody")?;
+    let (began, mut fetched) = (assent_storage::now(), Fetched::default());
+    let (mut objects, mut span) = (storage.list(ledger, ""), Vec::<StoredObject>::new());
+    let mut ledgers = BTreeSet::new();
+    while let Some(object) = objects.try_next().await? {
+        if span.first().is_some_and(|first| span_of(&first.path) != span_of(&object.path)) {
+            fetched.span(storage, &std::mem::take(&mut span), out).await?;
+        }
+        let attested = object.path.rsplit('/').next().and_then(AttestationName::parse).map_or(0, |name| name.size.0);
+        if span_of(&object.path).is_some() {
+            ledgers.extend(object.path.split('/').next().map(str::to_owned));
+            span.push(object);
+        } else if attested <= fetched.size || object.written < began {
+            // The attestation of a span that came after the listing would make the copy look cut.
+            fetched.add(storage, &[object], out).await?;
+        }
+    }
+    fetched.span(storage, &span, out).await?;
+    if ledgers.len() > 1 {
+        let names = Vec::from_iter(ledgers).join(", ");
+        warn(&format!(
+            "note: the storage has several ledgers ({names}), and the size is the largest; select one with --origin"
+        ));
+    }
+    Ok(fetched)
+}
+
+impl Fetched {
+    async fn span(&mut self, storage: &Storage, objects: &[StoredObject], out: &Path) -> Result<(), CliError> {
+        let Some((span, folder)) = objects.first().and_then(|first| span_of(&first.path)) else { return Ok(()) };
+        if !objects.iter().any(|object| object.path.ends_with("/manifest")) {
+            warn(&format!("{folder} was skipped: it has no manifest yet, or the manifest has expired"));
+            return Ok(());
+        }
+        self.size = self.size.max(span.end.0);
+        self.add(storage, objects, out).await
+    }
+
+    async fn add(&mut self, storage: &Storage, objects: &[StoredObject], out: &Path) -> Result<(), CliError> {
+        for object in objects.iter().filter(|object| object.covered) {
+            if self.covered < WARNINGS_MAX {
+                warn(&format!("{} was overwritten or deleted; fetching its first version", object.path));
+            }
+            self.covered += 1;
+        }
+        let is_new = |object: &&StoredObject| {
+            !fs::metadata(out.join(&object.path)).is_ok_and(|file| file.len() == object.length)
+        };
+        let copies = futures::stream::iter(objects.iter().filter(is_new)).map(|object| copy(storage, object, out));
+        let lengths: Vec<u64> = copies.buffer_unordered(AT_ONCE).try_collect().await?;
+        self.objects += lengths.len() as u64;
+        self.bytes += lengths.iter().sum::<u64>();
+        Ok(())
+    }
+}
+
+async fn copy(storage: &Storage, object: &StoredObject, out: &Path) -> Result<u64, CliError> {
+    let mut download = Download::begin(out, &object.path)?;
+    for offset in (0..object.length).step_by(READ_BYTES) {
+        let bytes = storage.read(object, Some(offset..object.length.min(offset + READ_BYTES as u64))).await?;
+        download.with(|file| file.write_all(&bytes))?;
+    }
+    download.finish().map(|()| object.length)
+}
+
+/// A file that gets its name when it is whole. The verifier passes over one that was left unfinished.
+pub struct Download {
+    file: File,
+    unfinished: PathBuf,
+    path: PathBuf,
+}
+
+impl Download {
+    pub fn begin(out: &Path, object: &str) -> Result<Download, CliError> {
+        if !assent_storage::is_plain(object) {
+            return Err(CliError::Failed(format!("{object:?} is not a valid archive path")));
+        }
+        let (path, unfinished) = (out.join(object), out.join(format!("{object}#0")));
+        let file = fs::create_dir_all(path.parent().unwrap_or(out)).and_then(|()| File::create(&unfinished));
+        Ok(Download { file: file.map_err(|error| failed(&path, &error))?, unfinished, path })
+    }
+
+    pub fn with<T>(&mut self, work: impl FnOnce(&mut File) -> std::io::Result<T>) -> Result<T, CliError> {
+        work(&mut self.file).map_err(|error| failed(&self.path, &error))
+    }
+
+    pub fn finish(self) -> Result<(), CliError> {
+        fs::rename(&self.unfinished, &self.path).map_err(|error| failed(&self.path, &error))
+    }
+}
+
+pub fn failed(path: &Path, error: &std::io::Error) -> CliError {
+    CliError::Failed(format!("{}: {error}", path.display()))
+}

@@ -1,0 +1,161 @@
+//! S3 legal holds on the objects that recorded holds cover, and `assent anchor hold`.
+
+use assent_ledger::archive::{SpanMap, SpanObject, ledger_prefix};
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::TenantId;
+use assent_ledger::limits::SPAN_TENANTS_MAX;
+use assent_ledger::map::opaque_tenant_id;
+use assent_sdk::v1::{self, HoldInfo};
+use assent_storage::{Location, Storage, StoredObject};
+use futures::TryStreamExt;
+use serde_json::json;
+
+use super::{AT_ONCE, HoldArgs, open, span_of};
+use crate::connection::context::Context;
+use crate::terminal::output::{CliError, warn};
+
+/// A ledger's objects in a bucket.
+pub struct Bucket {
+    storage: Storage,
+    prefix: String,
+    system: Hash,
+}
+
+/// The objects whose hold was set or lifted.
+#[derive(Default)]
+pub struct HoldChange {
+    pub objects: u64,
+    /// The end of the last selected span, including objects that were spared.
+    pub end: u64,
+}
+
+/// The holds that bind a tenant; for `-`, all holds.
+pub async fn recorded_holds(context: &Context, tenant: &str, size_min: u64) -> Result<Vec<HoldInfo>, CliError> {
+    let request = v1::RetentionRequest { tenant: tenant.to_owned(), size_min };
+    Ok(context.client()?.retention(request, context.deadline()).await?.holds)
+}
+
+impl Bucket {
+    pub async fn open(context: &Context, named: Option<Location>) -> Result<Bucket, CliError> {
+        let origin = context.pinned()?.0;
+        let system = opaque_tenant_id(&origin, &[0; 32], &TenantId::system());
+        Ok(Bucket { storage: open(context, named).await?, prefix: ledger_prefix(&origin), system })
+    }
+
+    /// Sets or lifts the hold on each object that one of `selected` covers and none of `spared` does.
+    pub async fn set(&self, selected: &[HoldInfo], spared: &[HoldInfo], held: bool) -> Result<HoldChange, CliError> {
+        let s3 = self.storage.s3().ok_or_else(|| {
+            CliError::Usage(
+                "only S3 supports holds on individual objects; put a hold on the whole container".to_owned(),
+            )
+        })?;
+        let change = |object: StoredObject| async move {
+            if !self.covers(selected, &object.path).await? {
+                return Ok::<_, CliError>(HoldChange::default());
+            }
+            let is_changed = !self.covers(spared, &object.path).await?;
+            if is_changed {
+                s3.hold(&object, held).await?;
+            }
+            Ok(HoldChange { objects: is_changed.into(), end: span_of(&object.path).map_or(0, |(span, _)| span.end.0) })
+        };
+        let changes = self.storage.list(&self.prefix, "").err_into().map_ok(change).try_buffer_unordered(AT_ONCE);
+        let add = |sum: HoldChange, one: HoldChange| async move {
+            Ok(HoldChange { objects: sum.objects + one.objects, end: sum.end.max(one.end) })
+        };
+        changes.try_fold(HoldChange::default(), add).await
+    }
+
+    /// A hold covers the objects with its entries, and those that verification needs: the shared ones and the system's, of earlier spans too.
+    async fn covers(&self, holds: &[HoldInfo], path: &str) -> Result<bool, CliError> {
+        let Some((span, folder)) = span_of(path) else { return Ok(!holds.is_empty()) };
+        let mut holds: Vec<_> =
+            holds.iter().filter(|hold| hold.through_seq.is_none_or(|last| span.start.0 <= last)).collect();
+        if holds.is_empty() {
+            return Ok(false);
+        }
+        holds.retain(|hold| hold.from_seq < span.end.0);
+        if holds.iter().any(|hold| hold.tenant == "-") {
+            return Ok(true);
+        }
+        let is_needed = |id: Hash| id == self.system || holds.iter().any(|hold| hold.tenant_id == id.to_string());
+        Ok(match path.get(folder.len() + 1..).unwrap_or_default().parse() {
+            Ok(SpanObject::TenantBundle(id) | SpanObject::TenantPayloads(id)) => is_needed(id),
+            // Without the map, any pack may contain held entries.
+            Ok(SpanObject::Pack(days)) => self.map(folder).await?.is_none_or(|map| {
+                map.tenants()
+                    .iter()
+                    .any(|line| line.parts.is_some_and(|parts| parts.days == days) && is_needed(line.id))
+            }),
+            _ => true,
+        })
+    }
+
+    async fn map(&self, folder: &str) -> Result<Option<SpanMap>, CliError> {
+        let Some(object) = self.storage.find(&format!("{folder}/{}", SpanObject::Map)).await? else { return Ok(None) };
+        Ok(SpanMap::read(self.storage.read(&object, None).await?.as_ref(), SPAN_TENANTS_MAX).ok())
+    }
+}
+
+/// `assent anchor hold`. It also works without nodes and before kernel version 12, so a failure to record is only a warning.
+pub(super) async fn run(context: &Context, args: HoldArgs) -> Result<(), CliError> {
+    let bucket = Bucket::open(context, args.storage).await?;
+    let known = recorded_holds(context, "-", 0).await;
+    let is_mirror = |hold: &HoldInfo| hold.name.starts_with("anchor/") || hold.name.starts_with("bucket/");
+    let (mirrors, named): (Vec<_>, Vec<_>) = known.iter().flatten().cloned().partition(is_mirror);
+    let selected = [HoldInfo { tenant: "-".to_owned(), through_seq: args.through, ..Default::default() }];
+    let HoldChange { objects, end } =
+        bucket.set(&selected, if args.release { &named } else { &[] }, !args.release).await?;
+    if objects == 0 && end == 0 {
+        return Err(CliError::Failed(format!("{} contains no objects of this ledger", bucket.storage.name())));
+    }
+    let result = match known {
+        Ok(_) if args.release => record_release(context, mirrors, named, end).await,
+        Ok(_) => record_hold(context, &mirrors, end.saturating_sub(1)).await,
+        Err(error) => Err(error),
+    };
+    if let Err(error) = &result {
+        warn(&format!("the bucket was changed, but the ledger's holds were not: {error}"));
+    }
+    let what = if args.release { "released" } else { "under legal hold; for later spans, set anchor.lock.legal_hold" };
+    let value = json!({"objects": objects, "held": !args.release, "recorded": result.is_ok()});
+    context.out().emit(&value, || format!("{objects} objects {what}"))
+}
+
+async fn record_hold(context: &Context, mirrors: &[HoldInfo], last: u64) -> Result<(), CliError> {
+    let (tenant, name) = ("-".to_owned(), format!("anchor/0-{last}"));
+    let earlier: Vec<_> =
+        mirrors.iter().filter(|hold| hold.tenant == tenant && hold.name.starts_with("anchor/")).collect();
+    if earlier.iter().all(|hold| hold.name != name) {
+        let request = v1::PlaceHoldRequest { tenant, name, through_seq: Some(last), ..Default::default() };
+        context.client()?.place_hold(request, context.deadline()).await?;
+    }
+    // The new hold contains the shorter ones, which a scheduled job would otherwise pile up.
+    for hold in earlier.into_iter().filter(|hold| hold.through_seq.is_some_and(|through| through < last)) {
+        release(context, hold.clone()).await?;
+    }
+    Ok(())
+}
+
+async fn record_release(
+    context: &Context,
+    mirrors: Vec<HoldInfo>,
+    named: Vec<HoldInfo>,
+    end: u64,
+) -> Result<(), CliError> {
+    let (lifted, longer): (Vec<_>, Vec<_>) =
+        mirrors.into_iter().partition(|hold| hold.through_seq.is_some_and(|last| last < end));
+    for hold in lifted {
+        release(context, hold).await?;
+    }
+    for HoldInfo { name, tenant, .. } in named.into_iter().chain(longer) {
+        warn(&format!("hold {name} remains until `assent hold release {name} --tenant {tenant} --bucket`"));
+    }
+    Ok(())
+}
+
+async fn release(context: &Context, HoldInfo { tenant, name, .. }: HoldInfo) -> Result<(), CliError> {
+    let request = v1::ReleaseHoldRequest { tenant, name, ..Default::default() };
+    context.client()?.release_hold(request, context.deadline()).await?;
+    Ok(())
+}

@@ -1,0 +1,7 @@
+//! The commands under "Policy authors" in `assent --help`.
+
+pub mod activation;
+#[cfg(feature = "policy")]
+pub mod attack;
+pub mod bundle;
+pub mod policy;

@@ -1,0 +1,9 @@
+//! Terminal input and output that all commands share: tables, JSON, errors, prompts and time values.
+
+pub mod clock;
+pub mod confirm;
+pub mod decision;
+pub mod lists;
+pub mod output;
+pub mod response;
+pub mod shell;
