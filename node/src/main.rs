@@ -5,9 +5,11 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
+use assent_node::backup;
 use assent_node::config::Config;
-use assent_node::identity::NodeIdentity;
-use assent_node::{backup, dev, runtime, serve};
+use assent_node::config::identity::NodeIdentity;
+use assent_node::host::{dev, serve};
+use assent_node::support::runtime;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use tracing_subscriber::EnvFilter;
 
@@ -229,7 +231,7 @@ async fn restore(args: &RestoreArgs) -> Result<(), String> {
 
 fn init(config: &Path, out: Option<&Path>) -> Result<(), String> {
     let config = Config::load(config).map_err(|e| e.to_string())?;
-    if let Some(out) = out.filter(|out| assent_node::files::is_key_file(out)) {
+    if let Some(out) = out.filter(|out| assent_node::support::files::is_key_file(out)) {
         return Err(format!(
             "{} contains a key and will not be overwritten; specify another file with --out",
             out.display()
@@ -238,7 +240,7 @@ fn init(config: &Path, out: Option<&Path>) -> Result<(), String> {
     let identity = NodeIdentity::create(&config.data_dir).map_err(|e| e.to_string())?;
     let document = identity.public_json(&config.name, config.client_address(), config.peer_address());
     if let Some(out) = out {
-        assent_node::files::write_durably(out, document.as_bytes(), 0o644)
+        assent_node::support::files::write_durably(out, document.as_bytes(), 0o644)
             .map_err(|e| format!("cannot write {}: {e}", out.display()))?;
     }
     print!("{document}");

@@ -20,9 +20,10 @@ use assent_ledger::hash::sha256;
 use assent_ledger::ids::{TenantId, Time};
 use assent_node::api::Api;
 use assent_node::api::server::{self, Servers};
+use assent_node::consensus::outcome::WriteOutcome;
+use assent_node::host::dev;
 use assent_node::node::Node;
-use assent_node::outcome::WriteOutcome;
-use assent_node::{dev, random};
+use assent_node::support::random;
 use assent_sdk::{Client, ClientConfig, RetryPolicy};
 use futures::StreamExt;
 

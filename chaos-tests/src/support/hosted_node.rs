@@ -7,9 +7,9 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use assent_ledger::ids::Time;
 use assent_node::api::Api;
 use assent_node::api::server::{self, Servers};
-use assent_node::clock::{Clock, SystemClock};
 use assent_node::config::Config;
 use assent_node::node::Node;
+use assent_node::support::clock::{Clock, SystemClock};
 
 /// The system's clock, set wrong by as much as the test says.
 #[derive(Default)]

@@ -5,10 +5,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use assent_kernel::command::{Batch, Command};
-use assent_node::fence::Fence;
-use assent_node::raft::types::{CommandBatch, Entry, LogId, Member, Membership};
+use assent_node::config::storage_key::StorageKey;
 use assent_node::store::Store;
-use assent_node::store::secrets::StorageKey;
+use assent_node::store::fence::Fence;
+use assent_node::store::replication::types::{CommandBatch, Entry, LogId, Member, Membership};
 use assent_node::store::state_machine::StateMachine;
 use futures::stream;
 use openraft::EntryPayload;

@@ -11,7 +11,7 @@ use assent_ledger::hash::leaf_hash;
 use assent_ledger::ids::{NodeId, Seq};
 use assent_ledger::json::Value;
 use assent_ledger::receipt::Receipt;
-use assent_node::batcher::CommandResult;
+use assent_node::consensus::batcher::CommandResult;
 
 use super::commands::{origin, receipt_key};
 use super::sim_cluster::SimNode;

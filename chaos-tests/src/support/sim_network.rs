@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use std::future::Future;
 use std::sync::{Arc, Mutex};
 
-use assent_node::raft::types::{Member, TypeConfig, Vote};
-use assent_node::raft::{self, RaftHandle, wire};
+use assent_node::consensus::{self, RaftHandle};
 use assent_node::store::Store;
+use assent_node::store::replication::types::{Member, TypeConfig, Vote};
+use assent_node::store::replication::wire;
 use assent_node::store::snapshot::SnapshotFolder;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::RPCOption;
@@ -125,7 +126,7 @@ impl RaftNetworkV2<TypeConfig> for Link {
 
     async fn vote(&mut self, rpc: VoteRequest<TypeConfig>, option: RPCOption) -> Rpc<VoteResponse<TypeConfig>> {
         let rpc = wire::decode_vote_request(&wire::encode_vote_request(&rpc)).map_err(unreachable)?;
-        let answer = self.call(&option, async |socket| raft::vote(&socket.raft, rpc).await).await?;
+        let answer = self.call(&option, async |socket| consensus::vote(&socket.raft, rpc).await).await?;
         wire::decode_vote_response(&wire::encode_vote_response(&answer)).map_err(unreachable)
     }
 

@@ -1,8 +1,8 @@
 //! A snapshot's way from one node's disk to another's, by the very calls that the network makes.
 
-use assent_node::raft::types::Vote;
-use assent_node::raft::wire;
 use assent_node::store::Store;
+use assent_node::store::replication::types::Vote;
+use assent_node::store::replication::wire;
 use assent_node::store::snapshot::{SnapshotError, SnapshotFolder};
 
 /// Bytes in one piece; small, so that even small files travel in several.

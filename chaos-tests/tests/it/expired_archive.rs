@@ -15,10 +15,11 @@ use assent_ledger::endorse::{Grant, endorse};
 use assent_ledger::hash::{hex32, sha256};
 use assent_ledger::ids::{NodeId, TenantId, Time, TreeSize};
 use assent_ledger::keys::{self, SecretKey};
-use assent_node::clock::Clock;
+use assent_node::host::dev;
 use assent_node::node::Node;
-use assent_node::seal::span::opaque_id;
-use assent_node::{dev, random};
+use assent_node::store::span::opaque_id;
+use assent_node::support::clock::Clock;
+use assent_node::support::random;
 use assent_testkit::forge;
 use assent_verifier::{Options, Verdict, verify};
 

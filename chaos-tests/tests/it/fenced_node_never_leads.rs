@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use assent_chaos_tests::support::health;
 use assent_chaos_tests::support::hosted_node::HostedNode;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster};
-use assent_node::succession::NoSuccessor;
+use assent_node::consensus::leader_transfer::NoSuccessor;
 use assent_sdk::Deadline;
 
 /// Restarts a node with the mark of a fence.

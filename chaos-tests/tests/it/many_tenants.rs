@@ -18,8 +18,8 @@ use assent_ledger::keys::cosigner_key_name;
 use assent_ledger::manifest::{Manifest, ManifestObject, VerifiedManifest};
 use assent_ledger::note::NoteSignature;
 use assent_ledger::seal::SpanCosigned;
-use assent_node::seal::span::{self, SpanObjects};
 use assent_node::store::Store;
+use assent_node::store::span::{self, SpanObjects};
 use assent_verifier::{Options, Verdict, verify};
 use tempfile::TempDir;
 

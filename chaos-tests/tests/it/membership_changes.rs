@@ -7,7 +7,7 @@ use std::time::Duration;
 use assent_chaos_tests::support::health;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call};
 use assent_chaos_tests::support::test_node::TestNode;
-use assent_node::raft::types::{LogId, Vote};
+use assent_node::store::replication::types::{LogId, Vote};
 use assent_sdk::Deadline;
 use assent_testkit::commands::Program;
 use futures::{StreamExt, stream};

@@ -13,9 +13,9 @@ use assent_ledger::hash::sha256;
 use assent_ledger::ids::NodeId;
 use assent_ledger::keys::cosigner_key_name;
 use assent_ledger::seal::SpanCosigned;
-use assent_node::fence::Fence;
 use assent_node::store::Store;
 use assent_node::store::columns::{Column, meta};
+use assent_node::store::fence::Fence;
 use assent_node::store::load::encode_last_applied;
 use tempfile::TempDir;
 

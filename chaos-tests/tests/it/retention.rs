@@ -10,7 +10,7 @@ use assent_ledger::entry::Entry;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId};
 use assent_node::node::Node;
-use assent_node::random;
+use assent_node::support::random;
 use assent_sdk::{Deadline, RequestId};
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 //! go on, and so does the Raft log.
 
 use assent_chaos_tests::support::real_cluster::RealCluster;
-use assent_node::handles;
+use assent_node::support::open_files;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -13,7 +13,7 @@ const SILENT: usize = 200;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn silent_connections_keep_nobody_out() {
-    handles::raise_limit();
+    open_files::raise_limit();
     let mut real = RealCluster::create("silent", |_| ()).await;
     real.cluster.stop_all().await.unwrap();
     for node in 0..3 {

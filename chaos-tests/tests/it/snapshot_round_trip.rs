@@ -11,9 +11,9 @@ use assent_chaos_tests::support::lone_store::{apply, commands_entry, membership_
 use assent_chaos_tests::support::transfer::{PIECE_BYTES, send, transfer};
 use assent_ledger::entry::Entry;
 use assent_ledger::ids::Seq;
-use assent_node::raft::types::Vote;
-use assent_node::raft::wire::{SnapshotHeader, encode_snapshot_header};
 use assent_node::store::Store;
+use assent_node::store::replication::types::Vote;
+use assent_node::store::replication::wire::{SnapshotHeader, encode_snapshot_header};
 use assent_node::store::snapshot::{SnapshotError, SnapshotFolder};
 use openraft::storage::RaftStateMachine;
 

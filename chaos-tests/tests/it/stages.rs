@@ -14,11 +14,11 @@ use assent_kernel::command::{Batch, Command, CommandBody, ControlCommand, Execut
 use assent_kernel::machine::{CommandAnswer, LogPosition, Machine};
 use assent_kernel::state::MemoryState;
 use assent_ledger::ids::{NodeId, Seq};
-use assent_node::raft::types::Entry;
 use assent_node::store::Store;
 use assent_node::store::db::Db;
 use assent_node::store::flushing::UNFLUSHED_SECONDS_MAX;
 use assent_node::store::load::last_applied;
+use assent_node::store::replication::types::Entry;
 use assent_node::store::state_machine::StateMachine;
 use futures::stream;
 use openraft::storage::RaftStateMachine;

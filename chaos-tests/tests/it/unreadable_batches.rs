@@ -13,9 +13,9 @@ use assent_kernel::limits::{BATCH_BYTES_MAX, INPUTS_BYTES_MAX, KERNEL_VERSION};
 use assent_kernel::machine::CommandAnswer;
 use assent_kernel::state::{Record, StateKey};
 use assent_ledger::ids::NodeId;
-use assent_node::raft::types::{BatchAnswer, CommandBatch};
 use assent_node::store::columns::Column;
 use assent_node::store::load::{LoadError, load};
+use assent_node::store::replication::types::{BatchAnswer, CommandBatch};
 use openraft::async_runtime::watch::WatchReceiver;
 
 const SEED: u64 = 12;

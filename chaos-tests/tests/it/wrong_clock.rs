@@ -4,7 +4,7 @@
 use assent_chaos_tests::support::health;
 use assent_chaos_tests::support::hosted_node::HostedNode;
 use assent_chaos_tests::support::real_cluster::RealCluster;
-use assent_node::clock::{Clock, SystemClock};
+use assent_node::support::clock::{Clock, SystemClock};
 
 const DAY_SECONDS: u64 = 86_400;
 const HOUR_MICROS: u64 = 3_600_000_000;

@@ -30,10 +30,10 @@ rules:
 ";
 
 fn main() -> Outcome<()> {
-    let runtime = assent_node::runtime::start()?;
+    let runtime = assent_node::support::runtime::start()?;
     // The local node is this program again, running what `assentd --dev` runs, so that both sides have one build and one allocator.
     match std::env::args_os().skip_while(|word| word != "--serve").nth(1) {
-        Some(directory) => Ok(runtime.block_on(assent_node::dev::run(directory.into(), 0, None))?),
+        Some(directory) => Ok(runtime.block_on(assent_node::host::dev::run(directory.into(), 0, None))?),
         None => runtime.block_on(compare()),
     }
 }

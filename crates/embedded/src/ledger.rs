@@ -7,7 +7,7 @@ use std::task::{Context, Waker};
 use std::time::Duration;
 
 use assent_kernel::bundle::Meaning;
-use assent_node::embedded::EmbeddedNode;
+use assent_node::host::embedded::EmbeddedNode;
 use assent_sdk::guard::Guard;
 use assent_sdk::settings::Settings;
 use assent_sdk::{Client, Deadline, Trust, v1};

@@ -9,7 +9,7 @@ use assent_ledger::hash::Hash;
 use tonic::metadata::MetadataMap;
 
 use super::{Api, auth};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// How often an idle stream checks that it may stay open.
 pub(super) const RECHECK_INTERVAL: Duration = Duration::from_millis(500);

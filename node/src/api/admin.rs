@@ -14,10 +14,10 @@ use tonic::{Request, Response};
 
 use super::commands::{CommandParts, ServiceResult, command_service};
 use super::forward::admin;
-use super::under_way::RequestKey;
+use super::in_flight::RequestKey;
 use super::{Api, errors};
-use crate::batcher::CommandResult;
-use crate::outcome::ApiError;
+use crate::consensus::batcher::CommandResult;
+use crate::consensus::outcome::ApiError;
 
 impl Api {
     /// The bundle that an entry offers.

@@ -9,7 +9,7 @@ use assent_ledger::ids::TenantId;
 use assent_proto::v1::{ApprovalPolicyResponse, Detail};
 use serde_json::Value;
 
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// The first bytes of a bundle that is an archive.
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];

@@ -17,10 +17,10 @@ use tonic::{Request, Response};
 use super::commands::ServiceResult;
 use super::scans::Scan;
 use super::{Api, errors};
-use crate::cluster::lineage;
+use crate::consensus::outcome::ApiError;
 use crate::node::Node;
-use crate::outcome::ApiError;
 use crate::seal::compare::last_anchored;
+use crate::seal::lineage;
 use crate::store::seals::SealRow;
 
 /// Most attestations of one checkpoint in an answer.

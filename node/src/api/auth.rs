@@ -5,7 +5,7 @@ use assent_kernel::state::keys::CredentialRecord;
 use assent_ledger::hash::{Hash, hex32, sha256};
 use tonic::metadata::MetadataMap;
 
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// Metadata key of the bearer token.
 pub const AUTHORIZATION_KEY: &str = "authorization";

@@ -12,7 +12,7 @@ use assent_ledger::ids::TenantId;
 
 use super::scans::{SLICE_ROWS, Scan};
 use super::{Api, errors};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// Whether the scan's caller wrote an entry; `asserted` is the subject that its request asserts.
 pub(super) async fn wrote(scan: &Scan, asserted: Option<&str>, leaf: &[u8]) -> Result<bool, ApiError> {

@@ -21,7 +21,7 @@ use super::limits::{BATCH_COMMANDS_MAX, RESULTS_BYTES_MAX};
 use super::route::Route;
 use super::server::LEDGER_MESSAGE_BYTES_MAX;
 use super::{Api, convert, forward};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// Serves `Batch`.
 pub struct BatchService {

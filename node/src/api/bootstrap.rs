@@ -14,12 +14,12 @@ use tonic::metadata::MetadataMap;
 
 use super::convert::cluster::Bootstrap;
 use super::errors::{self, CallError};
+use super::in_flight::RequestKey;
 use super::route::Route;
-use super::under_way::RequestKey;
 use super::{Api, convert, forward};
-use crate::cluster::own_member;
-use crate::outcome::ApiError;
-use crate::raft::types::Member;
+use crate::consensus::outcome::ApiError;
+use crate::membership::own_member;
+use crate::store::replication::types::Member;
 
 /// How long to wait before asking again who leads.
 const LEADER_PAUSE: Duration = Duration::from_millis(50);

@@ -11,8 +11,8 @@ use assent_proto::v1::{CheckResponse, EvaluateRequest};
 
 use super::convert::answers::{reason, verdict};
 use super::{Api, errors};
-use crate::outcome::ApiError;
-use crate::random;
+use crate::consensus::outcome::ApiError;
+use crate::support::random;
 
 impl Api {
     /// Decides a call on what is applied here, and keeps nothing of it. Any node answers; one that is behind answers as of its size.

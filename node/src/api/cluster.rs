@@ -15,11 +15,11 @@ use openraft::RaftMetrics;
 use tonic::{Request, Response, Status};
 
 use super::Api;
-use crate::cluster;
-use crate::outcome::ApiError;
-use crate::raft::types::TypeConfig;
+use crate::consensus::leader_transfer::known_leader;
+use crate::consensus::outcome::ApiError;
+use crate::membership;
 use crate::store::Progress;
-use crate::succession::known_leader;
+use crate::store::replication::types::TypeConfig;
 
 /// How often the digest of the state is taken again when entries were applied meanwhile.
 const DIGEST_ATTEMPTS: usize = 8;
@@ -43,7 +43,7 @@ impl Cluster for ClusterService {
     }
 
     async fn identities(&self, _request: Request<IdentitiesRequest>) -> Result<Response<IdentitiesResponse>, Status> {
-        Ok(Response::new(IdentitiesResponse { nodes: cluster::identities(&self.api.node).await }))
+        Ok(Response::new(IdentitiesResponse { nodes: membership::identities(&self.api.node).await }))
     }
 
     async fn examine(&self, request: Request<ExamineRequest>) -> Result<Response<ExamineResponse>, Status> {
@@ -159,7 +159,7 @@ fn members(metrics: &RaftMetrics<TypeConfig>) -> Vec<MemberInfo> {
         let replicated = metrics.replication.as_ref().and_then(|r| r.get(id))?;
         replicated.as_ref().map(|log_id| log_id.index)
     };
-    let info = |(id, member): (&u64, &crate::raft::types::Member)| MemberInfo {
+    let info = |(id, member): (&u64, &crate::store::replication::types::Member)| MemberInfo {
         node_id: NodeId(*id).to_string(),
         name: member.name.clone(),
         client_address: member.client_address.clone(),

@@ -15,8 +15,8 @@ use tonic::{Request, Response, Status};
 use super::errors::{self, CallError};
 use super::route::Route;
 use super::{Api, auth, convert, forward};
-use crate::batcher::CommandResult;
-use crate::outcome::ApiError;
+use crate::consensus::batcher::CommandResult;
+use crate::consensus::outcome::ApiError;
 
 /// A request's id and what it asks for, or why this node cannot tell.
 pub(super) type CommandParts = Result<(RequestId, CommandBody), ApiError>;

@@ -10,7 +10,7 @@ use assent_kernel::stamp::Stamp;
 use assent_requests::{Ask, Malformed, field};
 
 use super::errors;
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 impl From<Malformed> for ApiError {
     fn from(Malformed(message): Malformed) -> ApiError {

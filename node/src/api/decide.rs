@@ -22,7 +22,7 @@ use super::limits::RESULTS_BYTES_MAX;
 use super::route::Route;
 use super::settle::QueuedCommand;
 use super::{Api, auth, convert, errors, forward, traced};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// Limit on concurrent evaluations per stream; further requests are held back by flow control.
 const STREAM_IN_FLIGHT_MAX: usize = 256;

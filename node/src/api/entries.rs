@@ -24,7 +24,7 @@ use tonic::{Response, Status};
 use super::access::RECHECK_INTERVAL;
 use super::scans::{SLICE_ROWS, Scan};
 use super::{Api, convert, errors, sees_everything};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 use crate::store::history::is_permanent_kind;
 use crate::store::{Store, StoreError};
 

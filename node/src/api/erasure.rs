@@ -5,7 +5,7 @@ use assent_kernel::decide::decide;
 use assent_ledger::entry::EntryView;
 
 use super::{Api, convert, errors};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 impl Api {
     /// Refuses an erasure whose entry does not commit to the payload. Passes every other command.

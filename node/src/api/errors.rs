@@ -8,7 +8,7 @@ use axum::http::HeaderValue;
 use tonic::metadata::MetadataMap;
 use tonic::{Code, Status};
 
-use crate::outcome::{ApiError, WriteOutcome};
+use crate::consensus::outcome::{ApiError, WriteOutcome};
 
 /// Metadata key of an error's name.
 pub const CODE_KEY: &str = "assent-code";

@@ -12,9 +12,9 @@ use tonic::metadata::MetadataMap;
 
 use super::errors::CallError;
 use super::{Api, must_be_operator};
-use crate::outcome::ApiError;
-use crate::sickness::reach::Dialing;
-use crate::tls::date;
+use crate::config::tls::date;
+use crate::consensus::outcome::ApiError;
+use crate::health::reach::Dialing;
 
 /// How often the disk is tried.
 const TRIES: usize = 32;
@@ -148,7 +148,7 @@ impl Api {
         }
         let (peers, lately) = (self.node.network().peers(), self.node.config().raft.lately());
         let others = self.node.members().into_iter().filter(|(id, _)| *id != self.node.id().0);
-        let look = |(id, member): (u64, crate::raft::types::Member)| {
+        let look = |(id, member): (u64, crate::store::replication::types::Member)| {
             let (name, at) = (format!("{} ({})", member.name, NodeId(id)), member.peer_address);
             match peers.answered_within(id, lately) {
                 true if self.node.network().reach().dialing(id) == Dialing::Fails => {

@@ -14,8 +14,8 @@ use tonic::metadata::MetadataMap;
 use super::errors::{self, CallError};
 use super::route::Route;
 use super::{Api, convert, forward};
-use crate::issuers::{Exchange, roles_of};
-use crate::outcome::ApiError;
+use crate::api::issuers::{Exchange, roles_of};
+use crate::consensus::outcome::ApiError;
 
 /// The actor of an exchange's entry is `credential:` and this name. It is the same on all nodes, so that a retry finds its request id.
 const ACTOR: &str = "node/exchange";

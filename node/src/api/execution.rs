@@ -17,7 +17,7 @@ use tonic::{Request, Response};
 
 use super::commands::{CommandParts, ServiceResult, command_service};
 use super::{Api, convert, errors};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 plain_commands_of!(Execution, command_service, {
     /// Serves `Execution`.

@@ -24,8 +24,8 @@ use tonic::{Request, Response, Status};
 use super::auth::AUTHORIZATION_KEY;
 use super::errors::{self, CallError};
 use super::server::{LEDGER_MESSAGE_BYTES_MAX, MESSAGE_BYTES_MAX};
-use crate::outcome::ApiError;
-use crate::tls::TlsMaterial;
+use crate::config::tls::TlsMaterial;
+use crate::consensus::outcome::ApiError;
 
 /// Metadata key that counts how often a call was passed on.
 pub const HOPS_KEY: &str = "assent-hops";
@@ -179,7 +179,7 @@ fn hops_of(metadata: &MetadataMap) -> Result<u8, ApiError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::outcome::WriteOutcome;
+    use crate::consensus::outcome::WriteOutcome;
     use assent_telemetry::{TraceContext, Tracer};
 
     fn metadata(hops: Option<&str>) -> MetadataMap {

@@ -10,7 +10,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 
 use super::Api;
-use crate::succession::known_leader;
+use crate::consensus::leader_transfer::known_leader;
 
 /// A node is ready while it lacks at most this many Raft entries that it knows to be committed.
 const LAG_MAX: u64 = 5000;

@@ -7,7 +7,7 @@ use assent_proto::v1::{KeyChange, KeyringRequest, KeyringResponse};
 use bytes::Bytes;
 
 use super::Api;
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 impl Api {
     /// The genesis, endorsements and retirements. Nothing is verified here: the client does that.

@@ -16,7 +16,7 @@ use tonic::{Request, Response, Status, Streaming};
 use super::entries::Records;
 use super::scans::Scan;
 use super::{Api, payloads, proofs};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// Serves `Ledger`.
 pub struct LedgerService {

@@ -35,7 +35,7 @@ use tonic::transport::server::{Connected, TcpIncoming};
 
 pub use traffic::Traffic;
 
-use crate::tls::refused_certificate;
+use crate::config::tls::refused_certificate;
 use outbox::Outbox;
 
 /// How long a TLS handshake may take.

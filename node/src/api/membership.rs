@@ -20,8 +20,8 @@ use tonic::{Request, Response, Status};
 use super::errors::{self, CallError};
 use super::route::Route;
 use super::{Api, auth, convert, forward, must_be_operator};
-use crate::outcome::ApiError;
-use crate::raft::types::{Member, StoredMembership, TypeConfig};
+use crate::consensus::outcome::ApiError;
+use crate::store::replication::types::{Member, StoredMembership, TypeConfig};
 
 /// A node may become a voter when it lacks at most this many Raft entries: a voter without data would hold up every commit.
 const VOTER_LAG_MAX: u64 = 1000;
@@ -291,7 +291,7 @@ fn refused(error: RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> ApiErr
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::raft::types::Membership;
+    use crate::store::replication::types::Membership;
     use std::collections::BTreeMap;
 
     fn member(name: &str, port: u16) -> Member {

@@ -10,7 +10,7 @@ use tonic::{Request, Response};
 
 use super::commands::{ServiceResult, command_service};
 use super::{Api, errors};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// Where a ruling about a read says what it gives out.
 const VALUE_COMMITMENT: &str = "value_commitment";
@@ -21,7 +21,7 @@ plain_commands_of!(Memory, command_service, {
         async fn read(&self, request: Request<v1::MemoryReadRequest>) -> ServiceResult<v1::RulingResponse> {
             let id = request.get_ref().request_id.clone();
             let at_leader = |channel, asked| async move { super::forward::memory(channel).read(asked).await };
-            let answer = |api: &Api, settled: &crate::batcher::CommandResult| api.with_value(api.ruling(&id, settled)?);
+            let answer = |api: &Api, settled: &crate::consensus::batcher::CommandResult| api.with_value(api.ruling(&id, settled)?);
             let done = self.api.command_as(request, |_, asked: v1::MemoryReadRequest, _| Ok(asked.ask()?), answer, at_leader);
             done.await.map(Response::new).map_err(|e| self.api.failed(e))
         }

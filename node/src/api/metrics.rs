@@ -14,8 +14,8 @@ use prometheus_client::registry::Registry;
 use super::Api;
 use super::observed::Observed;
 use super::process::Process;
-use crate::batcher::CommandResult;
-use crate::payload_reads::PayloadReads;
+use crate::consensus::batcher::CommandResult;
+use crate::lifecycle::payload_reads::PayloadReads;
 use crate::store::Store;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]

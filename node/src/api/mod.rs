@@ -29,7 +29,9 @@ pub mod grants;
 mod history_metrics;
 pub mod http;
 pub mod http_json;
+pub mod in_flight;
 pub(crate) mod in_process;
+mod issuers;
 mod keyring;
 pub mod ledger;
 mod limits;
@@ -41,6 +43,7 @@ pub mod metrics;
 mod observed;
 mod offboarding;
 mod payloads;
+pub mod peer_service;
 mod process;
 pub mod proofs;
 mod query;
@@ -59,12 +62,9 @@ pub mod state;
 pub mod status;
 mod tokens;
 mod traced;
-pub mod under_way;
 
-/// Former path of [`route`].
-pub mod place {
-    pub use super::route::Route as Place;
-}
+#[doc(hidden)]
+pub use crate::compat::in_api::*;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -74,15 +74,15 @@ use assent_ledger::hash::Hash;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
 
-use crate::issuers::Issuers;
+use crate::api::issuers::Issuers;
+use crate::config::tls::TlsMaterial;
+use crate::consensus::outcome::ApiError;
 use crate::node::Node;
-use crate::outcome::ApiError;
-use crate::tls::TlsMaterial;
 use errors::CallError;
 use forward::Forwarder;
+use in_flight::InFlightRequests;
 use metrics::Metrics;
 use scans::Slots;
-use under_way::InFlightRequests;
 
 /// How long a node that may be behind waits for a credential or an entry that it does not know yet: a few heartbeats.
 const CATCH_UP: Duration = Duration::from_millis(300);

@@ -11,10 +11,10 @@ use prometheus_client::registry::{Metric, Registry};
 
 use super::archive::storage_check;
 use super::history_metrics::HistoryMetrics;
-use super::under_way::InFlightRequests;
+use super::in_flight::InFlightRequests;
+use crate::health::Cause;
 use crate::node::Node;
-use crate::room::Room;
-use crate::sickness::Cause;
+use crate::store::disk_space::Room;
 
 type Number = Gauge<u64, AtomicU64>;
 type Seconds = Gauge<f64, AtomicU64>;

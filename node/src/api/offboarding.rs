@@ -18,8 +18,8 @@ use super::errors::{self, CallError};
 use super::limits::EXAMINED_MAX;
 use super::route::Route;
 use super::{Api, auth, convert, forward};
-use crate::outcome::ApiError;
-use crate::retention::bucket::BucketCheck;
+use crate::consensus::outcome::ApiError;
+use crate::lifecycle::retention::bucket::BucketCheck;
 use crate::store::Store;
 
 /// How long one request reads the bucket before it reports its progress.

@@ -12,8 +12,8 @@ use assent_requests::field;
 use super::limits::{AUTHOR_SEARCH_MAX, PAGE_BYTES_MAX, PAYLOADS_MAX};
 use super::scans::{SLICE_ROWS, Scan};
 use super::{Api, authors, convert, errors};
-use crate::outcome::ApiError;
-use crate::payload_reads::{self, Disclosure};
+use crate::consensus::outcome::ApiError;
+use crate::lifecycle::payload_reads::{self, Disclosure};
 use crate::store::StoreError;
 
 /// A payload for a caller that may read it.

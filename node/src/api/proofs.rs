@@ -12,10 +12,10 @@ use assent_proto::v1::{
 
 use super::scans::Scan;
 use super::{Api, convert, errors};
-use crate::outcome::ApiError;
-use crate::seal::span;
+use crate::consensus::outcome::ApiError;
 use crate::store::Store;
 use crate::store::seals::SealRow;
+use crate::store::span;
 
 /// Seals in one answer.
 const SEALS_MAX: u32 = 256;

@@ -14,8 +14,8 @@ use super::entries::newest;
 use super::limits::LEAF_HASHES_MAX;
 use super::scans::{SLICE_ROWS, Scan};
 use super::{Api, approval_policy, convert, errors, payloads, recipients, signers, state};
-use crate::outcome::ApiError;
-use crate::payload_reads::{self, Disclosure};
+use crate::consensus::outcome::ApiError;
+use crate::lifecycle::payload_reads::{self, Disclosure};
 
 /// Serves `Query`.
 pub struct QueryService {

@@ -16,8 +16,8 @@ use assent_proto::v1;
 
 use super::scans::Scan;
 use super::{Api, authors, errors};
-use crate::outcome::ApiError;
-use crate::payload_reads::{self, Disclosure};
+use crate::consensus::outcome::ApiError;
+use crate::lifecycle::payload_reads::{self, Disclosure};
 
 /// A message for its recipient.
 pub(super) async fn read(scan: &Scan, request: v1::ReadMessageRequest) -> Result<v1::ReadMessageResponse, ApiError> {

@@ -13,7 +13,7 @@ use tonic::metadata::MetadataMap;
 use super::errors::{self, CallError};
 use super::route::Route;
 use super::{Api, convert, forward};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// The actor of a recovery's entries is `credential:` and this name.
 const ACTOR: &str = "node/root-key";

@@ -9,11 +9,11 @@ use assent_requests::field;
 use tonic::metadata::MetadataMap;
 
 use super::errors::{self, CallError};
+use super::in_flight::RequestKey;
 use super::route::Route;
-use super::under_way::RequestKey;
 use super::{Api, auth, convert, forward, must_be_operator};
-use crate::cluster::lineage;
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
+use crate::seal::lineage;
 
 impl Api {
     /// Records the reason and lets the ledger go on.

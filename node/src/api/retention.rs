@@ -9,7 +9,7 @@ use assent_proto::v1;
 use assent_requests::field;
 
 use super::{Api, sees_everything};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 pub(super) fn status(api: &Api, caller: &Caller, named: &str) -> Result<v1::RetentionResponse, ApiError> {
     let tenant = if named.is_empty() { caller.tenant.clone() } else { field::tenant("tenant", named)? };

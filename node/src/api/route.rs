@@ -2,8 +2,8 @@
 
 use super::Api;
 use super::errors;
-use crate::outcome::ApiError;
-use crate::sickness::Cause;
+use crate::consensus::outcome::ApiError;
+use crate::health::Cause;
 
 /// The destination of a command.
 #[derive(Debug, PartialEq, Eq)]

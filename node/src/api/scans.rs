@@ -12,7 +12,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tonic::metadata::MetadataMap;
 
 use super::{Api, auth};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// Entries or records that one slice reads.
 pub(super) const SLICE_ROWS: usize = 256;

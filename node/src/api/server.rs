@@ -46,11 +46,11 @@ use super::runs::RunsService;
 use super::signals::SignalsService;
 use super::state::StateService;
 use super::{Api, errors, http, http_json, traced};
-use crate::handles::{self, TooFewHandles};
+use crate::api::peer_service::PeerService;
+use crate::config::tls::{GRPC, HTTPS};
+use crate::consensus::network;
 use crate::node::Node;
-use crate::raft::network;
-use crate::raft::peer_service::PeerService;
-use crate::tls::{GRPC, HTTPS};
+use crate::support::open_files::{self, TooFewHandles};
 
 /// Longest message of a client, in bytes, except to and from `Ledger`: the longest bundle, with room.
 pub const MESSAGE_BYTES_MAX: usize = 4 << 20;
@@ -114,8 +114,8 @@ pub async fn start(api: Arc<Api>) -> Result<Servers, ServeError> {
         None => None,
     };
     let http_api_address = http_api.as_ref().map(address).transpose()?;
-    let limit = handles::raise_limit();
-    let connections_max = handles::connections_max(limit, api.node().config().limits.connections_max)?;
+    let limit = open_files::raise_limit();
+    let connections_max = open_files::connections_max(limit, api.node().config().limits.connections_max)?;
     let tls = |protocols: &'static [&'static str]| -> Option<Certificates> {
         let tls = api.node().tls().clone();
         Some(Box::new(move || tls.listener(protocols)))

@@ -17,10 +17,10 @@ use assent_telemetry::call;
 use tokio::time;
 
 use super::errors::ResponseError;
-use super::under_way::RequestKey;
+use super::in_flight::RequestKey;
 use super::{Api, convert, errors, traced};
-use crate::batcher::{CommandResult, PendingResult};
-use crate::outcome::ApiError;
+use crate::consensus::batcher::{CommandResult, PendingResult};
+use crate::consensus::outcome::ApiError;
 
 /// A command in the batcher's queue.
 pub struct QueuedCommand {

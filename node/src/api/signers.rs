@@ -8,7 +8,7 @@ use assent_ledger::ids::{TenantId, Time};
 use assent_ledger::signing::{ApproverKey, Signers};
 use assent_proto::v1::{ApproverKeyInfo, AuthorizationInfo, SignersResponse, VoteTermsResponse};
 
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// A tenant's keys, requests and authorizations.
 pub(super) fn list(

@@ -19,9 +19,9 @@ use super::convert::state as write;
 use super::limits::{EXAMINED_MAX, PAGE_BYTES_MAX, PAGE_DEFAULT, PAGE_MAX};
 use super::scans::{SLICE_ROWS, Scan};
 use super::{Api, convert, errors, sees_everything};
-use crate::last_use;
-use crate::outcome::ApiError;
-use crate::payload_reads::{self, Disclosure};
+use crate::consensus::outcome::ApiError;
+use crate::lifecycle::last_use;
+use crate::lifecycle::payload_reads::{self, Disclosure};
 
 /// Serves `State`.
 pub struct StateService {

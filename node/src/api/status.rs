@@ -15,12 +15,12 @@ use openraft::errors::RaftError;
 use tonic::metadata::MetadataMap;
 
 use super::errors::{self, CallError};
+use super::in_flight::RequestKey;
 use super::route::Route;
 use super::scans::Scan;
-use super::under_way::RequestKey;
 use super::{Api, auth, authors, convert, forward, payloads};
-use crate::outcome::ApiError;
-use crate::payload_reads::{self, Disclosure};
+use crate::consensus::outcome::ApiError;
+use crate::lifecycle::payload_reads::{self, Disclosure};
 
 impl Api {
     /// What became of one of the caller's requests.

@@ -12,7 +12,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 
 use super::{Api, errors};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 const MICROS: u64 = 1_000_000;
 

@@ -11,9 +11,9 @@ use axum::middleware::Next;
 use axum::response::Response;
 
 use super::errors::CODE_KEY;
-use super::under_way::RequestKey;
+use super::in_flight::RequestKey;
 use super::{Api, convert};
-use crate::batcher::CommandResult;
+use crate::consensus::batcher::CommandResult;
 
 /// Serves a request of HTTP/JSON. Which service it asks is known further in, where [`service`] serves it again.
 pub async fn http_json(State(tracer): State<Tracer>, request: Request, next: Next) -> Response {

@@ -10,7 +10,7 @@ use super::plan::{Condition, CopyState, Inventory};
 use super::scrub::{Object, Scrubber};
 use super::vault::{OVERHEAD_BYTES, Vault, WrittenUnder};
 use super::{BackupError, unless_outage};
-use crate::runtime::aside;
+use crate::support::runtime::run_blocking;
 
 /// The result of a check.
 #[derive(Default)]
@@ -69,7 +69,7 @@ impl Checker {
         let listing = listing.chain(pieces.iter().map(|(piece, stat)| (Object::Piece(*piece), *stat)));
         self.scrubber.scrub(vault, listing).await?;
 
-        let mut report = aside(|| self.assess(found, pieces.iter().map(|(piece, _)| *piece), shipped));
+        let mut report = run_blocking(|| self.assess(found, pieces.iter().map(|(piece, _)| *piece), shipped));
         report.parts = parts.into_iter().map(|(part, _)| part).collect();
         let copied = report.inventory.copies.last().map_or(0, |copy| copy.index);
         report.log_bytes = pieces.iter().filter(|(piece, _)| piece.last > copied).map(|(_, stat)| stat.length).sum();

@@ -14,8 +14,8 @@ use futures::{StreamExt, stream};
 use super::limits::READ_AHEAD;
 use super::vault::{Vault, WrittenUnder};
 use super::{BackupError, unless_outage};
-use crate::raft::types::Vote;
-use crate::raft::wire::{self, SnapshotFile, SnapshotHeader};
+use crate::store::replication::types::Vote;
+use crate::store::replication::wire::{self, SnapshotFile, SnapshotHeader};
 use crate::store::snapshot::{SnapshotFolder, SnapshotStore};
 
 const VERSION: u8 = 1;

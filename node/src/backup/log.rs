@@ -7,8 +7,8 @@ use openraft::EntryPayload;
 
 use super::BackupError;
 use super::vault::{OVERHEAD_BYTES, Vault};
-use crate::raft::codec::{put_entry, take_entry};
-use crate::raft::types::Entry;
+use crate::store::replication::codec::{put_entry, take_entry};
+use crate::store::replication::types::Entry;
 
 const VERSION: u8 = 1;
 /// The directory of the pieces.

@@ -12,7 +12,7 @@ use super::BackupError;
 use super::directory::Directory;
 use super::limits::{BUCKET_DELETE_BATCH, OBJECT_BYTES_MAX};
 use super::pending::{Operation, Pending};
-use crate::runtime::aside;
+use crate::support::runtime::run_blocking;
 
 /// The metadata of a file.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -129,7 +129,7 @@ impl Medium {
                 list_bucket(bucket, path, query, operation).await.map_err(|error| self.failed(path, error))?
             }
         };
-        aside(|| found.sort_by(|a, b| a.0.cmp(&b.0)));
+        run_blocking(|| found.sort_by(|a, b| a.0.cmp(&b.0)));
         Ok(found)
     }
 

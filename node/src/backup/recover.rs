@@ -14,9 +14,9 @@ use super::pending::Pending;
 use super::source::{Recovered, apply, install};
 use super::vault::Vault;
 use super::{BackupError, copies, unless_outage};
-use crate::raft::types::Entry;
+use crate::config::storage_key::StorageKey;
 use crate::store::Store;
-use crate::store::secrets::StorageKey;
+use crate::store::replication::types::Entry;
 use crate::store::snapshot::SnapshotError;
 
 /// Restores the newest lineage that has a copy.

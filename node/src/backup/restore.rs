@@ -16,20 +16,20 @@ use openraft::impls::leader_id_adv::LeaderId;
 use openraft::storage::RaftLogStorage;
 
 use super::source;
-use crate::cluster::lineage::{archive_of, signed};
-use crate::cluster::own_member;
 use crate::config::Config;
-use crate::fence::Fence;
-use crate::files;
-use crate::identity::{IdentityError, NodeIdentity};
-use crate::key_files;
-use crate::raft;
-use crate::raft::types::{Entry, LogId, Member, Membership, Vote};
-use crate::seal::anchor::AnchorTarget;
+use crate::config::identity::{IdentityError, NodeIdentity};
+use crate::config::key_files;
+use crate::config::storage_key::StorageKey;
+use crate::consensus;
+use crate::membership::own_member;
 use crate::seal::compare::{Finding, compare, last_anchored};
+use crate::seal::lineage::{archive_of, signed};
 use crate::store::Store;
-use crate::store::secrets::StorageKey;
+use crate::store::anchor::AnchorTarget;
+use crate::store::fence::Fence;
+use crate::store::replication::types::{Entry, LogId, Member, Membership, Vote};
 use crate::store::snapshot::finished_snapshots;
+use crate::support::files;
 
 /// The mark of a data folder that is not gone on with yet.
 const UNFINISHED: &str = "restoring";
@@ -239,7 +239,7 @@ async fn take_over(
         target.sync().map_err(failed)
     });
     work.await.map_err(failed)??;
-    let mut log = raft::open::open_with(&data_dir.join("raft"), key, store.origin()).map_err(failed)?;
+    let mut log = consensus::open::open_with(&data_dir.join("raft"), key, store.origin()).map_err(failed)?;
     // Its next term is then later than any that the restored entries know.
     log.save_vote(&Vote::new(leader_id.term, id)).await.map_err(failed)
 }

@@ -11,7 +11,7 @@ use super::log::Piece;
 use super::medium::Stat;
 use super::vault::{Vault, WrittenUnder};
 use super::{BackupError, copies, unless_outage};
-use crate::runtime::aside;
+use crate::support::runtime::run_blocking;
 
 /// A file that is read back.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -56,7 +56,7 @@ impl Scrubber {
             // Decryption authenticates the content and the name.
             (object, vault.get_with_key(&name).await.map(|(_, key)| key))
         };
-        let mut reads = stream::iter(aside(|| self.select(listing))).map(read).buffered(READ_AHEAD);
+        let mut reads = stream::iter(run_blocking(|| self.select(listing))).map(read).buffered(READ_AHEAD);
         while let Some((object, read)) = reads.next().await {
             let read = unless_outage(read)?;
             if let Some((_, verdict)) = self.files.get_mut(&object) {

@@ -11,8 +11,8 @@ use super::log::Piece;
 use super::status::{Position, Task};
 use super::target::Target;
 use super::{BackupError, copies, log};
-use crate::cluster::lineage;
 use crate::node::Node;
+use crate::seal::lineage;
 
 /// Ships the log while this node leads; runs until the node stops.
 pub async fn keep_log(node: Arc<Node>) {

@@ -10,13 +10,13 @@ use openraft::storage::{RaftLogReader, RaftLogStorage};
 
 use super::BackupError;
 use super::recover::from_backup;
-use crate::fence::Fence;
-use crate::files;
-use crate::raft;
-use crate::raft::types::Entry;
+use crate::config::storage_key::StorageKey;
+use crate::consensus;
 use crate::store::Store;
-use crate::store::secrets::StorageKey;
+use crate::store::fence::Fence;
+use crate::store::replication::types::Entry;
 use crate::store::snapshot::{SnapshotFolder, SnapshotStore};
+use crate::support::files;
 
 /// Bytes of a file that are read at once.
 const PIECE_BYTES: usize = 1 << 20;
@@ -83,7 +83,7 @@ async fn from_node(from: &Path, origin: &Origin, key: &StorageKey, store: &Arc<S
         first = snapshot.header.meta.last_log_id.map_or(0, |id| id.index + 1);
         install(store, snapshot).await?;
     }
-    let mut raft_log = raft::open::open_with(&from.join("raft"), key, origin).map_err(failed)?;
+    let mut raft_log = consensus::open::open_with(&from.join("raft"), key, origin).map_err(failed)?;
     let end = raft_log.get_log_state().await?.last_log_id.map_or(0, |id| id.index + 1);
     let mut next = first;
     while next < end {

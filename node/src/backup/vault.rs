@@ -9,9 +9,9 @@ use zeroize::Zeroizing;
 
 use super::BackupError;
 use super::medium::{Medium, Query, Stat};
-use crate::random;
-use crate::runtime::aside;
-use crate::store::secrets::StorageKey;
+use crate::config::storage_key::StorageKey;
+use crate::support::random;
+use crate::support::runtime::run_blocking;
 
 const VERSION: u8 = 1;
 const NONCE_BYTES: usize = 24;
@@ -92,7 +92,7 @@ impl Vault {
                 cipher(key).decrypt(&XNonce::from(*nonce), Payload { msg: sealed, aad: path.as_bytes() }).ok()
             };
             let other = || self.other_keys.iter().find_map(open).map(|content| (content, WrittenUnder::OtherKey));
-            aside(|| open(&self.key).map(|content| (content, WrittenUnder::ActiveKey)).or_else(other))
+            run_blocking(|| open(&self.key).map(|content| (content, WrittenUnder::ActiveKey)).or_else(other))
         });
         opened.ok_or_else(|| BackupError::Sealed(name.to_owned()))
     }

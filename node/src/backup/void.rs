@@ -13,11 +13,11 @@ use assent_ledger::ids::TenantId;
 use assent_ledger::lineage::Lineage;
 use openraft::EntryPayload;
 
-use crate::clock::{Clock, SystemClock};
-use crate::raft::types::{CommandBatch, Entry, LogId};
-use crate::random;
 use crate::store::Store;
 use crate::store::load::last_applied;
+use crate::store::replication::types::{CommandBatch, Entry, LogId};
+use crate::support::clock::{Clock, SystemClock};
+use crate::support::random;
 
 const NOT_VOIDED: &str = "WARNING: the ledger's kernel version is below 12, so this restore does NOT void outstanding authorizations.\nWARNING: a decision, \
      approval or lease that was used just before the loss CAN BE USED A SECOND TIME.\nWARNING: keep agents disconnected until you have \

@@ -8,8 +8,8 @@ use assent_storage::Location;
 use tokio_rustls::rustls::pki_types::ServerName;
 
 use super::Config;
-use crate::key_files;
-use crate::tls::{TlsMaterial, node_spiffe_id};
+use crate::config::key_files;
+use crate::config::tls::{TlsMaterial, node_spiffe_id};
 
 /// What is wrong with a configuration that can be read.
 #[derive(Debug, Default)]

@@ -16,9 +16,9 @@ use assent_timestamp::Timestamp;
 use reqwest::{StatusCode, Url};
 
 use super::compare::last_anchored;
-use crate::cluster::lineage;
 use crate::config::{TimeAuthority, Witness};
 use crate::node::Node;
+use crate::seal::lineage;
 use crate::store::seals::SealRow;
 
 /// How often a node looks whether there is a new checkpoint.

@@ -11,9 +11,9 @@ use assent_ledger::seal::{KeyEndorsed, KeyRetired};
 use assent_ledger::tree::{Frontier, NodeAddress, NodeRead};
 
 use super::sealer::{SealError, other};
-use super::span::opaque_id;
 use crate::store::Store;
 use crate::store::seals::SealRow;
+use crate::store::span::opaque_id;
 
 /// System entries in one read of the index.
 const PAGE_ENTRIES: usize = 1_024;

@@ -16,9 +16,9 @@ use assent_ledger::ids::{Seq, TenantId, TreeSize};
 use assent_ledger::limits::NOTE_BYTES_MAX;
 use assent_ledger::seal::{KeyEndorsed, KeyRetired};
 
-use super::anchor::{AnchorError, AnchorTarget};
-use super::span::opaque_id;
+use crate::store::anchor::{AnchorError, AnchorTarget};
 use crate::store::seals::SealRow;
+use crate::store::span::opaque_id;
 use crate::store::{Store, StoreError};
 
 /// Longest list of the system tenant's leaves that is searched for keys, in bytes.

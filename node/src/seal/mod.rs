@@ -3,18 +3,17 @@
 //!
 //! Every stage is driven by what is committed, never by memory: a leader that takes over goes on where the record says.
 
-pub mod anchor;
 pub mod attester;
 mod base;
-mod collected;
 pub mod compare;
 pub mod cosigner;
 pub(crate) mod default_class;
-pub mod gate;
-pub mod recent;
+pub mod lineage;
 pub mod sealer;
-pub mod span;
 pub mod start;
 pub mod state_uploader;
 pub mod step;
 pub mod uploader;
+
+#[doc(hidden)]
+pub use crate::compat::in_seal::*;

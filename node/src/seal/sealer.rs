@@ -22,12 +22,12 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use super::compare::Finding;
 use super::cosigner::CosignRefusal;
-use super::span::{self, SpanObjects};
 use super::step::Step;
-use crate::cluster::lineage;
 use crate::node::Node;
-use crate::raft::types::Member;
+use crate::seal::lineage;
+use crate::store::replication::types::Member;
 use crate::store::seals::SealRow;
+use crate::store::span::{self, SpanObjects};
 
 /// How often a quiet leader looks whether a seal is due.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
@@ -67,13 +67,13 @@ pub enum SealError {
     Span(#[from] span::SpanError),
     /// The storage.
     #[error(transparent)]
-    Anchor(#[from] super::anchor::AnchorError),
+    Anchor(#[from] crate::store::anchor::AnchorError),
     /// It is not this ledger's archive, or it knows another history.
     #[error("{0}, {remedy}", remedy = .0.remedy())]
     Archive(Finding),
     /// The command was not committed.
     #[error("{0}")]
-    Submit(crate::outcome::ApiError),
+    Submit(crate::consensus::outcome::ApiError),
     /// Anything else.
     #[error("{0}")]
     Other(String),
@@ -196,7 +196,7 @@ pub(super) async fn submit(node: &Node, body: CommandBody) -> Result<(), SealErr
         role: Role::Node,
         credential: format!("node/{}", node.id()),
     };
-    let request_id = RequestId::new(stamp.time.0 / 1000, crate::random::bytes());
+    let request_id = RequestId::new(stamp.time.0 / 1000, crate::support::random::bytes());
     let settled =
         node.batcher().submit(Command { request_id, stamp, caller, body }).await.map_err(SealError::Submit)?;
     if let CommandAnswer::Refused(refusal) = &settled.answer {
@@ -380,7 +380,7 @@ impl Round {
 }
 
 async fn ask(
-    network: crate::raft::network::PeerNetwork,
+    network: crate::consensus::network::PeerNetwork,
     id: u64,
     member: Member,
     ledger: String,

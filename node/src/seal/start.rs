@@ -10,11 +10,11 @@ use assent_ledger::ids::NodeId;
 use assent_proto::v1::{StandingRequest, StandingResponse};
 use tokio::time::timeout;
 
-use super::anchor::attended;
 use super::compare::{Finding, compare};
-use crate::cluster::lineage;
 use crate::node::Node;
-use crate::raft::types::Member;
+use crate::seal::lineage;
+use crate::store::anchor::attended;
+use crate::store::replication::types::Member;
 
 /// How long to wait before looking again who leads and what is said.
 const LOOK_EVERY: Duration = Duration::from_millis(100);

@@ -12,10 +12,10 @@ use assent_ledger::base_state::{OBJECT_BYTES, PartLocation, StateIndex, index_pa
 use assent_ledger::ids::TenantId;
 
 use super::sealer::{SealError, other};
-use crate::cluster::lineage;
 use crate::node::Node;
-use crate::runtime::aside;
+use crate::seal::lineage;
 use crate::store::bases::CapturedState;
+use crate::support::runtime::run_blocking;
 
 /// The pauses before the attempts to upload one base.
 const PAUSES_SECONDS: [u64; 8] = [0, 1, 5, 30, 120, 600, 3600, 4 * 3600];
@@ -65,7 +65,7 @@ async fn upload(node: &Node, state: &CapturedState) -> Result<(), SealError> {
         }
         let mut extents: Vec<_> = parts.iter().flat_map(|part| part.extents.clone()).rev().collect();
         for number in 0..total.div_ceil(OBJECT_BYTES) {
-            let bytes = aside(|| next_object(&state.file, &mut extents)).map_err(other)?;
+            let bytes = run_blocking(|| next_object(&state.file, &mut extents)).map_err(other)?;
             target.put_state(&object_path(size, days, number), bytes.into(), days, state.time).await?;
         }
     }

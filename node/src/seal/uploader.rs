@@ -16,14 +16,15 @@ use assent_storage::WriteConfirmation;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::anchor::{AnchorTarget, attended};
+use super::base;
 use super::compare::{Finding, contradiction, lacking};
 use super::sealer::{SealError, build, other, submit};
 use super::step::Step;
-use super::{base, span};
-use crate::cluster::lineage;
 use crate::node::Node;
+use crate::seal::lineage;
+use crate::store::anchor::{AnchorTarget, attended};
 use crate::store::seals::{CosignedRow, SealRow};
+use crate::store::span;
 
 /// How often a leader looks whether there is something to upload.
 const LOOK_EVERY: Duration = Duration::from_millis(100);

@@ -17,9 +17,9 @@ use foldhash::HashSet;
 
 use super::View;
 use super::backlog::Backlog;
+use super::cache::GenerationalCache;
 use super::columns::Column;
 use super::generation::is_cached;
-use super::halves::Halves;
 use super::outstanding::Outstanding;
 
 /// Fingerprints of requests in memory, of five to ten bytes each.
@@ -32,7 +32,7 @@ pub(super) struct DeciderState {
     generation: View,
     backlog: Arc<Backlog>,
     /// Absent records too: most of what a decision asks for is not there.
-    records: RefCell<Halves<Option<Arc<Record>>>>,
+    records: RefCell<GenerationalCache<Option<Arc<Record>>>>,
     outstanding: RefCell<Outstanding>,
     minutes: BTreeMap<u64, Minute>,
     fingerprints: usize,

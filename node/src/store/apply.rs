@@ -24,9 +24,9 @@ use super::commit::{self, CommitError};
 use super::generation::Generation;
 use super::load::LoadedState;
 use super::{Store, View};
-use crate::cipher;
-use crate::raft::types::{BatchAnswer, Entry, LogId, StoredMembership};
-use crate::runtime::aside;
+use crate::store::replication::types::{BatchAnswer, Entry, LogId, StoredMembership};
+use crate::support::cipher;
+use crate::support::runtime::run_blocking;
 
 /// How long to wait for room on the disk before a write is tried again.
 pub(super) const ROOM_PAUSE: Duration = Duration::from_millis(500);
@@ -224,7 +224,7 @@ pub(super) fn retry_while_disk_full(write: impl Fn() -> Result<(), CommitError>)
                     tracing::error!(%error, "the database is out of disk space: applying is paused until space is freed");
                     told = true;
                 }
-                aside(|| std::thread::sleep(ROOM_PAUSE));
+                run_blocking(|| std::thread::sleep(ROOM_PAUSE));
             }
             written => return written.map_err(io::Error::other),
         }

@@ -13,7 +13,7 @@ use assent_ledger::ids::{Seq, TenantId};
 use super::generation::Generation;
 use super::seals::SealRow;
 use super::{Store, StoreError};
-use crate::seal::anchor::AnchorTarget;
+use crate::store::anchor::AnchorTarget;
 use cache::{Cache, Cached};
 use fetch::Fetcher;
 

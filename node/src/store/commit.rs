@@ -11,10 +11,10 @@ use super::db::{Batch, DbError};
 use super::families::Split;
 use super::generation::Generation;
 use super::seals::{AnchoredRow, CosignedRow, SealRow};
-use super::secrets::StorageKey;
 use super::tenant_keys::TenantKeyring;
 use super::{erasure, indexes, load, payloads, records, tree};
-use crate::raft::types::{LogId, StoredMembership};
+use crate::config::storage_key::StorageKey;
+use crate::store::replication::types::{LogId, StoredMembership};
 
 /// What an entry with its payload, indexes and records takes in a RocksDB batch.
 const USUAL_ENTRY_BYTES: usize = 3_500;

@@ -11,7 +11,7 @@ use assent_kernel::rules::Rules;
 use assent_kernel::state::Compiled;
 use assent_ledger::hash::Hash;
 
-use crate::runtime::aside;
+use crate::support::runtime::run_blocking;
 
 /// Bytes in memory after which the half that was not used lately is dropped.
 const HALF_BYTES_MAX: usize = 256 << 20;
@@ -114,7 +114,7 @@ impl CompiledBundles {
             return known.clone();
         }
         let compile = || compile_named(hash, source).map(Arc::new).map_err(Arc::new);
-        let compiled = aside(|| slot.compiled.get_or_init(compile).clone());
+        let compiled = run_blocking(|| slot.compiled.get_or_init(compile).clone());
         // Only now is it known what it takes: a few kilobytes can hold patterns of many megabytes.
         let patterns = compiled.as_ref().map_or(0, |bundle| bundle.pattern_bytes());
         self.halves().weigh(hash, weight(source, patterns));

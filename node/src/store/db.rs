@@ -19,8 +19,8 @@ use rocksdb::{
 use super::columns::{Column, meta};
 use super::families::{Family, Split, Stretch};
 use super::record_cipher::{RecordCipher, is_encrypted};
-use super::secrets::StorageKey;
 use super::tuning::{self, OPEN_FILES_MAX};
+use crate::config::storage_key::StorageKey;
 
 pub use batch::Batch;
 

@@ -16,7 +16,7 @@ use super::columns::{Column, meta};
 use super::db::{Batch, DbError};
 use super::generation::Generation;
 use super::snapshot::SnapshotError;
-use crate::files;
+use crate::support::files;
 
 const VERSION: u8 = 1;
 /// Beside the generations: the generation and the index of the last erasure that this node has purged.

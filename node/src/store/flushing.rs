@@ -4,7 +4,7 @@
 use std::sync::PoisonError;
 
 use super::Store;
-use crate::runtime::aside;
+use crate::support::runtime::run_blocking;
 
 /// Seconds of processor time that applying may take between two flushes.
 pub const UNFLUSHED_SECONDS_MAX: f64 = 0.6;
@@ -22,7 +22,7 @@ impl Store {
         if now - *flushed_at >= UNFLUSHED_SECONDS_MAX {
             *flushed_at = now;
             // The next write meets whatever is wrong with the database, and knows what to do about it.
-            if let Err(error) = aside(|| self.view().db.begin_flush()) {
+            if let Err(error) = run_blocking(|| self.view().db.begin_flush()) {
                 tracing::warn!(%error, "the database flush is postponed");
             }
         }

@@ -12,12 +12,12 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 use assent_ledger::map::opaque_tenant_id;
 
+use super::cache::GenerationalCache;
 use super::columns::{Column, last_u64, prefix_range};
 use super::compiled::CompiledBundles;
 use super::db::{Db, DbError};
-use super::halves::Halves;
 use super::tenant_keys::OpenedKeys;
-use crate::runtime::aside;
+use crate::support::runtime::run_blocking;
 
 /// Compiled runtime layers kept in memory.
 const CACHED_RUNTIMES_MAX: usize = 4_096;
@@ -36,7 +36,7 @@ pub struct Generation {
 }
 
 /// For readers; the decider has its own. It knows absent records too.
-type RecordCache = Halves<Option<Arc<Record>>>;
+type RecordCache = GenerationalCache<Option<Arc<Record>>>;
 
 impl Generation {
     /// Around an open database; what was compiled outlasts a generation.
@@ -142,7 +142,7 @@ impl StateRead for Generation {
     }
 
     fn scan(&self, prefix: &[u8], visit: &mut Visitor<'_>) {
-        aside(|| {
+        run_blocking(|| {
             readable(self.db.range(Column::State, prefix_range(prefix))).map(readable).all(|(key, value)| {
                 let key =
                     StateKey::decode(&key).unwrap_or_else(|error| stop(&format!("a state key is malformed: {error}")));
@@ -174,7 +174,7 @@ impl StateRead for Generation {
         }
         // Not under the lock: compiling a layer asks for its bundle.
         let bundle = self.bundle(&rules.bundle)?;
-        let compiled = Arc::new(aside(|| bundle::compile_runtime(&rules.source, &bundle)).ok()?);
+        let compiled = Arc::new(run_blocking(|| bundle::compile_runtime(&rules.source, &bundle)).ok()?);
         let mut runtimes = self.runtimes.lock().unwrap_or_else(PoisonError::into_inner);
         if runtimes.len() >= CACHED_RUNTIMES_MAX {
             runtimes.clear();

@@ -11,8 +11,8 @@ use assent_ledger::ids::{Origin, TenantId};
 
 use super::columns::{Column, meta, prefix_range};
 use super::db::{Db, DbError, Row};
-use crate::raft::codec::{put_log_id, put_membership, take_log_id, take_membership};
-use crate::raft::types::{LogId, SnapshotMeta, StoredMembership};
+use crate::store::replication::codec::{put_log_id, put_membership, take_log_id, take_membership};
+use crate::store::replication::types::{LogId, SnapshotMeta, StoredMembership};
 
 const VERSION: u8 = 1;
 /// The same position in a database whose payloads share rows. An older program would not find them, and must refuse to start.

@@ -1,23 +1,27 @@
 //! The store: one RocksDB per node, written once per Raft entry, read by everybody.
 
 mod ahead;
+pub mod anchor;
 mod apply;
 mod backlog;
 pub(crate) mod bases;
+mod cache;
 pub mod cold;
 pub mod columns;
 pub mod commit;
 pub mod compiled;
 pub mod db;
+pub mod disk_space;
 pub mod erasure;
 mod families;
+pub mod fence;
 pub mod flushing;
 pub mod generation;
-mod halves;
 pub mod history;
 mod indexes;
 mod key_row;
 pub mod load;
+pub mod outdated;
 mod outstanding;
 mod payloads;
 mod pipeline;
@@ -25,9 +29,10 @@ mod read;
 mod record_cipher;
 mod records;
 mod rekey;
+pub mod replication;
 pub mod seals;
-pub mod secrets;
 pub mod snapshot;
+pub mod span;
 pub mod spent;
 pub mod state_machine;
 mod tenant_keys;
@@ -46,9 +51,10 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Origin, TreeSize};
 use tokio::sync::watch;
 
-use crate::fence::Fence;
-use crate::files;
-use crate::outdated::Outdated;
+use crate::config::storage_key::StorageKey;
+use crate::store::fence::Fence;
+use crate::store::outdated::Outdated;
+use crate::support::files;
 use apply::SerialStage;
 use backlog::Backlog;
 use columns::{Column, meta};
@@ -56,9 +62,10 @@ use compiled::CompiledBundles;
 use db::{Db, DbError};
 use generation::Generation;
 use load::{LoadError, LoadedState};
-use secrets::StorageKey;
 use snapshot::{SnapshotError, SnapshotFolder, SnapshotStore};
 
+#[doc(hidden)]
+pub use crate::compat::in_store::*;
 pub use read::StoreError;
 
 /// Committed state, as of one moment or later.
@@ -258,7 +265,7 @@ impl Store {
         // A panic while applying ends the process (see `apply`), so a poisoned lock is never seen by anyone who goes on.
         let wait = || self.applier.lock().unwrap_or_else(PoisonError::into_inner);
         // A snapshot holds it while it links the tables.
-        self.applier.try_lock().unwrap_or_else(|_| crate::runtime::aside(wait))
+        self.applier.try_lock().unwrap_or_else(|_| crate::support::runtime::run_blocking(wait))
     }
 
     fn announce(&self, loaded: &LoadedState) {
@@ -302,7 +309,7 @@ impl Store {
     /// it, the new one is in force.
     pub fn install_snapshot(&self, folder: &SnapshotFolder) -> Result<(), SnapshotError> {
         let index = folder.header.meta.last_log_id.map_or(0, |id| id.index);
-        let name = format!("{index:020}-{:08x}", u32::from_be_bytes(crate::random::bytes()));
+        let name = format!("{index:020}-{:08x}", u32::from_be_bytes(crate::support::random::bytes()));
         let (generation, loaded) = match self.open_received(folder, &name) {
             Ok(opened) => opened,
             Err(refused) => {
@@ -349,7 +356,7 @@ impl Store {
 
 /// Begins an empty database. A crash before its name is written leaves a folder that the next start removes.
 fn begin(root: &Path, origin: &Origin) -> Result<String, OpenError> {
-    let name = format!("{:020}-{:08x}", 0, u32::from_be_bytes(crate::random::bytes()));
+    let name = format!("{:020}-{:08x}", 0, u32::from_be_bytes(crate::support::random::bytes()));
     let db = Db::open(&root.join(&name), true)?;
     let mut batch = db.batch();
     batch.put(Column::Meta, meta::ORIGIN, origin.as_str().as_bytes())?;

@@ -17,7 +17,7 @@ use super::db::{Batch, Db, DbError};
 use super::key_row::{KeyRow, Place, Source, tag_of};
 use super::tenant_keys::TenantKeyring;
 use super::{Store, StoreError};
-use crate::cipher;
+use crate::support::cipher;
 
 /// A row takes further entries while it is shorter. Whoever asks for one payload reads all of its row.
 const ROW_BYTES: usize = 16 << 10;

@@ -12,8 +12,8 @@ use tokio::sync::mpsc;
 use super::Store;
 use super::apply::{DecidedEntry, ParsedEntry};
 use super::backlog::BacklogGuard;
-use crate::raft::types::{BatchAnswer, Entry, LogId};
-use crate::runtime::aside;
+use crate::store::replication::types::{BatchAnswer, Entry, LogId};
+use crate::support::runtime::run_blocking;
 
 /// Smaller batches are applied on the calling thread, because waking other threads would take longer.
 const PIPELINED_COMMANDS_MIN: usize = 16;
@@ -72,13 +72,13 @@ impl Pipeline {
 /// All stages on this thread. Stepping aside would cost a lone call a tenth of its time, and the kernel bounds what a call may take.
 fn apply_here(store: &Store, entry: Entry) -> io::Result<BatchAnswer> {
     if !matches!(&entry.payload, EntryPayload::Normal(batch) if batch.bytes.len() <= BRIEF_BYTES_MAX) {
-        return aside(|| store.apply_or_stop(entry));
+        return run_blocking(|| store.apply_or_stop(entry));
     }
     let (at, read) = (entry.log_id, store.read(entry));
     let is_call = |command: &Command| matches!(command.body, CommandBody::Evaluate(_) | CommandBody::Execution(_));
     let is_brief = matches!(&read, ParsedEntry::Batch(batch) if batch.commands().iter().all(is_call));
     let rest = || store.record(at, store.decide(at, read));
-    if is_brief { rest() } else { aside(rest) }
+    if is_brief { rest() } else { run_blocking(rest) }
 }
 
 fn start(store: &Arc<Store>) -> io::Result<StageThreads> {

@@ -19,8 +19,8 @@ use super::generation::Generation;
 use super::key_row::KeyRow;
 use super::payloads::LocalCiphertexts;
 use super::seals::SealRow;
-use super::secrets::UnwrapError;
 use super::{Store, indexes, payloads};
+use crate::config::storage_key::UnwrapError;
 
 /// Why something cannot be read.
 #[derive(Debug, thiserror::Error)]

@@ -8,7 +8,7 @@ use aws_lc_rs::hmac;
 use chacha20poly1305::aead::{Aead, KeyInit, Payload};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 
-use super::secrets::StorageKey;
+use crate::config::storage_key::StorageKey;
 
 const ENCRYPTED: u8 = 0xff;
 const NONCE_BYTES: usize = 24;

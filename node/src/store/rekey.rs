@@ -8,7 +8,7 @@ use assent_ledger::ids::TenantId;
 use super::columns::{Column, meta};
 use super::db::{Db, DbError};
 use super::record_cipher::{RecordCipher, is_encrypted};
-use super::secrets::StorageKey;
+use crate::config::storage_key::StorageKey;
 
 /// Bytes of re-encrypted rows per write.
 const BATCH_BYTES: usize = 4 << 20;

@@ -21,7 +21,7 @@ use assent_ledger::hash::Hash;
 use super::db::Db;
 use super::generation::Generation;
 use super::load;
-use crate::raft::wire::SnapshotHeader;
+use crate::store::replication::wire::SnapshotHeader;
 
 pub use keeping::{SnapshotStore, finished_snapshots};
 

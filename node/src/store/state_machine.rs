@@ -16,9 +16,9 @@ use super::Store;
 use super::apply::ROOM_PAUSE;
 use super::pipeline::Pipeline;
 use super::snapshot::{SnapshotError, SnapshotFolder};
-use crate::files;
-use crate::raft::types::{LogId, SnapshotMeta, StoredMembership, TypeConfig};
-use crate::traces::Traces;
+use crate::store::replication::traces::Traces;
+use crate::store::replication::types::{LogId, SnapshotMeta, StoredMembership, TypeConfig};
+use crate::support::files;
 
 /// The handle that openraft owns.
 pub struct StateMachine {

@@ -9,7 +9,7 @@ use zeroize::Zeroizing;
 use super::columns::Column;
 use super::commit::{CommitError, inconsistent};
 use super::generation::Generation;
-use super::secrets::StorageKey;
+use crate::config::storage_key::StorageKey;
 
 /// Opened keys kept in memory.
 const OPENED_MAX: usize = 16_384;

@@ -15,11 +15,12 @@ use assent_ledger::ids::{Seq, TenantId, TenantSeq, Time, TreeSize};
 use assent_ledger::json::Value;
 use assent_ledger::keys::{Role, SecretKey, cosigner_key_name, log_key_name};
 use assent_ledger::seal::{KeyEndorsed, KeyRetired};
-use assent_node::clock::Clock;
+use assent_node::host::dev;
 use assent_node::node::Node;
 use assent_node::seal::compare::{Finding, compare};
-use assent_node::seal::span::opaque_id;
-use assent_node::{dev, files};
+use assent_node::store::span::opaque_id;
+use assent_node::support::clock::Clock;
+use assent_node::support::files;
 
 /// A clock that the test moves.
 struct Moved(AtomicU64);

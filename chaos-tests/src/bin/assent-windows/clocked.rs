@@ -30,5 +30,5 @@ pub async fn serve(config: &Path) {
         }
     });
     let node = Node::start_with_clock(Config::load(config).unwrap(), clock).await.unwrap();
-    assent_node::serve::serve(node, None).await.unwrap();
+    assent_node::host::serve::serve(node, None).await.unwrap();
 }

@@ -168,7 +168,7 @@ impl Ledger {
         cluster("add-learner", "n2/identity.json").await;
         until("the new node has caught up", 20, async || metric(new[0], "assent_entries") >= size).await;
         let took = begun.elapsed();
-        let id = assent_node::identity::NodeIdentity::load(&dir.join("data")).unwrap().id;
+        let id = assent_node::config::identity::NodeIdentity::load(&dir.join("data")).unwrap().id;
         cluster("remove", &id.to_string()).await;
         process.kill();
         fs::remove_dir_all(dir).unwrap();

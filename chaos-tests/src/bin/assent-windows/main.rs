@@ -24,7 +24,7 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 fn main() -> Result<(), &'static str> {
     let args: Vec<String> = std::env::args().skip(1).collect();
-    let runtime = assent_node::runtime::start().unwrap();
+    let runtime = assent_node::support::runtime::start().unwrap();
     match args.as_slice() {
         [run, _, config] if run == "run" => runtime.block_on(clocked::serve(Path::new(config))),
         [dir, url, sizes @ ..] => {

@@ -6,8 +6,8 @@ use assent_chaos_tests::support::commands::SUBJECT;
 use assent_chaos_tests::support::hosted_node::WrongClock;
 use assent_chaos_tests::support::real_cluster::allowed_call;
 use assent_kernel::command::RequestId;
-use assent_node::clock::Clock;
-use assent_node::random;
+use assent_node::support::clock::Clock;
+use assent_node::support::random;
 use assent_proto::v1;
 use assent_sdk::{Client, Deadline};
 

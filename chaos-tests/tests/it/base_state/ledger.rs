@@ -21,9 +21,10 @@ use assent_ledger::seal::SealReason;
 use assent_node::api::Api;
 use assent_node::api::server::{self, Servers};
 use assent_node::config::Config;
+use assent_node::consensus::outcome::WriteOutcome;
+use assent_node::host::dev;
 use assent_node::node::Node;
-use assent_node::outcome::WriteOutcome;
-use assent_node::{dev, random};
+use assent_node::support::random;
 use assent_testkit::binaries::Binaries;
 use assent_testkit::commands::{Commands, Program};
 

@@ -7,8 +7,8 @@ use assent_kernel::state::keys::OffboardedRecord;
 use assent_ledger::entry::Entry;
 use assent_ledger::ids::{Seq, TenantId};
 use assent_node::node::Node;
-use assent_node::random;
 use assent_node::store::columns::Column;
+use assent_node::support::random;
 use serde_json::json;
 
 use super::search::Search;

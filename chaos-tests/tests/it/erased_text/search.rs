@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::payload::WRAPPED_KEY_BYTES;
-use assent_node::cipher::Cipher;
+use assent_node::support::cipher::Cipher;
 use chacha20poly1305::aead::{Aead, KeyInit, Payload};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 

@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use assent_chaos_tests::support::lone_store::STORAGE_KEY;
 use assent_kernel::state::StateKey;
+use assent_node::config::storage_key::StorageKey;
 use assent_node::store::columns::Column;
 use assent_node::store::db::Db;
-use assent_node::store::secrets::StorageKey;
 use assent_node::store::snapshot::check;
 
 use super::*;

@@ -5,8 +5,8 @@ use std::path::Path;
 use assent_chaos_tests::support::lone_store::STORAGE_KEY;
 use assent_kernel::command::RequestId;
 use assent_kernel::state::{Record, StateKey};
+use assent_node::config::storage_key::StorageKey;
 use assent_node::store::columns::Column;
-use assent_node::store::secrets::StorageKey;
 use assent_node::store::snapshot::check;
 
 use super::*;

@@ -10,9 +10,9 @@ use super::unusable;
 use crate::api::payloads::{reads_all, tenant_of};
 use crate::api::scans::{SLICE_ROWS, Scan};
 use crate::api::{Api, convert, errors};
-use crate::cluster::lineage;
-use crate::outcome::ApiError;
-use crate::payload_reads::{self, Disclosure};
+use crate::consensus::outcome::ApiError;
+use crate::lifecycle::payload_reads::{self, Disclosure};
+use crate::seal::lineage;
 use crate::store::bases::BaseKey;
 use crate::store::{Store, StoreError};
 

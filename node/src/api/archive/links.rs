@@ -13,12 +13,12 @@ use assent_storage::{S3, StoredObject};
 use super::{record_of, unusable};
 use crate::api::errors;
 use crate::api::payloads::{reads_all, tenant_of};
-use crate::cluster::lineage;
+use crate::consensus::outcome::ApiError;
 use crate::node::Node;
-use crate::outcome::ApiError;
-use crate::seal::anchor::AnchorTarget;
-use crate::seal::span::opaque_id;
+use crate::seal::lineage;
+use crate::store::anchor::AnchorTarget;
 use crate::store::seals::SealRow;
+use crate::store::span::opaque_id;
 
 /// Spans in one answer.
 const SPANS_MAX: usize = 16;

@@ -8,7 +8,7 @@ use assent_kernel::verdict::Verdict as KernelVerdict;
 use assent_proto::v1::{EvaluateResponse, ReasonCode, Verdict};
 
 use crate::api::errors::ResponseError;
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// A committed decision as it is answered.
 pub fn response(

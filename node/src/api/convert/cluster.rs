@@ -14,8 +14,8 @@ use assent_proto::v1::{BootstrapRequest, MemberInfo};
 use assent_requests::field::{hash, request_id, shown};
 
 use super::{admitted, wrong};
-use crate::outcome::ApiError;
-use crate::raft::types::Member;
+use crate::consensus::outcome::ApiError;
+use crate::store::replication::types::Member;
 
 /// Most members of a cluster; consensus gets slower with each, and nobody needs more.
 const MEMBERS_MAX: usize = 15;

@@ -9,7 +9,7 @@ use super::{PAGE_ENTRIES, Query, Source, record};
 use crate::api::limits::{EXAMINED_MAX, PAGE_BYTES_MAX};
 use crate::api::scans::Scan;
 use crate::api::{Api, errors, state};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 use crate::store::history::is_permanent_kind;
 use crate::store::{Store, StoreError};
 

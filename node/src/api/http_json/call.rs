@@ -76,8 +76,8 @@ fn asked<T>(message: T, token: Option<&str>) -> Result<Request<T>, Status> {
     let mut request = Request::new(message);
     if let Some(token) = token {
         let value = MetadataValue::try_from(token);
-        let value =
-            value.map_err(|_| crate::outcome::ApiError::unauthenticated("`authorization` is not plain text"))?;
+        let value = value
+            .map_err(|_| crate::consensus::outcome::ApiError::unauthenticated("`authorization` is not plain text"))?;
         request.metadata_mut().insert(AUTHORIZATION_KEY, value);
     }
     Ok(request)

@@ -110,7 +110,7 @@ fn reference(name: &str) -> Value {
 mod tests {
     use super::*;
     use crate::api::http_json::problem::Problem;
-    use crate::outcome::ApiError;
+    use crate::consensus::outcome::ApiError;
     use assent_kernel::command::Role;
     use axum::response::IntoResponse;
 

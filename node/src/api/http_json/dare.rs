@@ -11,7 +11,7 @@ use prost::Message as _;
 use serde_json::{Value, json};
 
 use super::{Gateway, JSON, LEDGER_MESSAGE_BYTES_MAX, Refused, must_be, token, written};
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// The route's path.
 pub const PATH: &str = "/v1/dare/tool-request";
@@ -43,7 +43,7 @@ pub async fn decide(gateway: &Gateway, request: Request) -> Result<Response, Ref
 fn id(headers: &HeaderMap) -> Result<String, ApiError> {
     let mut values = headers.get_all(ID_HEADER).iter();
     let Some(value) = values.next() else {
-        return Ok(RequestId::new(assent_time::now().0 / 1000, crate::random::bytes()).to_string());
+        return Ok(RequestId::new(assent_time::now().0 / 1000, crate::support::random::bytes()).to_string());
     };
     let text = value.to_str().ok().filter(|_| values.next().is_none()).unwrap_or_default();
     let id = request_id(&text.trim_matches('"').to_ascii_lowercase());

@@ -112,8 +112,8 @@ impl Refused {
     }
 }
 
-impl From<crate::outcome::ApiError> for Refused {
-    fn from(error: crate::outcome::ApiError) -> Self {
+impl From<crate::consensus::outcome::ApiError> for Refused {
+    fn from(error: crate::consensus::outcome::ApiError) -> Self {
         Refused::AtDoor(error.code, Box::new(Problem::from(error).into_response()))
     }
 }
@@ -272,7 +272,7 @@ fn token(headers: &HeaderMap) -> Result<Option<String>, Refused> {
         None => {
             let message =
                 "`authorization` must appear once, as `Bearer ` followed by 64 lower-case hexadecimal characters";
-            Err(crate::outcome::ApiError::unauthenticated(message).into())
+            Err(crate::consensus::outcome::ApiError::unauthenticated(message).into())
         }
     }
 }

@@ -4,7 +4,7 @@ use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 use crate::api::convert::wrong;
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// The members of an object in their order, duplicates included.
 pub struct Members<'a>(pub Vec<(String, &'a RawValue)>);

@@ -6,7 +6,7 @@ use tonic::{Code, Status};
 
 use super::write::string;
 use crate::api::errors::{CODE_KEY, RETRY_KEY, WRITE_KEY};
-use crate::outcome::{ApiError, WriteOutcome, shortened};
+use crate::consensus::outcome::{ApiError, WriteOutcome, shortened};
 
 /// What is answered instead of what was asked for.
 #[derive(Debug, Clone, PartialEq, Eq)]

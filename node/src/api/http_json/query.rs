@@ -4,7 +4,7 @@ use assent_proto::describe::{Field, Kind, Message};
 
 use super::{read, shape, wire};
 use crate::api::convert::wrong;
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// The fields of a path, and of a query unless the request has a body, in protobuf's wire format.
 pub fn message(

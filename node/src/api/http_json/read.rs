@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 use super::shape::{self, Shape};
 use super::{parse, wire};
 use crate::api::convert::wrong;
-use crate::outcome::ApiError;
+use crate::consensus::outcome::ApiError;
 
 /// Reads a message. `given` are fields that stand elsewhere (in the path) and may not stand in the body.
 pub fn message(kind: &'static Message, value: &RawValue, given: &[&str]) -> Result<Vec<u8>, ApiError> {

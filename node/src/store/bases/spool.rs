@@ -11,7 +11,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 use assent_ledger::payload::DataKey;
 
-use crate::cipher;
+use crate::support::cipher;
 
 /// The plain bytes of all parts that are buffered before they are written.
 const BUFFERED_BYTES_MAX: usize = 2 << 20;

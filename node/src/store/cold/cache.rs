@@ -61,7 +61,7 @@ impl Cache {
         if let Some(known) = touch(&mut self.inner().0) {
             return Ok(known);
         }
-        let loaded = crate::runtime::aside(load);
+        let loaded = crate::support::runtime::run_blocking(load);
         let (items, figures) = &mut *self.inner();
         figures.reads += 1;
         let value = Arc::new(loaded.inspect_err(|_| figures.failures += 1)?);

@@ -9,8 +9,8 @@ use bytes::Bytes;
 use tokio::runtime::{Builder, Runtime};
 
 use super::ColdError;
-use crate::cluster::lineage;
-use crate::seal::anchor::{AnchorError, AnchorTarget};
+use crate::seal::lineage;
+use crate::store::anchor::{AnchorError, AnchorTarget};
 use crate::store::generation::Generation;
 
 /// Timeout of a request, before the allowance for its size. It is below clients' usual deadline, so that they learn the cause.

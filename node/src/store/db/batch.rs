@@ -5,7 +5,7 @@ use rocksdb::{ErrorKind, WriteBatch, WriteOptions};
 use super::super::columns::{Column, meta};
 use super::super::families::{Family, Split};
 use super::{Db, DbError, Handle};
-use crate::runtime::aside;
+use crate::support::runtime::run_blocking;
 
 /// Copying a batch of this length takes less time than stepping aside for its write.
 const SHORT_BATCH_BYTES: usize = 64 << 10;
@@ -85,7 +85,7 @@ impl<'a> Batch<'a> {
         let at_once = is_short.then(|| write(WriteBatch::from_data(self.inner.data()), false));
         at_once
             .filter(|written| !matches!(written, Err(error) if error.kind() == ErrorKind::Incomplete))
-            .unwrap_or_else(|| aside(|| write(self.inner, true)))
+            .unwrap_or_else(|| run_blocking(|| write(self.inner, true)))
             .map_err(|e| self.db.failed(e))
     }
 }

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use super::super::families::Family;
 use super::{Db, DbError, wrap};
-use crate::files;
-use crate::runtime::aside;
+use crate::support::files;
+use crate::support::runtime::run_blocking;
 
 const MARK: &str = "DAMAGED";
 
@@ -32,7 +32,7 @@ impl Db {
         }
         for family in Family::all().filter_map(|family| self.handle(family).ok()) {
             // If this fails, the next start disables them.
-            let _ = aside(|| self.inner.set_options_cf(&family, &[("disable_auto_compactions", "true")]));
+            let _ = run_blocking(|| self.inner.set_options_cf(&family, &[("disable_auto_compactions", "true")]));
         }
     }
 

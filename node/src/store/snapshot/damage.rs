@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use super::disk::digest_file;
 use super::{SnapshotError, SnapshotFolder, SnapshotStore};
-use crate::raft::wire::SnapshotFile;
+use crate::store::replication::wire::SnapshotFile;
 
 /// Damage that was found and not yet passed on; the store and its snapshots share it.
 pub(super) type Found = Arc<Mutex<Option<String>>>;

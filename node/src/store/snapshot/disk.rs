@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use sha2::{Digest, Sha256};
 
 use super::{SnapshotError, io_error};
-use crate::files;
-use crate::raft::types::{LogId, Vote};
-use crate::raft::wire::{self, SnapshotHeader};
+use crate::store::replication::types::{LogId, Vote};
+use crate::store::replication::wire::{self, SnapshotHeader};
+use crate::support::files;
 
 const HEADER_FILE: &str = "header";
 

@@ -10,8 +10,8 @@ use super::damage::Found;
 use super::disk::{self, digest_file, read_header, remove_folder, write_header};
 use super::receiving::Receiving;
 use super::{SnapshotError, SnapshotFolder, io_error};
-use crate::files;
-use crate::raft::wire::{SnapshotFile, SnapshotHeader};
+use crate::store::replication::wire::{SnapshotFile, SnapshotHeader};
+use crate::support::files;
 
 /// Below `data_dir`.
 const FOLDER: &str = "snapshots";

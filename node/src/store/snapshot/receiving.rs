@@ -15,7 +15,7 @@ use assent_proto::v1::SnapshotChunk;
 use super::disk::{self, digest_file, read_header, remove_folder};
 use super::keeping::SnapshotStore;
 use super::{SnapshotError, SnapshotFolder, io_error};
-use crate::raft::wire::{SnapshotFile, SnapshotHeader};
+use crate::store::replication::wire::{SnapshotFile, SnapshotHeader};
 
 /// Bytes that must stay free beside a snapshot: the node goes on working while it receives.
 const SPARE_BYTES: u64 = 64 << 20;

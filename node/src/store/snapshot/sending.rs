@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 
 use super::disk::is_table;
 use super::{SnapshotError, SnapshotFolder, io_error};
-use crate::raft::network::chunk;
+use crate::consensus::network::chunk;
 
 impl SnapshotFolder {
     /// Makes a database folder of the snapshot's files: table files never change and are linked, the rest is copied.

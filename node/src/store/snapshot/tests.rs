@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
 use super::*;
-use crate::raft::wire::{SnapshotFile, SnapshotHeader};
+use crate::store::replication::wire::{SnapshotFile, SnapshotHeader};
 
 fn offered(files: &[(&str, u64)]) -> SnapshotHeader {
     let file =

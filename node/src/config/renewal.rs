@@ -1,0 +1,40 @@
+//! Certificates are renewed while the node runs: whoever issues them writes the files anew, and new connections use them.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::config::tls::date;
+use crate::node::Node;
+
+/// How often the files are looked at; certificates that are issued automatically hold for an hour or longer.
+const LOOK_EVERY: Duration = Duration::from_secs(10);
+
+/// Looks at the files until the node stops. What is wrong is said once, until it changes.
+pub async fn watch(node: Arc<Node>) {
+    let mut said = None;
+    loop {
+        let tls = node.tls().clone();
+        let renewed = tokio::task::spawn_blocking(move || tls.renew()).await;
+        let wrong = match renewed {
+            Ok(Ok(renewed)) => {
+                if renewed {
+                    let until = node.tls().ends().map(date).unwrap_or_default();
+                    tracing::info!(until, "the certificates were renewed; new connections use them");
+                }
+                node.tls().trouble()
+            }
+            Ok(Err(error)) => Some(format!("cannot use the new certificates, so the old ones stay in use: {error}")),
+            Err(error) => Some(error.to_string()),
+        };
+        if wrong != said {
+            if let Some(wrong) = &wrong {
+                tracing::warn!("{wrong}");
+            }
+            said = wrong;
+        }
+        tokio::select! {
+            () = tokio::time::sleep(LOOK_EVERY) => {}
+            () = node.stopped() => return,
+        }
+    }
+}

@@ -1,0 +1,285 @@
+//! Batches commands into Raft entries. A batch waits while earlier ones are in flight, so batches grow under load, an idle node proposes
+//! a command immediately, and no timer adds latency.
+
+mod fair;
+mod queue;
+
+use std::future::Future;
+use std::pin::Pin;
+use std::sync::{Arc, OnceLock, Weak};
+use std::task::{Context, Poll};
+
+use assent_kernel::command::{Batch, Command};
+use assent_kernel::machine::{AppliedBatch, CommandAnswer};
+use assent_kernel::rules::{Rules, version_in_force};
+use assent_telemetry::{Span, names};
+use futures::stream::{FuturesUnordered, StreamExt};
+use openraft::errors::{ClientWriteError, RaftError};
+use tokio::sync::oneshot;
+
+use crate::config::Limits;
+use crate::consensus::RaftHandle;
+use crate::consensus::outcome::ApiError;
+use crate::consensus::receipts::{ReceiptBatch, ReceiptSigner};
+use crate::consensus::write_gate::WriteGate;
+use crate::store::Store;
+use crate::store::disk_space::Room;
+use crate::store::replication::types::{BatchAnswer, CommandBatch, TypeConfig};
+use crate::store::span::recent::RecentSpans;
+use queue::{Proposal, QueueReceiver, QueueSender};
+
+/// Limit on Raft entries in flight while full batches wait, so that replicating, deciding and recording each have one.
+const BATCHES_IN_FLIGHT_MAX: usize = 4;
+
+/// A command's result on the leader, once it is durable on a quorum.
+#[derive(Clone)]
+pub struct CommandResult {
+    /// The state machine's result.
+    pub answer: CommandAnswer,
+    /// The applied batch that contains the command.
+    pub batch: Arc<AppliedBatch>,
+    /// Signs the batch's receipts with one signature.
+    pub receipts: Arc<ReceiptBatch>,
+}
+
+/// Former name of [`CommandResult`].
+pub type Settled = CommandResult;
+
+/// A failure after a command was queued, which leaves its outcome unknown.
+#[derive(Debug, thiserror::Error)]
+enum ProposalError<'a> {
+    #[error("the node stopped while the command was in flight")]
+    Stopped,
+    #[error("the command was committed but not applied on this node")]
+    NotApplied,
+    #[error("the leader changed while the command was in flight")]
+    LeaderChanged,
+    #[error("consensus: {0}")]
+    Consensus(&'a RaftError<TypeConfig, ClientWriteError<TypeConfig>>),
+}
+
+impl From<ProposalError<'_>> for ApiError {
+    fn from(error: ProposalError<'_>) -> Self {
+        ApiError::unknown(error.to_string())
+    }
+}
+
+/// The handle through which commands are submitted.
+#[derive(Clone)]
+pub struct Batcher {
+    sender: QueueSender,
+    proposer: Arc<Proposer>,
+    room: Option<Arc<Room>>,
+    gate: Option<WriteGate>,
+}
+
+/// What a batcher shares with the task that proposes its batches.
+#[derive(Default)]
+struct Proposer {
+    spans: RecentSpans,
+    /// Says which kernel version is in force.
+    store: OnceLock<Weak<Store>>,
+}
+
+impl Proposer {
+    fn frame(&self, commands: &[&Vec<u8>]) -> Vec<u8> {
+        let store = self.store.get().and_then(Weak::upgrade).filter(|_| commands.len() > 1);
+        let is_compact =
+            store.is_some_and(|store| Rules::of(version_in_force(store.view().as_ref())).batches_are_compact);
+        if is_compact { Batch::frame_compact(commands) } else { Batch::frame(commands) }
+    }
+}
+
+impl Batcher {
+    /// Starts gathering. Ends when every handle is dropped and what was queued is settled.
+    pub fn start(raft: RaftHandle, signer: ReceiptSigner, limits: &Limits) -> Self {
+        let (sender, receiver) = queue::queue(limits);
+        let proposer = Arc::<Proposer>::default();
+        tokio::spawn(gather(raft, signer, proposer.clone(), receiver));
+        Batcher { sender, proposer, room: None, gate: None }
+    }
+
+    /// The spans whose entries came this way.
+    pub fn spans(&self) -> &RecentSpans {
+        &self.proposer.spans
+    }
+
+    /// Uses the compact batch encoding once every member of this store's ledger can read it.
+    pub fn for_store(self, store: &Arc<Store>) -> Self {
+        self.proposer.store.get_or_init(|| Arc::downgrade(store));
+        self
+    }
+
+    /// Rejects commands while disk space is low.
+    pub fn with_disk_guard(self, room: Arc<Room>) -> Self {
+        Batcher { room: Some(room), ..self }
+    }
+
+    /// Accepts commands only while the gate is open.
+    pub fn with_write_gate(self, gate: WriteGate) -> Self {
+        Batcher { gate: Some(gate), ..self }
+    }
+
+    /// Former name of [`Batcher::with_disk_guard`].
+    pub fn while_there_is(self, room: Arc<Room>) -> Self {
+        self.with_disk_guard(room)
+    }
+
+    /// Former name of [`Batcher::with_write_gate`].
+    pub fn behind(self, gate: WriteGate) -> Self {
+        self.with_write_gate(gate)
+    }
+
+    /// A handle that bypasses the gate, for the command that records an operator's override.
+    pub fn past_gate(&self) -> Self {
+        Batcher { gate: None, ..self.clone() }
+    }
+
+    /// Proposes a command and waits until it is committed and applied here.
+    pub async fn submit(&self, command: Command) -> Result<CommandResult, ApiError> {
+        let waiting = self.queue(&command, ())?;
+        drop(command);
+        waiting.await
+    }
+
+    /// Queues a command behind the others of its tenant, and keeps `held` until it is settled.
+    pub fn queue(&self, command: &Command, held: impl Send + 'static) -> Result<PendingResult, ApiError> {
+        self.admit()?;
+        let (reply, waiting) = Reply::new(held);
+        self.sender.enter(command, reply).map(|()| waiting)
+    }
+
+    /// The same for two commands in one Raft entry, the second right behind the first.
+    pub fn queue_both(
+        &self,
+        [first, second]: [&Command; 2],
+        held: [impl Send + 'static; 2],
+    ) -> Result<[PendingResult; 2], ApiError> {
+        self.admit()?;
+        let [(reply, waiting), (then_reply, then_waiting)] = held.map(Reply::new);
+        self.sender.enter_both((first, reply), (second, then_reply)).map(|()| [waiting, then_waiting])
+    }
+
+    fn admit(&self) -> Result<(), ApiError> {
+        self.gate.as_ref().map_or(Ok(()), WriteGate::admit)?;
+        self.room.as_ref().map_or(Ok(()), |room| room.admit())
+    }
+}
+
+/// The way back to a command's caller.
+pub struct Reply {
+    caller: oneshot::Sender<Result<CommandResult, ApiError>>,
+    held: Box<dyn Send>,
+}
+
+impl Reply {
+    /// `held` is dropped when the command is settled, whether or not its caller still waits.
+    fn new(held: impl Send + 'static) -> (Reply, PendingResult) {
+        let (caller, settled) = oneshot::channel();
+        (Reply { caller, held: Box::new(held) }, PendingResult(settled))
+    }
+
+    fn send(self, settled: Result<CommandResult, ApiError>) {
+        drop(self.held);
+        // A caller that went away is not told; its request id is.
+        let _ = self.caller.send(settled);
+    }
+}
+
+/// Future of a queued command's result.
+pub struct PendingResult(oneshot::Receiver<Result<CommandResult, ApiError>>);
+
+/// Former name of [`PendingResult`].
+pub type Waiting = PendingResult;
+
+impl Future for PendingResult {
+    type Output = Result<CommandResult, ApiError>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let stopped = || Err(ProposalError::Stopped.into());
+        Pin::new(&mut self.0).poll(context).map(|settled| settled.unwrap_or_else(|_| stopped()))
+    }
+}
+
+/// One task for all batches. What arrives while enough of them are under way goes into the next one.
+async fn gather(raft: RaftHandle, signer: ReceiptSigner, proposer: Arc<Proposer>, mut receiver: QueueReceiver) {
+    let (mut in_flight, mut last) = (FuturesUnordered::new(), 0);
+    loop {
+        let count = in_flight.len();
+        tokio::select! {
+            biased;
+            Some(()) = in_flight.next() => {}
+            batch = receiver.batch_of(min_batch_len(count, last)), if count < BATCHES_IN_FLIGHT_MAX => match batch {
+                Some(batch) => {
+                    last = batch.iter().flat_map(Proposal::commands).count();
+                    in_flight.push(propose(&raft, &signer, &proposer, batch));
+                }
+                None => return in_flight.collect().await,
+            }
+        }
+    }
+}
+
+/// The number of commands that the next batch waits for, unless it fills up first. Each entry costs every node a message and an fsync,
+/// so a second one is proposed only if it is as large as the one in flight.
+const fn min_batch_len(in_flight: usize, last: usize) -> usize {
+    match in_flight {
+        0 => 1,
+        1 => last,
+        _ => usize::MAX,
+    }
+}
+
+/// One Raft entry from proposal to answers.
+///
+/// A crash of the leader before the entry is durable on a quorum loses it, and nobody was answered; after that every later leader has
+/// it, and a retry with the same request id finds it. Answers go out only after it was applied here.
+async fn propose(raft: &RaftHandle, signer: &ReceiptSigner, proposer: &Proposer, mut proposals: Vec<Proposal>) {
+    let mut spans: Vec<Span> = proposals.iter_mut().filter_map(Proposal::leave).collect();
+    let parents = (!spans.is_empty()).then(|| spans.iter().map(|span| *span.context()).collect());
+    let framed = proposer.frame(&proposals.iter().flat_map(Proposal::commands).collect::<Vec<_>>());
+    let replies: Vec<_> = proposals.into_iter().flat_map(Proposal::into_replies).collect();
+    let written = raft.client_write(CommandBatch { parents, ..CommandBatch::from(framed) }).await;
+    for span in &mut spans {
+        match &written {
+            Ok(response) => span.set(names::RAFT_INDEX, response.log_id.index.cast_signed()),
+            Err(error) => span.fail(api_error(error).code),
+        }
+        span.set(names::RAFT_COMMANDS, replies.len() as i64);
+    }
+    drop(spans);
+    let batch = match written.map_err(|error| api_error(&error)).and_then(|response| applied(response.data)) {
+        Ok(batch) => batch,
+        Err(error) => {
+            for reply in replies {
+                reply.send(Err(error.clone()));
+            }
+            return;
+        }
+    };
+    proposer.spans.take_in(&batch);
+    let receipts = Arc::new(signer.batch(&batch));
+    for (answer, reply) in batch.answers.iter().zip(replies) {
+        let settled = CommandResult { answer: answer.clone(), batch: batch.clone(), receipts: receipts.clone() };
+        reply.send(Ok(settled));
+    }
+}
+
+/// What a committed batch came to.
+fn applied(answer: BatchAnswer) -> Result<Arc<AppliedBatch>, ApiError> {
+    match answer {
+        BatchAnswer::Applied(batch) => Ok(batch),
+        BatchAnswer::TooLarge => Err(ApiError::overloaded()),
+        BatchAnswer::NotApplied | BatchAnswer::Nothing => Err(ProposalError::NotApplied.into()),
+    }
+}
+
+fn api_error(error: &RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> ApiError {
+    match error {
+        // Rejected before it was appended: nothing happened.
+        RaftError::APIError(ClientWriteError::ForwardToLeader(_)) => ApiError::no_leader(),
+        // Discarded here while another leader's log was taken over; an earlier copy may yet be committed by that leader.
+        RaftError::APIError(ClientWriteError::LogEntryDiscarded(_)) => ProposalError::LeaderChanged.into(),
+        other => ProposalError::Consensus(other).into(),
+    }
+}

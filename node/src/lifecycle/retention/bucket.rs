@@ -1,0 +1,133 @@
+//! Reading the legal holds that only the bucket knows, and recording them, before any key is destroyed.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use assent_kernel::command::RetentionCommand;
+use assent_kernel::decide::signed_days;
+use assent_kernel::state::keys::HoldsRecord;
+use assent_ledger::archive::{SpanName, SpanObject};
+use assent_ledger::ids::{Seq, TenantId};
+use futures::future::try_join_all;
+
+use super::limits::{HOLDS_PER_CHECK_MAX, IMPORTED_HOLDS_MAX, SPANS_AT_ONCE, STORAGE_TIMEOUT};
+use super::proposal::{RetentionError, next_span, propose, read};
+use crate::node::Node;
+use crate::seal::lineage;
+use crate::store::anchor::{AnchorError, AnchorTarget};
+
+/// A resumable walk over the sealed spans that contain a tenant's entries.
+#[derive(Clone)]
+pub(crate) struct BucketCheck {
+    tenant: TenantId,
+    archive: Option<AnchorTarget>,
+    /// The start of the first span that has not been checked.
+    pub(crate) next: u64,
+    /// The number of spans that were checked.
+    pub(crate) spans: u64,
+    /// The positions that the bucket holds.
+    pub(crate) held: Vec<Range<u64>>,
+}
+
+impl BucketCheck {
+    pub(crate) fn new(tenant: TenantId, from: u64) -> Self {
+        BucketCheck { tenant, archive: None, next: from, spans: 0, held: Vec::new() }
+    }
+
+    /// Whether the last checked span is held, so that the hold may continue.
+    pub(super) fn is_in_hold(&self) -> bool {
+        self.held.last().is_some_and(|last| last.end == self.next)
+    }
+
+    /// Checks the next spans that end at or before `end`; returns whether more may follow.
+    pub(crate) async fn advance(&mut self, node: &Arc<Node>, end: u64) -> Result<bool, RetentionError> {
+        // A directory has no legal holds.
+        if node.anchor().location().bucket().is_none() {
+            return Ok(false);
+        }
+        let mut from = self.next;
+        let list = move |node: &Node, tenant: &TenantId| {
+            let mut spans = Vec::new();
+            while spans.len() < SPANS_AT_ONCE
+                && let Some(row) = next_span(node.store(), tenant, from)?.filter(|row| row.size.0 <= end)
+            {
+                from = row.size.0;
+                spans.push(SpanName { start: row.start, end: row.size });
+            }
+            Ok(spans)
+        };
+        let spans = read(node, &self.tenant, list).await?;
+        let results = tokio::time::timeout(STORAGE_TIMEOUT, self.read_holds(node, &spans)).await;
+        let results = results.map_err(|_| RetentionError::Bucket("the storage does not respond".to_owned()))?;
+        let results = results.map_err(|error| RetentionError::Bucket(error.to_string()))?;
+        spans.iter().zip(results).for_each(|(span, is_held)| self.note(span.start.0..span.end.0, is_held));
+        Ok(spans.len() == SPANS_AT_ONCE)
+    }
+
+    async fn read_holds(&mut self, node: &Node, spans: &[SpanName]) -> Result<Vec<bool>, AnchorError> {
+        let archive = match self.archive.take() {
+            Some(archive) => archive,
+            None => lineage::archive(node).await?,
+        };
+        let archive = &*self.archive.insert(archive);
+        let reads: Vec<_> = spans.iter().map(|span| is_held(node, archive, &self.tenant, *span)).collect();
+        try_join_all(reads).await
+    }
+
+    fn note(&mut self, span: Range<u64>, is_held: bool) {
+        let extends = self.is_in_hold() || self.held.len() >= HOLDS_PER_CHECK_MAX;
+        (self.next, self.spans) = (span.end, self.spans + 1);
+        match self.held.last_mut() {
+            Some(last) if is_held && extends => last.end = span.end,
+            _ if is_held => self.held.push(span),
+            _ => {}
+        }
+    }
+
+    /// Records the holds that were found as the tenant's.
+    pub(crate) async fn record(&self, node: &Node) -> Result<(), RetentionError> {
+        for range in &self.held {
+            let known = HoldsRecord::of(node.store().view().as_ref(), &self.tenant).unwrap_or_default();
+            if known.holds.len() >= IMPORTED_HOLDS_MAX {
+                return Err(RetentionError::TooManyHolds);
+            }
+            let (tenant, from, last) = (self.tenant.clone(), Seq(range.start), Seq(range.end - 1));
+            let name = format!("bucket/{from}-{last}");
+            tracing::info!(%tenant, name, "recording a legal hold that the bucket has");
+            let hold =
+                RetentionCommand::PlaceHold { tenant, name, from, through: Some(last), justification: Vec::new() };
+            propose(node, hold).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Whether an object with the tenant's entries or payloads is held. An object that a lifecycle rule has deleted was not.
+async fn is_held(node: &Node, archive: &AnchorTarget, tenant: &TenantId, span: SpanName) -> Result<bool, AnchorError> {
+    let id = node.store().view().opaque_id(tenant);
+    let class = signed_days(node.store().view().as_ref(), tenant, span.start);
+    for (name, object) in archive.objects_of(span).await? {
+        let is_affected = match name {
+            SpanObject::Pack(days) => days == class,
+            SpanObject::TenantBundle(owner) | SpanObject::TenantPayloads(owner) => Some(owner) == id,
+            _ => false,
+        };
+        if is_affected && archive.storage().await?.has_legal_hold(&object).await? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn scattered_holds_become_a_bounded_list_that_covers_them_all() {
+        let mut check = BucketCheck::new(TenantId::system(), 0);
+        (0..100).for_each(|span| check.note(span * 10..span * 10 + 5, span % 3 < 2));
+        assert_eq!((check.held.len(), &check.held[..2]), (HOLDS_PER_CHECK_MAX, &[0..15, 30..45][..]));
+        assert_eq!(check.held.last(), Some(&(450..995)));
+    }
+}

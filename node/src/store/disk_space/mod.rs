@@ -1,0 +1,160 @@
+//! Room on the disk that holds everything of a node. Below a reserve nothing new is recorded; what was acknowledged, votes and the database's
+//! own work go on in what is left. Writing begins again by itself as soon as there is room.
+//!
+//! Others write to the disk too and may fill it to the last byte. For that a file holds room back, and is given up when nothing else is left.
+
+mod forecast;
+mod trend;
+
+pub use forecast::{Forecast, sample_usage};
+
+use std::fs::{self, OpenOptions};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use rustix::fs::statvfs;
+use tokio::time::{Instant, sleep};
+use tonic::Status;
+
+use crate::consensus::outcome::ApiError;
+use crate::node::Node;
+
+/// How often the disk is looked at: what can be written in between is far less than any reserve.
+const LOOK_EVERY: Duration = Duration::from_millis(200);
+/// How often a leader without room looks for another one.
+const HAND_OVER_EVERY: Duration = Duration::from_secs(30);
+/// The file that holds room back has this part of the reserve.
+const HELD_PART: u64 = 4;
+const HELD_NAME: &str = "room";
+
+/// Room on a node's disk.
+pub struct Room {
+    data_dir: PathBuf,
+    reserve_bytes: u64,
+    free_bytes: AtomicU64,
+    total_bytes: AtomicU64,
+    /// Used bytes at regular intervals, oldest first.
+    samples: Mutex<Vec<u64>>,
+}
+
+impl Room {
+    /// Looks at the disk of `data_dir`, and gives up the room that was held back if there is no other.
+    pub fn open(data_dir: &Path, reserve_bytes: u64) -> io::Result<Arc<Room>> {
+        let (free_bytes, total_bytes) = (AtomicU64::new(u64::MAX), AtomicU64::new(0));
+        let samples = Mutex::new(forecast::load(data_dir));
+        let room = Room { data_dir: data_dir.to_owned(), reserve_bytes, free_bytes, total_bytes, samples };
+        room.look()?;
+        Ok(Arc::new(room))
+    }
+
+    /// Bytes that this node can still write, as of the last look.
+    pub fn free_bytes(&self) -> u64 {
+        self.free_bytes.load(Ordering::Relaxed)
+    }
+
+    /// The size of the file system in bytes, as of the last look.
+    pub fn total_bytes(&self) -> u64 {
+        self.total_bytes.load(Ordering::Relaxed)
+    }
+
+    /// Whether new commands are recorded.
+    pub fn is_enough(&self) -> bool {
+        self.free_bytes() >= self.reserve_bytes
+    }
+
+    /// Whether entries of a leader are taken. Half of the reserve is for them: where disks are alike, the leader refuses its callers before a
+    /// follower has to refuse its leader.
+    pub fn is_enough_to_follow(&self) -> bool {
+        self.free_bytes() >= self.reserve_bytes / 2
+    }
+
+    /// Whether a new command may be recorded.
+    pub fn admit(&self) -> Result<(), ApiError> {
+        if self.is_enough() { Ok(()) } else { Err(ApiError::disk_full(self.free_bytes(), self.reserve_bytes)) }
+    }
+
+    fn look(&self) -> io::Result<()> {
+        let had_enough = self.is_enough();
+        let disk = statvfs(&self.data_dir)?;
+        self.total_bytes.store(disk.f_blocks.saturating_mul(disk.f_frsize), Ordering::Relaxed);
+        let mut free = disk.f_bavail.saturating_mul(disk.f_frsize);
+        let held = self.reserve_bytes / HELD_PART;
+        let file = self.data_dir.join(HELD_NAME);
+        if free < held && file.exists() {
+            tracing::error!(free, "the disk is full: releasing the reserved space");
+            fs::remove_file(&file)?;
+            free = free_bytes(&self.data_dir)?;
+        } else if free > self.reserve_bytes + held && !file.exists() {
+            hold_back(&file, held);
+        }
+        self.free_bytes.store(free, Ordering::Relaxed);
+        match (had_enough, self.is_enough()) {
+            (true, false) => {
+                tracing::error!(
+                    free,
+                    reserve = self.reserve_bytes,
+                    "the disk is nearly full: new entries are rejected until space is freed"
+                );
+            }
+            (false, true) => tracing::info!(free, "disk space is available again"),
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+fn free_bytes(folder: &Path) -> io::Result<u64> {
+    let disk = statvfs(folder)?;
+    Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
+}
+
+/// Without this file a node works as well: the reserve is there, only not held against others.
+fn hold_back(file: &Path, bytes: u64) {
+    let opened = OpenOptions::new().write(true).create(true).truncate(true).open(file);
+    let held = opened.and_then(|opened| assent_platform::allocate(&opened, bytes));
+    if let Err(error) = held {
+        tracing::debug!(%error, "cannot reserve space on this file system");
+    }
+}
+
+impl Node {
+    /// Whether that many entries of a leader are taken now. None are, which is what a heartbeat brings, always are: a node without room goes on
+    /// to follow and to vote, and gets what it lacks later.
+    pub fn takes_entries(&self, entries: usize) -> Result<(), Status> {
+        if entries > 0 && !self.room().is_enough_to_follow() {
+            return Err(Status::resource_exhausted(
+                "this node's disk is full: it rejects entries until space is freed",
+            ));
+        }
+        if entries > 0 && self.store().outdated().is_far_behind() {
+            return Err(Status::resource_exhausted(
+                "this node needs a newer release before it can accept more entries",
+            ));
+        }
+        Ok(())
+    }
+}
+
+/// Watches a node's disk until the node stops. A leader whose disk is full leaves leading to one that may have room.
+pub async fn watch(node: Arc<Node>) {
+    let mut handed_over: Option<Instant> = None;
+    loop {
+        tokio::select! {
+            () = sleep(LOOK_EVERY) => {}
+            () = node.stopped() => return,
+        }
+        // On a disk that hangs this call may hang too, and health must still answer.
+        let room = node.room().clone();
+        if let Ok(Err(error)) = tokio::task::spawn_blocking(move || room.look()).await {
+            tracing::warn!(%error, "cannot determine the free disk space");
+        }
+        let again = handed_over.is_none_or(|at| at.elapsed() >= HAND_OVER_EVERY);
+        if !node.room().is_enough() && node.is_leader() && again {
+            handed_over = Some(Instant::now());
+            node.hand_over().await;
+        }
+    }
+}

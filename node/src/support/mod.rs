@@ -1,0 +1,8 @@
+//! What every layer uses and that knows nothing of a ledger: files, time, randomness, encryption and threads.
+
+pub mod cipher;
+pub mod clock;
+pub mod files;
+pub mod open_files;
+pub mod random;
+pub mod runtime;
