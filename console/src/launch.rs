@@ -2,11 +2,12 @@
 
 use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 use std::time::Duration;
 
 use assent_login::open_browser;
+use assent_platform::files;
 use assent_sdk::settings::Settings;
 use tokio::task::JoinHandle;
 
@@ -89,11 +90,8 @@ fn new_link(app: &App, tokens: &[Token]) -> Result<String, StartError> {
 
 async fn keep_link(app: &App, tokens: &[Token], file: &Path) -> Result<(), StartError> {
     loop {
-        let (link, draft) = (new_link(app, tokens)?, file.with_extension("new"));
-        let created = File::options().create(true).truncate(true).write(true).mode(0o600).open(&draft);
-        let written =
-            created.and_then(|mut out| out.write_all(link.as_bytes())).and_then(|()| fs::rename(&draft, file));
-        written.map_err(|error| StartError::at(file, error))?;
+        let link = new_link(app, tokens)?;
+        files::replace(file, link.as_bytes(), files::PRIVATE).map_err(|error| StartError::at(file, error))?;
         let _ = tokio::time::timeout(LINK_LIFETIME / 2, app.sessions().links.spent()).await;
     }
 }

@@ -3,7 +3,8 @@
 use std::net::SocketAddr;
 use std::str::FromStr;
 
-use url::{Host, Url};
+use assent_platform::http::is_loopback;
+use url::Url;
 
 use crate::error::StartError;
 
@@ -25,16 +26,6 @@ impl FromStr for PublicUrl {
             "http" if is_loopback(&url) => Ok(PublicUrl(origin)),
             _ => Err("use https: people send their tokens to this address"),
         }
-    }
-}
-
-/// Whether traffic to this address stays on the machine.
-pub fn is_loopback(url: &Url) -> bool {
-    match url.host() {
-        Some(Host::Domain(name)) => name == "localhost",
-        Some(Host::Ipv4(address)) => address.is_loopback(),
-        Some(Host::Ipv6(address)) => address.is_loopback(),
-        None => false,
     }
 }
 

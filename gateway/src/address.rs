@@ -51,8 +51,7 @@ pub fn split_port(text: &str) -> (&str, Option<&str>) {
 
 /// Whether a host, with or without a port, is this machine.
 pub fn is_loopback(address: &str) -> bool {
-    let (host, _) = split_port(address);
-    host.eq_ignore_ascii_case("localhost") || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
+    assent_platform::http::is_loopback_host(split_port(address).0)
 }
 
 impl Network {

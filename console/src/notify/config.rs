@@ -13,7 +13,6 @@ use super::limits::{
     CHAT_PER_MINUTE, ENDPOINTS_MAX, NAME_BYTES_MAX, PER_MINUTE, QUEUE, QUEUE_DEFAULT, SECRET_BYTES, WEBHOOK_PER_MINUTE,
 };
 use crate::feed::notice::NoticeType;
-use crate::site::is_loopback;
 
 /// The value of `tenants` that selects every tenant.
 const ALL_TENANTS: &str = "*";
@@ -116,7 +115,7 @@ impl Section {
             (None, Some(path)) => address("the content of url_file", &read_text(&directory.join(path))?)?,
             _ => return Err("set either url or url_file".to_owned()),
         };
-        if url.scheme() == "http" && !self.allow_http && !is_loopback(&url) {
+        if url.scheme() == "http" && !self.allow_http && !assent_platform::http::is_loopback(&url) {
             return Err("the address is not encrypted; use https, or set allow_http = true".to_owned());
         }
         let secrets = match (self.kind, &self.secret_file) {

@@ -52,7 +52,8 @@ impl Registration {
     fn client(&self) -> Result<reqwest::Client, LoginError> {
         let wrong =
             || LoginError::Settings(format!("the issuer {:?} must be an https URL, or http on loopback", self.issuer));
-        http::client(&http::secure_url(&self.issuer).ok_or_else(wrong)?, self.ca.as_deref())
+        http::secure_url(&self.issuer).ok_or_else(wrong)?;
+        http::client(self.ca.as_deref())
     }
 
     fn secret(&self) -> Result<Option<Secret>, LoginError> {

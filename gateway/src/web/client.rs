@@ -6,16 +6,17 @@ use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use assent_platform::http::{ClientBuilder, Proxy, SetupError, root_cause};
 use assent_telemetry::{TRACEPARENT, call};
 use bytes::Bytes;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
-use reqwest::{Client, Method, Request, Response, redirect, retry};
+use reqwest::{Client, Method, Request, Response};
 use tokio_rustls::rustls::ClientConfig;
 use url::{Host, Url};
 
 use crate::address::Networks;
-use crate::error::{Failure, causes};
+use crate::error::Failure;
 use crate::tls;
 
 /// Longest time for name resolution, connection and TLS handshake together.
@@ -86,7 +87,7 @@ impl WebClient {
         if is_permitted { Ok(()) } else { Err(format!("cannot reach {}: {PRIVATE}", authority(url))) }
     }
 
-    fn pool(&self, url: &Url) -> Result<Client, reqwest::Error> {
+    fn pool(&self, url: &Url) -> Result<Client, SetupError> {
         let mut pools = self.pools.lock().unwrap_or_else(PoisonError::into_inner);
         if pools.origins.insert(url.origin().ascii_serialization()) && pools.origins.len() > POOL_ORIGINS_MAX {
             *pools = Pools::default();
@@ -95,19 +96,17 @@ impl WebClient {
         if let Some(client) = pools.by_port.get(&port) {
             return Ok(client.clone());
         }
-        // The pool itself resends only a request of which no byte was written.
-        let client = Client::builder()
-            .dns_resolver(Resolver { networks: self.networks.clone(), port })
-            .tls_backend_preconfigured(self.tls.clone())
-            .redirect(redirect::Policy::none())
-            .retry(retry::never())
-            .no_proxy()
-            .http1_only()
-            .tcp_nodelay(true)
-            .connect_timeout(self.connect_timeout)
-            .pool_idle_timeout(POOL_IDLE)
-            .pool_max_idle_per_host(POOL_IDLE_MAX)
-            .build()?;
+        // A proxy would connect to addresses that were not checked. The pool itself resends only a request of which no byte was written.
+        let client = ClientBuilder::without_timeout().proxy(Proxy::none()).build_with(|builder| {
+            builder
+                .dns_resolver(Resolver { networks: self.networks.clone(), port })
+                .tls_backend_preconfigured(self.tls.clone())
+                .http1_only()
+                .tcp_nodelay(true)
+                .connect_timeout(self.connect_timeout)
+                .pool_idle_timeout(POOL_IDLE)
+                .pool_max_idle_per_host(POOL_IDLE_MAX)
+        })?;
         Ok(pools.by_port.entry(port).or_insert(client).clone())
     }
 
@@ -126,11 +125,10 @@ impl WebClient {
         headers.entry(header::USER_AGENT).or_insert(HeaderValue::from_static("assent-gateway"));
         let mut request = Request::new(method, url.clone());
         (*request.headers_mut(), *request.body_mut()) = (headers, body.map(Into::into));
-        let client = self.pool(url).map_err(|error| format!("cannot set up the HTTP client: {}", causes(&error)))?;
+        let client = self.pool(url).map_err(|error| format!("cannot set up the HTTP client: {error}"))?;
         client.execute(request).await.map_err(|error| {
-            let (was_sent, error) = (!error.is_connect() && !error.is_builder(), error.without_url());
-            let root = std::iter::successors(Some(&error as &dyn std::error::Error), |error| error.source()).last();
-            let (host, cause) = (authority(url), root.map(ToString::to_string).unwrap_or_default());
+            let was_sent = !error.is_connect() && !error.is_builder();
+            let (host, cause) = (authority(url), root_cause(&error));
             match was_sent {
                 true => Failure::unknown(format!("the connection to {host} was interrupted: {cause}")),
                 false => Failure::not_done(format!("cannot reach {host}: {cause}")),
