@@ -3,13 +3,15 @@
 use std::fmt;
 use std::str::FromStr;
 
+use assent_platform::http::ClientBuilder;
 use assent_storage::{AwsSigner, StorageError};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
-use crate::http::{self, Endpoint, decode, field};
-use crate::{KmsError, Secret, variable};
+use crate::http::{self, Reply, decode, field};
+use crate::limits::CALL_MAX;
+use crate::{KmsError, Secret};
 
 const SERVICE: &str = "AWS KMS";
 /// The name in the encryption context, which key policies can match and CloudTrail records.
@@ -63,23 +65,23 @@ impl AwsKey {
     }
 
     fn call(&self, action: &str, body: &Value) -> Result<Value, KmsError> {
-        http::run(SERVICE, async {
-            let signer = AwsSigner::new("kms", &self.region).map_err(|error| KmsError::Failed(credentials(&error)))?;
-            let names = ["AWS_ENDPOINT_URL_KMS", "AWS_ENDPOINT_URL"];
-            let configured = names.into_iter().find_map(|name| Some((name, variable(name)?)));
-            let (setting, address) = configured.unwrap_or_else(|| ("the key's region", signer.endpoint()));
-            let endpoint = Endpoint::new(setting, &address, variable("AWS_CA_BUNDLE").as_deref())?;
-            let (url, body) = (format!("{}/", endpoint.url), body.to_string().into_bytes());
+        http::run(SERVICE, CALL_MAX, async {
+            let signer = AwsSigner::new("kms", &self.region)
+                .map_err(|error| KmsError::Failed(format!("cannot use {SERVICE}: {}", cause(error))))?;
+            let mut url = http::parse("the endpoint of AWS KMS (AWS_ENDPOINT_URL_KMS)", &signer.endpoint())?;
+            url.set_path(&format!("{}/", url.path().trim_end_matches('/')));
+            let client = signer.ca_bundle().into_iter().try_fold(ClientBuilder::without_timeout(), http::with_ca)?;
+            let body = body.to_string().into_bytes();
             let headers = [
                 ("content-type", "application/x-amz-json-1.1".to_owned()),
                 ("x-amz-target", format!("TrentService.{action}")),
             ];
-            let headers = signer.sign_post(&url, &headers, &body).await.map_err(|error| match credentials(&error) {
-                text if text.contains("no credentials") => KmsError::Failed(text),
-                text => KmsError::Unavailable(text),
+            let headers = signer.sign_post(url.as_str(), &headers, &body).await.map_err(|error| {
+                let text = format!("cannot get AWS credentials: {}", cause(error));
+                if text.contains("no credentials") { KmsError::Failed(text) } else { KmsError::Unavailable(text) }
             })?;
-            let (status, response) =
-                endpoint.send(SERVICE, endpoint.client.post(url).headers(headers).body(body)).await?;
+            let request = client.build()?.post(url.clone()).headers(headers).body(body);
+            let Reply { status, body: response, .. } = http::send(SERVICE, &url, request).await?;
             if status.is_success() {
                 return Ok(response);
             }
@@ -97,9 +99,10 @@ impl AwsKey {
     }
 }
 
-fn credentials(error: &StorageError) -> String {
+/// The error's text, without the mention of storage.
+fn cause(error: StorageError) -> String {
     match error {
-        StorageError::Failed(cause) => format!("cannot get AWS credentials: {cause}"),
-        other => format!("cannot get AWS credentials: {other}"),
+        StorageError::Failed(cause) => cause,
+        other => other.to_string(),
     }
 }

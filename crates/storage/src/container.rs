@@ -10,7 +10,7 @@ use object_store::path::Path;
 use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt};
 
 use crate::location::endpoint;
-use crate::transport::{self, Answer};
+use crate::transport::{self, Answer, Connector};
 use crate::{Bucket, PROBES, Result, StorageError, StoredObject, join, key, now, time_of};
 
 pub struct Container {
@@ -37,6 +37,7 @@ impl Container {
         let server = server.unwrap_or_else(|| format!("https://{account}.blob.core.windows.net"));
         let server = endpoint(&server).map_err(StorageError::Failed)?;
         let builder = builder.with_account(&account).with_container_name(&bucket.name).with_endpoint(server.clone());
+        let builder = builder.with_http_connector(Connector::new(None)?);
         let store =
             builder.with_client_options(transport::options(&server)).with_retry(transport::retries()).build()?;
         Ok(Container {
@@ -44,23 +45,30 @@ impl Container {
             url: format!("{server}/{}", bucket.name),
             store: Box::new(store),
             prefix: bucket.prefix.clone(),
-            client: transport::client(&server)?,
+            client: Connector::new(None)?.client(&server)?,
         })
     }
 
     pub fn google(bucket: &Bucket) -> Result<Container> {
+        Container::google_with(GoogleCloudStorageBuilder::from_env(), bucket)
+    }
+
+    fn google_with(builder: GoogleCloudStorageBuilder, bucket: &Bucket) -> Result<Container> {
         let server = bucket.option("endpoint").unwrap_or_else(|| "https://storage.googleapis.com".to_owned());
         let server = endpoint(&server).map_err(StorageError::Failed)?;
-        let builder = GoogleCloudStorageBuilder::from_env().with_bucket_name(&bucket.name);
+        let builder = builder.with_bucket_name(&bucket.name).with_http_connector(Connector::new(None)?);
         let builder = builder.with_config(GoogleConfigKey::BaseUrl, &server);
-        let store =
-            builder.with_client_options(transport::options(&server)).with_retry(transport::retries()).build()?;
+        let store = builder
+            .with_client_options(transport::options(&server))
+            .with_retry(transport::retries())
+            .build()
+            .map_err(google_error)?;
         Ok(Container {
             credentials: Credentials::Google(store.credentials().clone()),
             url: format!("{server}/storage/v1/b/{}", bucket.name),
             store: Box::new(store),
             prefix: bucket.prefix.clone(),
-            client: transport::client(&server)?,
+            client: Connector::new(None)?.client(&server)?,
         })
     }
 
@@ -160,6 +168,19 @@ impl Container {
     }
 }
 
+/// `object_store` reads two types of credential file, and reports any other as a syntax error.
+fn google_error(error: object_store::Error) -> StorageError {
+    if !error.to_string().contains("unknown variant") {
+        return error.into();
+    }
+    StorageError::Failed(
+        "the Google credential file must have the type service_account or authorized_user: files for workload identity federation \
+         (external_account) and impersonation are not supported; set GOOGLE_APPLICATION_CREDENTIALS to a service account key, or unset it \
+         to use the attached service account"
+            .to_owned(),
+    )
+}
+
 fn google_retaining_feature(answer: &Answer) -> Result<Option<&'static str>> {
     let bucket: serde_json::Value = serde_json::from_slice(&answer.body).map_err(StorageError::failed)?;
     let features = [
@@ -207,5 +228,20 @@ fn google_policy(answer: &Answer) -> Result<String> {
         }
         Some(_) => Err(StorageError::NotLocked("the bucket's retention policy can be removed; lock it".to_owned())),
         None => Err(StorageError::NotLocked("the bucket has no retention policy; set one and lock it".to_owned())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_google_federation_file_is_refused_by_name() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, r#"{"type": "external_account"}"#).unwrap();
+        let builder = GoogleCloudStorageBuilder::new().with_application_credentials(file.path().to_str().unwrap());
+        let location: crate::Location = "gs://books".parse().unwrap();
+        let error = Container::google_with(builder, location.bucket().unwrap()).err().unwrap().to_string();
+        assert!(error.contains("workload identity federation"), "{error}");
     }
 }

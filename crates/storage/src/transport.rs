@@ -1,13 +1,16 @@
-//! The requests that `object_store` has no method for, over its client and with its signers.
+//! The HTTP client of `object_store`, and the requests that it has no method for.
 
+use std::path::Path;
 use std::time::Duration;
 
 use assent_ledger::ids::Time;
+use assent_platform::backoff::Backoff;
+use assent_platform::http::ClientBuilder;
 use bytes::Bytes;
 use futures::TryStreamExt;
 use http::{HeaderMap, Method};
-use object_store::client::{HttpClient, HttpConnector, HttpRequest, ReqwestConnector};
-use object_store::{ClientOptions, RetryConfig};
+use object_store::client::{HttpClient, HttpConnector, HttpRequest};
+use object_store::{ClientConfigKey, ClientOptions, RetryConfig};
 
 use crate::{Result, StorageError, now, time_of};
 
@@ -17,22 +20,57 @@ const CLOCK_OFF_SECONDS_MAX: i64 = 300;
 const ANSWER_BYTES_MAX: usize = 16 << 20;
 /// Few: a caller reports the failure and comes again.
 const RETRIES: usize = 3;
-/// Before the first retry; it doubles.
-const PAUSE: Duration = Duration::from_millis(200);
+/// The pauses before those retries.
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(200), Duration::from_secs(1));
 /// For one request with its body.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Plain HTTP is spoken only where the endpoint says so.
 pub fn options(endpoint: &str) -> ClientOptions {
-    ClientOptions::new().with_allow_http(endpoint.starts_with("http:")).with_timeout(TIMEOUT)
+    ClientOptions::new().with_allow_http(endpoint.starts_with("http:"))
 }
 
 pub fn retries() -> RetryConfig {
     RetryConfig { max_retries: RETRIES, ..RetryConfig::default() }
 }
 
-pub fn client(endpoint: &str) -> Result<HttpClient> {
-    Ok(ReqwestConnector::default().connect(&options(endpoint))?)
+/// Gives `object_store` the shared HTTP client, for storage and for credentials.
+pub struct Connector(ClientBuilder);
+
+impl Connector {
+    /// `ca` is a PEM file that replaces the system's certificate authorities.
+    pub fn new(ca: Option<&Path>) -> Result<Connector> {
+        let client = ClientBuilder::new(TIMEOUT);
+        let Some(file) = ca else { return Ok(Connector(client)) };
+        let failed = |error| StorageError::Failed(format!("CA certificate {}: {error}", file.display()));
+        client.ca_file(file).map(Connector).map_err(failed)
+    }
+
+    pub fn client(&self, endpoint: &str) -> Result<HttpClient> {
+        Ok(self.connect(&options(endpoint))?)
+    }
+}
+
+impl std::fmt::Debug for Connector {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Connector").finish_non_exhaustive()
+    }
+}
+
+impl HttpConnector for Connector {
+    /// The library varies two options: it allows plain HTTP to a metadata service, and waits less for a connection to it.
+    fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
+        let option = |key| options.get_config_value(&key).unwrap_or_default();
+        let allows_http = option(ClientConfigKey::AllowHttp) == "true";
+        let seconds = option(ClientConfigKey::ConnectTimeout).trim_end_matches('s').parse();
+        let connect_timeout = seconds.map_or(TIMEOUT, Duration::from_secs);
+        // HTTP/1 is the library's default, because large transfers are slower over HTTP/2.
+        let client =
+            self.0.build_with(|client| client.https_only(!allows_http).connect_timeout(connect_timeout).http1_only());
+        client
+            .map(HttpClient::new)
+            .map_err(|error| object_store::Error::Generic { store: "HTTP", source: error.into() })
+    }
 }
 
 pub fn request(method: Method, url: &str, headers: &[(&str, String)], body: Bytes) -> Result<HttpRequest> {
@@ -70,7 +108,7 @@ impl Answer {
 
 /// Sends a signed request. A write whose outcome is unknown is not repeated: on a server that ignores conditions it would make a second version.
 pub async fn send(client: &HttpClient, request: HttpRequest) -> Result<Answer> {
-    let mut pause = PAUSE;
+    let mut backoff = BACKOFF;
     for _ in 0..RETRIES {
         match once(client, request.clone()).await {
             Err(StorageError::Refused { status: 429 | 503, .. }) => {}
@@ -78,8 +116,7 @@ pub async fn send(client: &HttpClient, request: HttpRequest) -> Result<Answer> {
                 if request.method().is_safe() => {}
             answered => return answered,
         }
-        tokio::time::sleep(pause).await;
-        pause *= 2;
+        tokio::time::sleep(backoff.pause()).await;
     }
     once(client, request).await
 }

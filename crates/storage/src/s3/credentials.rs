@@ -7,64 +7,22 @@ use std::sync::Arc;
 
 use assent_ledger::saved;
 use object_store::CredentialProvider;
-use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Key, AwsCredential};
+use object_store::aws::AwsCredential;
 
-use crate::{Bucket, Result, StorageError, blocking};
+use crate::{Result, StorageError, blocking};
 
-type Settings = BTreeMap<String, String>;
+/// The values of a section. A nested one has the key `PARENT.NAME`.
+pub type Section = BTreeMap<String, String>;
 
 /// Read for each request, so that whoever renews its keys need not restart anything.
 #[derive(Debug, Clone)]
-struct Profile {
-    name: String,
+pub struct Profile {
+    pub name: String,
     /// The later one wins.
-    files: Vec<PathBuf>,
+    pub files: Vec<PathBuf>,
 }
 
-fn variable(name: &str) -> Option<String> {
-    std::env::var(name).ok().filter(|value| !value.is_empty())
-}
-
-fn in_environment() -> bool {
-    variable("AWS_ACCESS_KEY_ID").or_else(|| variable("AWS_WEB_IDENTITY_TOKEN_FILE")).is_some()
-}
-
-/// Whether this process was given credentials for S3, other than the role of its machine.
-pub fn has_credentials() -> bool {
-    in_environment() || Profile::new(variable("AWS_PROFILE")).credential().is_ok()
-}
-
-/// Adds what a profile says. One that the URL names comes before the environment.
-pub fn with_profile(mut builder: AmazonS3Builder, bucket: &Bucket) -> Result<AmazonS3Builder> {
-    // A Kubernetes secret often ends in a line break, on which the signer would panic.
-    for key in [Key::AccessKeyId, Key::SecretAccessKey, Key::Token, Key::Region] {
-        if let Some(value) = builder.get_config_value(&key) {
-            builder = builder.with_config(key, header_text(key.as_ref(), &value)?);
-        }
-    }
-    if bucket.option("profile").is_none() && in_environment() {
-        return Ok(builder);
-    }
-    let named = bucket.option("profile").or_else(|| variable("AWS_PROFILE"));
-    let profile = Profile::new(named.clone());
-    let settings = profile.read()?;
-    for (key, name) in [(Key::Region, "region"), (Key::Endpoint, "endpoint_url")] {
-        if let (None, Some(value)) = (builder.get_config_value(&key), settings.get(name)) {
-            builder = builder.with_config(key, header_text(name, value)?);
-        }
-    }
-    let in_container =
-        variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI").or_else(|| variable("AWS_CONTAINER_CREDENTIALS_FULL_URI"));
-    let no_machine = variable("AWS_EC2_METADATA_DISABLED").is_some_and(|value| value.eq_ignore_ascii_case("true"));
-    // A file that was named may come later, from a sidecar.
-    let is_meant = named.or_else(|| variable("AWS_SHARED_CREDENTIALS_FILE")).is_some();
-    if is_meant || settings.contains_key("aws_access_key_id") || (no_machine && in_container.is_none()) {
-        builder = builder.with_credentials(Arc::new(profile));
-    }
-    Ok(builder)
-}
-
-fn header_text(name: &str, value: &str) -> Result<String> {
+pub fn header_text(name: &str, value: &str) -> Result<String> {
     match value.trim() {
         value if value.contains(char::is_control) => {
             Err(StorageError::Failed(format!("{name} has a control character")))
@@ -74,33 +32,31 @@ fn header_text(name: &str, value: &str) -> Result<String> {
 }
 
 impl Profile {
-    fn new(name: Option<String>) -> Profile {
-        let file = |(set, usual)| variable(set).map(PathBuf::from).or_else(|| Some(std::env::home_dir()?.join(usual)));
-        let files = [("AWS_CONFIG_FILE", ".aws/config"), ("AWS_SHARED_CREDENTIALS_FILE", ".aws/credentials")];
-        Profile {
-            name: name.unwrap_or_else(|| "default".to_owned()),
-            files: files.into_iter().filter_map(file).collect(),
-        }
-    }
-
-    fn read(&self) -> Result<Settings> {
-        let mut settings = Settings::new();
+    /// The profile's values, with those of the `services` section that it names.
+    pub fn read(&self) -> Result<Section> {
+        let mut settings = Section::new();
         for file in self.files.iter().filter(|file| file.is_file()) {
             let bytes = std::fs::read(file).map_err(|e| StorageError::Failed(format!("{}: {e}", file.display())))?;
             // Keys are ASCII, whatever the comments are.
             let text = saved::text(&bytes).unwrap_or_else(|| String::from_utf8_lossy(&bytes).into_owned());
             settings.extend(section(&text, &self.name));
+            if let Some(services) = settings.get("services") {
+                settings.extend(section(&text, &format!("services {services}")));
+            }
         }
         Ok(settings)
     }
 
-    fn credential(&self) -> Result<AwsCredential> {
+    pub fn credential(&self) -> Result<AwsCredential> {
         let settings = self.read()?;
         let get = |name| settings.get(name).map(|value| header_text(name, value)).transpose();
-        let (Some(key_id), Some(secret_key)) = (get("aws_access_key_id")?, get("aws_secret_access_key")?) else {
+        // With a role, the profile's own keys are another identity than the one that AWS's clients would use.
+        let (Some(key_id), Some(secret_key), None) =
+            (get("aws_access_key_id")?, get("aws_secret_access_key")?, settings.get("role_arn"))
+        else {
             return Err(StorageError::Failed(format!(
-                "no credentials: the profile {:?} has no aws_access_key_id and aws_secret_access_key; for one with a role or single sign-on, \
-                 use what `aws configure export-credentials --format env` prints",
+                "no credentials: the profile {:?} must have aws_access_key_id and aws_secret_access_key, and no role_arn; for one with a role, \
+                 a credential process or single sign-on, use what `aws configure export-credentials --format env` prints",
                 self.name
             )));
         };
@@ -120,15 +76,23 @@ impl CredentialProvider for Profile {
 }
 
 /// What stands under `[name]` or `[profile name]`.
-fn section(text: &str, name: &str) -> Settings {
-    let (mut settings, mut inside) = (Settings::new(), false);
-    for line in text.split(['\n', '\r']).map(str::trim).filter(|line| !line.starts_with(['#', ';'])) {
+fn section(text: &str, name: &str) -> Section {
+    let (mut settings, mut inside, mut parent) = (Section::new(), false, None);
+    for raw in text.split(['\n', '\r']).filter(|line| !line.trim().starts_with(['#', ';'])) {
+        let (line, indent) = (raw.trim(), raw.len() - raw.trim_start().len());
         if let Some((title, _)) = line.strip_prefix('[').and_then(|line| line.split_once(']')) {
-            inside = title.trim().trim_start_matches("profile ").trim() == name;
+            (inside, parent) = (title.trim().trim_start_matches("profile ").trim() == name, None);
         } else if let Some((key, value)) = line.split_once(['=', ':']).filter(|_| inside) {
-            // No value that is read here has a space: a comment may follow it.
-            let value = value.split_whitespace().next().map(|value| value.trim_matches(['"', '\'']).to_owned());
-            settings.extend(value.map(|value| (key.trim().to_ascii_lowercase(), value)));
+            let key = key.trim().to_ascii_lowercase();
+            let uncommented =
+                [" #", " ;", "\t"].iter().fold(value.trim(), |text, mark| text.split(mark).next().unwrap_or(text));
+            let value = uncommented.trim().trim_matches(['"', '\'']).to_owned();
+            parent = parent.filter(|(_, parent_indent)| indent > *parent_indent);
+            match &parent {
+                None if value.is_empty() => parent = Some((key, indent)),
+                None => drop(settings.insert(key, value)),
+                Some((parent, _)) => drop(settings.insert(format!("{parent}.{key}"), value)),
+            }
         }
     }
     settings
@@ -151,5 +115,7 @@ mod tests {
             let found = profile.credential().unwrap();
             assert_eq!((found.key_id.as_str(), found.secret_key.as_str(), found.token), ("id", "s/+=", None));
         }
+        std::fs::write(&file, "[audit]\naws_access_key_id=id\naws_secret_access_key=s\nrole_arn=other").unwrap();
+        assert!(profile.credential().unwrap_err().to_string().contains("no role_arn"));
     }
 }

@@ -4,6 +4,7 @@ mod credentials;
 mod lock;
 mod proof;
 mod purge;
+mod settings;
 mod signer;
 #[cfg(test)]
 mod tests;
@@ -18,16 +19,17 @@ use bytes::Bytes;
 use http::Method;
 use md5::{Digest, Md5};
 use object_store::PutResult;
-use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey, AwsAuthorizer, Checksum};
+use object_store::aws::{AmazonS3, AmazonS3ConfigKey, AwsAuthorizer, Checksum};
 use object_store::client::HttpClient;
 use object_store::multipart::MultipartStore;
 use object_store::signer::{SignedUrlOptions, Signer};
 
-pub use credentials::has_credentials;
 pub use lock::{Lock, Mode};
 pub use proof::Proof;
+pub use settings::has_credentials;
 pub use signer::AwsSigner;
 
+use self::settings::Settings;
 use crate::location::endpoint;
 use crate::transport::{self, Answer};
 use crate::{Bucket, Result, StorageError, StoredObject, join, key};
@@ -63,41 +65,37 @@ fn domain(region: &str) -> &'static str {
     PARTITIONS.iter().find(|(prefix, _)| region.starts_with(prefix)).map_or("amazonaws.com", |(_, domain)| domain)
 }
 
-/// Sets the endpoint that exchanges a web identity for credentials, unless one is configured. The library's default is always under `amazonaws.com`.
-fn with_sts_endpoint(builder: AmazonS3Builder, region: &str) -> AmazonS3Builder {
-    let configured = builder.get_config_value(&AmazonS3ConfigKey::StsEndpoint);
-    let url = configured.unwrap_or_else(|| format!("https://sts.{region}.{}", domain(region)));
-    builder.with_config(AmazonS3ConfigKey::StsEndpoint, url)
-}
-
 impl S3 {
     pub(crate) fn open(bucket: &Bucket) -> Result<S3> {
-        Self::open_with(credentials::with_profile(AmazonS3Builder::from_env(), bucket)?, bucket)
+        Self::open_with(&Settings::from_environment(bucket.option("profile"))?, bucket)
     }
 
-    fn open_with(builder: AmazonS3Builder, bucket: &Bucket) -> Result<S3> {
-        let set = |key| builder.get_config_value(&key);
-        let region = bucket.option("region").or_else(|| set(AmazonS3ConfigKey::Region));
-        let region = region.unwrap_or_else(|| "us-east-1".to_owned());
-        let server = bucket.option("endpoint").or_else(|| set(AmazonS3ConfigKey::S3Endpoint));
-        let bucket_url = match (server.or_else(|| set(AmazonS3ConfigKey::Endpoint)), &bucket.name) {
+    fn open_with(settings: &Settings, bucket: &Bucket) -> Result<S3> {
+        let region = bucket.option("region").or_else(|| settings.region()).unwrap_or_else(|| "us-east-1".to_owned());
+        let server = bucket.option("endpoint").map_or_else(|| settings.endpoint("s3"), |server| Ok(Some(server)))?;
+        let bucket_url = match (server, &bucket.name) {
             (Some(server), name) => format!("{}/{name}", server.trim_end_matches('/')),
             // Amazon's certificate does not cover a bucket's name with dots.
             (None, name) if name.contains('.') => format!("https://s3.{region}.{}/{name}", domain(&region)),
             (None, name) => format!("https://{name}.s3.{region}.{}", domain(&region)),
         };
         let bucket_url = endpoint(&bucket_url).map_err(StorageError::Failed)?;
-        let store = with_sts_endpoint(builder, &region)
+        let store = settings
+            .builder(&region)?
             .with_bucket_name(&bucket.name)
-            .with_region(&region)
             // In this style the library takes the endpoint for the bucket's whole URL.
             .with_virtual_hosted_style_request(true)
             .with_config(AmazonS3ConfigKey::S3Endpoint, &bucket_url)
             .with_checksum_algorithm(Checksum::SHA256)
             .with_client_options(transport::options(&bucket_url))
-            .with_retry(transport::retries())
             .build()?;
-        Ok(S3 { store, prefix: bucket.prefix.clone(), client: transport::client(&bucket_url)?, bucket_url, region })
+        Ok(S3 {
+            store,
+            prefix: bucket.prefix.clone(),
+            client: settings.connector()?.client(&bucket_url)?,
+            bucket_url,
+            region,
+        })
     }
 
     /// A URL that reads this version for a while, and only with this header `Range` if there is one.

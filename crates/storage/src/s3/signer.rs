@@ -1,37 +1,53 @@
 //! Signs requests to other AWS services with the credentials that S3 uses.
 
+use std::path::{Path, PathBuf};
+
 use bytes::Bytes;
 use http::{HeaderMap, Method};
-use object_store::aws::AwsAuthorizer;
+use object_store::aws::{AwsAuthorizer, AwsCredentialProvider};
 
-use super::{S3, domain};
-use crate::{Location, Result, StorageError, transport};
+use super::domain;
+use super::settings::Settings;
+use crate::{Result, StorageError, is_plain, transport};
 
 /// A Signature Version 4 signer for one service in one region.
 pub struct AwsSigner {
     service: &'static str,
-    /// `object_store` exposes its credential chain only through a store. No request goes to the bucket.
-    s3: S3,
+    region: String,
+    endpoint: String,
+    ca_bundle: Option<PathBuf>,
+    credentials: AwsCredentialProvider,
 }
 
 impl AwsSigner {
     /// Reads the environment; credentials are fetched when a request is signed.
     pub fn new(service: &'static str, region: &str) -> Result<AwsSigner> {
-        let location: Location = format!("s3://{service}?region={region}").parse().map_err(StorageError::Failed)?;
-        let bucket = location.bucket().ok_or_else(|| StorageError::Failed(format!("invalid region {region:?}")))?;
-        Ok(AwsSigner { service, s3: S3::open(bucket)? })
+        if !is_plain(region) {
+            return Err(StorageError::Failed(format!("invalid region {region:?}")));
+        }
+        let settings = Settings::from_environment(None)?;
+        let endpoint =
+            settings.endpoint(service)?.unwrap_or_else(|| format!("https://{service}.{region}.{}", domain(region)));
+        // `object_store` exposes its credential chain only through a store. No request goes to the bucket.
+        let credentials = settings.builder(region)?.with_bucket_name(service).build()?.credentials().clone();
+        Ok(AwsSigner { service, region: region.to_owned(), endpoint, ca_bundle: settings.ca_bundle(), credentials })
     }
 
-    /// The service's public URL in the region.
+    /// The service's configured URL, or else its public one in the region.
     pub fn endpoint(&self) -> String {
-        format!("https://{}.{}.{}", self.service, self.s3.region, domain(&self.s3.region))
+        self.endpoint.clone()
+    }
+
+    /// The configured file of certificate authorities, which replace the system's.
+    pub fn ca_bundle(&self) -> Option<&Path> {
+        self.ca_bundle.as_deref()
     }
 
     /// All headers of a signed POST request, including the given ones.
     pub async fn sign_post(&self, url: &str, headers: &[(&str, String)], body: &[u8]) -> Result<HeaderMap> {
         let mut request = transport::request(Method::POST, url, headers, Bytes::copy_from_slice(body))?;
-        let credential = self.s3.store.credentials().get_credential().await?;
-        AwsAuthorizer::new(&credential, self.service, &self.s3.region).try_authorize(&mut request, None)?;
+        let credential = self.credentials.get_credential().await?;
+        AwsAuthorizer::new(&credential, self.service, &self.region).try_authorize(&mut request, None)?;
         Ok(request.into_parts().0.headers)
     }
 }

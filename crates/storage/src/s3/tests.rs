@@ -8,13 +8,19 @@ use crate::{Location, now};
 
 /// A bucket with fixed credentials, independent of the environment.
 fn open(url: &str) -> S3 {
-    let builder = AmazonS3Builder::new().with_access_key_id("id").with_secret_access_key("secret");
-    S3::open_with(builder, url.parse::<Location>().unwrap().bucket().unwrap()).unwrap()
+    S3::open_with(
+        &Settings::of("ACCESS_KEY_ID=id SECRET_ACCESS_KEY=secret", ""),
+        url.parse::<Location>().unwrap().bucket().unwrap(),
+    )
+    .unwrap()
 }
 
 #[test]
 fn endpoints_are_in_the_partition_of_the_region() {
-    let sts = |builder, region| with_sts_endpoint(builder, region).get_config_value(&AmazonS3ConfigKey::StsEndpoint);
+    let sts = |more, region| {
+        let settings = Settings::of(&format!("WEB_IDENTITY_TOKEN_FILE=token ROLE_ARN=role {more}"), "");
+        settings.builder(region).unwrap().get_config_value(&AmazonS3ConfigKey::StsEndpoint)
+    };
     for (region, domain) in [
         ("eu-central-1", "amazonaws.com"),
         ("us-gov-west-1", "amazonaws.com"),
@@ -25,10 +31,9 @@ fn endpoints_are_in_the_partition_of_the_region() {
         let url = |name: &str| open(&format!("s3://{name}?region={region}")).bucket_url;
         assert_eq!(url("books"), format!("https://books.s3.{region}.{domain}"));
         assert_eq!(url("my.books"), format!("https://s3.{region}.{domain}/my.books"));
-        assert_eq!(sts(AmazonS3Builder::new(), region), Some(format!("https://sts.{region}.{domain}")));
+        assert_eq!(sts("", region), Some(format!("https://sts.{region}.{domain}")));
     }
-    let configured = AmazonS3Builder::new().with_config(AmazonS3ConfigKey::StsEndpoint, "https://sts.example");
-    assert_eq!(sts(configured, "cn-north-1").as_deref(), Some("https://sts.example"));
+    assert_eq!(sts("ENDPOINT_URL_STS=https://sts.example", "cn-north-1").as_deref(), Some("https://sts.example"));
 }
 
 #[test]

@@ -1,5 +1,8 @@
 //! The transit engine of Vault and OpenBao, with the environment variables of their own command lines.
 
+mod request;
+mod settings;
+
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -9,11 +12,12 @@ use assent_ledger::saved;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use reqwest::StatusCode;
-use reqwest::header::HeaderValue;
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
-use crate::http::{self, Endpoint, decode, field};
+use self::request::Request;
+use self::settings::Settings;
+use crate::http::{self, decode, field};
 use crate::{KmsError, Secret, variable};
 
 const SERVICE: &str = "Vault";
@@ -99,42 +103,32 @@ impl TransitKey {
         body: Option<Value>,
         tolerated: Option<StatusCode>,
     ) -> Result<Value, KmsError> {
-        http::run(SERVICE, async {
-            let missing = || KmsError::Failed(format!("{self} needs the server's address; set VAULT_ADDR"));
-            let (name, address) = setting("ADDR").ok_or_else(missing)?;
-            let ca = setting("CACERT").map(|(_, path)| path);
-            let endpoint = Endpoint::new(&name, &address, ca.as_deref())?;
-            let token = token(&endpoint).await?;
-            send(&endpoint, &format!("{}/{operation}/{}", self.mount, self.name), token, body, tolerated).await
+        let missing = || KmsError::Failed(format!("{self} needs the server's address; set VAULT_ADDR"));
+        let settings = &Settings::read(&|name| std::env::var(name).ok())?.ok_or_else(missing)?;
+        http::run(SERVICE, settings.timeout, async {
+            let (token, path) = (token(settings).await?, &format!("{}/{operation}/{}", self.mount, self.name));
+            Request { settings, path, token: token.as_deref().map(String::as_str), body, tolerated }.send().await
         })
     }
 }
 
-/// The name and value of a variable. OpenBao's spelling wins, as in its own command line.
-fn setting(suffix: &str) -> Option<(String, String)> {
-    ["BAO", "VAULT"].iter().find_map(|prefix| {
-        let name = format!("{prefix}_{suffix}");
-        variable(&name).map(|value| (name, value))
-    })
-}
-
 /// The token from the first source that is configured. None is needed behind a Vault proxy that adds its own.
-async fn token(endpoint: &Endpoint) -> Result<Option<Zeroizing<String>>, KmsError> {
+async fn token(settings: &Settings) -> Result<Option<Zeroizing<String>>, KmsError> {
     if let Some(role) = variable("ASSENT_VAULT_ROLE") {
-        return login(endpoint, &role).await.map(Some);
+        return login(settings, &role).await.map(Some);
     }
     if let Some(path) = variable("ASSENT_VAULT_TOKEN_FILE") {
         return read_credential(Path::new(&path)).map(Some);
     }
-    if let Some((_, token)) = setting("TOKEN") {
-        return Ok(Some(Zeroizing::new(token)));
+    if let Some(token) = &settings.token {
+        return Ok(Some(token.value.clone()));
     }
     let saved = std::env::home_dir().map(|home| home.join(".vault-token")).filter(|path| path.is_file());
     saved.map(|path| read_credential(&path)).transpose()
 }
 
 /// Logs in with a workload's JWT. The `kubernetes` and `jwt` auth methods take the same request.
-async fn login(endpoint: &Endpoint, role: &str) -> Result<Zeroizing<String>, KmsError> {
+async fn login(settings: &Settings, role: &str) -> Result<Zeroizing<String>, KmsError> {
     let failed = |text: &str| KmsError::Failed(text.to_owned());
     let file = variable("ASSENT_VAULT_JWT_FILE").map(PathBuf::from);
     let file = file.ok_or_else(|| failed("ASSENT_VAULT_ROLE needs ASSENT_VAULT_JWT_FILE, the file with the JWT"))?;
@@ -143,7 +137,8 @@ async fn login(endpoint: &Endpoint, role: &str) -> Result<Zeroizing<String>, Kms
         return Err(failed("ASSENT_VAULT_AUTH_MOUNT must be the path of an auth method, such as kubernetes"));
     }
     let body = json!({"role": role, "jwt": read_credential(&file)?.as_str()});
-    let response = send(endpoint, &format!("auth/{mount}/login"), None, Some(body), None).await?;
+    let path = &format!("auth/{mount}/login");
+    let response = Request { settings, path, token: None, body: Some(body), tolerated: None }.send().await?;
     Ok(Zeroizing::new(field(&response, "/auth/client_token")?.to_owned()))
 }
 
@@ -159,42 +154,4 @@ fn read_credential(path: &Path) -> Result<Zeroizing<String>, KmsError> {
         "" => Err(KmsError::Unavailable(unreadable(&"the file is empty"))),
         credential => Ok(Zeroizing::new(credential.to_owned())),
     }
-}
-
-async fn send(
-    endpoint: &Endpoint,
-    path: &str,
-    token: Option<Zeroizing<String>>,
-    body: Option<Value>,
-    tolerated: Option<StatusCode>,
-) -> Result<Value, KmsError> {
-    let url = format!("{}/v1/{path}", endpoint.url);
-    let mut request = match body {
-        Some(body) => endpoint.client.post(url).header("content-type", "application/json").body(body.to_string()),
-        None => endpoint.client.get(url),
-    };
-    request = request.header("x-vault-request", "true");
-    if let Some((_, namespace)) = setting("NAMESPACE") {
-        request = request.header("x-vault-namespace", namespace);
-    }
-    if let Some(token) = &token {
-        let invalid = |_| KmsError::Failed("the Vault token contains a line break or control character".to_owned());
-        let mut value = HeaderValue::from_str(token).map_err(invalid)?;
-        value.set_sensitive(true);
-        request = request.header("x-vault-token", value);
-    }
-    let (status, response) = endpoint.send(SERVICE, request).await?;
-    if status.is_success() || tolerated == Some(status) {
-        return Ok(response);
-    }
-    let advice = match status {
-        _ if path.starts_with("auth/") => "; check ASSENT_VAULT_ROLE, ASSENT_VAULT_AUTH_MOUNT and the JWT",
-        StatusCode::FORBIDDEN if token.is_none() => "; set VAULT_TOKEN, ASSENT_VAULT_TOKEN_FILE or ASSENT_VAULT_ROLE",
-        StatusCode::FORBIDDEN => "; the token has expired, or its policy does not allow this path",
-        StatusCode::NOT_FOUND => "; check the names of the mount and the key",
-        _ if status.is_redirection() => "; redirects are not followed, so use the address of the active node",
-        _ => "",
-    };
-    let errors = field(&response, "/errors/0").map(|text| format!(": {}", http::detail(text))).unwrap_or_default();
-    Err(http::refusal(status, format!("Vault at {} returned {status} for {path}{errors}{advice}", endpoint.url)))
 }
