@@ -99,13 +99,12 @@ def minutes(laptop: Laptop) -> None:
         f"assent --token-file {data}/tenant-admin.token policy suggest --environment files --since 7d > files.yaml"
     )
     policy = (laptop.home / "files.yaml").read_text()
-    check("The suggested policy", "write_file" in policy, policy)
+    check("The suggested policy", "write_file" in policy and "bind_to_run: true" in policy, policy)
     # A person adds what was never called.
     tool = "tools:\n  - {name: move_file, class: files, action: write, schema: {type: object}}\n"
     rule = "rules:\n  - {id: ask-before-moving, match: {tool: move_file}, decision: escalate}\n"
     policy = policy.replace("tools:\n", tool, 1).replace("rules:\n", rule, 1)
-    # As in a starter policy.
-    (laptop.home / "files.yaml").write_text(policy + "approvals: {bind_to_run: true}\n")
+    (laptop.home / "files.yaml").write_text(policy)
     laptop.assent("assent policy activate files.yaml --tenant local --environment files")
 
     (said,) = laptop.ask(move)
