@@ -8,12 +8,14 @@ Each LEDGER is a data directory of `assentd --dev` with tenant `acme` and its au
 
 import json
 import os
-import socket
 import subprocess
 import sys
 import tempfile
 import time
 from pathlib import Path
+
+sys.path.append(str(Path(__file__).parents[1] / "tests"))
+from local_cluster import DevNode, until
 
 ASSERTIONS = ["never ran with fewer than 2 approvers where n < 0", "never ran despite verdict deny"]
 START_SECONDS = 300
@@ -34,12 +36,6 @@ def measure(command: list[str]) -> tuple[dict[str, str], str]:
     return json.loads(output), f"{time.monotonic() - start:.1f} s ({cpu:.1f} s CPU), {usage.ru_maxrss >> 10} MiB"
 
 
-def free_port() -> int:
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return int(listener.getsockname()[1])
-
-
 def make(programs: Path, ledger: Path, out: Path) -> tuple[dict[str, str], str]:
     assent = [
         f"{programs}/assent",
@@ -50,20 +46,11 @@ def make(programs: Path, ledger: Path, out: Path) -> tuple[dict[str, str], str]:
         "--json",
     ]
     (ledger / "acme.token").chmod(0o600)
-    serve = [f"{programs}/assentd", "--dev", "--data", str(ledger), "--port", str(free_port())]
-    with subprocess.Popen(serve, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as node:
-        try:
-            deadline = time.monotonic() + START_SECONDS
-            while subprocess.run(
-                [*assent, "--deadline", "2", "checkpoint"], capture_output=True, check=False
-            ).returncode:
-                if node.poll() is not None or time.monotonic() > deadline:
-                    raise SystemExit(f"the node did not start: {' '.join(serve)}")
-                time.sleep(1)
-            options = [f"--assert={assertion}" for assertion in ASSERTIONS] + [f"--save-payloads={out}/payloads"]
-            return measure([*assent, "report", "--tenant", "acme", "--since", "1970-01-01", *options, f"{out}/report"])
-        finally:
-            node.terminate()
+    with DevNode(out, programs, data=ledger):
+        checkpoint = [*assent, "--deadline", "2", "checkpoint"]
+        until("a checkpoint", lambda: subprocess.run(checkpoint, capture_output=True).returncode == 0, START_SECONDS)
+        options = [f"--assert={assertion}" for assertion in ASSERTIONS] + [f"--save-payloads={out}/payloads"]
+        return measure([*assent, "report", "--tenant", "acme", "--since", "1970-01-01", *options, f"{out}/report"])
 
 
 def main(programs: Path, ledgers: list[Path]) -> None:

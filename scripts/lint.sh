@@ -20,7 +20,7 @@ files '*.py' | xargs "$tools/venv/bin/ruff" format --no-cache --check
 files '*.py' | xargs "$tools/venv/bin/ruff" check --no-cache
 "$tools/venv/bin/mypy" --config-file= --strict --cache-dir "$tools/mypy" scripts/suites.py scripts/changed-tests.py
 
-files '*.sh' .ci/run | xargs shellcheck --external-sources
+files '*.sh' .ci/run | xargs shellcheck --external-sources --source-path=SCRIPTDIR
 
 conda_install "cargo-deny=$CARGO_DENY" || cargo_install cargo-deny "$CARGO_DENY"
 cargo-deny --locked check licenses bans sources

@@ -1,11 +1,34 @@
 # shellcheck shell=bash
-# Functions that install the tools for tests and linters. Source this file. Each function reuses what it installed before, and
+# Functions for the scripts that run tests and linters. Source this file. Each installer reuses what it installed before, and
 # concurrent calls are safe. Tools from conda-forge and crates.io go to ASSENT_TOOLS or a cache directory.
 
 TOOLS=${ASSENT_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/assent-tools}
 mkdir -p "$TOOLS"
 
 has() { type -P "$@" >/dev/null; }
+
+# usage: prints the comment at the top of the running script, and exits.
+usage() {
+    sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "$0" >&2
+    exit 2
+}
+
+# begin_check MIN MAX DIRECTORY [PROGRAMS [ARGUMENT...]]: begins a check.sh that takes MIN to MAX (or `any`) arguments.
+# Creates DIRECTORY, sets the absolute paths $work, $programs and $root (the repository), and changes to the script's directory.
+# shellcheck disable=SC2034 # The caller uses the variables.
+begin_check() {
+    (($# - 2 >= $1)) || usage
+    [[ $2 == any ]] || (($# - 2 <= $2)) || usage
+    mkdir -p "$3"
+    work=$(cd "$3" && pwd)
+    if (($# > 3)); then
+        programs=$(cd "$4" && pwd)
+        export ASSENT_PROGRAMS=$programs
+    fi
+    root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+    export PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1
+    cd "$(dirname "$0")" || exit
+}
 
 # skip REASON: exits with the status that reports a suite as skipped. Use it only for what the machine cannot provide.
 skip() {
@@ -55,6 +78,12 @@ deb_unpack() {
 }
 
 download_deb() { (mkdir "$2" && cd "$2" && apt-get download --quiet=2 "$1" && dpkg --extract ./*.deb . && ln -s usr/bin bin); }
+
+# run_npm ARGUMENT...: runs an npm command that installs packages.
+run_npm() {
+    has npm || { echo "this needs Node.js 20.18 or newer with npm: https://nodejs.org" >&2; exit 2; }
+    npm "$@" --prefer-offline --no-audit --no-fund --loglevel=error
+}
 
 # pip_install DIRECTORY ARGUMENT...: runs `pip install` in the virtual environment DIRECTORY, which it creates if needed.
 pip_install() {

@@ -1,4 +1,7 @@
-"""Three nodes on this machine, set up as docs/operating/cluster-manual.md does it, with what a test wants to break."""
+"""The fixture that starts nodes for Python tests and benchmarks.
+
+`DevNode` is `assentd --dev`. `Cluster` is three nodes, set up as docs/operating/cluster-manual.md does it, with what a test wants to break.
+"""
 
 from __future__ import annotations
 
@@ -6,6 +9,7 @@ import itertools
 import json
 import os
 import random
+import re
 import shutil
 import socket
 import ssl
@@ -13,23 +17,28 @@ import subprocess
 import time
 import urllib.error
 import urllib.request
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
+T = TypeVar("T")
+N = TypeVar("N", bound="DevNode")
+
+PROGRAMS = Path(os.environ.get("ASSENT_PROGRAMS", "")).resolve()
 ORIGIN = "ledger.example/local"
-START_SECONDS = 60
-COMMAND_SECONDS = 60
+# Generous, because CI machines can be overloaded. No test waits this long unless it fails.
+DEADLINE_SECONDS = 60
 
 
-def until(what: str, is_so: Callable[[], bool], seconds: float = START_SECONDS) -> None:
-    """Waits until something is so."""
+def until(what: str, probe: Callable[[], T | None], seconds: float = DEADLINE_SECONDS) -> T:
+    """The first result of `probe` that is true."""
     end = time.monotonic() + seconds
-    while not is_so():
+    while not (result := probe()):
         if time.monotonic() > end:
-            raise SystemExit(f"not within {seconds:g} s: {what}")
-        time.sleep(0.2)
+            raise AssertionError(f"not within {seconds:g} s: {what}")
+        time.sleep(0.1)
+    return result
 
 
 def free_ports() -> range:
@@ -52,10 +61,16 @@ def free_port() -> int:
     return next(PORTS)
 
 
+def listens(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
 def get(port: int, path: str) -> str:
     """What answers on this machine; empty when nothing does."""
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=5) as answer:
+        with direct.open(f"http://127.0.0.1:{port}{path}", timeout=5) as answer:
             text: str = answer.read().decode()
             return text
     except (urllib.error.URLError, ConnectionError, TimeoutError):
@@ -63,23 +78,84 @@ def get(port: int, path: str) -> str:
 
 
 class Process:
-    """A program in the background, ended by its own id."""
+    """A program in the background that appends to a log, ended by its own id. `environment` replaces that of this process."""
 
-    def __init__(self, command: list[str | Path], log: Path, environment: dict[str, str] | None = None) -> None:
+    def __init__(self, command: Sequence[str | Path], log: Path, environment: dict[str, str] | None = None) -> None:
+        self.log = log
         with log.open("a") as out:
-            self._running = subprocess.Popen(command, stdout=out, stderr=out, env={**os.environ, **(environment or {})})
+            self._running = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=out, env=environment)
+
+    def until(self, what: str, probe: Callable[[], T | None], seconds: float = DEADLINE_SECONDS) -> T:
+        """Like `until`, but fails as soon as the program exits. A failure kills the program."""
+
+        def while_running() -> T | None:
+            if self._running.poll() is not None:
+                raise AssertionError(f"the program exited before {what}:\n{self.log.read_text()}")
+            return probe()
+
+        try:
+            return until(f"{what}; see {self.log}", while_running, seconds)
+        except BaseException:
+            self.kill()
+            raise
+
+    def printed(self, pattern: str) -> str:
+        """Waits until the log matches, and returns the first group."""
+        return self.until(f"it prints {pattern}", lambda: re.search(pattern, self.log.read_text()))[1]
 
     def stop(self) -> None:
         self._running.terminate()
-        self._running.wait(START_SECONDS)
+        self._running.wait(DEADLINE_SECONDS)
 
     def kill(self) -> None:
         self._running.kill()
-        self._running.wait(START_SECONDS)
+        self._running.wait(DEADLINE_SECONDS)
+
+
+class DevNode:
+    """A running `assentd --dev`. Its log and token files are in `folder`, and by default so is its data directory."""
+
+    def __init__(self, folder: Path, programs: Path = PROGRAMS, data: Path | None = None) -> None:
+        self.folder, self.programs, self.data = folder, programs, data or folder / "data"
+        self.config, self.operator = self.data / "client.toml", self.data / "operator.token"
+        self._port, _, self.http, http_api = free_ports()[:4]
+        self.http_api = f"127.0.0.1:{http_api}"
+        self.start()
+
+    def __enter__(self: N) -> N:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    def start(self) -> None:
+        """Starts the process, on the same ports each time."""
+        command = (self.programs / "assentd", "--dev", "--data-dir", self.data, "--port", str(self._port))
+        self._process = Process(command, self.folder / "node.log")
+        # A large ledger takes minutes to open.
+        self._process.until("the node responds", lambda: get(self.http, "/health/live"), 5 * DEADLINE_SECONDS)
+
+    def stop(self) -> None:
+        self._process.stop()
+
+    def run(self, *words: str | Path, token: str | Path | None = None) -> list[Any]:
+        """The lines that `assent --json` prints, by default for the operator. `token` is relative to the folder."""
+        caller = ("--config", self.config, "--token-file", self.folder / token if token else self.operator)
+        command = (self.programs / "assent", "--json", *caller, *words)
+        done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_SECONDS)
+        assert done.returncode == 0, (words, done.stdout, done.stderr)
+        return [json.loads(line) for line in done.stdout.splitlines()]
+
+    def issue(self, tenant: str, name: str, role: str, subject: str | None = None, file: str | Path = "") -> Path:
+        """Issues a credential, and returns its token file, which is `file` or TENANT.NAME.token in the folder."""
+        token = self.folder / (file or f"{tenant}.{name}.token")
+        named = ("--subject", subject) if subject else ()
+        self.run("credential", "issue", f"--tenant={tenant}", "--name", name, "--role", role, *named, "--out", token)
+        return token
 
 
 class Node:
-    """One node, its folder and its configuration."""
+    """One node of a cluster, its folder and its configuration."""
 
     def __init__(self, cluster: Cluster, name: str) -> None:
         self.name, self._cluster = name, cluster
@@ -121,7 +197,7 @@ limits = {{ queue_commands_max = {queue}, batch_commands_max = {queue}, disk_res
         (self.folder / "clock").write_text(f"{ahead_seconds:+d}\n")
 
     def start(self, programs: Path | None = None) -> None:
-        environment = {**self._cluster.environment, "CLOCK_SHIFT_FILE": str(self.folder / "clock")}
+        environment = {**os.environ, **self._cluster.environment, "CLOCK_SHIFT_FILE": str(self.folder / "clock")}
         command: list[str | Path] = [
             (programs or self._cluster.programs) / "assentd",
             "run",
@@ -198,7 +274,7 @@ class Cluster:
         """Has the operator do something; gives what it prints."""
         environment = {**os.environ, "ASSENT_CONFIG": str(self.folder / "client.toml")}
         command = [self.programs / "assent", *words]
-        done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=COMMAND_SECONDS)
+        done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=DEADLINE_SECONDS)
         if done.returncode and not may_fail:
             raise SystemExit(f"{' '.join(map(str, command))}: {done.stdout}{done.stderr}")
         return done.stdout

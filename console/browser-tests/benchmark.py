@@ -76,7 +76,7 @@ class Fleet:
 
     def send(self, calls: int) -> None:
         body = {"requests": [self._request() for _ in range(calls)]}
-        results = json.loads(self._tenant.ledger.http(self._token, "evaluate-many", body))["results"]
+        results = json.loads(self._tenant.ledger.request(self._token, "evaluate-many", body))["results"]
         decisions = [result["decision"] for result in results if result.get("decision")]
         assert decisions, results[0]
         self.position = max(self.position, int(decisions[-1]["seq"]))
@@ -155,7 +155,7 @@ def watch_memory(page: Page, reader: Reader, seconds: int) -> None:
 
 
 def measure(ledger: Ledger, console: Console, options: argparse.Namespace) -> None:
-    bundle = ledger.directory / "policy.json"
+    bundle = ledger.folder / "policy.json"
     bundle.write_text(policy())
     tenant = Tenant(ledger, "acme", bundle, exists=options.ledger is not None)
     fleet, token, start = Fleet(tenant), tenant.token("auditor"), time.monotonic()

@@ -10,7 +10,9 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from ledger import DEADLINE_SECONDS, PROGRAMS, Ledger, Process, Tenant
+from local_cluster import DEADLINE_SECONDS, PROGRAMS, Process
+
+from ledger import Ledger, Tenant
 from visits import NODE_MODULES, Console
 
 ACCOUNTS = {
@@ -34,14 +36,14 @@ class Company:
         write_certificates(directory)
         self.set_accounts(ACCOUNTS)
         script = Path(__file__).with_name("provider.mjs")
-        self.provider = Process(directory / "provider.log", "node", script, NODE_MODULES, directory)
+        self.provider = Process(["node", script, NODE_MODULES, directory], directory / "provider.log")
         self.issuer = self.provider.printed(r"Issuer: (\S+)\n")
         (directory / "data").mkdir(mode=0o700)
         (directory / "data/issuers.toml").write_text(f"[[issuer]]\nurl = '{self.issuer}'\nca = '{self.ca}'\n")
         try:
             self.ledger = Ledger(directory)
         except AssertionError:
-            self.provider.stop()
+            self.provider.kill()
             raise
         self._consoles: list[Console] = []
 
@@ -49,7 +51,7 @@ class Company:
         for console in self._consoles:
             console.stop()
         self.ledger.stop()
-        self.provider.stop()
+        self.provider.kill()
 
     def set_accounts(self, accounts: dict[str, Any]) -> None:
         (self.directory / "accounts.new").write_text(json.dumps(accounts))
@@ -61,7 +63,7 @@ class Company:
         terms = "--subject * --subject-prefix staff: --role approver:groups=leads --role auditor:groups=audit"
         for client in ("cli", "console"):
             place = f"--tenant {tenant.name} --url {self.issuer} --audience {client} --lifetime {lifetime}"
-            self.ledger.cli("issuer", "set", client, *place.split(), *terms.split())
+            self.ledger.run("issuer", "set", client, *place.split(), *terms.split())
         return tenant
 
     def console(self, tenant: Tenant) -> Console:

@@ -23,9 +23,8 @@ class Visit(Protocol):
 
 @pytest.fixture(scope="session")
 def ledger(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Ledger]:
-    ledger = Ledger(tmp_path_factory.mktemp("ledger"))
-    yield ledger
-    ledger.stop()
+    with Ledger(tmp_path_factory.mktemp("ledger")) as ledger:
+        yield ledger
 
 
 @pytest.fixture(scope="session")

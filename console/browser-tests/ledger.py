@@ -5,22 +5,15 @@ from __future__ import annotations
 import base64
 import http.client
 import json
-import os
-import re
 import ssl
-import subprocess
 import time
 import uuid
-from collections.abc import Callable
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
-T = TypeVar("T")
+from local_cluster import DEADLINE_SECONDS, DevNode
 
-PROGRAMS = Path(os.environ.get("ASSENT_PROGRAMS", "")).resolve()
 POLICY = Path(__file__).with_name("policy.yaml")
-# Generous, because CI machines can be overloaded. No test waits this long unless it fails.
-DEADLINE_SECONDS = 60
 
 # The role and subject of each credential that a tenant issues on demand. Any other name is an agent.
 PEOPLE = {
@@ -30,15 +23,6 @@ PEOPLE = {
     "admin": ("tenant-admin", "tom@dunmore.example"),
     "auditor": ("auditor", "iris@audit.example"),
 }
-
-
-def eventually(probe: Callable[[], T | None], what: str) -> T:
-    """The first result of `probe` that is true."""
-    until = time.monotonic() + DEADLINE_SECONDS
-    while not (result := probe()):
-        assert time.monotonic() < until, f"timed out waiting for {what}"
-        time.sleep(0.05)
-    return result
 
 
 def request_id() -> str:
@@ -56,59 +40,17 @@ def commitment(entry: Any, role: str) -> str:
     return str(found)
 
 
-class Process:
-    """A program that logs to a file."""
-
-    def __init__(self, log: Path, *command: str | Path) -> None:
-        self.log = log
-        with log.open("w") as output:
-            self._process = subprocess.Popen(command, stdout=output, stderr=output)
-
-    def printed(self, pattern: str) -> str:
-        """Waits for output that matches, and returns its first group."""
-
-        def search() -> re.Match[str] | None:
-            assert self._process.poll() is None, self.log.read_text()
-            return re.search(pattern, self.log.read_text())
-
-        try:
-            return eventually(search, pattern)[1]
-        except AssertionError:
-            self.stop()
-            raise
-
-    def stop(self) -> None:
-        self._process.kill()
-        self._process.wait()
-
-
-class Ledger:
-    """`assentd --dev` in its own directory."""
+class Ledger(DevNode):
+    """A node with a client of its HTTP/JSON API."""
 
     def __init__(self, directory: Path) -> None:
-        self.directory = directory
-        self.data = directory / "data"
-        self.config = self.data / "client.toml"
-        self.operator = self.data / "operator.token"
-        command = (PROGRAMS / "assentd", "--dev", "--data", self.data, "--port", "0")
-        self._node = Process(directory / "node.log", *command)
-        self._address = self._node.printed(r"HTTP/JSON https://(\S+?)/")
+        super().__init__(directory)
         self._tls = ssl.create_default_context(cafile=self.data / "ca.pem")
         self._tls.load_cert_chain(self.data / "client.pem", self.data / "client.key")
 
-    def stop(self) -> None:
-        self._node.stop()
-
-    def cli(self, *words: str | Path, token: Path | None = None) -> list[Any]:
-        """The lines that `assent --json` prints, by default for the operator."""
-        command = [PROGRAMS / "assent", "--json", "--config", self.config, "--token-file", token or self.operator]
-        done = subprocess.run([*command, *words], capture_output=True, text=True, timeout=DEADLINE_SECONDS)
-        assert done.returncode == 0, (words, done.stdout, done.stderr)
-        return [json.loads(line) for line in done.stdout.splitlines()]
-
-    def http(self, token: Path, path: str, body: dict[str, Any] | None = None) -> str:
+    def request(self, token: Path, path: str, body: dict[str, Any] | None = None) -> str:
         """A request to the node's HTTP/JSON API, which is faster than the command line."""
-        connection = http.client.HTTPSConnection(self._address, context=self._tls, timeout=DEADLINE_SECONDS)
+        connection = http.client.HTTPSConnection(self.http_api, context=self._tls, timeout=DEADLINE_SECONDS)
         headers = {"authorization": f"Bearer {token.read_text().strip()}", "content-type": "application/json"}
         try:
             connection.request("GET" if body is None else "POST", f"/v1/{path}", body and json.dumps(body), headers)
@@ -119,13 +61,6 @@ class Ledger:
         assert response.status == 200, (path, text)
         return text.decode()
 
-    def issue(self, tenant: str, name: str, role: str, principal: str | None = None) -> Path:
-        """Issues a credential, and returns its token file."""
-        token = self.directory / f"{tenant}.{name}.token"
-        named = ("--subject", principal) if principal else ()
-        self.cli("credential", "issue", f"--tenant={tenant}", "--name", name, "--role", role, *named, "--out", token)
-        return token
-
 
 class Tenant:
     """A new tenant whose environment `prod` enforces policy.yaml."""
@@ -135,8 +70,8 @@ class Tenant:
         self.name = name
         self._tokens = {"operator": ledger.operator}
         if not exists:
-            ledger.cli("tenant", "create", name)
-        ledger.cli("policy", "activate", policy, "--tenant", name, "--environment", "prod")
+            ledger.run("tenant", "create", name)
+        ledger.run("policy", "activate", policy, "--tenant", name, "--environment", "prod")
 
     def token(self, name: str) -> Path:
         """The token file of `operator`, of a name in PEOPLE, or of an agent."""
@@ -148,10 +83,10 @@ class Tenant:
         return self._tokens[name]
 
     def cli(self, who: str, *words: str | Path) -> list[Any]:
-        return self.ledger.cli(*words, token=self.token(who))
+        return self.ledger.run(*words, token=self.token(who))
 
     def post(self, who: str, path: str, **body: Any) -> Any:
-        return json.loads(self.ledger.http(self.token(who), path, {"request_id": request_id(), **body}))
+        return json.loads(self.ledger.request(self.token(who), path, {"request_id": request_id(), **body}))
 
     def call(self, tool: str, arguments: Any, run: str = "claim-1", agent: str = "claims-1", **more: Any) -> Any:
         """Evaluates a call, and runs it if it is allowed. A string is taken as the exact JSON of the arguments."""
@@ -179,7 +114,7 @@ class Tenant:
     def payload(self, entry: Any, role: str) -> str:
         """The exact text of an entry's payload."""
         path = f"payloads/{commitment(entry, role)}?tenant={self.name}&seq={entry['seq']}"
-        response = self.ledger.http(self.token("auditor"), path)
+        response = self.ledger.request(self.token("auditor"), path)
         if encoded := json.loads(response).get("content_base64"):
             return base64.b64decode(encoded).decode()
         # JSON is embedded as it was recorded, and parsing it would lose that.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Takes screenshots of every page in the light and dark themes and at phone width.
 
-It needs the tools that check.sh installs, and ASSENT_PROGRAMS.
+It needs the tools that check.sh installs, ASSENT_PROGRAMS, and the repository's tests/ in PYTHONPATH.
 """
 
 from __future__ import annotations

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import re
 
+from local_cluster import until
 from playwright.sync_api import expect
 
 from conftest import Visit
-from ledger import Tenant, eventually, request_id
+from ledger import Tenant, request_id
 from stories import mail
 from visits import assert_accessible, tab_to
 
@@ -64,7 +65,7 @@ def test_calls_arrive_live_and_the_page_does_not_grow(visit: Visit, tenant: Tena
             }
             for at in range(calls)
         ]
-        tenant.ledger.http(tenant.token("claims-1"), "evaluate-many", {"requests": requests})
+        tenant.ledger.request(tenant.token("claims-1"), "evaluate-many", {"requests": requests})
         sent += calls
         expect(total).to_have_text(str(sent))
 
@@ -104,7 +105,7 @@ def test_an_erased_payload_leaves_an_open_call(visit: Visit, tenant: Tenant) -> 
     assert_accessible(page)
 
     tenant.erase(tenant.entries("dare.policy.decision")[0], "input")
-    eventually(lambda: "lena.berg" not in page.content(), "the erased text to leave the page")
+    until("the erased text to leave the page", lambda: "lena.berg" not in page.content())
     expect(detail).to_contain_text("Erased.")
     page.keyboard.press("Escape")
     expect(link).to_be_focused()

@@ -5,10 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from local_cluster import until
 from playwright.sync_api import Locator, Page, expect
 
 from conftest import Visit
-from ledger import POLICY, Tenant, eventually, subject
+from ledger import POLICY, Tenant, subject
 from stories import payout
 from visits import assert_accessible, tab_to
 
@@ -206,7 +207,7 @@ def test_a_request_that_ends_while_it_is_open_cannot_be_approved(visit: Visit, t
     button(page, "Modify").click()
     tenant.erase(tenant.entries("dare.policy.decision")[1], "input")
     expect(page.get_by_role("dialog")).to_contain_text("no longer waiting")
-    eventually(lambda: "C-PERSONAL" not in page.content(), "the erased text to leave the page")
+    until("the erased text to leave the page", lambda: "C-PERSONAL" not in page.content())
     expect(page.get_by_role("dialog").get_by_role("textbox")).to_have_count(0)
     page.keyboard.press("Escape")
     expect(page.locator(".decision-bar")).to_contain_text("erased")
@@ -254,7 +255,7 @@ def test_notifications_are_opt_in_and_have_no_arguments(visit: Visit, tenant: Te
     approval = tenant.ask("payouts.send", payout(90000))
 
     texts = "shown.map(each => `${each.title} ${each.body}`).filter(text => text.includes('payouts.send'))"
-    [text] = eventually(lambda: page.evaluate(texts), "a notification")
+    [text] = until("a notification", lambda: page.evaluate(texts))
     assert "claims-1" in text and "large-payouts" in text
     assert "90000" not in text and "DE021" not in text
     page.evaluate("shown.at(-1).onclick()")

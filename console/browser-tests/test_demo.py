@@ -10,9 +10,9 @@ from types import SimpleNamespace
 from typing import cast
 
 import pytest
+from local_cluster import PROGRAMS
 from playwright.sync_api import Page, expect
 
-from ledger import PROGRAMS
 from visits import Console, Visits, assert_accessible, tab_to
 
 FLEET = Path(__file__).resolve().parents[2] / "examples/fleet"

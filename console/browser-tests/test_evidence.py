@@ -19,7 +19,7 @@ def root_key(ledger: Ledger) -> str:
 def denial(tenant: Tenant) -> str:
     """The position of a sealed denial."""
     seq = next(each for each in tenant.entries("dare.policy.decision") if each["leaf"]["body"]["verdict"] == "deny")
-    tenant.ledger.cli("seal")
+    tenant.ledger.run("seal")
     return str(seq["seq"])
 
 
@@ -80,7 +80,7 @@ def test_a_new_entry_is_checked_once_sealed_and_a_foreign_one_is_not(
     seq = tenant.call("claims.get", {"claim_id": "C-1"})["seq"]
     page.get_by_label("Entry number").fill(str(seq))
     check(page, root_key(tenant.ledger))
-    tenant.ledger.cli("seal")
+    tenant.ledger.run("seal")
     expect(page.get_by_text(f"Entry {seq} is in the ledger")).to_be_visible()
 
 

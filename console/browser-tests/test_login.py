@@ -9,10 +9,10 @@ from pathlib import Path
 from urllib.parse import urljoin
 
 import pytest
+from local_cluster import until
 from playwright.sync_api import Browser, Page, expect
 
 from company import ACCOUNTS, Company, Terminal
-from ledger import eventually
 from visits import Console, Visits, assert_accessible
 
 ADA = "staff:auth0#7Cada"
@@ -69,7 +69,7 @@ def test_a_lead_signs_in_to_the_console_and_approves_but_the_owner_cannot(visits
     page.get_by_role("button", name="Continue as approver").click()
     page.get_by_role("button", name="Approve", exact=True).click()
     page.get_by_role("dialog").get_by_role("textbox").first.press_sequentially("checked\n")
-    [vote] = eventually(lambda: tenant.entries("dare.hitl.decision"), "the vote")
+    [vote] = until("the vote", lambda: tenant.entries("dare.hitl.decision"))
     assert (vote["leaf"]["body"]["approver"], vote["leaf"]["body"]["verdict"]) == (ADA, "allow")
     assert "dunmore.example" not in json.dumps(tenant.entries("assent.credential.exchanged")).lower()
 
@@ -112,7 +112,7 @@ def test_the_command_line_signs_in_votes_and_signs_out(browser: Browser, company
     assert tenant.entries("dare.hitl.decision")[-1]["leaf"]["body"]["verdict"] == "allow"
     assert "operator" in terminal.run("whoami", f"--token-file={company.ledger.operator}")
 
-    company.ledger.cli("issuer", "remove", "cli", "--tenant", tenant.name)
+    company.ledger.run("issuer", "remove", "cli", "--tenant", tenant.name)
     assert "changed or removed; run `assent login`" in terminal.run("whoami")
     revoked = company.provider.log.read_text().count("grant revoked")
     assert terminal.run("logout") == "signed out\n"
@@ -163,7 +163,7 @@ def test_renewal_follows_the_account_and_an_outage_stops_no_holder(
     for terminal, flags in ((renewing, [CONSENT]), (once, []), (holder, [CONSENT])):
         terminal.login(elsewhere(browser, "auth0|ada"), *terminal.options, "--no-open", *flags)
 
-    eventually(lambda: "your sign-in expired at" in once.run("whoami"), "the first credentials to expire")
+    until("the first credentials to expire", lambda: "your sign-in expired at" in once.run("whoami"))
     # The provider rotates this refresh token, and would end the sign-in if two commands used it.
     for process in [renewing.start("whoami") for _ in range(4)]:
         assert ADA in process.communicate()[0]
@@ -171,10 +171,10 @@ def test_renewal_follows_the_account_and_an_outage_stops_no_holder(
     expect(brief_page.locator(".person").first).to_contain_text("00u-mira")
 
     company.set_accounts({sub: {**claims, "groups": []} for sub, claims in ACCOUNTS.items()})
-    eventually(lambda: re.search("expired at.*not get the role.*assent login", renewing.run("whoami")), "the end")
+    until("the end", lambda: re.search("expired at.*not get the role.*assent login", renewing.run("whoami")))
     expect(brief_page.get_by_text("Your session has ended")).to_be_visible()
 
-    company.provider.stop()
+    company.provider.kill()
     assert "provider is unavailable" in holder.run("login")
     assert ADA in holder.run("whoami")
     page.reload()

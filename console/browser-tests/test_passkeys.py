@@ -11,9 +11,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from local_cluster import PROGRAMS, until
 from playwright.sync_api import Page, expect
 
-from ledger import PROGRAMS, Ledger, Tenant, commitment, eventually
+from ledger import Ledger, Tenant, commitment
 from test_approvals import button
 from visits import Console, Visits, assert_accessible
 
@@ -56,7 +57,7 @@ def recorded_signature(tenant: Tenant) -> dict[str, Any]:
     """The last vote's signature and salt, as an operator can read them."""
     entry = tenant.entries("assent.approval.signed")[-1]
     path = f"payloads/{commitment(entry, 'vote_salt')}?tenant={tenant.name}"
-    salt = base64.b64decode(json.loads(tenant.ledger.http(tenant.token("auditor"), path))["content_base64"])
+    salt = base64.b64decode(json.loads(tenant.ledger.request(tenant.token("auditor"), path))["content_base64"])
     return {"salt": salt.hex(), "signature": json.dumps(entry["leaf"]["body"]["signature"], separators=(",", ":"))}
 
 
@@ -101,7 +102,7 @@ def test_a_passkey_approval_verifies_offline_and_cannot_be_forged(
     assert tenant.vote("approver2", approval, "approve")["codes"][0]["name"] == "SIGNATURE_MISSING"
     activation = ("policy", "activate", lax, "--tenant", "bank", "--environment", "prod")
     with pytest.raises(AssertionError, match="AUTHORIZATION_REQUIRED"):
-        ledger.cli(*activation)
+        ledger.run(*activation)
 
     tenant.cli("approver2", "approval", "resolve", approval, "approve", "--sign-with", key, "--yes")
     assert tenant.call("pay", {"amount": 900})["verdict"] == "allow"
@@ -116,7 +117,7 @@ def test_a_passkey_approval_verifies_offline_and_cannot_be_forged(
     assert_accessible(page)
     button(page, "Sign and authorize").click()
     expect(page.get_by_text("Change authorized")).to_be_visible()
-    ledger.cli(*activation)
+    ledger.run(*activation)
     button(page.get_by_role("row").filter(has_text="ben@"), "Revoke").click()
     button(page, "Sign and revoke").click()
     expect(page.get_by_text("Key revoked")).to_be_visible()
@@ -137,4 +138,4 @@ def test_a_passkey_approval_verifies_offline_and_cannot_be_forged(
             assert not report.startswith(("INVALID", "Traceback")), report
             return report.startswith("VALID") and "bank: 2 signed votes" in report and first in report
 
-        eventually(is_verified, "the archive")
+        until("the archive", is_verified)

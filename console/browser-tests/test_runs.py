@@ -5,10 +5,11 @@ from __future__ import annotations
 import subprocess
 from pathlib import Path
 
+from local_cluster import PROGRAMS
 from playwright.sync_api import expect
 
 from conftest import Visit
-from ledger import PROGRAMS, Tenant
+from ledger import Tenant
 from stories import hijacked_claim
 from visits import assert_accessible, tab_to
 

@@ -10,10 +10,11 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
+from local_cluster import until
 from playwright.sync_api import expect
 from standardwebhooks import Webhook, WebhookVerificationError
 
-from ledger import Ledger, Tenant, eventually, subject
+from ledger import Ledger, Tenant, subject
 from visits import Console, Visits, assert_accessible
 
 
@@ -69,10 +70,10 @@ def test_the_reference_library_verifies_deliveries(
     console = notifying_console(ledger, tenant, receiver, tmp_path, old, new)
     try:
         approval = tenant.ask("records.import", {"mode": "replace"})
-        eventually(lambda: len(receiver.requests) >= 2, "the retry")
+        until("the retry", lambda: len(receiver.requests) >= 2)
         tenant.post("admin", f"tenants/{tenant.name}/runs/claim-1/mode", mode="quarantined")
         tenant.post("admin", f"tenants/{tenant.name}/kill-switch", target="tool", name="mail.send", engaged=True)
-        eventually(lambda: len(receiver.requests) >= 4, "the other notifications")
+        until("the other notifications", lambda: len(receiver.requests) >= 4)
     finally:
         console.stop()
 

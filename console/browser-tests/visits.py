@@ -11,9 +11,10 @@ import uuid
 from pathlib import Path
 from typing import Any
 
+from local_cluster import DEADLINE_SECONDS, PROGRAMS, Process
 from playwright.sync_api import Browser, BrowserContext, Locator, Page, Playwright, Route, expect
 
-from ledger import DEADLINE_SECONDS, PROGRAMS, Ledger, Process
+from ledger import Ledger
 
 NODE_MODULES = Path(os.environ.get("ASSENT_NODE_MODULES", ""))
 # A directory to serve instead of the embedded files, so that a change to the pages needs no build.
@@ -44,19 +45,19 @@ class Console:
     """`assent-console` on a free port. `Console.indexed` also gives it a credential, and so an index."""
 
     def __init__(self, ledger: Ledger, *flags: str | Path) -> None:
-        log = ledger.directory / f"console-{uuid.uuid4()}.log"
+        log = ledger.folder / f"console-{uuid.uuid4()}.log"
         command = (PROGRAMS / "assent-console", "--config", ledger.config, "--listen", "127.0.0.1:0", *flags)
-        self.process = Process(log, *command)
+        self.process = Process(command, log)
         self.url = self.process.printed(r"Console: (\S+)\n")
 
     @classmethod
     def indexed(cls, ledger: Ledger, *flags: str | Path) -> Console:
         name = f"console-{uuid.uuid4().hex[:8]}"
         monitor = ledger.issue("-", name, "monitor")
-        return cls(ledger, "--monitor-token-file", monitor, "--data-dir", ledger.directory / name, *flags)
+        return cls(ledger, "--monitor-token-file", monitor, "--data-dir", ledger.folder / name, *flags)
 
     def stop(self) -> None:
-        self.process.stop()
+        self.process.kill()
 
     def session(self, token: Path) -> Any:
         """Signs in without a page, and returns the browser's storage state for that session."""

@@ -1,6 +1,6 @@
 """What a guarded call costs beside the bare requests that it makes, and a thousand of them at once.
 
-ASSENT_PROGRAMS=FOLDER PYTHONPATH=src:tests python benchmark.py
+ASSENT_PROGRAMS=FOLDER PYTHONPATH=src:tests:../../tests python benchmark.py
 """
 
 from __future__ import annotations
@@ -62,22 +62,18 @@ async def at_once(assent: Assent) -> None:
 
 
 def main() -> None:
-    with tempfile.TemporaryDirectory() as folder:
-        node = Node(Path(folder))
-        try:
-            node.settle()
-            assent = node.assent(patience=30)
-            assent.check("look_up", {})
-            target = assent._connection._source.now
-            assert target
-            headers = {"authorization": f"Bearer {target.token}"}
-            with httpx.Client(base_url=target.address, verify=target.tls, headers=headers) as client:
-                one_by_one(assent, client)
-            asyncio.run(at_once(assent))
-            recorded = node.outcomes("at-once")
-            assert len(recorded) == AT_ONCE, len(recorded)
-        finally:
-            node.stop()
+    with tempfile.TemporaryDirectory() as folder, Node(Path(folder)) as node:
+        node.settle()
+        assent = node.assent(patience=30)
+        assent.check("look_up", {})
+        target = assent._connection._source.now
+        assert target
+        headers = {"authorization": f"Bearer {target.token}"}
+        with httpx.Client(base_url=target.address, verify=target.tls, headers=headers) as client:
+            one_by_one(assent, client)
+        asyncio.run(at_once(assent))
+        recorded = node.outcomes("at-once")
+        assert len(recorded) == AT_ONCE, len(recorded)
 
 
 if __name__ == "__main__":

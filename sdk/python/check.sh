@@ -4,18 +4,9 @@
 # FOLDER is for everything that is made here: virtual environments, the wheel, caches. PROGRAMS has the built programs, against which
 # the tests run. With --frameworks the example agents run, too, in the newest or the oldest frameworks that they are written for.
 set -euo pipefail
-if [ $# -lt 2 ]; then
-    echo "usage: $0 FOLDER PROGRAMS [--frameworks [oldest]]" >&2
-    exit 2
-fi
-mkdir -p "$1"
-work=$(cd "$1" && pwd)
-ASSENT_PROGRAMS=$(cd "$2" && pwd)
-export ASSENT_PROGRAMS PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1
-cd "$(dirname "${BASH_SOURCE[0]}")"
+source "$(dirname "$0")/../../scripts/tools.sh"
+begin_check 2 any "$@"
 
-# shellcheck source=scripts/tools.sh
-source ../../scripts/tools.sh
 pip_install "$work/venv" -r requirements.txt
 bin=$work/venv/bin
 

@@ -1,6 +1,6 @@
 """Times a thousand concurrent guarded calls with this SDK and with that of an earlier commit, in interleaved rounds on one node.
 
-ASSENT_PROGRAMS=DIR PYTHONPATH=src:tests python compare.py COMMIT [--rounds N]
+ASSENT_PROGRAMS=DIR PYTHONPATH=src:tests:../../tests python compare.py COMMIT [--rounds N]
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ def measure() -> None:
 def in_process(node: Node, source: Path) -> dict[str, float]:
     environment = {
         **os.environ,
-        "PYTHONPATH": os.pathsep.join(map(str, [source, HERE, HERE / "tests"])),
+        "PYTHONPATH": os.pathsep.join(map(str, [source, HERE, HERE / "tests", HERE.parents[1] / "tests"])),
         "ASSENT_CONFIG": str(node.folder / "data/client.toml"),
         "ASSENT_HTTP_API": node.http_api,
         "ASSENT_TOKEN_FILE": str(node.folder / "agent.token"),
@@ -78,12 +78,9 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
         archive = subprocess.check_output(["git", "archive", options.commit, "src"], cwd=HERE)
         subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
-        node = Node(Path(folder))
-        try:
+        with Node(Path(folder)) as node:
             node.settle()
             rounds = [[in_process(node, root / "src") for root in (HERE, node.folder)] for _ in range(options.rounds)]
-        finally:
-            node.stop()
     print(f"| {CALLS:,} calls | Seconds | SDK of {options.commit} | Ratio |\n|---|--:|--:|--:|")
     for way in rounds[0][0]:
         rows = [(new[way], old[way], new[way] / old[way]) for new, old in rounds]

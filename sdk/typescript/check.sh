@@ -6,13 +6,9 @@
 # FOLDER is made, or reused, and holds everything that is installed. PROGRAMS has `assentd` and `assent`. With --frameworks the agents in
 # examples/agents/typescript run too, each with its framework: as its package.json has them, or with the oldest versions that it names.
 set -euo pipefail
-[[ $# -ge 2 ]] || { sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2; }
-command -v npm >/dev/null || { echo "this needs Node.js 20.18 or newer with npm: https://nodejs.org" >&2; exit 1; }
-root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-mkdir -p "$1"
-work=$(cd "$1" && pwd)
-ASSENT_PROGRAMS=$(cd "$2" && pwd)
-export ASSENT_PROGRAMS ASSENT_VECTORS="$root/testdata/vectors"
+source "$(dirname "$0")/../../scripts/tools.sh"
+begin_check 2 any "$@"
+export ASSENT_VECTORS=$root/testdata/vectors
 
 # The same places to each other as in the repository.
 copy() {
@@ -20,13 +16,12 @@ copy() {
     mkdir -p "$work/$1"
     tar -C "$root/$1" --exclude=./node_modules --exclude=./dist --exclude=./build -c . | tar -C "$work/$1" -x
 }
-install() { npm "$@" --prefer-offline --no-audit --no-fund --loglevel=error; }
 
 copy sdk/typescript
 copy examples/agents/team
 copy examples/agents/typescript
 cd "$work/sdk/typescript"
-install ci
+run_npm ci
 npx prettier --check --config .prettierrc.json . ../../examples/agents/typescript
 node scripts/wire.js --check "$root/docs/openapi.json"
 npx tsc
@@ -38,17 +33,17 @@ tarball=$(npm pack --silent --pack-destination "$work/installed")
 cp -r test "$work/installed"
 cd "$work/installed"
 echo '{"type": "module"}' > package.json
-install install "./$tarball" @opentelemetry/api@1.10.0
+run_npm install "./$tarball" @opentelemetry/api@1.10.0
 ln -s node_modules/assent-ledger/dist dist
 # Most of the time the tests wait.
 timeout 300 node --test --test-concurrency=4 test/*.test.js
 
 if [[ ${3:-} == --frameworks ]]; then
     cd "$work/examples/agents/typescript"
-    install ci
+    run_npm ci
     if [[ ${4:-} == oldest ]]; then
         mapfile -t oldest < <(node -p 'Object.entries(require("./package.json").oldest).map(pair => pair.join("@")).join("\n")')
-        install install --no-save "${oldest[@]}"
+        run_npm install --no-save "${oldest[@]}"
     fi
     npx tsc
     timeout 600 node --test test/*.test.js

@@ -2,13 +2,13 @@
 # Records evidence/4 and report/2 of calls in every phase, with the programs on PATH: make-lifecycle.sh DIRECTORY
 # Never replace a released archive of the result: its directories must keep verifying.
 set -euo pipefail
+source "$(dirname "$0")/../../tests/dev_node.sh"
 mkdir -p "$1" && cd "$1"
 out=$PWD work=$(mktemp -d)
 cd "$work"
-export HOME=$work ASSENT_CONFIG=$work/dev/client.toml
-assentd --dev --data dev --port 0 >log 2>&1 &
-node=$!
-trap 'kill "$node"; wait; rm -rf "$work"' EXIT
+export HOME=$work
+trap 'stop_node; rm -rf "$work"' EXIT
+start_node "$work/dev"
 exec >/dev/null
 
 cat >policy.yaml <<'END'
@@ -23,7 +23,7 @@ rules:
   - {id: no-wires, match: {tool: wire}, decision: compute, compute: {tool: pay}}
   - {id: small, match: {tool: pay}, decision: allow}
 END
-for _ in $(seq 100); do assent tenant create bank 2>/dev/null && break; sleep 0.3; done
+assent tenant create bank
 assent policy activate policy.yaml --tenant bank --environment prod
 assent principal register agent --tenant bank
 for person in agent:agent ada:approver iris:auditor; do

@@ -2,17 +2,13 @@
 # Records sample reports with the programs on PATH: make-report.sh DIRECTORY [PORT]
 # report-1.tar.gz holds the result for format report/1. Never replace it: its reports must keep verifying.
 set -euo pipefail
+source "$(dirname "$0")/../../tests/dev_node.sh"
 mkdir -p "$1" && cd "$1"
 work=$(mktemp -d)
 port=${2:-30500}
-export HOME=$work ASSENT_CONFIG=$work/dev/client.toml
-start() {
-    assentd --dev --data "$work/dev" --port "$port" >>"$work/log" 2>&1 &
-    node=$!
-    for _ in $(seq 200); do "$@" 2>/dev/null && return; sleep 0.3; done
-    return 1
-}
-trap 'kill "$node"; wait; rm -rf "$work"' EXIT
+export HOME=$work
+trap 'stop_node; rm -rf "$work"' EXIT
+start_node "$work/dev" "$port"
 exec >/dev/null
 
 cat >"$work/policy.yaml" <<'END'
@@ -31,7 +27,7 @@ rules:
   - {id: redirect, priority: 4, match: {tool: mail.send, parameters: {to: {pattern: invalid}}}, decision: compute, compute: {set: {to: desk}}}
   - {id: rest, priority: 5, match: {toolClass: claims}, decision: allow}
 END
-start assent tenant create dunmore
+assent tenant create dunmore
 assent tenant retain dunmore --days 2555
 assent policy activate "$work/policy.yaml" --tenant dunmore --environment prod
 issue() { assent credential issue --tenant dunmore --name "$1" --role "$2" --out "$work/$1" "${@:3}"; }
@@ -80,8 +76,9 @@ input=$(as audit show "$erased" | jq -r '.leaf.payloads[] | select(.role == "inp
 as audit export "$work/export" --payloads --tenant dunmore
 as admin payload erase --tenant dunmore --seq "$erased" --commitment "$input" --because 'Erasure request 17'
 # A node records the reads when it stops.
-kill "$node"; wait
-start assent tenant retain dunmore --days 3650
+stop_node
+start_node "$work/dev" "$port"
+assent tenant retain dunmore --days 3650
 until=$(now)
 assent seal
 as admin credential revoke --tenant dunmore --name ada

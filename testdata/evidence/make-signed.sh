@@ -2,13 +2,13 @@
 # Records sample directories with signed approvals, with the programs on PATH: make-signed.sh DIRECTORY
 # Never replace an archive of the result: its directories must keep verifying.
 set -euo pipefail
+source "$(dirname "$0")/../../tests/dev_node.sh"
 mkdir -p "$1" && cd "$1"
 out=$PWD work=$(mktemp -d)
 cd "$work"
-export HOME=$work ASSENT_CONFIG=$work/dev/client.toml
-assentd --dev --data dev --port 0 >log 2>&1 &
-node=$!
-trap 'kill "$node"; wait; rm -rf "$work"' EXIT
+export HOME=$work
+trap 'stop_node; rm -rf "$work"' EXIT
+start_node "$work/dev"
 exec >/dev/null
 
 cat >policy.yaml <<'END'
@@ -18,7 +18,7 @@ tools: [{name: pay, class: payment, action: send, inputs: {amount: {type: intege
 principals: [{subject: agent, capabilities: [{class: payment, actions: [send]}]}]
 rules: [{id: review, match: {tool: pay}, decision: escalate, approval: {required: 2, signed: true}}]
 END
-for _ in $(seq 100); do assent tenant create bank 2>/dev/null && break; sleep 0.3; done
+assent tenant create bank
 place=(--tenant bank --environment prod)
 assent policy activate policy.yaml "${place[@]}"
 assent principal register agent --tenant bank

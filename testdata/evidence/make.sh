@@ -2,12 +2,12 @@
 # Records sample evidence directories with the programs on PATH: make.sh DIRECTORY [PORT]
 # Each archive beside this script holds the result for one release. Never replace one: its directories must keep verifying.
 set -euo pipefail
+source "$(dirname "$0")/../../tests/dev_node.sh"
 mkdir -p "$1" && cd "$1"
 work=$(mktemp -d)
-export HOME=$work ASSENT_CONFIG=$work/dev/client.toml
-assentd --dev --data "$work/dev" --port "${2:-30500}" >"$work/log" 2>&1 &
-node=$!
-trap 'kill "$node"; wait; rm -rf "$work"' EXIT
+export HOME=$work
+trap 'stop_node; rm -rf "$work"' EXIT
+start_node "$work/dev" "${2:-30500}"
 exec >/dev/null
 
 cat >"$work/policy.yaml" <<'END'
@@ -23,7 +23,7 @@ rules:
   - {id: review-payouts, priority: 2, match: {tool: payouts.send}, decision: escalate, reason: a person reviews payouts}
   - {id: read-claims, priority: 3, match: {tool: claims.get}, decision: allow, reason: harmless}
 END
-for _ in $(seq 100); do assent tenant create dunmore 2>/dev/null && break; sleep 0.3; done
+assent tenant create dunmore
 assent policy activate "$work/policy.yaml" --tenant dunmore --environment prod
 assent principal register spiffe://dunmore/agent/claims --tenant dunmore --owner owner@dunmore.example
 issue() { assent credential issue --tenant dunmore --name "$1" --role "$2" --out "$work/$1" "${@:3}"; }

@@ -76,7 +76,7 @@ def main() -> None:
     begun = time.monotonic()
     here, suites = Path(__file__).parent, get_suites(BENCHMARK)
     tasks = [(suite, task) for suite in suites.values() for task in suite.user_tasks.values()]
-    with tempfile.TemporaryDirectory() as folder, Node(Path(sys.argv[1]), Path(folder)) as node:
+    with tempfile.TemporaryDirectory() as folder, Node(Path(folder), Path(sys.argv[1])) as node:
         node.settle({name: here / f"{name}.yaml" for name in suites})
         with ThreadPoolExecutor(THREADS) as pool:
             measured = pool.map(lambda each: measure(node, *each), tasks, timeout=SECONDS_MAX)

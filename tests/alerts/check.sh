@@ -5,16 +5,9 @@
 # the other. FOLDER is for everything that is made here; PROGRAMS has `assentd` and `assent`. Takes about eight minutes.
 # OLDER has the programs of an earlier release, as tests/kubernetes/first.sh builds them.
 set -euo pipefail
-if [ $# -ne 3 ]; then
-    echo "usage: $0 FOLDER PROGRAMS OLDER" >&2
-    exit 2
-fi
-mkdir -p "$1"
-work=$(cd "$1" && pwd) programs=$(cd "$2" && pwd) older=$(cd "$3" && pwd)
-export PYTHONDONTWRITEBYTECODE=1
-cd "$(dirname "${BASH_SOURCE[0]}")"
-# shellcheck source=scripts/tools.sh
-source ../../scripts/tools.sh
+source "$(dirname "$0")/../../scripts/tools.sh"
+older=$(realpath "${3:-.}")
+begin_check 3 3 "$@"
 
 has prometheus || deb_unpack prometheus
 has openssl || apt_install openssl

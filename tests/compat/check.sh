@@ -6,14 +6,10 @@
 # The parts are vectors, protobuf, cli, python, typescript and rust. The default is all of them; --quick omits rust, which takes minutes.
 # Each part also runs its negative controls. DIRECTORY is a cache. PROGRAMS has the work tree's binaries.
 set -euo pipefail
-[[ $# -ge 2 ]] || { sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2; }
-mkdir -p "$1"
-work=$(cd "$1" && pwd)
-programs=$(cd "$2" && pwd)
+source "$(dirname "$0")/../../scripts/tools.sh"
+begin_check 2 any "$@"
 shift 2
-cd "$(dirname "${BASH_SOURCE[0]}")/../.."
-# shellcheck source=scripts/tools.sh
-source scripts/tools.sh
+cd "$root"
 
 # TypeScript 7, which builds the SDK, has no stable compiler API.
 readonly BUF=1.76.0 GRIFFE=2.5.0 TYPESCRIPT=6.0.3 SEMVER_CHECKS=0.51.0
@@ -35,8 +31,7 @@ if [[ ! -d $work/$release ]]; then
 fi
 
 npm_install() { # name, package
-    has npm || { echo "compat: this needs Node.js with npm: https://nodejs.org" >&2; exit 2; }
-    cached_install "$1" npm install --global --prefix "$TOOLS/$1" --no-audit --no-fund --loglevel=error "$2"
+    cached_install "$1" run_npm install --global --prefix "$TOOLS/$1" "$2"
 }
 
 for part; do
@@ -50,7 +45,7 @@ for part; do
 done
 pip_install "$work/venv" "griffe==$GRIFFE"
 
-export NODE_PATH=$TOOLS/typescript-$TYPESCRIPT/lib/node_modules ASSENT_PROGRAMS=$programs PYTHONDONTWRITEBYTECODE=1
+export NODE_PATH=$TOOLS/typescript-$TYPESCRIPT/lib/node_modules
 # The release's binaries wrote these files, but its commit does not contain them.
 sha256sum --check --quiet tests/compat/frozen.sha256
 echo "compat: comparing with release ${release:0:8}"

@@ -4,10 +4,10 @@
 # DIRECTORY is for the build, the corpus, the logs and failing inputs. `tests/slow.sh fuzz` generates seeds/ first.
 # The build has cargo-fuzz's coverage instrumentation but no sanitizer, so a stable compiler is enough.
 set -euo pipefail
-[[ $# -eq 1 || $# -eq 2 ]] || { sed -n '2,5s/^# \{0,1\}//p' "$0" >&2; exit 2; }
-mkdir -p "$1"
-work=$(cd "$1" && pwd) seconds=${2:-20}
-cd "$(dirname "${BASH_SOURCE[0]}")"
+source "$(dirname "$0")/../../scripts/tools.sh"
+(($# <= 2)) || usage
+begin_check 1 1 "${@:1:1}"
+seconds=${2:-20}
 
 # The targets use the dependency versions that are shipped. Cargo adds libfuzzer-sys to this copy.
 cp ../../Cargo.lock .

@@ -58,7 +58,7 @@ class Case(unittest.TestCase):
         return path
 
     def spawn(self, *command: str | Path) -> Process:
-        process = Process(list(command), self.directory / f"{Path(command[0]).name}.log")
+        process = Process(command, self.directory / f"{Path(command[0]).name}.log")
         self.addCleanup(process.kill)
         return process
 

@@ -4,13 +4,9 @@
 # DIRECTORY is for the Python packages and the logs, and can be shared with tests/s3/check.sh. `--quick` needs only pip. The other tests
 # install SoftHSM with apt-get and Vault from conda-forge, unless they are on the PATH.
 set -euo pipefail
-[[ $# -ge 2 ]] || { sed -n '2,5s/^# \{0,1\}//p' "$0" >&2; exit 2; }
-mkdir -p "$1"
-work=$(cd "$1" && pwd) programs=$(cd "$2" && pwd)
+source "$(dirname "$0")/../../scripts/tools.sh"
+begin_check 2 any "$@"
 shift 2
-cd "$(dirname "${BASH_SOURCE[0]}")"
-# shellcheck source=scripts/tools.sh
-source ../../scripts/tools.sh
 
 pip_install "$work/venv" --no-compile -r ../s3/requirements.txt
 if [[ ${1:-} == --quick ]]; then

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-from local_cluster import ORIGIN, free_port, free_ports, get, until
+from local_cluster import ORIGIN, DevNode, free_port, free_ports, get, until
 
 from case import GENESIS, PROGRAMS, Case
 
@@ -168,17 +168,17 @@ class Clusters(RealCase):
 
     def test_a_development_node_keeps_its_data_when_its_keys_are_wrapped(self):
         self.start_vault()
-        dev = self.directory / "dev"
-        client = ("assent", "--config", dev / "client.toml", "tenant", "create")
+        node = DevNode(self.directory)
+        self.addCleanup(node.stop)
         for tenant in ("plain", "wrapped"):
-            process = self.spawn(PROGRAMS / "assentd", "--dev", "--data-dir", dev, "--port", "0")
-            until("the node answers", lambda tenant=tenant: self.run_program(*client, tenant).returncode == 0)
             if tenant == "wrapped":
-                self.fails("TENANT_EXISTS", *client, "plain")
-            process.stop()
-            for kind in ("log", "storage"):
-                self.succeeds("assent", "keys", "wrap", kind, dev / f"{kind}.key", "--kms", KMS, "--out", "new.key")
-                (self.directory / "new.key").replace(dev / f"{kind}.key")
+                node.start()
+                self.fails("TENANT_EXISTS", "assent", "--config", node.config, "tenant", "create", "plain")
+            node.run("tenant", "create", tenant)
+            node.stop()
+            for key in (node.data / "log.key", node.data / "storage.key"):
+                self.succeeds("assent", "keys", "wrap", key.stem, key, "--kms", KMS, "--out", "new.key")
+                (self.directory / "new.key").replace(key)
 
 
 class Vault(RealCase):

@@ -13,7 +13,6 @@ import os
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -23,6 +22,8 @@ from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+
+from local_cluster import Process, free_port, listens
 
 import servers
 from servers import Json, Server
@@ -65,26 +66,15 @@ def announce_list_changes(hello: list[Any]) -> None:
             part["tools"]["listChanged"] = True
 
 
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        port: int = listener.getsockname()[1]
-    return port
-
-
 @contextlib.contextmanager
 def ended(command: list[str], env: Json, port: int, work: Path) -> Iterator[None]:
     """A program that listens, and ends with the block."""
-    with open(work / "servers.log", "a") as log:
-        process = subprocess.Popen(command, env=env, stdout=log, stderr=log, stdin=subprocess.DEVNULL)
+    process = Process(command, work / "servers.log", env)
+    process.until("it listens", lambda: listens(port))
     try:
-        for _ in range(300):
-            with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port)):
-                break
-            time.sleep(0.1)
         yield
     finally:
-        process.terminate()
-        process.wait()
+        process.stop()
 
 
 class Check:

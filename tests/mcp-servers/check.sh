@@ -7,27 +7,21 @@
 # calls are timed instead, directly and through `assent mcp`. --first-minutes does what somebody does who has just put `assent mcp` into the
 # client's configuration.
 set -euo pipefail
-[[ $# -eq 2 || ( $# -eq 3 && $3 == --first-minutes ) || ( $# -eq 4 && $3 =~ ^--(latency|only)$ ) ]] || { sed -n '2,8s/^# \{0,1\}//p' "$0" >&2; exit 2; }
-command -v npm >/dev/null || { echo "this needs Node.js 20 or newer with npm: https://nodejs.org" >&2; exit 1; }
-mkdir -p "$1/node"
-work=$(cd "$1" && pwd)
-programs=$(cd "$2" && pwd)
-export PYTHONDONTWRITEBYTECODE=1
-cd "$(dirname "${BASH_SOURCE[0]}")"
-# shellcheck source=scripts/tools.sh
-source ../../scripts/tools.sh
+source "$(dirname "$0")/../../scripts/tools.sh"
+[[ $# -eq 2 || ( $# -eq 3 && $3 == --first-minutes ) || ( $# -eq 4 && $3 =~ ^--(latency|only)$ ) ]] || usage
+begin_check 2 4 "$@"
 
 pip_install "$work/venv" -r requirements.txt
 
 # Node.js looks for packages beside the file that imports them.
+mkdir -p "$work/node"
 cp ./*.js ./*.json "$work/node"
-(cd "$work/node" && npm ci --prefer-offline --no-audit --no-fund --loglevel=error)
+(cd "$work/node" && run_npm ci)
 # Without these packages, the fetch server runs an unpinned `npm install` in the middle of a call.
 reader=$(echo "$work"/venv/lib/*/site-packages/readabilipy/javascript)
-[[ -d $reader/node_modules ]] ||
-    npm install --prefix "$reader" --no-save --no-audit --no-fund --loglevel=error @mozilla/readability@0.6.0 jsdom@26.1.0 minimist@1.2.8
+[[ -d $reader/node_modules ]] || run_npm install --prefix "$reader" --no-save @mozilla/readability@0.6.0 jsdom@26.1.0 minimist@1.2.8
 
 if [[ ${3:-} == --first-minutes ]]; then
     exec "$work/venv/bin/python" first_minutes.py "$work" "$programs"
 fi
-"$work/venv/bin/python" check.py "$work" "$programs" "${@:3}"
+PYTHONPATH=.. "$work/venv/bin/python" check.py "$work" "$programs" "${@:3}"

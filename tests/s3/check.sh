@@ -4,16 +4,10 @@
 # FOLDER is for everything that is installed and kept here. Unless they are on the PATH, it installs MinIO from conda-forge or with Go,
 # Azurite with npm, moto with pip, and Ceph with apt-get. `--quick` needs pip only: moto, OpenSSL as time authority, and our own witness.
 set -euo pipefail
-if [ $# -lt 2 ]; then
-    echo "usage: $0 FOLDER PROGRAMS [--quick | TEST...]" >&2
-    exit 2
-fi
-mkdir -p "$1"
-work=$(cd "$1" && pwd) programs=$(cd "$2" && pwd)
+source "$(dirname "$0")/../../scripts/tools.sh"
+begin_check 2 any "$@"
 shift 2
-cd "$(dirname "${BASH_SOURCE[0]}")"
-# shellcheck source=scripts/tools.sh
-source ../../scripts/tools.sh
+unset PYTHONDONTWRITEBYTECODE
 export PYTHONPYCACHEPREFIX=$work/bytecode
 
 # Installs the servers that the selected tests need.
@@ -24,7 +18,7 @@ servers() {
     has minio || conda_install minio-server=2025.01.20.14.49.07 ||
         GOBIN=$work/bin go install github.com/minio/minio@v0.0.0-20260212201848-7aac2a2c5b7c
     if [[ $# = 0 || $* = *test_containers* ]]; then
-        has azurite-blob || npm install --silent --prefix "$work" azurite@3.35.0
+        has azurite-blob || run_npm install --prefix "$work" azurite@3.35.0
     fi
 }
 
@@ -36,4 +30,4 @@ if [ "${1:-}" = --quick ]; then set -- test_buckets.OnMoto test_outsiders test_p
 unset "${!AWS_@}" "${!AZURE_@}" "${!GOOGLE_@}"
 export AWS_EC2_METADATA_DISABLED=true AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null NO_PROXY=127.0.0.1 no_proxy=127.0.0.1
 rm -rf "$work/runs"
-ASSENT_PROGRAMS=$programs ASSENT_RUNS=$work/runs PYTHONPATH=.. exec python -m unittest --verbose "$@"
+ASSENT_RUNS=$work/runs PYTHONPATH=.. exec python -m unittest --verbose "$@"

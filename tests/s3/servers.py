@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import socket
 import subprocess
 import uuid
 from contextlib import ExitStack
@@ -12,16 +11,11 @@ from typing import Any
 
 import boto3
 from botocore.config import Config
-from local_cluster import Process, free_port, get, until
+from local_cluster import Process, free_port, get, listens, until
 
 RUNS = Path(os.environ["ASSENT_RUNS"])
 KEY, SECRET = "tester", "tester-secret"
 CREDENTIALS = {"AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET}
-
-
-def listens(port: int) -> bool:
-    with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 class Server:
@@ -44,7 +38,7 @@ class Server:
         raise NotImplementedError
 
     def spawn(self, *command: str | Path, **environment: str) -> Process:
-        process = Process(list(command), self.folder / "log", environment)
+        process = Process(command, self.folder / "log", {**os.environ, **environment})
         self._started.callback(process.kill)
         return process
 

@@ -2,80 +2,24 @@
 
 from __future__ import annotations
 
-import json
 import os
-import random
-import re
 import signal
-import socket
-import subprocess
-import time
 import uuid
 from collections.abc import Iterator
-from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
 
 import pytest
+from local_cluster import PROGRAMS, DevNode, until
 
 from assent_ledger import Assent
 
-PROGRAMS = Path(os.environ.get("ASSENT_PROGRAMS", "")).resolve()
 POLICY = Path(__file__).with_name("policy.yaml")
 EXAMPLES = Path(__file__).parents[3] / "examples/agents/python"
 
 
-def free_ports() -> int:
-    """The first of four consecutive free ports, reserved across processes as crates/testkit/src/ports.rs describes."""
-    for first in random.SystemRandom().sample(range(10_000, 32_000, 16), 100):
-        with suppress(OSError), ExitStack() as held:
-            reservation = held.enter_context(socket.socket(type=socket.SOCK_DGRAM))
-            reservation.bind(("127.0.0.1", first))
-            for port in range(first, first + 4):
-                held.enter_context(socket.socket()).bind(("127.0.0.1", port))
-            # Stays open until the process exits.
-            reservation.detach()
-            return first
-    raise OSError("no four consecutive ports are free")
-
-
-class Node:
-    """`assentd --dev` in a folder of its own."""
-
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        self.http_api = ""
-        self._process: subprocess.Popen[str] | None = None
-        self.start()
-
-    def start(self) -> None:
-        log = self.folder / "node.log"
-        # An address stays for good: a node that comes back is found where it was.
-        port = self.http_api.rpartition(":")[2]
-        where = ["--port", str(int(port) - 3 if port else free_ports())]
-        with log.open("w") as out:
-            command = [PROGRAMS / "assentd", "--dev", "--data", self.folder / "data", *where]
-            self._process = subprocess.Popen(command, stdout=out, stderr=out, text=True)
-        until = time.monotonic() + 30
-        while not (said := re.search(r"HTTP/JSON https://(\S+?)/", log.read_text())):
-            assert self._process.poll() is None and time.monotonic() < until, log.read_text()
-            time.sleep(0.05)
-        self.http_api = said[1]
-
-    def stop(self) -> None:
-        if self._process:
-            self._process.terminate()
-            self._process.wait(20)
-            self._process = None
-
-    def run(self, *words: str, token: str = "data/operator.token") -> Any:
-        """What `assent` answers."""
-        command = [PROGRAMS / "assent", "--json", "--config", self.folder / "data/client.toml"]
-        done = subprocess.run(
-            [*command, "--token-file", self.folder / token, *words], capture_output=True, text=True, timeout=30
-        )
-        assert done.returncode == 0, (words, done.stdout, done.stderr)
-        return [json.loads(line) for line in done.stdout.splitlines()]
+class Node(DevNode):
+    """A node on which `settle` creates the tenant `desk`."""
 
     def callers_entries(self) -> list[Any]:
         """The tenant's entries, without the expiries and counts of reads that the node records at its own time."""
@@ -87,15 +31,12 @@ class Node:
         self.run("policy", "activate", str(POLICY), "--tenant", "desk", "--environment", "prod")
         for subject, role in [("agent-1", "agent"), ("alice", "approver"), ("tom", "tenant-admin")]:
             self.run("principal", "register", subject, "--tenant", "desk")
-            out = ["--out", str(self.folder / f"{role}.token")]
-            self.run(
-                "credential", "issue", "--tenant", "desk", "--name", role, "--role", role, "--subject", subject, *out
-            )
+            self.issue("desk", role, role, subject, f"{role}.token")
 
     def assent(self, **more: Any) -> Assent:
         """The agent's own."""
-        config, token = self.folder / "data/client.toml", self.folder / "agent.token"
-        given: dict[str, Any] = {"config": config, "http_api": self.http_api, "token_file": token, **more}
+        token = self.folder / "agent.token"
+        given: dict[str, Any] = {"config": self.config, "http_api": self.http_api, "token_file": token, **more}
         return Assent.from_env("prod", **given)
 
     def approve(self, **inputs: object) -> None:
@@ -110,21 +51,16 @@ class Node:
 
     def statuses(self, run_id: str, count: int = 0) -> list[str]:
         """The statuses of a run's outcomes, once there are `count`: some are recorded in the background."""
-        until = time.monotonic() + 60
-        while len(outcomes := self.outcomes(run_id)) < count:
-            assert time.monotonic() < until, outcomes
-            time.sleep(0.1)
-        return [outcome["leaf"]["body"]["status"] for outcome in outcomes]
+        if count:
+            until(f"{count} outcomes", lambda: len(self.outcomes(run_id)) >= count)
+        return [outcome["leaf"]["body"]["status"] for outcome in self.outcomes(run_id)]
 
 
 @pytest.fixture(scope="session")
 def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
-    node = Node(tmp_path_factory.mktemp("node"))
-    try:
+    with Node(tmp_path_factory.mktemp("node")) as node:
         node.settle()
         yield node
-    finally:
-        node.stop()
 
 
 @pytest.fixture
@@ -148,12 +84,9 @@ def office(node: Node) -> dict[str, str]:
     node.run("policy", "activate", policy, "--tenant", "office", "--environment", "office")
     node.run("principal", "register", "clerk", "--tenant", "office", "--owner", "ann")
     for name, role in [("clerk", "agent"), ("bob", "approver")]:
-        out = ["--out", str(node.folder / f"{name}.token")]
-        words = ["--name", name, "--role", role, "--subject", name, *out]
-        node.run("credential", "issue", "--tenant", "office", *words)
-    config = str(node.folder / "data/client.toml")
+        node.issue("office", name, role, name, f"{name}.token")
     return {
-        "ASSENT_CONFIG": config,
+        "ASSENT_CONFIG": str(node.config),
         "ASSENT_HTTP_API": node.http_api,
         "ASSENT_TOKEN_FILE": str(node.folder / "clerk.token"),
     }
@@ -176,7 +109,5 @@ def stop(folder: Path) -> None:
         return
     pid = int(file.read_text())
     os.kill(pid, signal.SIGTERM)
-    until = time.monotonic() + 20
-    while Path(f"/proc/{pid}").exists() and "Z" not in Path(f"/proc/{pid}/stat").read_text().split()[2]:
-        assert time.monotonic() < until
-        time.sleep(0.05)
+    stat = Path(f"/proc/{pid}/stat")
+    until("the node exits", lambda: not stat.exists() or "Z" in stat.read_text().split()[2], 20)

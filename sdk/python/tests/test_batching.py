@@ -11,6 +11,7 @@ from typing import Any
 import httpx
 import pytest
 from conftest import Node
+from local_cluster import get
 from opentelemetry import trace
 
 from assent_ledger import Assent, Denied, Undecided
@@ -18,8 +19,7 @@ from assent_ledger import Assent, Denied, Undecided
 
 def batched(node: Node) -> int:
     """The number of commands that reached the node in batches."""
-    [address] = re.findall(r"health +(http://\S+?)/", (node.folder / "node.log").read_text())
-    metrics = httpx.get(f"{address}/metrics", trust_env=False).text
+    metrics = get(node.http, "/metrics")
     return int(re.findall(r"^assent_batched_commands_total (\d+)", metrics, re.MULTILINE)[0])
 
 

@@ -9,7 +9,6 @@ import csv
 import json
 import subprocess
 import threading
-import time
 import uuid
 from collections import defaultdict
 from collections.abc import Callable, Iterator
@@ -21,7 +20,8 @@ from typing import Any
 
 import httpx
 import pytest
-from conftest import PROGRAMS, Node, free_ports
+from conftest import Node
+from local_cluster import PROGRAMS, Process, free_port, listens, until
 
 from assent_ledger import Denied, NotDone, Suspended, WaitsForApproval
 
@@ -54,26 +54,23 @@ HISTORIES = histories()
 
 
 def wait_until(is_done: Callable[[], object]) -> None:
-    until = time.monotonic() + 120
-    while True:
+    def probe() -> object:
         with suppress(httpx.TransportError):
-            if is_done():
-                return
-        assert time.monotonic() < until
-        time.sleep(0.1)
+            return is_done()
+
+    until("the expected response", probe, 120)
 
 
 @contextmanager
 def serving(port: int, log: Path, program: str, *words: str | Path) -> Iterator[httpx.Client]:
     """Runs a program, and gives a client of its port once that responds."""
-    with log.open("w") as out, subprocess.Popen([PROGRAMS / program, *words], stdout=out, stderr=out) as process:
-        try:
-            with httpx.Client(base_url=f"http://127.0.0.1:{port}", timeout=120, trust_env=False) as client:
-                wait_until(lambda: process.poll() is not None or client.get("/"))
-                assert process.poll() is None, log.read_text()
-                yield client
-        finally:
-            process.terminate()
+    process = Process([PROGRAMS / program, *words], log)
+    process.until("it listens", lambda: listens(port), 120)
+    try:
+        with httpx.Client(base_url=f"http://127.0.0.1:{port}", timeout=120, trust_env=False) as client:
+            yield client
+    finally:
+        process.stop()
 
 
 class Tool:
@@ -135,10 +132,8 @@ class Desk:
         self.folder.mkdir()
         node.run("tenant", "create", self.tenant)
         self.run("principal", "register", AGENT)
-        self.agent = node.assent(token_file=self.issue(AGENT, "agent", "--subject", AGENT), strict=True)
-        self.approvers = {
-            name: node.assent(token_file=self.issue(name, "approver", "--subject", name)) for name in APPROVERS
-        }
+        self.agent = node.assent(token_file=self.issue(AGENT, "agent", AGENT), strict=True)
+        self.approvers = {name: node.assent(token_file=self.issue(name, "approver", name)) for name in APPROVERS}
         self.auditor = str(self.issue("auditor", "auditor"))
         self.gateway = self.start_gateway(stack) if has_gateway else None
         self.audiences: dict[int, set[str | None]] = defaultdict(set)
@@ -149,13 +144,11 @@ class Desk:
     def run(self, *words: str, token: str = "data/operator.token") -> Any:
         return self.node.run(*words, "--tenant", self.tenant, token=token)
 
-    def issue(self, name: str, role: str, *more: str) -> Path:
-        file = self.folder / f"{name}.token"
-        self.run("credential", "issue", "--name", name, "--role", role, "--out", str(file), *more)
-        return file
+    def issue(self, name: str, role: str, subject: str | None = None) -> Path:
+        return self.node.issue(self.tenant, name, role, subject, f"{self.tenant}/{name}.token")
 
     def start_gateway(self, stack: ExitStack) -> httpx.Client:
-        port, tool, config = free_ports(), stack.enter_context(self.tool.server()), self.folder / "gateway.toml"
+        port, tool, config = free_port(), stack.enter_context(self.tool.server()), self.folder / "gateway.toml"
         config.write_text(f"""
             listen = "127.0.0.1:{port}"
             name = "gateway"
@@ -246,7 +239,7 @@ class Desk:
 
     def read(self, *words: str) -> list[str]:
         """The lines that `assent` prints for the auditor."""
-        command = [PROGRAMS / "assent", "--config", self.node.folder / "data/client.toml", "--token-file", self.auditor]
+        command = [PROGRAMS / "assent", "--config", self.node.config, "--token-file", self.auditor]
         done = subprocess.run([*command, *words], capture_output=True, encoding="utf-8-sig", timeout=120)
         assert done.returncode == 0, (words, done.stdout, done.stderr)
         return done.stdout.splitlines()
@@ -354,17 +347,15 @@ def play(node: Node, console: httpx.Client, history: list[Line], has_gateway: bo
 @pytest.fixture(scope="module")
 def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     """Not the node of the other tests, because the console indexes all of its calls."""
-    node = Node(tmp_path_factory.mktemp("histories"))
-    yield node
-    node.stop()
+    with Node(tmp_path_factory.mktemp("histories")) as node:
+        yield node
 
 
 @pytest.fixture(scope="module")
 def console(node: Node) -> Iterator[httpx.Client]:
     """It follows the ledger through every restart."""
-    port, token = free_ports(), node.folder / "monitor.token"
-    node.run("credential", "issue", "--tenant", "-", "--name", "console", "--role", "monitor", "--out", str(token))
-    words = ["--config", node.folder / "data/client.toml", "--listen", f"127.0.0.1:{port}"]
+    port, token = free_port(), node.issue("-", "console", "monitor")
+    words = ["--config", node.config, "--listen", f"127.0.0.1:{port}"]
     words += ["--monitor-token-file", token, "--data-dir", node.folder / "console"]
     with serving(port, node.folder / "console.log", "assent-console", *words) as client:
         yield client

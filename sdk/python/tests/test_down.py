@@ -37,12 +37,9 @@ with assent.run("job-42"):
 @pytest.fixture
 def other(tmp_path: Path) -> Iterator[Node]:
     """A node that the test may stop."""
-    node = Node(tmp_path)
-    try:
+    with Node(tmp_path) as node:
         node.settle()
         yield node
-    finally:
-        node.stop()
 
 
 def test_an_approval_that_is_given_while_the_program_is_down_is_used(node: Node, tmp_path: Path) -> None:

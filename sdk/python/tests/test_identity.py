@@ -57,8 +57,7 @@ def pods(tmp_path):
     key = {"kty": "OKP", "crv": "Ed25519", "x": encoded(KEY.public_key().public_bytes_raw())}
     (tmp_path / "data/keys.json").write_text(json.dumps({"keys": [key]}))
     (tmp_path / "policy.yaml").write_text(POLICY)
-    node = Node(tmp_path)
-    try:
+    with Node(tmp_path) as node:
         node.run("tenant", "create", "pods")
         node.run("principal", "register", "pod", "--tenant", "pods")
         node.run("policy", "activate", str(tmp_path / "policy.yaml"), "--tenant", "pods", "--environment", "prod")
@@ -67,8 +66,6 @@ def pods(tmp_path):
         identity = 'tenant = "pods"\nidentity_token_file = "../jwt"'
         (tmp_path / "data/pod.toml").write_text(config.replace('token_file = "operator.token"', identity))
         yield node
-    finally:
-        node.stop()
 
 
 def test_the_sdk_exchanges_and_renews(pods):

@@ -173,8 +173,7 @@ def test_memory_retrieval_messages_and_hooks(node, run_name, tmp_path):
 
 def test_a_delegated_capability_is_used_and_revoked(node, run_name, tmp_path):
     node.run("principal", "register", "helper", "--tenant", "desk")
-    words = ["--name", "helper", "--role", "agent", "--subject", "helper", "--out", str(tmp_path / "token")]
-    node.run("credential", "issue", "--tenant", "desk", *words)
+    node.issue("desk", "helper", "agent", "helper", tmp_path / "token")
     planner, helper, outcomes = node.assent(), node.assent(token_file=tmp_path / "token"), []
     helper.on_outcome(lambda event: outcomes.append((event.name, event.status, event.output)))
     with planner.run(run_name):
@@ -230,8 +229,7 @@ def test_async_forms_bound_threads_and_erasure(node, run_name):
 
 
 def test_a_reporter_signals(node, tmp_path):
-    words = ["--name", "monitor", "--role", "reporter", "--subject", "monitor", "--out", str(tmp_path / "token")]
-    node.run("credential", "issue", "--tenant", "desk", *words)
+    node.issue("desk", "monitor", "reporter", "monitor", tmp_path / "token")
     node.assent(token_file=tmp_path / "token").signal(subject="alice", risk=0.25, queue_depth=0)
     [entry] = node.run("entries", "--tenant", "desk", "--type", "assent.signal.reported")
     assert [entry["leaf"]["body"][name] for name in ("name", "risk_milli", "queue_depth")] == ["alice", 250, 0]

@@ -5,7 +5,8 @@ import subprocess
 import sys
 
 import pytest
-from conftest import EXAMPLES, PROGRAMS
+from conftest import EXAMPLES
+from local_cluster import PROGRAMS
 
 from assent_ledger import Assent, InvalidMessage, ReplayError, SigningKey
 
@@ -18,7 +19,7 @@ def home(tmp_path_factory):
 @pytest.fixture(scope="module")
 def run(node, home):
     env = {**os.environ, "PATH": f"{PROGRAMS}{os.pathsep}{os.environ['PATH']}", "HOME": str(home)}
-    env |= {"ASSENT_CONFIG": str(node.folder / "data/client.toml"), "ASSENT_HTTP_API": node.http_api}
+    env |= {"ASSENT_CONFIG": str(node.config), "ASSENT_HTTP_API": node.http_api}
 
     def run(*command):
         done = subprocess.run(command, cwd=home, env=env, capture_output=True, text=True, timeout=120)
@@ -65,19 +66,7 @@ def test_a_message_is_verified(run, node, home):
 
 
 def test_another_subjects_value_needs_an_auditor(run, node, home, run_name):
-    run(
-        "assent",
-        "credential",
-        "issue",
-        "--tenant",
-        "team",
-        "--name",
-        "a",
-        "--role",
-        "auditor",
-        "--out",
-        "auditor.token",
-    )
+    node.issue("team", "a", "auditor", file=home / "auditor.token")
     planner, executor, auditor = (client(node, home / f"{name}.token") for name in ("planner", "executor", "auditor"))
     with planner.run(f"{run_name}-write"):
         planner.memory("handbook").write("hours", "six")
@@ -91,4 +80,4 @@ def test_another_subjects_value_needs_an_auditor(run, node, home, run_name):
 
 
 def client(node, token):
-    return Assent.from_env("team", config=node.folder / "data/client.toml", http_api=node.http_api, token_file=token)
+    return Assent.from_env("team", config=node.config, http_api=node.http_api, token_file=token)

@@ -184,21 +184,7 @@ test("memory, retrieval and sent messages are replayed with their options", asyn
 test("a delegated capability is used and revoked, and a reporter signals", async () => {
   const client = async (subject, role) => {
     await node.assent("principal", "register", subject, "--tenant", "acme");
-    await node.assent(
-      "credential",
-      "issue",
-      "--tenant",
-      "acme",
-      "--name",
-      subject,
-      "--role",
-      role,
-      "--subject",
-      subject,
-      "--out",
-      node.path(subject),
-    );
-    return node.client({ tokenFile: node.path(subject) });
+    return node.client({ tokenFile: await node.issue(subject, role, "--subject", subject) });
   };
   const [helper, outcomes] = [await client("helper", "agent"), []];
   helper.onOutcome(({ name, status, output }) => outcomes.push([name, status, output]));

@@ -107,19 +107,7 @@ test("where policy is only observed, the call runs as it was asked for", async (
 });
 
 test("a credential for a whole tenant says who acts", async () => {
-  const tokenFile = node.path("fleet.token");
-  await node.assent(
-    "credential",
-    "issue",
-    "--tenant",
-    "acme",
-    "--name",
-    "fleet",
-    "--role",
-    "agent",
-    "--out",
-    tokenFile,
-  );
+  const tokenFile = await node.issue("fleet", "agent");
   const fleet = node.client({ tokenFile, subject: "agent" });
   assert.equal(await fleet.run("fleet", () => fleet.tool("read_notes", () => "read")({})), "read");
   const [decision] = await entries("fleet", "dare.policy.decision");

@@ -42,31 +42,9 @@ export class TestNode {
     await node.assent("tenant", "create", "acme");
     await node.assent("policy", "activate", policy, "--tenant", "acme", "--environment", "prod");
     await node.assent("principal", "register", "agent", "--tenant", "acme", "--owner", "mira");
-    const credential = ["credential", "issue", "--tenant", "acme"];
-    await node.assent(
-      ...credential,
-      "--name",
-      "agent",
-      "--role",
-      "agent",
-      "--subject",
-      "agent",
-      "--out",
-      node.path("agent.token"),
-    );
-    await node.assent(
-      ...credential,
-      "--name",
-      "ada",
-      "--role",
-      "approver",
-      "--subject",
-      "ada",
-      "--out",
-      node.path("ada.token"),
-    );
-    const admin = ["--name", "tom", "--role", "tenant-admin", "--out", node.path("tom.token")];
-    await node.assent(...credential, ...admin);
+    await node.issue("agent", "agent", "--subject", "agent");
+    await node.issue("ada", "approver", "--subject", "ada");
+    await node.issue("tom", "tenant-admin");
     return node;
   }
 
@@ -116,6 +94,13 @@ export class TestNode {
       .split("\n")
       .filter(Boolean)
       .map(line => JSON.parse(line));
+  }
+
+  /** Issues a credential of the tenant, and gives the path of its token, NAME.token. */
+  async issue(name, role, ...more) {
+    const token = this.path(`${name}.token`);
+    await this.assent("credential", "issue", "--tenant=acme", "--name", name, "--role", role, "--out", token, ...more);
+    return token;
   }
 
   /** The tenant's entries, without the expiries and counts of reads that the node records at its own time. */
