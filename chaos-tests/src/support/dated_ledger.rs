@@ -18,16 +18,13 @@ use assent_kernel::machine::CommandAnswer;
 use assent_kernel::verdict::Verdict;
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::{TenantId, Time};
-use assent_node::api::Api;
-use assent_node::api::server::{self, Servers};
 use assent_node::consensus::outcome::WriteOutcome;
-use assent_node::host::dev;
-use assent_node::node::Node;
 use assent_node::support::random;
 use assent_sdk::{Client, ClientConfig, RetryPolicy};
 use futures::StreamExt;
 
 use super::commands::{ENVIRONMENT, POLICY, SUBJECT};
+use super::dev_node::DevNode;
 use super::health::metric;
 use super::hosted_node::WrongClock;
 
@@ -41,8 +38,7 @@ const HOUR_SECONDS: i64 = 3600;
 
 /// The node.
 pub struct DatedLedger {
-    node: Arc<Node>,
-    servers: Servers,
+    node: DevNode,
     clock: Arc<WrongClock>,
     hours_ago: i64,
     calls: u64,
@@ -54,9 +50,8 @@ impl DatedLedger {
     pub async fn start(dir: &Path, hours_ago: u32) -> Self {
         let (clock, hours_ago) = (Arc::new(WrongClock::default()), i64::from(hours_ago));
         clock.set_offset(-hours_ago * HOUR_SECONDS);
-        let node = dev::start(dir, 0, clock.clone()).await.unwrap_or_else(|e| panic!("{e}"));
-        let servers = server::start(Api::new(node.clone(), node.tls().clone())).await.unwrap_or_else(|e| panic!("{e}"));
-        let ledger = DatedLedger { node, servers, clock, hours_ago, calls: 0, dir: dir.to_owned() };
+        let node = DevNode::start(dir, clock.clone(), |_| {}).await;
+        let ledger = DatedLedger { node, clock, hours_ago, calls: 0, dir: dir.to_owned() };
         ledger.administer(ledger.credential(TenantId::system(), "auditor", Role::Auditor)).await;
         for name in TENANTS {
             let (tenant, source) = (|| TenantId::new(name).unwrap(), POLICY.as_bytes().to_vec());
@@ -94,7 +89,7 @@ impl DatedLedger {
 
     /// The number of entries that the node has read for listings.
     pub fn examined(&self) -> u64 {
-        metric(self.servers.addresses()[2].port(), "assent_entries_examined_total")
+        metric(self.node.servers.addresses()[2].port(), "assent_entries_examined_total")
     }
 
     /// A client with the token in `NAME.token`.
@@ -102,7 +97,7 @@ impl DatedLedger {
         let read = |name: &str| std::fs::read(self.dir.join(name)).unwrap();
         let token = String::from_utf8(read(&format!("{name}.token"))).unwrap();
         let config = ClientConfig {
-            endpoints: vec![self.servers.addresses()[0].to_string()],
+            endpoints: vec![self.node.servers.addresses()[0].to_string()],
             ca_pem: read("ca.pem"),
             cert_pem: read("client.pem"),
             key_pem: read("client.key").into(),
@@ -116,9 +111,7 @@ impl DatedLedger {
 
     /// Stops the node and flushes its store.
     pub async fn stop(self) {
-        self.node.begin_stop();
-        self.servers.drain().await;
-        self.node.finish().await;
+        self.node.stop().await;
     }
 
     fn credential(&self, tenant: TenantId, name: &str, role: Role) -> CommandBody {

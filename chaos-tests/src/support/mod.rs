@@ -4,6 +4,7 @@ pub mod bad_link;
 pub mod commands;
 pub mod dated_ledger;
 pub mod delay;
+pub mod dev_node;
 pub mod dice;
 pub mod health;
 pub mod hosted_node;

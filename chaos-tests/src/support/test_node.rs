@@ -5,24 +5,20 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use assent_ledger::ids::Time;
-use assent_node::api::Api;
-use assent_node::api::server::{self, Servers};
-use assent_node::host::dev;
 use assent_node::lifecycle::ticker;
 use assent_node::node::Node;
 use assent_node::support::clock::Clock;
 use assent_scenario::Clock as ScenarioClock;
 use assent_sdk::{Client, ClientConfig, RetryPolicy, Trust};
-use assent_testkit::ports;
 use futures::future::BoxFuture;
 use tempfile::TempDir;
+
+use super::dev_node::DevNode;
 
 /// When the clock starts: 2030-01-01, as the clock of the kernel in the client's process does.
 const START_MICROS: u64 = 1_893_456_000_000_000;
 const SECOND_MICROS: u64 = 1_000_000;
 const DAY_MICROS: u64 = 86_400 * SECOND_MICROS;
-/// Ports that a development node listens on, one after the other.
-const PORTS: usize = 4;
 
 /// A clock that stands still, but for a microsecond with every look at it, until it is moved.
 pub struct TestClock(AtomicU64);
@@ -41,11 +37,9 @@ impl Clock for TestClock {
 
 /// The node.
 pub struct TestNode {
-    node: Arc<Node>,
-    servers: Servers,
+    node: DevNode,
     clock: Arc<TestClock>,
     dir: TempDir,
-    port: u16,
 }
 
 impl TestNode {
@@ -53,10 +47,8 @@ impl TestNode {
     pub async fn start() -> Self {
         let dir = tempfile::tempdir().unwrap();
         let clock = Arc::new(TestClock(AtomicU64::new(START_MICROS)));
-        let port = four_ports();
-        let node = dev::start(dir.path(), port, clock.clone()).await.unwrap_or_else(|e| panic!("{e}"));
-        let servers = server::start(Api::new(node.clone(), node.tls().clone())).await.unwrap_or_else(|e| panic!("{e}"));
-        TestNode { node, servers, clock, dir, port }
+        let node = DevNode::start(dir.path(), clock.clone(), |_| {}).await;
+        TestNode { node, clock, dir }
     }
 
     /// The node itself.
@@ -69,7 +61,7 @@ impl TestNode {
         let read = |name: &str| std::fs::read(self.dir.path().join(name)).unwrap();
         let line = |name: &str| line_of(self.dir.path(), name);
         let config = ClientConfig {
-            endpoints: vec![format!("127.0.0.1:{}", self.port)],
+            endpoints: vec![self.node.servers.addresses()[0].to_string()],
             ca_pem: read("ca.pem"),
             cert_pem: read("client.pem"),
             key_pem: read("client.key").into(),
@@ -95,9 +87,7 @@ impl TestNode {
 
     /// Stops it as SIGTERM would.
     pub async fn stop(self) {
-        self.node.begin_stop();
-        self.servers.drain().await;
-        self.node.finish().await;
+        self.node.stop().await;
     }
 }
 
@@ -127,15 +117,4 @@ impl ScenarioClock for MovedClock {
 
 fn line_of(folder: &Path, name: &str) -> String {
     std::fs::read_to_string(folder.join(name)).unwrap().trim_end().to_owned()
-}
-
-/// The first of four ports in a row that nobody listens on just now.
-fn four_ports() -> u16 {
-    for _ in 0..100 {
-        let found = ports::free(PORTS).unwrap();
-        if found.windows(2).all(|pair| pair[0] + 1 == pair[1]) {
-            return found[0];
-        }
-    }
-    panic!("no four ports in a row are free");
 }

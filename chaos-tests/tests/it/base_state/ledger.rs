@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use assent_chaos_tests::support::dev_node::DevNode;
 use assent_chaos_tests::support::hosted_node::WrongClock;
 use assent_kernel::bundle::bundle_hash;
 use assent_kernel::command::{
@@ -18,12 +19,8 @@ use assent_ledger::base_state::index_path;
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::{Seq, TenantId, TreeSize};
 use assent_ledger::seal::SealReason;
-use assent_node::api::Api;
-use assent_node::api::server::{self, Servers};
 use assent_node::config::Config;
 use assent_node::consensus::outcome::WriteOutcome;
-use assent_node::host::dev;
-use assent_node::node::Node;
 use assent_node::support::random;
 use assent_testkit::binaries::Binaries;
 use assent_testkit::commands::{Commands, Program};
@@ -41,8 +38,7 @@ rules: [{id: all, match: {}, decision: allow}]
 ";
 
 pub struct AgedLedger {
-    pub node: Arc<Node>,
-    servers: Servers,
+    pub node: DevNode,
     clock: Arc<WrongClock>,
     dir: tempfile::TempDir,
 }
@@ -70,12 +66,11 @@ impl AgedLedger {
             // Reads must notice what the tests delete from the archive.
             config.history.cache_bytes = 0;
         };
-        let node = dev::start_with(dir.path(), 0, clock.clone(), configure).await.unwrap();
-        let servers = server::start(Api::new(node.clone(), node.tls().clone())).await.unwrap();
+        let node = DevNode::start(dir.path(), clock.clone(), configure).await;
         until("the node leads", || node.may_write()).await;
         let class = || retention_days(node.store().view().as_ref(), &TenantId::system(), Seq(u64::MAX));
         until("the default class is recorded", || class() == 3).await;
-        let ledger = AgedLedger { node, servers, clock, dir };
+        let ledger = AgedLedger { node, clock, dir };
         ledger.credential("-", "ledger", Role::Auditor).await;
         for name in ["acme", "borealis"] {
             let new = NewTenant { tenant: tenant(name), tenant_key: random::bytes(), blind: random::bytes() };
@@ -242,7 +237,7 @@ impl AgedLedger {
 
     /// The response to a tenant's auditor over HTTP/JSON.
     pub async fn get(&self, of: &str, path: &str) -> serde_json::Value {
-        let http = HttpClient::of(self.dir.path(), self.servers.http_api().unwrap().port(), true);
+        let http = HttpClient::of(self.dir.path(), self.node.servers.http_api().unwrap().port(), true);
         let token = std::fs::read_to_string(self.path(&format!("{of}.token"))).unwrap();
         let (status, body) = http.request("GET", path, token.trim(), None).await;
         assert_eq!(status, 200, "{body}");
@@ -254,8 +249,6 @@ impl AgedLedger {
     }
 
     pub async fn stop(self) {
-        self.node.begin_stop();
-        self.servers.drain().await;
-        self.node.finish().await;
+        self.node.stop().await;
     }
 }
