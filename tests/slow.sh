@@ -125,7 +125,7 @@ case $1 in
         scripts/packages.sh "$target/packages" "$release" --try
         ;;
     siem)
-        ASSENT_FEED_SAMPLES=$target/feed-samples.jsonl rust_tests "${cargo_test[@]}" --bin assent feed::
+        ASSENT_FEED_SAMPLES=$target/feed-samples.jsonl rust_tests "${cargo_test[@]}" --lib feed::
         tests/siem/check.sh "$target/siem" "$debug" "$target/feed-samples.jsonl"
         ;;
     storage) tests/s3/check.sh "$target/s3" "$debug" ;;

@@ -1,59 +1,46 @@
 //! The console's Prometheus metrics.
 
-use std::fmt::Write;
+use std::sync::atomic::AtomicU64;
 
+use assent_platform::metrics::{Scrape, scrape};
 use axum::extract::State;
-use axum::http::header::CONTENT_TYPE;
-use axum::response::IntoResponse;
+use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
+use prometheus_client::registry::Registry;
 
 use crate::api::error::ApiError;
 use crate::app::App;
 use crate::index::Phase;
 use crate::index::query::Scope;
-use crate::notify::EndpointStatus;
 
-/// The text of a scrape.
-#[derive(Default)]
-struct Exposition(String);
+type ByEndpoint<Metric> = Family<[(&'static str, String); 1], Metric>;
 
-impl Exposition {
-    /// Adds a metric with a sample for each set of labels.
-    fn add(&mut self, name: &str, help: &str, samples: impl IntoIterator<Item = (String, u64)>) {
-        let kind = if name.ends_with("_total") { "counter" } else { "gauge" };
-        let _ = writeln!(self.0, "# HELP assent_console_{name} {help}\n# TYPE assent_console_{name} {kind}");
-        for (labels, value) in samples {
-            let _ = writeln!(self.0, "assent_console_{name}{labels} {value}");
-        }
-    }
-
-    fn gauge(&mut self, name: &str, help: &str, value: u64) {
-        self.add(name, help, [(String::new(), value)]);
-    }
-}
-
-pub(crate) async fn serve(State(app): State<App>) -> Result<impl IntoResponse, ApiError> {
-    let (followers, mut text) = (app.followers(), Exposition::default());
-    text.gauge("event_streams", "Open event streams.", followers.streams.count() as u64);
+pub(crate) async fn serve(State(app): State<App>) -> Result<Scrape, ApiError> {
+    let (followers, mut registry) = (app.followers(), Registry::with_prefix("assent_console"));
+    let mut gauge = |name: &str, help: &str, value: u64| registry.register(name, help, ConstGauge::new(value));
+    gauge("event_streams", "Open event streams", followers.streams.count() as u64);
     if let Some(status) = followers.index.as_ref().map(|index| index.status(&Scope::All)) {
-        text.gauge("index_live", "Whether the index follows new entries.", (status.state == Phase::Live).into());
-        text.gauge("index_position", "Position after the last indexed entry.", status.position);
-        text.gauge("index_lag_seconds", "Time by which the index is behind the ledger.", status.lag_seconds);
+        gauge("index_live", "Whether the index follows new entries", (status.state == Phase::Live).into());
+        gauge("index_position", "Position after the last indexed entry", status.position);
+        gauge("index_lag_seconds", "Time by which the index is behind the ledger", status.lag_seconds);
     }
     if let Some(notifier) = &followers.notifier {
-        text.gauge("notifier_live", "Whether the notifier follows new entries.", notifier.is_live().into());
-        let endpoints = notifier.status(None).await.map_err(|error| ApiError::internal(error.to_string()))?;
-        // An endpoint's name has no character that needs escaping.
-        let each = |value: fn(&EndpointStatus) -> u64| {
-            endpoints.iter().map(move |endpoint| (format!("{{endpoint=\"{}\"}}", endpoint.name), value(endpoint)))
-        };
-        text.add("notifications_pending", "Queued messages.", each(|endpoint| endpoint.pending));
-        text.add("notifications_failing", "Whether the last attempt failed.", each(|endpoint| endpoint.failing.into()));
-        text.add("notifications_delivered_total", "Accepted messages.", each(|endpoint| endpoint.delivered));
-        text.add(
-            "notifications_dropped_total",
-            "Messages that overflowed or expired.",
-            each(|endpoint| endpoint.dropped),
-        );
+        gauge("notifier_live", "Whether the notifier follows new entries", notifier.is_live().into());
+        let [pending, failing] = <[ByEndpoint<Gauge<u64, AtomicU64>>; 2]>::default();
+        let [delivered, dropped] = <[ByEndpoint<Counter>; 2]>::default();
+        for endpoint in notifier.status(None).await.map_err(|error| ApiError::internal(error.to_string()))? {
+            // An endpoint's name has no character that needs escaping.
+            let labels = [("endpoint", endpoint.name)];
+            pending.get_or_create(&labels).set(endpoint.pending);
+            failing.get_or_create(&labels).set(endpoint.failing.into());
+            delivered.get_or_create(&labels).inc_by(endpoint.delivered);
+            dropped.get_or_create(&labels).inc_by(endpoint.dropped);
+        }
+        registry.register("notifications_pending", "Queued messages", pending);
+        registry.register("notifications_failing", "Whether the last attempt failed", failing);
+        registry.register("notifications_delivered", "Accepted messages", delivered);
+        registry.register("notifications_dropped", "Messages that overflowed or expired", dropped);
     }
-    Ok(([(CONTENT_TYPE, "text/plain; version=0.0.4")], text.0))
+    Ok(scrape(&registry))
 }

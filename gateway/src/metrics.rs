@@ -5,17 +5,14 @@ use std::time::Instant;
 
 use assent_sdk::v1::Verdict;
 use axum::extract::{Request, State};
-use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use prometheus_client::encoding::text::encode;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 
-const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 const ROUTES: [&str; 5] = ["/v1/call", "/v1/answer", "/v1/dare/tool-request", "/v1/data", "/mcp"];
 
 type Labels = Vec<(&'static str, String)>;
@@ -53,11 +50,7 @@ impl Metrics {
     /// The response to a scrape.
     pub fn scrape(&self, calls_in_flight: usize) -> Response {
         self.calls_in_flight.set(i64::try_from(calls_in_flight).unwrap_or(i64::MAX));
-        let mut text = String::new();
-        match encode(&mut text, &self.registry) {
-            Ok(()) => ([(header::CONTENT_TYPE, OPEN_METRICS)], text).into_response(),
-            Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
-        }
+        assent_platform::metrics::scrape(&self.registry).into_response()
     }
 }
 

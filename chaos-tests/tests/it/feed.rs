@@ -240,3 +240,24 @@ async fn a_receiver_that_is_busy_rotates_its_token_or_refuses_an_event_loses_not
     done(once(&real, &flags).await);
     assert_eq!(parse(&read(&real, "otlp/rejected.jsonl"))[0]["rejected"], 2);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_loopback_receiver_is_reached_directly_although_a_proxy_is_set() {
+    let real = cluster("feed-proxy", 1).await;
+    let [(receiver, received), (proxy, proxied)] = [(); 2].map(|()| {
+        let (sender, heads) = std::sync::mpsc::channel();
+        let url = receiver::start(move |request| {
+            sender.send(request.head.clone()).unwrap();
+            ("200 OK", json!({"code": 0}).to_string())
+        });
+        (url, heads)
+    });
+    let flags = format!("--once --state state --hec {receiver} --receiver-token-file auditor.token");
+    let mut command = real.cluster.commands().program(Program::Assent);
+    command.args(format!("--config client.toml {FEED} {flags}").split(' '));
+    command.envs([("HTTP_PROXY", &proxy), ("http_proxy", &proxy)]).env_remove("NO_PROXY").env_remove("no_proxy");
+    let mut feed = Process::start(command, "feed", &real.dir().join("feed.log"), false).unwrap();
+    assert!(feed.wait(PATIENCE).await.unwrap().success(), "{}", feed.log_tail());
+    assert_eq!(proxied.try_iter().count(), 0);
+    assert!(received.try_recv().unwrap().contains("authorization: splunk "));
+}

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// Entries in one batch, and entries read ahead of the consumer.
+/// Entries in one batch.
 pub(super) const BATCH_ENTRIES: usize = 4096;
 /// How long a batch waits for more entries. This bounds the consumer's transactions per second.
 pub(super) const BATCH_DELAY: Duration = Duration::from_millis(200);

@@ -10,10 +10,10 @@ use std::time::Instant;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_sdk::v1::{EntriesRequest, EntryRecord};
-use assent_sdk::{Client, ClientError, Deadline, Resumption};
+use assent_sdk::{Client, ClientError, Deadline, Entries, ResumeError};
+use futures::stream::{self, BoxStream, StreamExt};
 use serde::{Deserialize, Serialize};
-use tokio::sync::mpsc;
-use tokio::task::JoinHandle;
+use tokio::time::{sleep, timeout};
 
 pub(crate) use assent_time::now;
 pub(crate) use limits::RECONNECT_DELAY;
@@ -22,7 +22,7 @@ use limits::{BATCH_DELAY, BATCH_ENTRIES, IDLE_INTERVAL, LAGGING_NODE_WAIT, LEDGE
 /// Microseconds in a second.
 pub(crate) const SECOND: u64 = 1_000_000;
 
-/// The last entry that a consumer has processed. Its hash covers the origin and, through the chain, all earlier entries.
+/// An [`assent_sdk::Mark`] in the form in which the console's databases store it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Mark {
     pub(crate) seq: u64,
@@ -73,106 +73,61 @@ pub(crate) struct Batch {
     pub(crate) has_gaps: bool,
 }
 
-enum Message {
-    /// With whether the listing has skipped expired entries so far.
-    Entry(EntryRecord, bool),
-    Live,
-    Failed(FeedError),
-}
+/// An entry, or `None` at the end of the existing entries, with whether the listing has skipped expired entries so far.
+type Item = (Option<EntryRecord>, bool);
 
-/// An open stream of entries. A task reads ahead, because the SDK's `next` cannot be cancelled safely.
+/// An open listing of entries. It is wrapped in a stream, because [`Entries::next`] cannot be cancelled safely.
 pub(crate) struct Feed {
-    messages: mpsc::Receiver<Message>,
-    task: JoinHandle<()>,
+    items: BoxStream<'static, Result<Item, ClientError>>,
     is_live: bool,
 }
 
 impl Feed {
-    /// Follows the entries after `mark` that are not older than `since`.
+    /// Follows the entries after `mark` that are not older than `since`. Fails unless the ledger has the marked entry.
     pub(crate) async fn open(client: Client, mark: Option<&Mark>, since: Time) -> Result<Feed, FeedError> {
-        if let Some(mark) = mark {
-            check_history(&client, mark).await?;
-        }
-        let (sender, messages) = mpsc::channel(BATCH_ENTRIES);
-        let mark = mark.cloned();
-        let task = tokio::spawn(async move {
-            if let Err(error) = read(&client, mark, since, &sender).await {
-                let _ = sender.send(Message::Failed(error)).await;
+        let mark = mark.map(|mark| assent_sdk::Mark::new(mark.seq, mark.time, mark.hash.clone()));
+        let request = EntriesRequest { from_time: since.to_string(), ..EntriesRequest::default() };
+        let started = Instant::now();
+        loop {
+            match client.entries_after(mark.as_ref(), request.clone(), deadline()).await {
+                Ok(entries) => return Ok(Feed { items: stream::try_unfold(entries, read).boxed(), is_live: false }),
+                Err(ResumeError::Client(error)) => return Err(error.into()),
+                // After a failover, the node may not have applied the entry yet.
+                Err(ResumeError::Behind(_)) if started.elapsed() < LAGGING_NODE_WAIT => sleep(RECONNECT_DELAY).await,
+                Err(_) => return Err(FeedError::HistoryChanged),
             }
-        });
-        Ok(Feed { messages, task, is_live: false })
+        }
     }
 
     /// The next entries. An idle ledger yields an empty batch periodically, so that the consumer can do its housekeeping.
     pub(crate) async fn next(&mut self) -> Result<Batch, FeedError> {
-        let mut messages = Vec::new();
-        match tokio::time::timeout(IDLE_INTERVAL, self.messages.recv()).await {
-            Ok(Some(message)) => messages.push(message),
-            Ok(None) => return Err(ClientError::Protocol("the stream of entries ended".to_owned()).into()),
-            Err(_) => {}
+        let mut items = Vec::from_iter(timeout(IDLE_INTERVAL, self.items.next()).await.unwrap_or_default());
+        if let [Ok(_)] = items[..] {
+            let more = self.items.by_ref().take(BATCH_ENTRIES - 1).take_until(sleep(BATCH_DELAY));
+            items.extend(more.collect::<Vec<_>>().await);
         }
-        if !messages.is_empty() && self.messages.len() < BATCH_ENTRIES / 2 {
-            tokio::time::sleep(BATCH_DELAY).await;
-        }
-        messages.extend(std::iter::from_fn(|| self.messages.try_recv().ok()).take(BATCH_ENTRIES));
-        let (mut records, mut has_gaps) = (Vec::with_capacity(messages.len()), false);
-        for message in messages {
-            match message {
-                Message::Entry(record, follows_gap) => {
-                    records.push(record);
-                    has_gaps |= follows_gap;
-                }
-                Message::Live => self.is_live = true,
-                // The dropped entries follow the consumer's mark, so it reads them again.
-                Message::Failed(error) => return Err(error),
-            }
+        let (mut records, mut has_gaps) = (Vec::with_capacity(items.len()), false);
+        for item in items {
+            // The entries that an error drops follow the consumer's mark, so it reads them again.
+            let (record, follows_gap) = item?;
+            self.is_live |= record.is_none();
+            has_gaps |= follows_gap && record.is_some();
+            records.extend(record);
         }
         Ok(Batch { is_live: self.is_live, is_full: records.len() >= BATCH_ENTRIES / 2, records, has_gaps })
     }
 }
 
-impl Drop for Feed {
-    fn drop(&mut self) {
-        self.task.abort();
+/// Reads the next item. At the end of the existing entries, the listing starts to follow new ones.
+async fn read(mut entries: Entries) -> Result<Option<(Item, Entries)>, ClientError> {
+    let record = entries.next().await?;
+    if record.is_none() {
+        entries.follow().await?;
     }
+    Ok(Some(((record, entries.first_expired().is_some()), entries)))
 }
 
 /// The deadline for one request to the ledger, and for resuming a stream.
 pub(crate) fn deadline() -> Deadline {
     Deadline::after(LEDGER_TIMEOUT)
-}
-
-/// Fails unless the ledger has the marked entry.
-async fn check_history(client: &Client, mark: &Mark) -> Result<(), FeedError> {
-    let started = Instant::now();
-    loop {
-        let request = EntriesRequest { limit: 1, ..EntriesRequest::default() };
-        match client.entries_after((mark.seq, &mark.hash), request, deadline()).await? {
-            Resumption::Continues(_) | Resumption::Expired(_) => return Ok(()),
-            // After a failover, the node may not have applied the entry yet.
-            Resumption::Absent if started.elapsed() < LAGGING_NODE_WAIT => tokio::time::sleep(RECONNECT_DELAY).await,
-            _ => return Err(FeedError::HistoryChanged),
-        }
-    }
-}
-
-/// Lists the existing entries, reports that the feed is live, and then follows new ones.
-async fn read(
-    client: &Client,
-    mark: Option<Mark>,
-    since: Time,
-    sender: &mpsc::Sender<Message>,
-) -> Result<(), FeedError> {
-    let from_seq = mark.map_or(0, |mark| mark.seq.saturating_add(1));
-    let request = EntriesRequest { from_seq, from_time: since.to_string(), ..EntriesRequest::default() };
-    let mut entries = client.entries(request, deadline()).await?;
-    loop {
-        let message = match entries.next().await? {
-            Some(record) => Message::Entry(record, entries.first_expired().is_some()),
-            None => entries.follow().await.map(|()| Message::Live)?,
-        };
-        if sender.send(message).await.is_err() {
-            return Ok(());
-        }
-    }
 }

@@ -1,12 +1,10 @@
 //! Notices: the entries that people are told about, in a webhook, a chat or the browser. A notice never contains a payload.
 
-use assent_calls::kind;
+use assent_calls::{Body, kind};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
-
-use super::body::Body;
 
 /// Characters that are encoded in a link. Every character with a meaning in a chat's markup is among them.
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.');
@@ -122,33 +120,35 @@ impl NoticeReader {
     }
 
     /// The notice that this entry completes.
-    pub(crate) fn read(&mut self, entry: &EntryView<'_>, body: Body<'_>, leaf_hash: &[u8]) -> Option<Notice> {
+    pub(crate) fn read(&mut self, entry: &EntryView<'_>, leaf_hash: &[u8]) -> Option<Notice> {
+        // Most entries are decisions that complete no notice, and their bodies are large.
+        if entry.kind == kind::DECISION && self.request.is_none() {
+            return None;
+        }
         let notice = |kind| Notice::of(kind, entry, leaf_hash);
-        let actor = || entry.actor.as_deref().map(str::to_owned);
-        match entry.kind {
-            kind::APPROVAL_REQUESTED => self.request.replace(Notice {
-                agent: body.owned("subject"),
-                tool: body.owned("tool"),
-                approval: body.owned("approval"),
-                expires: body.number("expires").map(Time),
+        let actor = entry.actor.as_deref().map(str::to_owned);
+        let some = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+        match (entry.kind, Body::of(entry).unwrap_or(Body::Other)) {
+            (_, Body::ApprovalRequested(request)) => self.request.replace(Notice {
+                agent: some(&request.subject),
+                tool: some(&request.tool),
+                approval: some(&request.approval),
+                expires: request.expires,
                 ..notice(NoticeType::ApprovalRequested)
             }),
-            kind::DECISION => {
-                let request = self.request.take()?;
-                let rules = body.get("rules").list("shown").filter_map(|rule| rule.0?.as_str()).map(str::to_owned);
-                Some(Notice { rules: rules.collect(), ..request })
-            }
-            kind::RUN_MODE if body.text("to") == Some("quarantined") && !body.flag("shadow") => Some(Notice {
-                agent: body.owned("subject"),
-                rules: body.owned("rule").into_iter().collect(),
-                actor: actor().filter(|_| body.text("trigger") == Some("person")),
-                trigger: body.owned("trigger"),
+            (_, Body::Decision(decision, _)) => Some(Notice { rules: decision.rules.shown, ..self.request.take()? }),
+            (kind::DECISION, _) => self.request.take(),
+            (kind::RUN_MODE, Body::Control(mode)) if mode.to == "quarantined" && !mode.shadow => Some(Notice {
+                agent: some(&mode.subject),
+                rules: some(&mode.rule).into_iter().collect(),
+                actor: actor.filter(|_| mode.trigger == "person"),
+                trigger: some(&mode.trigger),
                 ..notice(NoticeType::RunQuarantined)
             }),
-            kind::KILL_SWITCH_SET if body.flag("engaged") => {
-                let name_of = |kind| body.owned("name").filter(|_| body.text("target") == Some(kind));
-                let (agent, tool, target) = (name_of("agent"), name_of("tool"), body.owned("target"));
-                Some(Notice { agent, tool, target, actor: actor(), ..notice(NoticeType::KillSwitchEngaged) })
+            (kind::KILL_SWITCH_SET, Body::Control(switch)) if switch.engaged => {
+                let name_of = |target| some(&switch.name).filter(|_| switch.target == target);
+                let (agent, tool, target) = (name_of("agent"), name_of("tool"), some(&switch.target));
+                Some(Notice { agent, tool, target, actor, ..notice(NoticeType::KillSwitchEngaged) })
             }
             _ => None,
         }

@@ -214,7 +214,7 @@ impl Fold {
             _ => {}
         }
         changes.note(entry, body);
-        let notice = self.notices.read(entry, body, &record.leaf_hash);
+        let notice = self.notices.read(entry, &record.leaf_hash);
         if let Some(notice) = notice.filter(|notice| now().0.saturating_sub(notice.time.0) < NOTICE_AGE_MICROS) {
             changes.announce(notice);
         }

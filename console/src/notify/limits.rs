@@ -3,6 +3,8 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use assent_platform::backoff::Backoff;
+
 use crate::feed::SECOND;
 
 /// Endpoints in the configuration file.
@@ -27,12 +29,10 @@ pub(super) const DROPPED_INTERVAL_MICROS: u64 = 600 * SECOND;
 pub(super) const RETRY_MICROS: u64 = 3 * 86_400 * SECOND;
 /// The longest an endpoint may take to respond.
 pub(super) const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(15);
-/// The longest pause of an endpoint after consecutive failures.
-pub(super) const ENDPOINT_BACKOFF_SECONDS_MAX: u64 = 60;
+/// The pauses of an endpoint after consecutive failures.
+pub(super) const ENDPOINT_BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(60));
 /// The longest pause between two attempts of one message.
 pub(super) const MESSAGE_BACKOFF_SECONDS_MAX: u64 = 300;
-/// The longest `Retry-After` that is honoured, and the pause after `410 Gone`.
-pub(super) const RETRY_AFTER_MAX: Duration = Duration::from_secs(3600);
 /// How often an idle or paused endpoint looks for due and expired messages.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The shortest time between two test messages to one endpoint.

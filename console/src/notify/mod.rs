@@ -3,6 +3,7 @@
 //! Architecture Invariant: requests go only to the addresses in the operator's file, and never contain a payload.
 
 mod config;
+mod courier;
 mod limits;
 mod message;
 mod outbox;
@@ -13,7 +14,7 @@ use std::convert::Infallible;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use assent_calls::CallTracker;
 use assent_ledger::entry::EntryView;
@@ -24,7 +25,7 @@ use serde::Serialize;
 use tokio::sync::Notify;
 
 use self::config::{Endpoint, Format};
-use self::limits::{ENDPOINT_BACKOFF_SECONDS_MAX, POLL_INTERVAL, TEST_INTERVAL};
+use self::limits::TEST_INTERVAL;
 use self::outbox::{Outbox, Position};
 use self::sender::Sender;
 use crate::feed::database::{self, DatabaseError};
@@ -139,7 +140,7 @@ impl Notifier {
 
     /// Queues and delivers notifications until the future is dropped.
     pub(crate) async fn run(self: &Arc<Self>, monitor: impl Fn() -> Option<Client>) {
-        let deliveries = futures::future::join_all(self.routes.iter().map(|route| self.deliver(route)));
+        let deliveries = futures::future::join_all(self.routes.iter().map(|route| courier::run(self, route)));
         tokio::join!(self.follow(monitor), deliveries);
     }
 
@@ -186,45 +187,6 @@ impl Notifier {
         }
     }
 
-    /// Delivers one endpoint's messages, one at a time and at its configured rate.
-    async fn deliver(&self, route: &Route) {
-        let endpoint = &route.sender.endpoint;
-        let mut last_tenant = String::new();
-        loop {
-            match self.attempt(route, &mut last_tenant).await {
-                Ok(true) => tokio::time::sleep(Duration::from_secs(60) / endpoint.per_minute).await,
-                Ok(false) => drop(tokio::time::timeout(POLL_INTERVAL, route.wake.notified()).await),
-                Err(error) => {
-                    tracing::error!(endpoint = %endpoint.name, %error, "cannot use the notification outbox");
-                    // The message may have been sent, and would be sent again by every attempt.
-                    tokio::time::sleep(Duration::from_secs(ENDPOINT_BACKOFF_SECONDS_MAX)).await;
-                }
-            }
-        }
-    }
-
-    /// Attempts the next due message, and returns whether there was one.
-    async fn attempt(&self, route: &Route, last_tenant: &mut String) -> database::Result<bool> {
-        let name = route.sender.endpoint.name.clone();
-        let (endpoint, after, is_live) = (name.clone(), last_tenant.clone(), self.is_live());
-        let next = self.outbox.with(move |queue| {
-            queue.expire(&endpoint, now())?;
-            let is_paused = queue.health(&endpoint)?.paused_until > now();
-            if is_paused { Ok(None) } else { queue.next(&endpoint, &after, is_live, now()) }
-        });
-        let Some(notice) = next.await? else { return Ok(false) };
-        last_tenant.clone_from(&notice.tenant);
-        let result = route.sender.send(&notice, &self.console).await;
-        if let Err(failure) = &result {
-            tracing::warn!(endpoint = %name, id = %notice.id, error = %failure.error, "a notification failed; it will be retried");
-        }
-        let record = self.outbox.with(move |queue| match result {
-            Ok(()) => queue.delivered(&name, &notice, now()),
-            Err(failure) => queue.failed(&name, &notice, failure, now()),
-        });
-        record.await.map(|()| true)
-    }
-
     /// The endpoints of one tenant, with only that tenant's counts, or all endpoints.
     pub(crate) async fn status(&self, tenant: Option<&str>) -> database::Result<Vec<EndpointStatus>> {
         let mut list = Vec::new();
@@ -265,7 +227,7 @@ impl Notifier {
         }
         let (time, actor, tenant) = (now(), Some(actor.to_owned()), tenant.unwrap_or_default().to_owned());
         let notice = Notice { id: format!("msg_test_{}", time.0), time, actor, tenant, ..Notice::default() };
-        route.sender.send(&notice, &self.console).await.map_err(|failure| TestError::Failed(failure.error))?;
+        route.sender.send(&notice, &self.console).await.map_err(|outage| TestError::Failed(outage.message))?;
         let name = name.to_owned();
         if let Err(error) = self.outbox.with(move |queue| queue.retry_now(&name)).await {
             tracing::error!(%error, "cannot use the notification outbox");

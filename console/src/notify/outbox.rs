@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use assent_calls::{CallState, CallTracker};
 use assent_ledger::entry::EntryView;
@@ -11,9 +12,7 @@ use rusqlite::{Connection, OptionalExtension};
 use serde::{Deserialize, Serialize};
 
 use super::config::Endpoint;
-use super::limits::{DROPPED_INTERVAL_MICROS, ENDPOINT_BACKOFF_SECONDS_MAX, MESSAGE_BACKOFF_SECONDS_MAX, RETRY_MICROS};
-use super::sender::Failure;
-use crate::feed::body::Body;
+use super::limits::{DROPPED_INTERVAL_MICROS, MESSAGE_BACKOFF_SECONDS_MAX, RETRY_MICROS};
 use crate::feed::database::{self, Result, blocking, meta, set_meta, signed, unsigned};
 use crate::feed::notice::{Notice, NoticeReader, NoticeType};
 use crate::feed::{Mark, SECOND};
@@ -139,7 +138,7 @@ impl Queue<'_> {
         let added: Vec<(String, Time)> = meta(self.0, ENDPOINTS)?.unwrap_or_default();
         for record in records {
             let Ok(entry) = EntryView::parse(&record.leaf) else { continue };
-            if let Some(notice) = reader.read(&entry, Body(entry.body_value().ok().as_ref()), &record.leaf_hash) {
+            if let Some(notice) = reader.read(&entry, &record.leaf_hash) {
                 for (endpoint, (_, added)) in endpoints.iter().zip(&added) {
                     if endpoint.serves(&notice.tenant)
                         && endpoint.events.contains(&notice.kind)
@@ -242,20 +241,21 @@ impl Queue<'_> {
         self.resume(endpoint)
     }
 
-    /// Records a failed attempt. The endpoint pauses, so that a long queue does not hammer it, and the message pauses
-    /// longer, so that one rejected message does not block the others.
-    pub(super) fn failed(&self, endpoint: &str, notice: &Notice, failure: Failure, now: Time) -> Result<()> {
+    /// Delays a message that failed by longer than its endpoint pauses, so that one rejected message does not block the others.
+    pub(super) fn postpone(&self, endpoint: &str, notice: &Notice, now: Time) -> Result<()> {
         self.0.execute(
             "UPDATE messages SET attempts = attempts + 1, due = ? + ? * min(2 << min(attempts, 16), ?) WHERE endpoint = ? AND id = ?",
             (signed(now.0), signed(SECOND), signed(MESSAGE_BACKOFF_SECONDS_MAX), endpoint, &notice.id),
         )?;
-        let failures = self.health(endpoint)?.failures;
-        let backoff = (1 << failures.min(16)).min(ENDPOINT_BACKOFF_SECONDS_MAX);
-        let seconds = backoff.max(failure.retry_after.unwrap_or_default().as_secs());
+        Ok(())
+    }
+
+    /// Pauses an endpoint after a failure, so that a long queue does not hammer it.
+    pub(super) fn pause(&self, endpoint: &str, error: String, pause: Duration, now: Time) -> Result<()> {
         let health = Health {
-            failures: failures.saturating_add(1),
-            paused_until: Time(now.0 + seconds * SECOND),
-            last_failure: Some((now, failure.error)),
+            failures: self.health(endpoint)?.failures.saturating_add(1),
+            paused_until: Time(now.0 + pause.as_secs() * SECOND),
+            last_failure: Some((now, error)),
         };
         set_meta(self.0, &health_key(endpoint), &health)
     }

@@ -122,6 +122,10 @@ async fn each_endpoint_gets_its_tenants_events_whatever_the_others_do() {
     assert!(status.text.contains("redirects are not followed") && !status.text.contains("theirs"), "{}", status.text);
     let scrape = Reply::to(admin.http.get(format!("http://{metrics}/metrics"))).await.text;
     assert!(scrape.contains("assent_console_notifications_failing{endpoint=\"moved\"} 1\n"), "{scrape}");
+    for series in ["delivered_total", "dropped_total", "pending"] {
+        assert!(scrape.contains(&format!("\nassent_console_notifications_{series}{{endpoint=\"hook\"}} ")), "{scrape}");
+    }
+    assert!(scrape.contains("\nassent_console_notifier_live 1\n"), "{scrape}");
     let test =
         async |browser: &Browser, name| browser.post(&format!("/api/notifications/{name}/test"), json!({})).await;
     assert_eq!((test(&admin, "theirs").await.status, test(&admin, "moved").await.status), (404, 403));

@@ -75,6 +75,10 @@ pub struct ApprovalRequest {
     pub required: u32,
     /// The roles that they must have.
     pub roles: Vec<String>,
+    /// The subject that made the call.
+    pub subject: String,
+    /// The tool.
+    pub tool: String,
 }
 
 /// The body of a vote.
@@ -156,6 +160,10 @@ pub struct Control {
     pub to: String,
     /// Whether that mode is only observed.
     pub shadow: bool,
+    /// The cause of that mode, such as `person` or `behaviour`.
+    pub trigger: String,
+    /// The behaviour rule that caused it.
+    pub rule: String,
     /// The revoked lease.
     pub lease: String,
     /// The position of the erased payload's entry.

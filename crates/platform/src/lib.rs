@@ -1,13 +1,18 @@
-//! The I/O that Assent's programs share: the HTTP client (feature `http`), atomic file writes, backoff, and operating system calls.
+//! The I/O that Assent's programs share: the HTTP client and the delivery loop (feature `http`), the response to a Prometheus scrape
+//! (`metrics`), atomic file writes, backoff, and operating system calls.
 //!
 //! The functions at the root differ between Linux and other Unix systems. Each tries Linux's way first (`linux`) and falls back at run time to
 //! one that needs only POSIX and `ps` (`portable`). The tests run both on Linux.
 
 pub mod backoff;
+#[cfg(feature = "http")]
+pub mod delivery;
 pub mod files;
 #[cfg(feature = "http")]
 pub mod http;
 mod linux;
+#[cfg(feature = "metrics")]
+pub mod metrics;
 mod portable;
 pub mod process_group;
 

@@ -4,9 +4,12 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use assent_ledger::entry::EntryView;
 use assent_ledger::hash::leaf_hash;
+use assent_ledger::ids::{TenantId, Time};
 use assent_platform::backoff::Backoff;
 use assent_proto::v1;
+use serde::{Deserialize, Serialize};
 use tonic::metadata::MetadataValue;
 use tonic::{Response, Status, Streaming};
 
@@ -43,19 +46,52 @@ pub struct Entries {
     ahead: Option<v1::EntryRecord>,
 }
 
-/// What a node has in the place of an entry that was read earlier.
+/// The last entry that a follower has processed. A restored ledger reuses positions, so the position alone does not identify it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 #[non_exhaustive]
-pub enum Resumption {
-    /// The same entry. These are the entries after it.
-    Continues(Entries),
-    /// The entry has expired. These are the remaining entries after it.
-    Expired(Entries),
-    /// Nothing from there on: the node is behind, or the ledger was restored from an older copy.
-    Absent,
-    /// Only later entries: the selection or the credential excludes the one at that position.
-    Omitted,
-    /// Another entry: the ledger was restored from an older copy, or is a different one.
-    Changed,
+pub struct Mark {
+    /// Its position.
+    pub seq: u64,
+    /// Its time.
+    pub time: Time,
+    /// Its hexadecimal leaf hash, which covers the origin and, through the chain, all earlier entries.
+    pub leaf_hash: String,
+}
+
+impl Mark {
+    /// A mark that was stored in another form.
+    pub const fn new(seq: u64, time: Time, leaf_hash: String) -> Mark {
+        Mark { seq, time, leaf_hash }
+    }
+
+    /// The mark of the entry that was parsed from `leaf`.
+    pub fn of(entry: &EntryView<'_>, leaf: &[u8]) -> Mark {
+        Mark::new(entry.seq.0, entry.time, leaf_hash(leaf).to_string())
+    }
+
+    /// A listing of the system tenant's entries that are newer than this one.
+    pub fn later_system_entries(&self) -> v1::EntriesRequest {
+        let from_time = Time(self.time.0.saturating_add(1)).to_string();
+        v1::EntriesRequest { tenant: TenantId::system().to_string(), from_time, ..Default::default() }
+    }
+}
+
+/// The reason why a listing cannot continue after a [`Mark`].
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum ResumeError {
+    /// A request failed.
+    #[error(transparent)]
+    Client(#[from] ClientError),
+    /// The node has no entry at or after this position, and nothing proves that it never will.
+    #[error(
+        "the node does not have entry {0}, which was read: it is behind, or the ledger was restored from an older copy"
+    )]
+    Behind(u64),
+    /// The marked entry is not in the ledger.
+    #[error("the ledger is a different one, or was restored from an older copy")]
+    HistoryChanged(Mark),
 }
 
 enum State {
@@ -104,25 +140,34 @@ impl Client {
         self.entries(v1::EntriesRequest { limit: 1, ..request }, deadline).await?.next().await
     }
 
-    /// Resumes a listing after the entry with this position and hexadecimal leaf hash. That entry is read again, to check that the ledger
-    /// still has the same history: the request's filters must admit it, and it counts towards the limit.
+    /// Resumes a listing after a stored mark; without one, it starts as requested. The marked entry is read again, to check that the
+    /// ledger still has the same history, and counts towards the limit. It may have expired. The listing ends at the newest entry, and
+    /// [`Entries::follow`] continues it.
     pub async fn entries_after(
         &self,
-        (seq, hash): (u64, &str),
+        mark: Option<&Mark>,
         request: v1::EntriesRequest,
         deadline: Deadline,
-    ) -> Result<Resumption, ClientError> {
-        let mut entries =
-            self.entries(v1::EntriesRequest { from_seq: seq, follow: false, ..request }, deadline).await?;
-        Ok(match entries.next().await? {
-            Some(first) if leaf_hash(&first.leaf).to_string() == hash => Resumption::Continues(entries),
-            Some(first) if first.seq <= seq => Resumption::Changed,
-            ahead if self.has_expired(seq, hash, Deadline::after(entries.resume_timeout)).await? => {
-                Resumption::Expired(Entries { ahead, ..entries })
+    ) -> Result<Entries, ResumeError> {
+        let from_seq = mark.map_or(request.from_seq, |mark| mark.seq);
+        let mut entries = self.entries(v1::EntriesRequest { from_seq, follow: false, ..request }, deadline).await?;
+        let Some(mark) = mark else { return Ok(entries) };
+        let timeout = entries.resume_timeout;
+        let is_changed = match entries.next().await? {
+            Some(first) if leaf_hash(&first.leaf).to_string() == mark.leaf_hash => return Ok(entries),
+            Some(first) if first.seq <= mark.seq => true,
+            ahead if self.has_expired(mark.seq, &mark.leaf_hash, Deadline::after(timeout)).await? => {
+                entries.rest.from_seq = entries.rest.from_seq.max(mark.seq.saturating_add(1));
+                return Ok(Entries { ahead, ..entries });
             }
-            Some(_) => Resumption::Omitted,
-            None => Resumption::Absent,
-        })
+            Some(_) => true,
+            // Times never decrease along a ledger, so a newer entry at or before the marked position proves another history.
+            None => {
+                let newer = self.first_entry(mark.later_system_entries(), Deadline::after(timeout)).await;
+                matches!(newer, Ok(Some(newer)) if newer.seq <= mark.seq)
+            }
+        };
+        Err(if is_changed { ResumeError::HistoryChanged(mark.clone()) } else { ResumeError::Behind(mark.seq) })
     }
 }
 

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use assent_ledger::hash::leaf_hash;
-use assent_sdk::{Client, ClientError, Deadline, Resumption, v1};
+use assent_ledger::ids::Time;
+use assent_sdk::{Client, ClientError, Deadline, Mark, ResumeError, v1};
 use tonic::{Code, Status};
 
 use crate::double::{Double, Pki, failure};
@@ -77,11 +78,12 @@ async fn a_listing_never_continues_in_another_history() {
 async fn a_stored_position_resumes_only_in_the_same_history() {
     let (_pki, double, client) = cutting([]).await;
     let hash = leaf_hash(&double.state.lock().unwrap().ledger().leaves[2]).to_string();
-    let resume = || client.entries_after((2, &hash), v1::EntriesRequest { limit: 3, ..Default::default() }, soon());
-    let Resumption::Continues(entries) = resume().await.unwrap() else { panic!("the history is the same") };
+    let mark = Mark::new(2, Time(0), hash);
+    let resume = || client.entries_after(Some(&mark), v1::EntriesRequest { limit: 3, ..Default::default() }, soon());
+    let entries = resume().await.unwrap();
     assert_eq!(Vec::from_iter(entries.collect().await.unwrap().iter().map(|record| record.seq)), [3, 4]);
     double.state.lock().unwrap().ledger().leaves[2].push(b' ');
-    assert!(matches!(resume().await.unwrap(), Resumption::Changed));
+    assert!(matches!(resume().await, Err(ResumeError::HistoryChanged(_))));
 }
 
 #[tokio::test]

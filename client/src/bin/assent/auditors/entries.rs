@@ -9,7 +9,6 @@ use assent_time::{ParseError, with_readable_times};
 use clap::Args;
 use serde_json::{Value, json};
 
-use crate::auditors::feed::known_types;
 use crate::connection::context::Context;
 use crate::getting_started::calls::verdict_text;
 use crate::terminal::clock;
@@ -104,23 +103,8 @@ impl Listing {
         let EntriesArgs { from: from_seq, limit, tenant, run: run_id, kind: r#type, tool, follow, .. } = args;
         let (from_time, until_time) = (args.since, args.until);
         let verdict = args.verdict.map_or(v1::Verdict::Unspecified, VerdictArg::wire).into();
-        if args.newest_first {
-            let before_seq = args.before.unwrap_or_default();
-            let request = v1::NewestEntriesRequest {
-                before_seq,
-                from_seq,
-                limit,
-                tenant,
-                run_id,
-                r#type,
-                verdict,
-                tool,
-                from_time,
-                until_time,
-            };
-            return client.newest_entries(request, context.deadline()).await.map(Listing::NewestFirst);
-        }
-        let request = v1::EntriesRequest {
+        let mut reader = client.reader(&tenant, context.deadline());
+        reader.filter = v1::EntriesRequest {
             from_seq,
             limit,
             tenant,
@@ -132,7 +116,10 @@ impl Listing {
             from_time,
             until_time,
         };
-        client.entries(request, context.deadline()).await.map(Listing::OldestFirst)
+        match args.newest_first {
+            true => reader.newest_first(args.before.unwrap_or_default()).await.map(Listing::NewestFirst),
+            false => reader.entries().await.map(Listing::OldestFirst),
+        }
     }
 
     const fn omits_expired(&self) -> bool {
@@ -177,10 +164,10 @@ pub async fn list(context: &Context, args: EntriesArgs) -> Result<(), CliError> 
 /// The likely cause of an empty listing. An unknown type is no error, because a newer node may have it.
 fn note_if_empty(args: &EntriesArgs) -> Option<String> {
     let kind = &args.kind;
-    if !kind.is_empty() && !known_types().any(|known| known == kind) {
+    if !kind.is_empty() && !assent_calls::kind::ALL.iter().copied().any(|known| known == kind) {
         let lower = kind.to_lowercase();
         let similar: Vec<&str> =
-            known_types().filter(|known| known.contains(&lower) || lower.contains(known)).collect();
+            assent_calls::kind::ALL.iter().copied().filter(|known| known.contains(&lower) || lower.contains(known)).collect();
         let hint = if similar.is_empty() { String::new() } else { format!("; did you mean {}?", similar.join(", ")) };
         return Some(format!("note: --type {kind:?} is not an entry type of this release{hint}"));
     }
@@ -189,10 +176,8 @@ fn note_if_empty(args: &EntriesArgs) -> Option<String> {
 }
 
 pub async fn show(context: &Context, args: ShowArgs) -> Result<(), CliError> {
-    let client = context.client()?;
-    let request = v1::EntriesRequest { from_seq: args.seq, ..Default::default() };
-    let record = client.first_entry(request, context.deadline()).await?.filter(|record| record.seq == args.seq);
-    let Some(record) = record else {
+    let record = context.client()?.reader("", context.deadline()).starting_at(args.seq).first().await?;
+    let Some(record) = record.filter(|record| record.seq == args.seq) else {
         return Err(CliError::Failed(format!(
             "there is no entry {} that this credential may read, or it has expired",
             args.seq

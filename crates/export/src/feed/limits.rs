@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use assent_platform::backoff::Backoff;
+
 /// Entries that are read with one request.
 pub const PAGE_ENTRIES: u64 = 512;
 /// Bytes of events in one delivery, unless a single event is larger. Older Splunk releases accept 1,000,000 bytes per request.
@@ -22,14 +24,10 @@ pub const POLL_INTERVAL: Duration = Duration::from_millis(500);
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long Splunk may take to acknowledge a delivery before it is sent again.
 pub const ACK_TIMEOUT: Duration = Duration::from_secs(300);
-/// The first pause after a failure. It doubles up to [`BACKOFF_MAX`].
-pub const BACKOFF_FIRST: Duration = Duration::from_millis(250);
-/// The longest pause after a failure, unless the receiver requests a longer one.
-pub const BACKOFF_MAX: Duration = Duration::from_secs(30);
-/// The longest `Retry-After` that is honoured.
-pub const RETRY_AFTER_MAX: Duration = Duration::from_secs(3600);
-/// How long a blocked write may delay the exit after a signal.
-pub const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The first pause between requests for an acknowledgement, and the step by which it grows.
+pub const ACK_INTERVAL: Duration = Duration::from_millis(250);
+/// The pauses after failures, unless the receiver requests longer ones.
+pub const BACKOFF: Backoff = Backoff::new(Duration::from_millis(250), Duration::from_secs(30));
 
 /// Concurrent connections to the metrics endpoint.
 pub const SCRAPES_MAX: usize = 16;

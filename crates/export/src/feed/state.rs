@@ -1,14 +1,14 @@
 //! The state directory: the stored position, the list of rejected events, and the lock that admits one process.
 
 use std::fs::{self, File, TryLockError};
-use std::io::{self, ErrorKind, Write};
+use std::io::{ErrorKind, Write};
 use std::path::PathBuf;
 
+use assent_platform::files::{AtomicFile, ORDINARY};
 use serde_json::Value;
 
-use super::lines;
 use super::position::{Position, Scope};
-use crate::terminal::output::CliError;
+use super::{FeedError, lines};
 
 const POSITION: &str = "position.json";
 const REJECTED: &str = "rejected.jsonl";
@@ -16,77 +16,59 @@ const REJECTED: &str = "rejected.jsonl";
 /// An open, locked state directory.
 pub struct State {
     path: PathBuf,
-    directory: File,
     /// Held until the process exits. NFS grants an exclusive lock only on a file that is open for writing.
     _lock: File,
 }
 
 impl State {
     /// Creates the directory if necessary, and locks it.
-    pub fn open(path: PathBuf) -> Result<State, CliError> {
-        let failed = |error: io::Error| CliError::Failed(format!("cannot use {} for --state: {error}", path.display()));
-        let directory = fs::create_dir_all(&path).and_then(|()| File::open(&path)).map_err(failed)?;
-        let lock = File::create(path.join("lock")).map_err(failed)?;
+    pub fn open(path: PathBuf) -> Result<State, FeedError> {
+        let failed = |error| FeedError::Io(format!("use {} for --state", path.display()), error);
+        let lock = fs::create_dir_all(&path).and_then(|()| File::create(path.join("lock"))).map_err(failed)?;
         match lock.try_lock() {
-            Ok(()) => Ok(State { path, directory, _lock: lock }),
+            Ok(()) => Ok(State { path, _lock: lock }),
             Err(TryLockError::Error(error)) => Err(failed(error)),
-            Err(TryLockError::WouldBlock) => Err(CliError::Failed(format!(
-                "another feed is using {}; give each feed a separate --state directory",
-                path.display()
-            ))),
+            Err(TryLockError::WouldBlock) => Err(FeedError::Locked(path)),
         }
     }
 
     /// The stored position, which must belong to `scope`; `None` for a new feed.
-    pub fn load(&self, scope: &Scope) -> Result<Option<Position>, CliError> {
+    pub fn load(&self, scope: &Scope) -> Result<Option<Position>, FeedError> {
         let path = self.path.join(POSITION);
         let bytes = match fs::read(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-            read => read.map_err(|error| CliError::Failed(format!("cannot read {}: {error}", path.display())))?,
+            read => read.map_err(|error| FeedError::Io(format!("read {}", path.display()), error))?,
         };
-        let position: Position = serde_json::from_slice(&bytes).map_err(|error| {
-            CliError::Failed(format!(
-                "{} is not a feed position ({error}); delete it, and give --from with the last position that the receiver has",
-                path.display()
-            ))
-        })?;
+        let position: Position = serde_json::from_slice(&bytes).map_err(|error| FeedError::Position(path, error))?;
         if position.scope != *scope {
-            return Err(CliError::Usage(format!(
-                "{} belongs to a feed with {}; give these flags, or use another --state directory",
-                self.path.display(),
-                position.scope
-            )));
+            return Err(FeedError::OtherScope(self.path.clone(), position.scope));
         }
         Ok(Some(position))
     }
 
     /// Replaces the position atomically. A crash leaves the old one, so the last delivery is repeated.
-    pub fn save(&self, position: &Position) -> Result<(), CliError> {
-        let (path, temporary) = (self.path.join(POSITION), self.path.join("position.tmp"));
-        let write = || {
-            let mut file = File::create(&temporary)?;
+    pub fn save(&self, position: &Position) -> Result<(), FeedError> {
+        let path = self.path.join(POSITION);
+        let written = AtomicFile::with_temporary(&path, path.with_extension("tmp"), ORDINARY).and_then(|mut file| {
             file.write_all(&serde_json::to_vec_pretty(position)?)?;
-            file.sync_all()?;
-            fs::rename(&temporary, &path)?;
-            self.directory.sync_all()
-        };
-        write().map_err(|error| CliError::Failed(format!("cannot write {}: {error}", path.display())))
+            file.commit()
+        });
+        written.map_err(|error| FeedError::Io(format!("write {}", path.display()), error))
     }
 
     /// Durably appends a line to the list of rejected events, and returns the list's path.
-    pub fn record_rejection(&self, rejection: &Value) -> Result<PathBuf, CliError> {
+    pub fn record_rejection(&self, rejection: &Value) -> Result<PathBuf, FeedError> {
         let path = self.path.join(REJECTED);
-        match lines::append(&path, &format!("{rejection}\n")) {
-            Ok(()) => Ok(path),
-            Err(error) => Err(CliError::Failed(format!("cannot write {}: {error}", path.display()))),
-        }
+        let failed = |error| FeedError::Io(format!("write {}", path.display()), error);
+        lines::append(&path, &format!("{rejection}\n")).map_err(failed)?;
+        Ok(path)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::auditors::feed::position::{Cursor, Start};
+    use crate::feed::position::{Cursor, Start};
 
     #[test]
     fn a_position_is_for_one_process_and_one_scope_and_damage_is_an_error() {
@@ -104,5 +86,19 @@ mod tests {
         assert!(state.load(&Scope::default()).unwrap_err().to_string().contains("a feed with --tenant acme;"));
         fs::write(path.join(POSITION), "").unwrap();
         assert!(state.load(&scope).unwrap_err().to_string().contains("is not a feed position"));
+    }
+
+    #[test]
+    fn a_position_of_release_0_1_loads_and_is_written_back_unchanged() {
+        let stored = serde_json::json!({
+            "origin": "ledger.example", "scope": {"tenant": null, "types": [], "excluded_types": []},
+            "start": {"seq": 0, "time": null},
+            "cursor": {"last_entry": {"seq": 9, "time": 1_795_197_600_012_456u64, "leaf_hash": "ab"}, "last_event_seq": 8},
+        });
+        let directory = tempfile::tempdir().unwrap();
+        let (state, path) = (State::open(directory.path().to_owned()).unwrap(), directory.path().join(POSITION));
+        fs::write(&path, stored.to_string()).unwrap();
+        state.save(&state.load(&Scope::default()).unwrap().unwrap()).unwrap();
+        assert_eq!(serde_json::from_slice::<Value>(&fs::read(path).unwrap()).unwrap(), stored);
     }
 }

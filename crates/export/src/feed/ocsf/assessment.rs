@@ -1,6 +1,6 @@
 //! The security meaning of an entry: what Assent did, whether the activity succeeded, and how severe it is.
 
-use assent_calls::kind;
+use assent_calls::{Body, kind};
 use serde_json::Value;
 
 use super::kinds::Severity;
@@ -65,15 +65,16 @@ pub struct Assessment {
 }
 
 impl Assessment {
-    /// Assesses the body of an entry whose type has the severity `usual`.
-    pub fn of(kind: &str, usual: Severity, body: &Value) -> Assessment {
+    /// Assesses an entry whose type has the severity `usual`. `body` has the fields of the types that do not affect calls.
+    pub fn of(kind: &str, usual: Severity, typed: &Body, body: &Value) -> Assessment {
         let text = |field: &str| body.get(field).and_then(Value::as_str).unwrap_or_default();
-        let control = control(kind, body);
+        let control = control(kind, typed, body);
         let has_failed_locks = kind == kind::STORAGE_CHECKED && text("write_once") == "failed";
-        let status = match (kind, text("status"), control) {
-            (_, _, Control::Blocked | Control::Ignored) | (kind::OUTCOME, "failure", _) => Status::Failure,
-            (kind::OUTCOME, "success", _) => Status::Success,
-            (kind::OUTCOME, ..) | (kind::DECISION, _, Control::Held) => Status::Unknown,
+        let status = match (typed, control) {
+            (_, Control::Blocked | Control::Ignored) => Status::Failure,
+            (Body::Outcome(outcome), _) if outcome.status == "failure" => Status::Failure,
+            (Body::Outcome(outcome), _) if outcome.status == "success" => Status::Success,
+            (Body::Outcome(_), _) | (Body::Decision(..), Control::Held) => Status::Unknown,
             _ if has_failed_locks => Status::Failure,
             _ => Status::Success,
         };
@@ -89,34 +90,33 @@ impl Assessment {
     }
 }
 
-fn control(kind: &str, body: &Value) -> Control {
-    let text = |field: &str| body.get(field).and_then(Value::as_str).unwrap_or_default();
-    let flag = |field: &str| body.get(field) == Some(&Value::Bool(true));
-    let verdict = text("verdict");
-    let enforced = body.get("effective").and_then(Value::as_str).unwrap_or(verdict);
-    match (kind, enforced) {
-        (kind::VOTE, _) => match (flag("counted"), text("status")) {
+fn control(kind: &str, typed: &Body, body: &Value) -> Control {
+    let text = |field: &str| body.get(field).and_then(Value::as_str);
+    let verdict = text("verdict").unwrap_or_default();
+    let quarantines = body.get("quarantined") == Some(&Value::Bool(true)) || text("op") == Some("quarantine");
+    match (typed, text("effective").unwrap_or(verdict)) {
+        (Body::Vote(vote), _) => match (vote.counted, vote.status.as_str()) {
             (false, _) => Control::Ignored,
             (true, "used") => Control::Approved,
             (true, "pending") => Control::Held,
             (true, _) => Control::Rejected,
         },
-        (kind::APPROVAL_REQUESTED, _) | (_, "escalate") => Control::Held,
-        (kind::APPROVAL_EXPIRED | kind::APPROVAL_VOID, _) => Control::Rejected,
-        (kind::KILL_SWITCH_SET, _) if flag("engaged") => Control::Restricted,
-        (kind::KILL_SWITCH_SET, _) => Control::Released,
-        (kind::RUN_MODE, _) if flag("shadow") => Control::Detected,
-        (kind::RUN_MODE, _) => match text("to") {
+        (Body::ApprovalRequested(_), _) | (_, "escalate") => Control::Held,
+        (Body::ApprovalExpired(_) | Body::ApprovalVoid(_), _) => Control::Rejected,
+        (Body::Control(switch), _) if kind == kind::KILL_SWITCH_SET && switch.engaged => Control::Restricted,
+        (Body::Control(_), _) if kind == kind::KILL_SWITCH_SET => Control::Released,
+        (Body::Control(mode), _) if kind == kind::RUN_MODE => match mode.to.as_str() {
+            _ if mode.shadow => Control::Detected,
             "quarantined" => Control::Quarantined,
             "normal" => Control::Released,
             _ => Control::Restricted,
         },
         (_, "deny") => Control::Blocked,
         (_, "compute") => Control::Replaced,
-        (kind::OUTCOME, _) => Control::Logged,
-        (kind::MEMORY_ACCESS, "allow") if flag("quarantined") || text("op") == "quarantine" => Control::Quarantined,
+        (Body::Outcome(_), _) => Control::Logged,
+        (_, "allow") if kind == kind::MEMORY_ACCESS && quarantines => Control::Quarantined,
         (_, "allow") if verdict != "allow" => Control::Detected,
-        (_, "allow") if body.pointer("/effects/approved_by").is_some() => Control::Approved,
+        (Body::Decision(decision, _), "allow") if decision.effects.approved_by.is_some() => Control::Approved,
         (_, "allow") => Control::Allowed,
         _ => Control::Logged,
     }

@@ -7,13 +7,12 @@ pub mod tests;
 
 use assent_calls::{Body, kind};
 use assent_ledger::entry::{EntryView, PayloadView};
+use assent_sdk::Mark;
 use serde_json::{Value, json};
 
-use super::position::Mark;
-use crate::getting_started::calls::code_name;
 use assessment::Assessment;
+pub use kinds::Severity;
 use kinds::{Activity, Kind};
-pub use kinds::{Severity, known_types};
 
 const SCHEMA_VERSION: &str = "1.8.0";
 const API_ACTIVITY: u32 = 6003;
@@ -42,13 +41,16 @@ impl Event {
         mark: Mark,
         previous_seq: Option<u64>,
         contents: &[Content],
+        code_name: &dyn Fn(u16) -> String,
     ) -> Result<Event, serde_json::Error> {
         let mut body: Value = serde_json::from_str(entry.body)?;
         if let Some(fields) = body.as_object_mut() {
             fields.retain(|name, _| !WITHHELD_FIELDS.contains(&name.as_str()));
         }
-        let kind = Kind::of(entry.kind);
-        let assessment = Assessment::of(entry.kind, kind.severity, &body);
+        let (kind, typed) = (Kind::of(entry.kind), Body::of(entry).unwrap_or(Body::Other));
+        let assessment = Assessment::of(entry.kind, kind.severity, &typed, &body);
+        // The call that the entry belongs to, or the decision that caused it.
+        let correlation = typed.call_id(entry).or(text(&body, "/decision"));
         let payloads = entry.payloads().enumerate().map(|(index, found)| payload(&found, contents.get(index)));
         let payloads: Vec<Value> = payloads.collect();
         let is_truncated = contents.iter().any(|content| matches!(content, Content::TooLarge));
@@ -58,7 +60,7 @@ impl Event {
                 "product": {"name": "Assent", "vendor_name": "Assent", "version": env!("CARGO_PKG_VERSION")},
                 "uid": mark.leaf_hash, "original_event_uid": entry.event_id, "sequence": entry.seq.0,
                 "log_name": entry.origin, "tenant_uid": entry.tenant, "event_code": entry.kind,
-                "correlation_uid": correlation(entry, &body), "original_time": entry.time.to_string(),
+                "correlation_uid": correlation, "original_time": entry.time.to_string(),
                 "is_truncated": is_truncated.then_some(true),
             },
             "unmapped": {
@@ -66,8 +68,12 @@ impl Event {
                 "tprev": entry.tprev.to_string(), "trace_id": entry.trace_id, "payloads": payloads,
             },
         });
-        let parts =
-            [classification(entry, &kind, &body), parties(entry, &kind, &body), control(&assessment, &body), position];
+        let parts = [
+            classification(entry, &kind, &typed, &body),
+            parties(entry, &kind, &body),
+            control(&assessment, &body, code_name),
+            position,
+        ];
         let fields =
             parts.into_iter().filter_map(|part| if let Value::Object(part) = part { Some(part) } else { None });
         let mut value = Value::Object(fields.flatten().collect());
@@ -109,18 +115,16 @@ impl Event {
 }
 
 /// The class, the activity and a summary.
-fn classification(entry: &EntryView<'_>, kind: &Kind, body: &Value) -> Value {
+fn classification(entry: &EntryView<'_>, kind: &Kind, typed: &Body, body: &Value) -> Value {
     let activity = match (entry.kind, text(body, "/op")) {
         (kind::MEMORY_ACCESS, Some("read" | "query" | "release")) => Activity::Read,
         (kind::MEMORY_ACCESS, Some("forget")) => Activity::Delete,
         _ => kind.activity,
     };
     let (id, name) = activity.id_and_name();
-    let summary = match entry.kind {
-        kind::OUTCOME if text(body, "/status") == Some("suspended") && text(body, "/verdict") == Some("allow") => {
-            "Tool call suspended"
-        }
-        kind::DECISION if text(body, "/effects/resumes").is_some() => "Tool call resumed",
+    let summary = match typed {
+        Body::Outcome(outcome) if outcome.status == "suspended" && outcome.verdict == "allow" => "Tool call suspended",
+        Body::Decision(_, continuation) if continuation.resumes.is_some() => "Tool call resumed",
         _ => kind.summary,
     };
     let message = text(body, kind.resource.1).map_or(summary.to_owned(), |name| format!("{summary}: {name}"));
@@ -148,7 +152,7 @@ fn parties(entry: &EntryView<'_>, kind: &Kind, body: &Value) -> Value {
 }
 
 /// The attributes of the security-control profile, the status and the severity.
-fn control(assessment: &Assessment, body: &Value) -> Value {
+fn control(assessment: &Assessment, body: &Value, code_name: &dyn Fn(u16) -> String) -> Value {
     let codes = list(body, "/codes").filter_map(|code| u16::try_from(code.as_u64()?).ok());
     let codes: Vec<String> = codes.map(code_name).collect();
     let policy = text(body, "/bundle").or(text(body, "/policy"));
@@ -163,12 +167,6 @@ fn control(assessment: &Assessment, body: &Value) -> Value {
         "policy": {"uid": policy, "name": (!rules.is_empty()).then(|| rules.join(", "))},
         "duration": text(body, "/duration_ms").and_then(|ms| ms.parse::<i64>().ok()),
     })
-}
-
-/// The id of the call that an entry belongs to, or of the decision that caused it.
-fn correlation(entry: &EntryView<'_>, body: &Value) -> Option<String> {
-    let typed = Body::of(entry).ok();
-    typed.as_ref().and_then(|typed| typed.call_id(entry)).or(text(body, "/decision")).map(str::to_owned)
 }
 
 /// Content stays a string: parsing it as JSON would change long numbers and drop duplicate keys.

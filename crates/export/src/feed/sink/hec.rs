@@ -1,11 +1,11 @@
 //! Splunk's HTTP Event Collector (HEC): requests, and the meaning of responses. Pure.
 
+use assent_platform::delivery::Outage;
 use reqwest::Url;
 use serde_json::{Value, json};
 
 use super::response::{Reply, Response};
-use crate::auditors::feed::failure::Outage;
-use crate::auditors::feed::ocsf::Event;
+use crate::feed::ocsf::Event;
 
 /// The header that identifies a sender for indexer acknowledgement.
 pub const CHANNEL_HEADER: &str = "x-splunk-request-channel";
@@ -62,14 +62,15 @@ pub fn is_acknowledged(response: &Response, id: u64) -> Result<bool, Outage> {
     status.filter(|_| response.status == 200).ok_or_else(|| outage(response))
 }
 
+/// Splunk also reports temporary failures with 500.
 fn outage(response: &Response) -> Outage {
-    if matches!(response.status, 408 | 429 | 500..=599) { response.unavailable() } else { response.unexpected() }
+    response.outage(if matches!(response.status, 500..=599) { 503 } else { response.status })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::auditors::feed::ocsf::tests::event;
+    use crate::feed::ocsf::tests::event;
 
     fn response(status: u16, body: &str) -> Response {
         Response::new(status, body.as_bytes(), &[])

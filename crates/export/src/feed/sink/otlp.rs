@@ -1,11 +1,11 @@
 //! OTLP/HTTP logs with JSON encoding: requests, and the meaning of responses. Pure.
 
+use assent_platform::delivery::Outage;
 use reqwest::Url;
 use serde_json::{Value, json};
 
 use super::response::{Reply, Response};
-use crate::auditors::feed::failure::Outage;
-use crate::auditors::feed::ocsf::{Event, Severity};
+use crate::feed::ocsf::{Event, Severity};
 
 /// The URL of the logs endpoint, from a base URL or the full one.
 pub fn logs_url(mut url: Url) -> Url {
@@ -66,15 +66,14 @@ pub fn reply(response: &Response) -> Result<Reply, Outage> {
             }
         }
         400 | 413 => Ok(Reply::Refused(response.reason.clone())),
-        408 | 429 | 502..=504 => Err(response.unavailable()),
-        _ => Err(response.unexpected()),
+        status => Err(response.outage(status)),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::auditors::feed::ocsf::tests::event;
+    use crate::feed::ocsf::tests::event;
 
     #[test]
     fn a_record_has_the_event_and_only_well_formed_ids() {

@@ -1,6 +1,6 @@
 //! Durable appends to a file of lines that another program may rotate.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt};
 use std::path::Path;
@@ -21,8 +21,7 @@ pub fn append(path: &Path, lines: &str) -> io::Result<()> {
         }
         file.write_all(lines.as_bytes())?;
         file.sync_data()?;
-        let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
-        File::open(directory.unwrap_or(Path::new(".")))?.sync_all()?;
+        assent_platform::files::sync_parent(path)?;
         // A file that was rotated during the write may already have been compressed and deleted.
         if fs::metadata(path).is_ok_and(|now| (now.dev(), now.ino()) == (opened.dev(), opened.ino())) {
             return Ok(());

@@ -1,12 +1,11 @@
 //! A receiver's HTTP response, and its meaning for the events that were sent. Pure.
 
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
+use assent_platform::delivery::{Outage, is_temporary};
 use serde_json::Value;
 
-use crate::auditors::feed::failure::{Outage, Peer};
-use crate::auditors::feed::limits::DETAIL_CHARS_MAX;
-use crate::terminal::output::plain;
+use crate::feed::limits::DETAIL_CHARS_MAX;
 
 /// The fields in which OTLP and HEC receivers explain a response.
 const DETAIL_POINTERS: [&str; 4] = ["/partialSuccess/errorMessage", "/message", "/text", "/error"];
@@ -48,30 +47,22 @@ impl Response {
         let mut secrets = secrets.to_vec();
         secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
         let detail = secrets.iter().fold(detail.trim().to_owned(), |text, secret| text.replace(secret, "***"));
-        let detail: String = detail.chars().take(DETAIL_CHARS_MAX).collect();
+        let shown = |c: char| if assent_calls::is_hidden(c) { c.escape_default().to_string() } else { c.to_string() };
+        let detail: String = detail.chars().take(DETAIL_CHARS_MAX).map(shown).collect();
         let separator = if detail.is_empty() { "" } else { ": " };
-        let reason = format!("HTTP {status}{separator}{}", plain(&detail));
+        let reason = format!("HTTP {status}{separator}{detail}");
         Response { status, retry_after: Duration::ZERO, json, reason }
     }
 
-    /// The outage of a receiver that is overloaded or restarting.
-    pub fn unavailable(&self) -> Outage {
-        let message = format!("the receiver is unavailable ({})", self.reason);
-        Outage { retry_after: self.retry_after, ..Outage::transient(Peer::Receiver, message) }
+    /// The outage of a response that any events would get. It is classified like `status`.
+    pub fn outage(&self, status: u16) -> Outage {
+        let advice = if matches!(status, 401 | 403) { "credentials" } else { "URL and configuration" };
+        let message = match is_temporary(status) {
+            true => format!("the receiver is unavailable ({})", self.reason),
+            false => format!("the receiver did not confirm the delivery ({}); check its {advice}", self.reason),
+        };
+        Outage::of(status, self.retry_after, message)
     }
-
-    /// The outage of a response that any events would get.
-    pub fn unexpected(&self) -> Outage {
-        let advice = if matches!(self.status, 401 | 403) { "credentials" } else { "URL and configuration" };
-        let message = format!("the receiver did not confirm the delivery ({}); check its {advice}", self.reason);
-        Outage { retry_after: self.retry_after, ..Outage::misconfiguration(Peer::Receiver, message) }
-    }
-}
-
-/// The pause that a `Retry-After` header requests, in seconds or as a date; zero if it is malformed.
-pub fn retry_after(header: &str, now: SystemTime) -> Duration {
-    let until = || httpdate::parse_http_date(header).ok()?.duration_since(now).ok();
-    header.parse().ok().map(Duration::from_secs).or_else(until).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -85,11 +76,5 @@ mod tests {
         assert_eq!(reason("<p>Bearer s3/cret</p>"), "HTTP 401: <p>Bearer ***</p>");
         assert_eq!(reason(r#"{"headers": ["s3/cret"]}"#), "HTTP 401");
         assert_eq!(reason(&"x".repeat(9999)).len(), "HTTP 401: ".len() + DETAIL_CHARS_MAX);
-    }
-
-    #[test]
-    fn retry_after_is_seconds_or_a_date() {
-        let pause = |header| retry_after(header, SystemTime::UNIX_EPOCH).as_secs();
-        assert_eq!(["120", "Thu, 01 Jan 1970 00:01:30 GMT", "-1", "soon"].map(pause), [120, 90, 0, 0]);
     }
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use assent_ledger::entry::EntryView;
-use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
+use assent_sdk::Mark;
 use serde::{Deserialize, Serialize};
 
 /// The stored position of a feed.
@@ -22,19 +22,24 @@ pub struct Position {
 /// The entries that a feed covers. A position is valid for one scope only: with a wider one, earlier entries would be missing.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct Scope {
     /// `None`: the whole ledger.
     pub tenant: Option<String>,
     /// Patterns of the types to deliver; empty: all types.
     pub types: BTreeSet<String>,
+    /// Patterns of the types to omit.
     pub excluded_types: BTreeSet<String>,
 }
 
 /// The point at which a new feed begins.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct Start {
+    /// The first position.
     pub seq: u64,
+    /// The earliest time.
     pub time: Option<Time>,
 }
 
@@ -46,22 +51,6 @@ pub struct Cursor {
     pub last_entry: Option<Mark>,
     /// The position of the last entry that passed the filter.
     pub last_event_seq: Option<u64>,
-}
-
-/// The identity of an entry. A restored ledger reuses positions, so the position alone does not identify it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Mark {
-    pub seq: u64,
-    pub time: Time,
-    pub leaf_hash: String,
-}
-
-impl Mark {
-    /// The mark of an entry with this leaf hash.
-    pub fn new(entry: &EntryView<'_>, leaf_hash: Hash) -> Mark {
-        Mark { seq: entry.seq.0, time: entry.time, leaf_hash: leaf_hash.to_string() }
-    }
 }
 
 impl Cursor {

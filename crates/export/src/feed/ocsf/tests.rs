@@ -2,11 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use assent_ledger::hash::leaf_hash;
-
 use super::*;
 
-const VECTORS: &str = include_str!("../../../../../../../testdata/vectors/kernel/events.jsonl");
+const VECTORS: &str = include_str!("../../../../../testdata/vectors/kernel/events.jsonl");
 
 /// The event of an entry with this type and body, and a payload for each of the contents.
 pub fn event(kind: &str, body: Value, contents: &[Content]) -> Event {
@@ -27,7 +25,7 @@ pub fn event(kind: &str, body: Value, contents: &[Content]) -> Event {
     leaf.sort_all_objects();
     let leaf = leaf.to_string();
     let entry = EntryView::parse(leaf.as_bytes()).unwrap();
-    Event::new(&entry, Mark::new(&entry, leaf_hash(leaf.as_bytes())), Some(40), contents).unwrap()
+    Event::new(&entry, Mark::of(&entry, leaf.as_bytes()), Some(40), contents, &|code| code.to_string()).unwrap()
 }
 
 fn parsed(event: &Event) -> Value {
@@ -48,7 +46,8 @@ fn every_entry_type_has_a_mapping() {
         samples += &format!("{}\n", event.line());
         types.insert(kind.to_owned());
     }
-    assert_eq!(types, known_types().map(str::to_owned).collect());
+    assert_eq!(types, kind::ALL.iter().map(|&kind| kind.to_owned()).collect());
+    assert!(kind::ALL.iter().all(|kind| Kind::of(kind).summary != Kind::of("").summary));
     let future = event("assent.future", json!({}), &[]);
     assert_eq!((future.text("/api/operation"), &parsed(&future)["type_uid"]), (Some("assent.future"), &json!(600_399)));
     if let Some(path) = std::env::var_os("ASSENT_FEED_SAMPLES") {

@@ -56,11 +56,6 @@ impl Kind {
     }
 }
 
-/// The entry types of this release.
-pub fn known_types() -> impl Iterator<Item = &'static str> {
-    KINDS.iter().map(|row| row.0)
-}
-
 /// No target: the empty pointer selects the whole body, which is not a string.
 const NONE: Resource = ("", "");
 

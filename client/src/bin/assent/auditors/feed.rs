@@ -1,30 +1,25 @@
 //! `assent feed`: delivers the ledger's entries to a SIEM as OCSF events, at least once.
 
-mod failure;
-mod follower;
-mod limits;
-mod lines;
-mod metrics;
-mod ocsf;
-mod position;
-mod sink;
-mod source;
-mod state;
-
+use std::error::Error;
+use std::io::{self, Write};
 use std::path::PathBuf;
+use std::time::Duration;
 
+use assent_calls::kind;
+use assent_export::feed::{self, FeedError, Host, Options, ReceiverFiles, Sink, limits};
 use assent_ledger::ids::Time;
+use assent_sdk::Client;
 use clap::{ArgGroup, Args};
+use rustix::io::Errno;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
 
-pub use self::ocsf::known_types;
 use crate::connection::context::Context;
-use crate::terminal::output::CliError;
-use follower::{Follower, Options};
-use position::{Scope, Start};
-use sink::{ReceiverFiles, Sink};
-use state::State;
+use crate::getting_started::calls::code_name;
+use crate::terminal::output::{CliError, Out, warn};
+
+/// How long a blocked write may delay the exit after a signal.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The entries to deliver, and their destination.
 #[derive(Debug, Args)]
@@ -92,7 +87,7 @@ pub struct FeedArgs {
 
 /// A mistyped pattern would move the position past the entries that it was meant to select.
 fn type_pattern(pattern: &str) -> Result<String, String> {
-    let is_known = known_types().any(|kind| position::matches(pattern, kind));
+    let is_known = kind::ALL.iter().any(|kind| feed::matches(pattern, kind));
     let unknown = || "no entry type matches; examples are dare.policy.decision and 'assent.span.*'".to_owned();
     is_known.then(|| pattern.to_owned()).ok_or_else(unknown)
 }
@@ -101,41 +96,72 @@ fn type_pattern(pattern: &str) -> Result<String, String> {
 pub async fn run(context: &Context, args: FeedArgs) -> Result<(), CliError> {
     let no_tenant = |_| CliError::Usage("give --tenant or --all-tenants".to_owned());
     let tenant = (!args.all_tenants).then(|| context.tenant(args.tenant.unwrap_or_default()).map_err(no_tenant));
-    let scope = Scope {
-        tenant: tenant.transpose()?,
-        types: args.types.into_iter().collect(),
-        excluded_types: args.excluded_types.into_iter().collect(),
-    };
+    let mut options = Options::default();
+    options.scope.tenant = tenant.transpose()?;
+    options.scope.types.extend(args.types);
+    options.scope.excluded_types.extend(args.excluded_types);
+    (options.start.seq, options.start.time) = (args.from, args.since);
+    (options.state, options.metrics, options.timeout) = (args.state, args.metrics, context.deadline().remaining());
+    (options.with_payloads, options.event_bytes_max) = (args.payloads, args.max_event_bytes as usize);
+    (options.skips_rejected, options.once) = (args.skip_rejected, args.once);
     if args.receiver_ca.is_some() && args.otlp.iter().chain(&args.hec).any(|url| url.starts_with("http:")) {
         return Err(CliError::Usage("--receiver-ca needs a URL that starts with https://".to_owned()));
     }
-    let files =
-        ReceiverFiles { token: args.receiver_token_file, headers: args.receiver_headers_file, ca: args.receiver_ca };
+    let mut files = ReceiverFiles::default();
+    (files.token, files.headers, files.ca) = (args.receiver_token_file, args.receiver_headers_file, args.receiver_ca);
     let sink = match (args.file, args.otlp, args.hec) {
         (Some(path), ..) => Sink::File(path),
         (_, Some(url), _) => Sink::otlp(&url, files)?,
         (.., Some(url)) => Sink::hec(&url, files)?,
-        (None, None, None) => Sink::Stdout,
+        (None, None, None) => Sink::Stdout(print),
     };
-    let options = Options {
-        scope,
-        start: Start { seq: args.from, time: args.since },
-        with_payloads: args.payloads,
-        event_bytes_max: args.max_event_bytes as usize,
-        skips_rejected: args.skip_rejected,
-        once: args.once,
-    };
-    let follower = Follower::new(context, options, sink, args.state.map(State::open).transpose()?)?;
     let stop = stop_signal()?;
-    if let Some(address) = &args.metrics {
-        metrics::serve(address, follower.metrics()).await?;
-    }
     tokio::select! {
-        result = follower.run() => result,
+        result = feed::run(context, options, sink) => Ok(result?),
         _ = stop => match args.once {
             true => Err(CliError::Failed("the feed was stopped before it caught up".to_owned())),
             false => Ok(()),
         },
+    }
+}
+
+impl Host for Context {
+    fn connect(&self, tenant: Option<&str>) -> Result<Client, Box<dyn Error>> {
+        tenant.map_or_else(|| self.client(), |tenant| self.reader(tenant)).map_err(|error| match error {
+            // The feed may already have sent events.
+            CliError::Usage(message) => message.into(),
+            error => error.into(),
+        })
+    }
+
+    fn code_name(&self, code: u16) -> String {
+        code_name(code)
+    }
+
+    fn warn(&self, text: &str) {
+        warn(text);
+    }
+}
+
+impl From<FeedError> for CliError {
+    fn from(error: FeedError) -> CliError {
+        match error {
+            FeedError::Setting(_) | FeedError::OtherScope(..) => CliError::Usage(error.to_string()),
+            FeedError::Output(error) => {
+                error.downcast().unwrap_or_else(|error| CliError::Failed(FeedError::Output(error).to_string()))
+            }
+            error => CliError::Failed(error.to_string()),
+        }
+    }
+}
+
+fn print(lines: &str) -> io::Result<()> {
+    Out::new(true).line(lines).map_err(io::Error::other)?;
+    io::stdout().flush()?;
+    // Standard output may be a file. Pipes and terminals cannot be synced, and report that with various errors.
+    match rustix::fs::fsync(io::stdout()) {
+        Err(error @ (Errno::IO | Errno::NOSPC | Errno::DQUOT)) => Err(error.into()),
+        _ => Ok(()),
     }
 }
 
@@ -151,7 +177,7 @@ fn stop_signal() -> Result<oneshot::Receiver<()>, CliError> {
         }
         let _ = stop.send(());
         // A write to a full pipe never returns.
-        tokio::time::sleep(limits::EXIT_TIMEOUT).await;
+        tokio::time::sleep(EXIT_TIMEOUT).await;
         std::process::exit(1);
     });
     Ok(stopped)
