@@ -1,7 +1,7 @@
 //! Routes that search the index: calls, their counts, runs and timelines.
 
 use assent_ledger::entry::EntryView;
-use assent_sdk::v1::EntriesRequest;
+
 use axum::Router;
 use axum::routing::get;
 use futures::{StreamExt, TryStreamExt};
@@ -50,8 +50,7 @@ async fn call(search: Search, Path(seq): Path<u64>) -> ApiResult<Value> {
 
 /// An entry, read with the person's own credential; `None` if the node has not applied it yet.
 async fn entry(search: &Search, tenant: &str, seq: u64) -> Result<Option<Value>, ApiError> {
-    let request = EntriesRequest { from_seq: seq, tenant: tenant.to_owned(), ..EntriesRequest::default() };
-    let record = search.person.client.first_entry(request, deadline()).await?;
+    let record = search.person.client.reader(tenant, deadline()).starting_at(seq).first().await?;
     let Some(record) = record.filter(|record| record.seq == seq) else { return Ok(None) };
     let malformed = |error: &dyn std::fmt::Display| ApiError::internal(format!("entry {seq} is malformed: {error}"));
     let entry = EntryView::parse(&record.leaf).map_err(|error| malformed(&error))?;

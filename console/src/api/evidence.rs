@@ -59,14 +59,8 @@ async fn overview(person: Person, Query(query): Query<SealsQuery>) -> ApiResult<
 
 /// A page of seals with their times, the newest first.
 async fn seals(client: &Client, before_seq: u64) -> Result<Vec<(v1::SealInfo, Time)>, ClientError> {
-    let request = v1::NewestEntriesRequest {
-        before_seq,
-        limit: SEALS_PER_PAGE.into(),
-        tenant: TenantId::system().to_string(),
-        r#type: SpanSealed::KIND.to_owned(),
-        ..Default::default()
-    };
-    let (mut entries, mut times) = (client.newest_entries(request, deadline()).await?, Vec::new());
+    let sealed = client.reader(TenantId::system().as_str(), deadline()).of_kind(SpanSealed::KIND);
+    let (mut entries, mut times) = (sealed.limit(SEALS_PER_PAGE.into()).newest_first(before_seq).await?, Vec::new());
     while let Some(record) = entries.next().await? {
         times.push((record.seq + 1, EntryView::parse(&record.leaf).map_err(malformed)?.time));
     }
@@ -120,15 +114,13 @@ async fn proof(person: Person, Path(seq): Path<u64>, Query(query): Query<TenantQ
     }
     let client = &person.client;
     // A node reports a position beyond its ledger as its own lag.
-    let request = v1::NewestEntriesRequest { limit: 1, ..Default::default() };
-    let newest = client.newest_entries(request, deadline()).await?.next().await?.map(|entry| entry.seq);
+    let entries = client.reader("", deadline());
+    let newest = entries.newest(0).await?.map(|entry| entry.seq);
     if let Some(newest) = newest.filter(|newest| *newest < seq) {
         let scope = if person.tenant.is_some() { " that you can read" } else { "" };
         return Err(ApiError::not_found(format!("there is no entry {seq}{scope}; the newest is {newest}")));
     }
-    let request =
-        v1::NewestEntriesRequest { from_seq: seq, before_seq: seq.saturating_add(1), limit: 1, ..Default::default() };
-    let entry = client.newest_entries(request, deadline()).await?.next().await?;
+    let entry = entries.starting_at(seq).newest(seq.saturating_add(1)).await?;
     let entry = entry.filter(|entry| entry.seq == seq && !entry.leaf.is_empty()).ok_or_else(|| {
         ApiError::not_found(format!("entry {seq} does not exist yet or belongs to another tenant; check the number"))
     })?;

@@ -132,7 +132,8 @@ impl CallRow {
         let reason = |code: &u16| json!({"code": code, "name": code_name(*code)});
         let rules: Vec<_> = shape.rules.iter().filter(|rule| Some(*rule) != self.shadow_rule.as_ref()).collect();
         // On an idle ledger, no later entry closes the call.
-        let has_lapsed = shape.outcome == Outcome::Approved && self.start_by.is_some_and(|time| time <= now());
+        let has_lapsed =
+            shape.outcome == Outcome::State(CallState::Approved) && self.start_by.is_some_and(|time| time <= now());
         json!({
             "seq": self.seq,
             "tenant": self.tenant,

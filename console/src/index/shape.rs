@@ -7,8 +7,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::ops::AddAssign;
 use std::sync::Arc;
 
-use assent_calls::{CallRecord, Expiry};
-use serde::de::value::{Error, StrDeserializer};
+use assent_calls::{CallRecord, CallState, Expiry};
 use serde::{Deserialize, Serialize};
 
 use super::limits::{SHAPES_MAX, UNDECLARED_SHAPES_MAX};
@@ -39,25 +38,23 @@ impl Verdict {
     }
 }
 
-/// The console's word for a [call's state](assent_calls::CallState), which distinguishes the three ways to expire.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+/// The console's word for a call's state, which distinguishes the three ways to expire.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(
+    rename_all = "kebab-case",
+    expecting = "give the state of a call, such as denied or success, or void or unused"
+)]
 pub(crate) enum Outcome {
-    #[default]
-    Denied,
-    Waiting,
-    Approved,
-    Refused,
-    Expired,
     Void,
-    Allowed,
     Unused,
-    Running,
-    Suspended,
-    Success,
-    Failure,
-    NotObserved,
-    Unknown,
+    #[serde(untagged)]
+    State(CallState),
+}
+
+impl Default for Outcome {
+    fn default() -> Outcome {
+        Outcome::State(CallState::default())
+    }
 }
 
 impl Outcome {
@@ -66,7 +63,7 @@ impl Outcome {
             (_, Some(Expiry::Void)) => Outcome::Void,
             // A call that was suspended has run in part.
             (_, Some(Expiry::Unused)) if !call.has_started() => Outcome::Unused,
-            (state, _) => Outcome::deserialize(StrDeserializer::<Error>::new(state.name())).unwrap_or(Outcome::Unknown),
+            (state, _) => Outcome::State(state),
         }
     }
 }
@@ -93,7 +90,7 @@ pub(super) struct Shape {
 impl Shape {
     /// Whether the policy or an approver stopped the call.
     pub(super) fn is_denied(&self) -> bool {
-        matches!(self.outcome, Outcome::Denied | Outcome::Refused)
+        matches!(self.outcome, Outcome::State(CallState::Denied | CallState::Refused))
     }
 
     /// The counts for `calls` calls of this shape.
@@ -158,6 +155,21 @@ impl Catalog {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_outcome_is_the_name_of_a_state_or_of_a_way_to_expire() {
+        let known = [
+            ("void", Outcome::Void),
+            ("unused", Outcome::Unused),
+            ("not-observed", Outcome::State(CallState::NotObserved)),
+        ];
+        for (word, outcome) in known {
+            assert_eq!(serde_json::to_value(outcome).unwrap(), word);
+            assert_eq!(serde_json::from_value::<Outcome>(word.into()).unwrap(), outcome);
+        }
+        let error = serde_json::from_value::<Outcome>("not-started".into()).unwrap_err();
+        assert!(error.to_string().contains("void or unused"), "{error}");
+    }
 
     #[test]
     fn invented_tools_cannot_displace_declared_ones() {

@@ -16,7 +16,7 @@ const FIRST_NON_DENIAL: u16 = 800;
 const RULE_DENIED: u16 = 310;
 
 /// A call. One that needed approval was decided several times; the fields describe its latest decision unless they state otherwise.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Call {
     /// The position of its first decision.
     pub id: u64,
@@ -149,16 +149,8 @@ impl Call {
             time: entry.time,
             tenant: entry.tenant.to_owned(),
             run_id: entry.run_id.as_deref().unwrap_or_default().to_owned(),
-            decision: Decision::default(),
-            approvals: Vec::new(),
-            outcome: Outcome::Denied,
-            started: None,
-            ended: None,
-            duration_ms: None,
-            payloads: Vec::new(),
             is_partial: earlier.is_some(),
-            is_closed: false,
-            is_evicted: false,
+            ..Call::default()
         }
     }
 

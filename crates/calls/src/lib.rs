@@ -4,6 +4,7 @@
 //! entries to a [`CallTracker`], and read each call's [`CallState`] from the [`CallRecord`]s that it returns.
 
 mod approval;
+pub mod as_text;
 pub mod body;
 mod call;
 mod condition;

@@ -6,6 +6,9 @@ pub const OPEN_CALLS_MAX: usize = 100_000;
 pub const APPROVALS_PER_CALL_MAX: usize = 16;
 /// Votes kept for one approval. The oldest that is no agreement is dropped first.
 pub const VOTES_PER_APPROVAL_MAX: usize = 256;
+/// Questions and answers kept for one call; the oldest are dropped.
+pub const MESSAGES_PER_CALL_MAX: usize = 64;
+
 /// Runs, and rule ids, kept for one call.
 pub const NAMES_PER_CALL_MAX: usize = 32;
 /// How long a suspended call can be resumed.

@@ -3,10 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 /// The state of a call, in less detail than [`CallState`](crate::CallState).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
     /// Denied by the policy.
+    #[default]
     Denied,
     /// Waiting for approval.
     Waiting,

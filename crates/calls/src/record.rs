@@ -10,7 +10,9 @@ use crate::approval::Approval;
 use crate::body::{ApprovalRequest, Ballot, Continuation, Execution};
 use crate::call::Call;
 use crate::decision::Decision;
-use crate::limits::{APPROVAL_MICROS_MAX, APPROVALS_PER_CALL_MAX, NAMES_PER_CALL_MAX, SUSPENSION_MICROS};
+use crate::limits::{
+    APPROVAL_MICROS_MAX, APPROVALS_PER_CALL_MAX, MESSAGES_PER_CALL_MAX, NAMES_PER_CALL_MAX, SUSPENSION_MICROS,
+};
 use crate::reference::{PayloadRef, Position};
 use crate::state::{CallState, Expiry};
 
@@ -18,7 +20,7 @@ use crate::state::{CallState, Expiry};
 ///
 /// The agent requested `decision.tool` with [`requested_arguments`](Self::requested_arguments). What ran, or would run, is
 /// [`effective_tool`](Call::effective_tool) with [`arguments`](Call::arguments). A resumption keeps the `decision` that allowed the call.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CallRecord {
     pub(crate) call: Call,
     /// Its state after the entries that were read.
@@ -33,10 +35,9 @@ pub struct CallRecord {
     pub rule_ids: Vec<String>,
     /// The conversation that its approval is restricted to: `run`, `end-user` or empty.
     pub binding: String,
-    /// The latest question of an approver.
-    pub question: Option<PayloadRef>,
-    /// The agent's answer to that question.
-    pub answer: Option<PayloadRef>,
+    /// The approvers' questions and the agent's answers, oldest first. Their roles are `question` and `answer`.
+    #[serde(default)]
+    pub messages: Vec<PayloadRef>,
     /// How often it was resumed.
     pub resumptions: u32,
     /// The deadline of the latest idle state. A void call keeps it if a later entry can still name the call.
@@ -125,24 +126,7 @@ impl CallRecord {
 
     /// A call before the first decision that was read. `earlier` is its id if that is not its first decision.
     pub(crate) fn new(entry: &EntryView<'_>, earlier: Option<&String>) -> CallRecord {
-        CallRecord {
-            call: Call::new(entry, earlier),
-            state: CallState::Denied,
-            expiry: None,
-            start_by: None,
-            run_ids: Vec::new(),
-            rule_ids: Vec::new(),
-            binding: String::new(),
-            question: None,
-            answer: None,
-            resumptions: 0,
-            until: None,
-            basis: Vec::new(),
-            lease: None,
-            mode: String::new(),
-            rests_on_grant: false,
-            unrestricted: None,
-        }
+        CallRecord { call: Call::new(entry, earlier), ..CallRecord::default() }
     }
 
     pub(crate) fn enter(&mut self, state: CallState, until: Option<Time>) {
@@ -227,7 +211,6 @@ impl CallRecord {
             self.binding.clone_from(&request.binding);
             let is_basis = |role: &str| matches!(role, "input" | "context" | "end_user" | "modified");
             self.basis = self.payloads.iter().filter(|payload| is_basis(&payload.role)).cloned().collect();
-            (self.question, self.answer) = (None, None);
         }
         let call = &mut self.call;
         call.is_partial |= approval.requested.is_none();
@@ -251,9 +234,7 @@ impl CallRecord {
                 (_, "expired") => self.end(entry, CallState::Expired, self.expiry.or(Some(Expiry::Unanswered))),
                 _ => {}
             }
-            if let Some(question) = payload("question") {
-                (self.question, self.answer) = (Some(question), None);
-            }
+            self.add_message(payload("question"));
             if let Some(modified) = payload("modified") {
                 for known in [&mut self.basis, &mut self.call.payloads] {
                     known.retain(|payload| payload.role != modified.role);
@@ -262,6 +243,11 @@ impl CallRecord {
             }
         }
         self.call.add_vote(entry, ballot);
+    }
+
+    pub(crate) fn add_message(&mut self, message: Option<PayloadRef>) {
+        self.messages.extend(message);
+        self.messages.drain(..self.messages.len().saturating_sub(MESSAGES_PER_CALL_MAX));
     }
 
     pub(crate) fn redeemed(&mut self, entry: &EntryView<'_>) {

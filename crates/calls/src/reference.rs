@@ -28,7 +28,7 @@ pub struct PayloadRef {
     /// The payload's role, such as `input`.
     pub role: String,
     /// `SHA-256(salt ‖ content)`.
-    #[serde(with = "hexadecimal")]
+    #[serde(with = "crate::as_text")]
     pub commitment: Hash,
     /// The content's length in bytes.
     pub length: u64,
@@ -40,18 +40,5 @@ impl PayloadRef {
         let seq = entry.seq.0;
         let all = entry.payloads();
         all.map(|p| PayloadRef { seq, role: p.role.into_owned(), commitment: p.commitment, length: p.length }).collect()
-    }
-}
-
-mod hexadecimal {
-    use assent_ledger::hash::Hash;
-    use serde::{Deserialize, Deserializer, Serializer, de};
-
-    pub fn serialize<S: Serializer>(hash: &Hash, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(hash)
-    }
-
-    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Hash, D::Error> {
-        String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
     }
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::outcome::Outcome;
 
 /// The state of a call.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum CallState {
@@ -28,6 +28,7 @@ pub enum CallState {
     /// May or may not have had its effect. It can still be settled.
     Unknown,
     /// Denied by the policy.
+    #[default]
     Denied,
     /// Denied by an approver, or its approval was withdrawn.
     Refused,

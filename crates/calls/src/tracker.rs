@@ -120,7 +120,7 @@ impl CallTracker {
             Body::Vote(ballot) => self.change(Key::Id(ballot.approval.clone()), |call| call.voted(entry, ballot)),
             Body::VoteSigned(named) => self.change(Key::Id(named.approval), |call| call.call.add_signature(entry)),
             Body::Answered(named) => {
-                self.change(Key::Id(named.approval), |call| call.answer = PayloadRef::of(entry).pop())
+                self.change(Key::Id(named.approval), |call| call.add_message(PayloadRef::of(entry).pop()))
             }
             // For these reasons the call is decided again, and that decision follows.
             Body::ApprovalVoid(named) if matches!(named.reason.as_str(), "policy" | "votes") => {

@@ -1,81 +1,44 @@
-//! Lists one tenant's entries on a node.
-
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+//! Parses the entries of a listing.
 
 use assent_evidence::{FILES_MAX, Record};
-use assent_sdk::{Client, Deadline, Entries, v1};
+use assent_sdk::{Entries, TenantReader, v1};
 
 use crate::error::ExportError;
 
-/// One tenant's entries on a node.
-pub struct TenantEntries<'a> {
-    pub client: &'a Client,
-    pub timeout: Duration,
-    pub tenant: &'a str,
-    /// Whether [`Self::list`] has skipped expired entries of a run.
-    pub run_has_expired: AtomicBool,
+/// The entries that pass a filter.
+pub async fn list(reader: &TenantReader, filter: impl FnMut(&Record) -> bool) -> Result<Vec<Record>, ExportError> {
+    collect(&mut reader.entries().await?, filter).await
 }
 
-impl TenantEntries<'_> {
-    pub async fn stream(&self, request: v1::EntriesRequest) -> Result<Entries, ExportError> {
-        let request = v1::EntriesRequest { tenant: self.tenant.to_owned(), ..request };
-        Ok(self.client.entries(request, Deadline::after(self.timeout)).await?)
+/// The same, from an open listing.
+pub async fn collect(
+    entries: &mut Entries,
+    mut filter: impl FnMut(&Record) -> bool,
+) -> Result<Vec<Record>, ExportError> {
+    let mut found = Vec::new();
+    while let Some(record) = parse(entries.next().await?)? {
+        found.extend(filter(&record).then_some(record));
+        check_size(found.len())?;
     }
+    Ok(found)
+}
 
-    /// The entries of a listing that pass a filter.
-    pub async fn list(
-        &self,
-        request: v1::EntriesRequest,
-        mut filter: impl FnMut(&Record) -> bool,
-    ) -> Result<Vec<Record>, ExportError> {
-        let is_run = !request.run_id.is_empty();
-        let (mut found, mut entries) = (Vec::new(), self.stream(request).await?);
-        while let Some(entry) = entries.next().await? {
-            let record = parse(&entry)?;
-            if filter(&record) {
-                found.push(record);
-            }
-            check_size(found.len())?;
+/// The first entry that passes a filter.
+pub async fn find(reader: &TenantReader, filter: impl Fn(&Record) -> bool) -> Result<Option<Record>, ExportError> {
+    let mut entries = reader.entries().await?;
+    loop {
+        match parse(entries.next().await?)? {
+            Some(record) if !filter(&record) => {}
+            found => return Ok(found),
         }
-        self.run_has_expired.fetch_or(is_run && entries.first_expired().is_some(), Ordering::Relaxed);
-        Ok(found)
-    }
-
-    /// The first entry of a listing that passes a filter.
-    pub async fn find(
-        &self,
-        request: v1::EntriesRequest,
-        filter: impl Fn(&Record) -> bool,
-    ) -> Result<Option<Record>, ExportError> {
-        let mut entries = self.stream(request).await?;
-        while let Some(entry) = entries.next().await? {
-            let record = parse(&entry)?;
-            if filter(&record) {
-                return Ok(Some(record));
-            }
-        }
-        Ok(None)
-    }
-
-    pub async fn newest(&self, request: v1::NewestEntriesRequest) -> Result<Option<Record>, ExportError> {
-        let request = v1::NewestEntriesRequest { tenant: self.tenant.to_owned(), limit: 1, ..request };
-        let mut entries = self.client.newest_entries(request, Deadline::after(self.timeout)).await?;
-        entries.next().await?.as_ref().map(parse).transpose()
-    }
-
-    pub async fn first(&self, request: v1::EntriesRequest) -> Result<Option<Record>, ExportError> {
-        Ok(self.list(v1::EntriesRequest { limit: 1, ..request }, |_| true).await?.pop())
     }
 }
 
-fn parse(entry: &v1::EntryRecord) -> Result<Record, ExportError> {
-    Record::parse(&entry.leaf).map_err(|e| ExportError::Failed(format!("entry {} is malformed: {e}", entry.seq)))
-}
-
-/// A listing of one entry type.
-pub fn of_kind(kind: &str) -> v1::EntriesRequest {
-    v1::EntriesRequest { r#type: kind.to_owned(), ..Default::default() }
+pub fn parse(entry: Option<v1::EntryRecord>) -> Result<Option<Record>, ExportError> {
+    let Some(entry) = entry else { return Ok(None) };
+    Record::parse(&entry.leaf)
+        .map(Some)
+        .map_err(|e| ExportError::Failed(format!("entry {} is malformed: {e}", entry.seq)))
 }
 
 /// Rejects more entries and payloads than a directory can list.

@@ -1,15 +1,14 @@
 //! The ledger that an export reads: its checkpoints, proofs, keys and payloads.
 
-use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use assent_evidence::{Record, kind};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Origin, Seq};
 use assent_ledger::keys::PublicKey;
-use assent_sdk::{CheckedCheckpoint, Client, ClientError, Deadline, TlogProof, Trust, VerifiedPayload};
+use assent_sdk::{CheckedCheckpoint, Client, Deadline, TenantReader, TlogProof, Trust};
 
-use crate::entries::{TenantEntries, of_kind};
+use crate::entries::list;
 use crate::error::ExportError;
 
 /// Interval between polls for a checkpoint.
@@ -41,8 +40,12 @@ impl Source {
         Ok((keyring.origin().clone(), *keyring.root_key()))
     }
 
-    pub(crate) const fn entries<'a>(&'a self, tenant: &'a str) -> TenantEntries<'a> {
-        TenantEntries { client: &self.client, timeout: self.timeout, tenant, run_has_expired: AtomicBool::new(false) }
+    pub(crate) fn entries(&self, tenant: &str) -> TenantReader {
+        self.client.reader(tenant, self.deadline())
+    }
+
+    pub(crate) fn payloads(&self, tenant: &str) -> TenantReader {
+        self.payload_reader.reader(tenant, self.deadline())
     }
 
     /// Waits for a checkpoint that covers an entry, and returns the newest even if it does not. The ledger seals new entries within seconds.
@@ -71,17 +74,9 @@ impl Source {
     pub(crate) async fn keys(&self) -> Result<Vec<u8>, ExportError> {
         let mut found = Vec::new();
         for kind in kind::KEYS {
-            found.extend(self.entries("-").list(of_kind(kind), |_| true).await?);
+            found.extend(list(&self.entries("-").of_kind(kind), |_| true).await?);
         }
         found.sort_by_key(|record| record.seq);
         Ok(found.into_iter().flat_map(|record| [record.leaf, b"\n".to_vec()].concat()).collect())
-    }
-
-    /// `None` if the payload was erased or the credential may not read it.
-    pub(crate) async fn payload(&self, tenant: &str, commitment: Hash) -> Result<Option<VerifiedPayload>, ExportError> {
-        match self.payload_reader.verified_payload((tenant, 0), &commitment, self.deadline()).await {
-            Err(ClientError::Refused { .. }) => Ok(None),
-            found => Ok(found?),
-        }
     }
 }

@@ -206,6 +206,15 @@ impl NewestEntries {
         Ok(self.page.next())
     }
 
+    /// The rest of the listing.
+    pub async fn collect(mut self) -> Result<Vec<v1::EntryRecord>, ClientError> {
+        let mut records = Vec::new();
+        while let Some(record) = self.next().await? {
+            records.push(record);
+        }
+        Ok(records)
+    }
+
     /// Whether the pages so far omit expired entries.
     pub const fn omits_expired(&self) -> bool {
         self.omits_expired

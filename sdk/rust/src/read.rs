@@ -8,6 +8,16 @@ use crate::client::{Client, ledger};
 use crate::deadline::Deadline;
 use crate::error::{ClientError, Kind};
 
+/// Calls a method of the service that changes nothing.
+macro_rules! read {
+    ($client:expr, $method:ident, $request:expr, $deadline:expr) => {
+        call(&$client.endpoints, Kind::Read, $deadline, $request, |channel, message| async move {
+            ledger(channel).$method(message).await
+        })
+        .await
+    };
+}
+
 impl Client {
     /// One payload's salt and bytes, decrypted by the node for its tenant.
     pub async fn payload(
@@ -15,28 +25,17 @@ impl Client {
         request: v1::PayloadRequest,
         deadline: Deadline,
     ) -> Result<v1::PayloadResponse, ClientError> {
-        call(&self.endpoints, Kind::Read, deadline, request, |channel, message| async move {
-            ledger(channel).payload(message).await
-        })
-        .await
+        read!(self, payload, request, deadline)
     }
 
     /// The newest co-signed checkpoint, unverified; see [`crate::Trust::checkpoint`].
     pub async fn checkpoint(&self, deadline: Deadline) -> Result<v1::CheckpointResponse, ClientError> {
-        let request = v1::CheckpointRequest {};
-        call(&self.endpoints, Kind::Read, deadline, request, |channel, message| async move {
-            ledger(channel).checkpoint(message).await
-        })
-        .await
+        read!(self, checkpoint, v1::CheckpointRequest {}, deadline)
     }
 
     /// The genesis and the changes of keys, from a node with at least `min_size` entries, unverified; see [`crate::Trust::extend`].
     pub async fn keyring(&self, min_size: u64, deadline: Deadline) -> Result<v1::KeyringResponse, ClientError> {
-        let request = v1::KeyringRequest { min_size };
-        call(&self.endpoints, Kind::Read, deadline, request, |channel, message| async move {
-            ledger(channel).keyring(message).await
-        })
-        .await
+        read!(self, keyring, v1::KeyringRequest { min_size }, deadline)
     }
 
     /// The path of entry `seq` in the tree of `size` leaves (0: the newest co-signed size), unverified.
@@ -46,11 +45,7 @@ impl Client {
         size: u64,
         deadline: Deadline,
     ) -> Result<v1::ProofResponse, ClientError> {
-        let request = v1::InclusionProofRequest { seq, size };
-        call(&self.endpoints, Kind::Read, deadline, request, |channel, message| async move {
-            ledger(channel).inclusion_proof(message).await
-        })
-        .await
+        read!(self, inclusion_proof, v1::InclusionProofRequest { seq, size }, deadline)
     }
 
     /// The consistency path between two sizes, unverified; see [`crate::Trust::consistency`].
@@ -60,11 +55,7 @@ impl Client {
         to_size: u64,
         deadline: Deadline,
     ) -> Result<v1::ProofResponse, ClientError> {
-        let request = v1::ConsistencyProofRequest { from_size, to_size };
-        call(&self.endpoints, Kind::Read, deadline, request, |channel, message| async move {
-            ledger(channel).consistency_proof(message).await
-        })
-        .await
+        read!(self, consistency_proof, v1::ConsistencyProofRequest { from_size, to_size }, deadline)
     }
 
     /// Seals from a size on, newest last, unverified. A `limit` of 0 is the node's own.
@@ -74,11 +65,6 @@ impl Client {
         limit: u32,
         deadline: Deadline,
     ) -> Result<Vec<v1::SealInfo>, ClientError> {
-        let request = v1::SealsRequest { from_size, limit };
-        let response = call(&self.endpoints, Kind::Read, deadline, request, |channel, message| async move {
-            ledger(channel).seals(message).await
-        })
-        .await?;
-        Ok(response.seals)
+        Ok(read!(self, seals, v1::SealsRequest { from_size, limit }, deadline)?.seals)
     }
 }

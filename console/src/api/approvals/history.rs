@@ -2,7 +2,7 @@
 
 use assent_calls::{Body, CallRecord, CallTracker, PayloadRef, Vote, kind};
 use assent_ledger::entry::EntryView;
-use assent_sdk::{Client, ClientError, v1};
+use assent_sdk::{Client, ClientError, TenantReader, v1};
 use serde::Serialize;
 
 use super::request::GRANTED;
@@ -45,39 +45,36 @@ impl History {
         has_voted: bool,
     ) -> Result<History, ClientError> {
         let (mut history, id) = (History::default(), &info.approval_id);
-        let Some(from_seq) = requested_at(client, tenant, info).await? else { return Ok(history) };
-        let of_run =
-            |run_id, from_seq| v1::EntriesRequest { tenant: tenant.to_owned(), run_id, from_seq, ..Default::default() };
-        let mut rest = of_run(info.run_id.clone(), from_seq);
+        let entries = client.reader(tenant, deadline());
+        let run = entries.in_run(&info.run_id);
+        let Some(mut from_seq) = requested_at(&run, id).await? else { return Ok(history) };
         // Only votes have changed a request that is still open, and its run may have written many other entries since.
         if info.status == "pending" || !info.start_by.is_empty() {
-            history.follow(client, rest.clone(), id, |_| true).await?;
+            history.follow(run.starting_at(from_seq), id, |_| true).await?;
             let after = |history: &History| history.call.as_ref().map_or(from_seq, |call| call.last_seq + 1);
-            let votes = v1::EntriesRequest { r#type: kind::VOTE.to_owned(), from_seq: after(&history), ..rest.clone() };
-            history.follow(client, votes, id, is_closed).await?;
+            history.follow(run.of_kind(kind::VOTE).starting_at(after(&history)), id, is_closed).await?;
             if info.start_by.is_empty() && !has_voted {
                 return Ok(history);
             }
-            rest.from_seq = after(&history);
+            from_seq = after(&history);
         }
-        history.follow(client, rest, id, is_closed).await?;
+        history.follow(run.starting_at(from_seq), id, is_closed).await?;
         let is_spent = info.status == GRANTED && info.start_by.is_empty();
         let Some(call) = history.call.as_ref().filter(|call| is_spent && !call.has_started()) else {
             return Ok(history);
         };
-        let (r#type, tool) = (kind::DECISION.to_owned(), info.tool.clone());
-        let until_time = call.start_by.map(|time| time.to_string()).unwrap_or_default();
-        let request = v1::EntriesRequest { r#type, tool, until_time, ..of_run(String::new(), call.seq + 1) };
-        let (mut decisions, mut last_use) = (client.entries(request, deadline()).await?, None);
+        let decisions = entries.of_kind(kind::DECISION).with(|filter| filter.tool.clone_from(&info.tool));
+        let decisions = decisions.starting_at(call.seq + 1).during(None, call.start_by);
+        let (mut decisions, mut last_use) = (decisions.entries().await?, None);
         while let Some(record) = decisions.next().await? {
             if let Some((entry, Body::Decision(decision, _))) = parse(&record)
                 && decision.effects.approved_by.as_ref() == Some(id)
             {
-                last_use = entry.run_id.as_deref().map(|run| of_run(run.to_owned(), record.seq));
+                last_use = entry.run_id.as_deref().map(|run| entries.in_run(run).starting_at(record.seq));
             }
         }
-        if let Some(request) = last_use {
-            history.follow(client, request, id, is_closed).await?;
+        if let Some(run) = last_use {
+            history.follow(run, id, is_closed).await?;
         }
         Ok(history)
     }
@@ -85,13 +82,12 @@ impl History {
     /// Continues the call of approval `id` with a listing, until `is_last` holds for it.
     async fn follow(
         &mut self,
-        client: &Client,
-        request: v1::EntriesRequest,
+        reader: TenantReader,
         id: &str,
         is_last: fn(&CallRecord) -> bool,
     ) -> Result<(), ClientError> {
-        let mut tracker = CallTracker::resume(request.from_seq, self.call.clone());
-        let mut entries = client.entries(request, deadline()).await?;
+        let mut tracker = CallTracker::resume(reader.filter.from_seq, self.call.clone());
+        let mut entries = reader.entries().await?;
         while let Some(record) = entries.next().await? {
             let Ok(entry) = EntryView::parse(&record.leaf) else { continue };
             let mut calls = tracker.apply(&entry).unwrap_or_default().into_iter();
@@ -148,17 +144,10 @@ fn parse(record: &v1::EntryRecord) -> Option<(EntryView<'_>, Body)> {
     Some((entry, body))
 }
 
-async fn requested_at(client: &Client, tenant: &str, info: &v1::ApprovalInfo) -> Result<Option<u64>, ClientError> {
-    let request = v1::NewestEntriesRequest {
-        tenant: tenant.to_owned(),
-        run_id: info.run_id.clone(),
-        r#type: kind::APPROVAL_REQUESTED.to_owned(),
-        limit: APPROVAL_ENTRIES_MAX,
-        ..Default::default()
-    };
-    let mut entries = client.newest_entries(request, deadline()).await?;
+async fn requested_at(run: &TenantReader, id: &str) -> Result<Option<u64>, ClientError> {
+    let mut entries = run.of_kind(kind::APPROVAL_REQUESTED).limit(APPROVAL_ENTRIES_MAX).newest_first(0).await?;
     while let Some(record) = entries.next().await? {
-        if matches!(parse(&record), Some((_, Body::ApprovalRequested(body))) if body.approval == info.approval_id) {
+        if matches!(parse(&record), Some((_, Body::ApprovalRequested(body))) if body.approval == id) {
             return Ok(Some(record.seq));
         }
     }

@@ -8,7 +8,7 @@ use assent_bundles::history::{Change, ChangeKind, KINDS, PolicyHistory};
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, leaf_hash};
 use assent_ledger::ids::TenantId;
-use assent_sdk::{Client, ClientError, v1};
+use assent_sdk::{Client, ClientError, TenantReader, v1};
 use futures::future::try_join_all;
 
 use crate::app::{App, deadline};
@@ -67,8 +67,8 @@ impl Histories {
 impl Chain {
     /// Adds the changes up to the chain's newest entry.
     async fn extend(&mut self, app: &App, client: &Client, tenant: &str) -> Result<(), ClientError> {
-        let request = v1::NewestEntriesRequest { tenant: tenant.to_owned(), limit: 1, ..Default::default() };
-        let Some(newest) = client.newest_entries(request, deadline()).await?.next().await? else {
+        let entries = client.reader(tenant, deadline());
+        let Some(newest) = entries.newest(0).await? else {
             *self = Chain::default();
             return Ok(());
         };
@@ -84,13 +84,13 @@ impl Chain {
         }
         let end = newest.seq + 1;
         let mut records = match indexed(app, client, tenant, from_seq).await {
-            None => scan(client, tenant, from_seq..end).await?,
+            None => scan(&entries, from_seq..end).await?,
             Some(PolicyEntries { first, last, positions }) => {
-                let mut records = scan(client, tenant, from_seq..first.min(end)).await?;
+                let mut records = scan(&entries, from_seq..first.min(end)).await?;
                 for seq in positions.into_iter().filter(|seq| *seq < end) {
-                    records.extend(list(client, tenant, seq..seq + 1, "").await?);
+                    records.extend(entries.starting_at(seq).newest(seq + 1).await?);
                 }
-                records.extend(scan(client, tenant, last.seq + 1..end).await?);
+                records.extend(scan(&entries, last.seq + 1..end).await?);
                 records
             }
         };
@@ -112,33 +112,13 @@ async fn indexed(app: &App, client: &Client, tenant: &str, from: u64) -> Option<
 }
 
 /// The policy entries in a range. The node reads the range once for each type.
-async fn scan(client: &Client, tenant: &str, range: Range<u64>) -> Result<Vec<v1::EntryRecord>, ClientError> {
+async fn scan(entries: &TenantReader, range: Range<u64>) -> Result<Vec<v1::EntryRecord>, ClientError> {
     if range.is_empty() {
         return Ok(Vec::new());
     }
-    let lists = try_join_all(KINDS.map(|kind| list(client, tenant, range.clone(), kind))).await?;
-    Ok(lists.into_iter().flatten().collect())
-}
-
-/// The entries in a range that is not empty, of one type or of all.
-async fn list(
-    client: &Client,
-    tenant: &str,
-    range: Range<u64>,
-    kind: &str,
-) -> Result<Vec<v1::EntryRecord>, ClientError> {
-    let request = v1::NewestEntriesRequest {
-        from_seq: range.start,
-        before_seq: range.end,
-        tenant: tenant.to_owned(),
-        r#type: kind.to_owned(),
-        ..Default::default()
-    };
-    let (mut entries, mut records) = (client.newest_entries(request, deadline()).await?, Vec::new());
-    while let Some(record) = entries.next().await? {
-        records.push(record);
-    }
-    Ok(records)
+    let entries = &entries.starting_at(range.start);
+    let list = |kind| async move { entries.of_kind(kind).newest_first(range.end).await?.collect().await };
+    Ok(try_join_all(KINDS.map(list)).await?.concat())
 }
 
 /// The newest change of one kind in an environment.

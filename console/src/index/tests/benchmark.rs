@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use assent_calls::CallState;
 use assent_ledger::ids::Time;
 
 use super::history::History;
@@ -85,16 +86,19 @@ fn filters(in_burst: Time) -> Vec<(&'static str, Filter)> {
         ("common agent and tool, never together", Filter { agent: agent(1), tool: text("tool.2"), ..all() }),
         (
             "agent, rule and outcome",
-            Filter { agent: agent(7), rule: text("ask-7"), outcome: Some(Outcome::Refused), ..all() },
+            Filter { agent: agent(7), rule: text("ask-7"), outcome: Some(Outcome::State(CallState::Refused)), ..all() },
         ),
-        ("rare outcome", Filter { outcome: Some(Outcome::Refused), ..all() }),
+        ("rare outcome", Filter { outcome: Some(Outcome::State(CallState::Refused)), ..all() }),
         (
             "denials until last week",
             Filter { verdict: Some(Verdict::Deny), until: Some(Time(now().0 - 7 * DAY - SECOND)), ..all() },
         ),
         ("text", Filter { text: text("AGENT-19"), ..all() }),
         ("absent text", Filter { text: text("nothing"), ..all() }),
-        ("longest run, rare outcome", Filter { run: text("endless"), outcome: Some(Outcome::Unknown), ..all() }),
+        (
+            "longest run, rare outcome",
+            Filter { run: text("endless"), outcome: Some(Outcome::State(CallState::Unknown)), ..all() },
+        ),
     ]
 }
 

@@ -1,5 +1,6 @@
 //! A synthetic ledger with known calls, which can span weeks, unlike a test's real ledger.
 
+use assent_calls::CallState;
 use assent_ledger::hash::leaf_hash;
 use assent_ledger::ids::Time;
 use assent_sdk::v1::EntryRecord;
@@ -49,11 +50,11 @@ impl History {
         let (agent, kind) = (self.skewed(self.agents), self.below(100));
         let tool = (agent + self.skewed(8) * 7) % 60;
         let (outcome, waited) = match kind {
-            0..8 => (Outcome::Denied, false),
-            8 => (Outcome::Refused, true),
-            9..12 => (Outcome::Success, true),
-            12..16 => (Outcome::Failure, false),
-            _ => (Outcome::Success, false),
+            0..8 => (Outcome::State(CallState::Denied), false),
+            8 => (Outcome::State(CallState::Refused), true),
+            9..12 => (Outcome::State(CallState::Success), true),
+            12..16 => (Outcome::State(CallState::Failure), false),
+            _ => (Outcome::State(CallState::Success), false),
         };
         let call = Expected {
             seq: self.next_seq + u64::from(waited),
@@ -89,8 +90,11 @@ impl History {
                 format!(r#"{{"approval":"a{id}","expires":"{expires}","required":1,"subject":"{}"}}"#, call.agent);
             self.append(call, "assent.approval.requested", &request);
             self.decide(call, "escalate", &format!(r#""approval":"a{id}""#));
-            let (action, status) =
-                if call.outcome == Outcome::Refused { ("deny", "denied") } else { ("approve", "used") };
+            let (action, status) = if call.outcome == Outcome::State(CallState::Refused) {
+                ("deny", "denied")
+            } else {
+                ("approve", "used")
+            };
             let vote = format!(
                 r#"{{"action":"{action}","approval":"a{id}","approver":"ada","counted":true,"status":"{status}"}}"#
             );
@@ -98,10 +102,11 @@ impl History {
             effects = format!(r#""approved_by":"a{id}","replaces":"e{id}",{effects}"#);
         }
         match call.outcome {
-            Outcome::Refused => {}
-            Outcome::Denied => self.decide(call, "deny", r#""counts":["denied"]"#),
+            Outcome::State(CallState::Refused) => {}
+            Outcome::State(CallState::Denied) => self.decide(call, "deny", r#""counts":["denied"]"#),
             outcome => {
-                let (seq, status) = (self.next_seq, if outcome == Outcome::Success { "success" } else { "failure" });
+                let (seq, status) =
+                    (self.next_seq, if outcome == Outcome::State(CallState::Success) { "success" } else { "failure" });
                 self.decide(call, "allow", &effects);
                 self.append(call, "dare.tool.request", &format!(r#"{{"decision":"{seq}","verdict":"allow"}}"#));
                 let response =

@@ -6,6 +6,7 @@ mod history;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use assent_calls::CallState;
 use assent_ledger::ids::Time;
 use serde_json::{Value, json};
 
@@ -48,7 +49,7 @@ fn fill(directory: &Path, calls: u64) -> (Writer, History, Vec<Expected>) {
 }
 
 fn is_denied(call: &Expected) -> bool {
-    matches!(call.outcome, Outcome::Denied | Outcome::Refused)
+    matches!(call.outcome, Outcome::State(CallState::Denied) | Outcome::State(CallState::Refused))
 }
 
 fn matches(call: &Expected, scope: &Scope, filter: &Filter) -> bool {

@@ -2,7 +2,7 @@
 
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 
 /// One change of a policy, as one entry records it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -10,7 +10,7 @@ pub struct Change {
     /// The entry's position.
     pub seq: u64,
     /// The entry's time.
-    #[serde(serialize_with = "timestamp")]
+    #[serde(serialize_with = "assent_calls::as_text::serialize")]
     pub time: Time,
     /// The entry's tenant; `-` for a baseline.
     pub tenant: String,
@@ -74,8 +74,4 @@ impl Change {
     pub fn applies_to(&self, environment: &str) -> bool {
         self.environment.as_deref().is_none_or(|own| own == environment || own == "*")
     }
-}
-
-fn timestamp<S: Serializer>(time: &Time, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.collect_str(time)
 }

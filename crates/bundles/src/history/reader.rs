@@ -18,12 +18,10 @@ use crate::diff::{FileDiff, diff};
 pub async fn read(client: &Client, tenant: &str, timeout: Duration) -> Result<Vec<Change>, ClientError> {
     let system = TenantId::system();
     let own = KINDS.into_iter().map(|kind| (tenant, kind)).filter(|_| tenant != system.as_str());
-    let mut scans = Vec::new();
-    for (tenant, kind) in
-        own.chain([(system.as_str(), kind::BUNDLE_OFFERED), (system.as_str(), kind::BUNDLE_ACTIVATED)])
-    {
-        scans.push(records(client, tenant, kind, timeout));
-    }
+    let baseline = [kind::BUNDLE_OFFERED, kind::BUNDLE_ACTIVATED].map(|kind| (system.as_str(), kind));
+    let readers =
+        own.chain(baseline).map(|(tenant, kind)| client.reader(tenant, Deadline::after(timeout)).of_kind(kind));
+    let scans: Vec<_> = readers.map(|reader| async move { reader.entries().await?.collect().await }).collect();
     let mut records: Vec<v1::EntryRecord> = try_join_all(scans).await?.into_iter().flatten().collect();
     records.sort_by_key(|record| record.seq);
     let (mut history, mut changes) = (PolicyHistory::default(), Vec::new());
@@ -32,16 +30,6 @@ pub async fn read(client: &Client, tenant: &str, timeout: Duration) -> Result<Ve
         changes.extend(history.apply(&EntryView::parse(&record.leaf).map_err(malformed)?));
     }
     Ok(changes)
-}
-
-async fn records(
-    client: &Client,
-    tenant: &str,
-    kind: &str,
-    timeout: Duration,
-) -> Result<Vec<v1::EntryRecord>, ClientError> {
-    let request = v1::EntriesRequest { tenant: tenant.to_owned(), r#type: kind.to_owned(), ..Default::default() };
-    client.entries(request, Deadline::after(timeout)).await?.collect().await
 }
 
 /// A version's source, checked against its commitment; `None` if it was erased or the credential may not read it.
@@ -64,19 +52,12 @@ pub async fn diff_of(
     change: &Change,
     timeout: Duration,
 ) -> Result<Option<Vec<FileDiff>>, ClientError> {
-    let before = source_or_empty(client, &change.tenant, change.before.as_ref(), timeout).await?;
-    let after = source_or_empty(client, &change.tenant, change.after.as_ref(), timeout).await?;
-    Ok(before.zip(after).map(|(before, after)| diff(&before, &after)))
-}
-
-async fn source_or_empty(
-    client: &Client,
-    tenant: &str,
-    version: Option<&Version>,
-    timeout: Duration,
-) -> Result<Option<Vec<u8>>, ClientError> {
-    match version {
-        Some(version) => source(client, tenant, version, timeout).await,
-        None => Ok(Some(Vec::new())),
+    let mut sources = Vec::new();
+    for version in [&change.before, &change.after] {
+        sources.push(match version {
+            Some(version) => source(client, &change.tenant, version, timeout).await?,
+            None => Some(Vec::new()),
+        });
     }
+    Ok(if let [Some(before), Some(after)] = sources.as_slice() { Some(diff(before, after)) } else { None })
 }

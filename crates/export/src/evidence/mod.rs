@@ -52,9 +52,9 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
     let mut statement = statement(&request)?;
     let entries = source.entries(&request.selector.tenant);
     if let Subject::Decision(id) = &mut statement.selector.subject {
-        *id = entries.decision_id(id).await?;
+        *id = selection::decision_id(&entries, id).await?;
     }
-    let selection = entries.select(&statement.selector, request.with_policy).await?;
+    let selection = selection::select(&entries, &statement.selector, request.with_policy).await?;
     let records: Vec<_> = selection.shown.values().chain(&selection.bounds).collect();
     let mut files = payloads(source, &request, &selection).await?;
     let warning = directory::add_proofs(source, &records, &mut statement, &mut files).await?;
@@ -70,8 +70,7 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
     let listed = files.iter().map(|(path, bytes)| Listed::new(path.clone(), bytes)).collect();
     files.insert(CONTENTS.to_owned(), directory::sign(origin, statement.to_lines(), listed, key)?);
     let (payloads, size) = (proven.payloads.len(), proven.checkpoint.size.0);
-    let expired =
-        entries.run_has_expired.into_inner().then(|| "some entries of the run have expired and are omitted".to_owned());
+    let expired = selection.has_expired.then(|| "some entries of the run have expired and are omitted".to_owned());
     Ok(Evidence { files, page, payloads, size, warnings: warning.into_iter().chain(expired).collect() })
 }
 
@@ -91,9 +90,9 @@ async fn payloads(source: &Source, request: &EvidenceRequest, selection: &Select
         record.payloads.iter().filter(move |payload| !(withholds_output && payload.role == "output"))
     });
     let wanted: Vec<Hash> = wanted.map(|payload| payload.commitment).collect();
-    let (mut files, mut salts) = (Files::new(), BTreeMap::new());
+    let (reader, mut files, mut salts) = (source.payloads(&request.selector.tenant), Files::new(), BTreeMap::new());
     for commitment in wanted {
-        let Some(payload) = source.payload(&request.selector.tenant, commitment).await? else { continue };
+        let Some(payload) = reader.payload(0, &commitment).await? else { continue };
         salts.insert(commitment, payload.salt);
         files.insert(format!("{PAYLOADS}/{commitment}"), payload.content);
         check_size(selection.shown.len() + files.len())?;

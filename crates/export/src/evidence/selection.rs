@@ -6,10 +6,9 @@ use assent_calls::CallTracker;
 use assent_evidence::{DecisionLinks, Record, Selector, Subject, kind};
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::Time;
-use assent_sdk::v1;
+use assent_sdk::TenantReader;
 
-use crate::entries::{TenantEntries, of_kind};
+use crate::entries::{collect, list, parse};
 use crate::error::ExportError;
 
 /// The entries of a directory.
@@ -18,6 +17,8 @@ pub struct Selection {
     pub shown: BTreeMap<u64, Record>,
     /// The tenant's entries just before and just after the period. Their payloads are not disclosed.
     pub bounds: Vec<Record>,
+    /// Whether entries of the selected run have expired.
+    pub has_expired: bool,
 }
 
 /// Whether a call among a run's entries was requested in another run, or may have started in one. Looking for it costs the whole period.
@@ -28,128 +29,123 @@ fn continues_elsewhere(run: &[Record]) -> bool {
     calls.values().any(|call| call.is_partial || (call.granted_approval().is_some() && !call.has_started()))
 }
 
-impl TenantEntries<'_> {
-    /// Resolves `--decision`: a number is an entry's position, and anything else is an event id.
-    pub async fn decision_id(&self, given: &str) -> Result<String, ExportError> {
-        let Ok(seq) = given.parse::<u64>() else { return Ok(given.to_owned()) };
-        match self.first(v1::EntriesRequest { from_seq: seq, ..Default::default() }).await? {
-            Some(record) if record.seq == seq && record.kind == kind::DECISION => Ok(record.event_id),
-            _ => Err(ExportError::Failed(format!("entry {seq} is not a decision of tenant {}", self.tenant))),
-        }
+/// Resolves `--decision`: a number is an entry's position, and anything else is an event id.
+pub async fn decision_id(entries: &TenantReader, given: &str) -> Result<String, ExportError> {
+    let Ok(seq) = given.parse::<u64>() else { return Ok(given.to_owned()) };
+    match parse(entries.starting_at(seq).first().await?)? {
+        Some(record) if record.seq == seq && record.kind == kind::DECISION => Ok(record.event_id),
+        _ => Err(ExportError::Failed(format!("entry {seq} is not a decision of tenant {}", entries.filter.tenant))),
     }
+}
 
-    pub async fn select(&self, selector: &Selector, with_policy: bool) -> Result<Selection, ExportError> {
-        let is_period = selector.subject == Subject::Period;
-        // Fetched first: once an entry after the period exists, no entry can be added to the period.
-        let after = match selector.until.filter(|_| is_period) {
-            Some(until) => {
-                self.first(v1::EntriesRequest { from_time: until.to_string(), ..Default::default() }).await?
+pub async fn select(entries: &TenantReader, selector: &Selector, with_policy: bool) -> Result<Selection, ExportError> {
+    let is_period = selector.subject == Subject::Period;
+    // Fetched first: once an entry after the period exists, no entry can be added to the period.
+    let after = match selector.until.filter(|_| is_period) {
+        Some(until) => parse(entries.during(Some(until), None).first().await?)?,
+        None => None,
+    };
+    let (selected, has_expired) = selected(entries, selector).await?;
+    let Some(first) = selected.first().or(after.as_ref()) else {
+        return Err(ExportError::Failed(format!(
+            "no entry of tenant {} matches; expired entries are not listed",
+            entries.filter.tenant
+        )));
+    };
+    let before = if is_period && first.tseq > 0 { predecessor(entries, first).await? } else { None };
+    let mut erasures = erasures(entries, &selected).await?;
+    if is_period && after.is_none() {
+        // An erasure that arrived after the listing would look like a gap in the period.
+        erasures.retain(|erasure| selected.last().is_some_and(|last| erasure.seq <= last.seq));
+    }
+    let policies = policies(entries, &selected, with_policy).await?;
+    let keys = key_history(entries, &selected).await?;
+    let all = selected.into_iter().chain(erasures).chain(policies).chain(keys);
+    let shown = all.map(|record| (record.seq, record)).collect();
+    Ok(Selection { shown, bounds: before.into_iter().chain(after).collect(), has_expired })
+}
+
+/// The selected entries, and whether a run has others that have expired.
+async fn selected(entries: &TenantReader, selector: &Selector) -> Result<(Vec<Record>, bool), ExportError> {
+    let period = entries.during(selector.since, selector.until);
+    match &selector.subject {
+        Subject::Period => Ok((list(&period, |_| true).await?, false)),
+        Subject::Run(id) => {
+            let mut run = period.in_run(id).entries().await?;
+            let mut selected = collect(&mut run, |_| true).await?;
+            if continues_elsewhere(&selected) {
+                selected = linked(&period, DecisionLinks::of_approvals(&selected), Some(id)).await?;
             }
-            None => None,
-        };
-        let selected = self.selected(selector).await?;
-        let Some(first) = selected.first().or(after.as_ref()) else {
-            return Err(ExportError::Failed(format!(
-                "no entry of tenant {} matches; expired entries are not listed",
-                self.tenant
-            )));
-        };
-        let before = if is_period && first.tseq > 0 { self.predecessor(first).await? } else { None };
-        let mut erasures = self.erasures(&selected).await?;
-        if is_period && after.is_none() {
-            // An erasure that arrived after the listing would look like a gap in the period.
-            erasures.retain(|erasure| selected.last().is_some_and(|last| erasure.seq <= last.seq));
+            Ok((selected, run.first_expired().is_some()))
         }
-        let policies = self.policies(&selected, with_policy).await?;
-        let keys = self.key_history(&selected).await?;
-        let all = selected.into_iter().chain(erasures).chain(policies).chain(keys);
-        let shown = all.map(|record| (record.seq, record)).collect();
-        Ok(Selection { shown, bounds: before.into_iter().chain(after).collect() })
-    }
-
-    async fn selected(&self, selector: &Selector) -> Result<Vec<Record>, ExportError> {
-        let text = |time: Option<Time>| time.map(|time| time.to_string()).unwrap_or_default();
-        let (from_time, until_time) = (text(selector.since), text(selector.until));
-        let request = v1::EntriesRequest { from_time, until_time, ..Default::default() };
-        match &selector.subject {
-            Subject::Period => self.list(request, |_| true).await,
-            Subject::Run(id) => {
-                let own = self.list(v1::EntriesRequest { run_id: id.clone(), ..request.clone() }, |_| true).await?;
-                if !continues_elsewhere(&own) {
-                    return Ok(own);
-                }
-                self.linked(DecisionLinks::of_approvals(&own), Some(id), request).await
+        Subject::Decision(id) => {
+            let linked = linked(&period, DecisionLinks::new(id), None).await?;
+            if linked.iter().any(|record| record.kind == kind::DECISION && record.event_id == *id) {
+                return Ok((linked, false));
             }
-            Subject::Decision(id) => {
-                let linked = self.linked(DecisionLinks::new(id), None, request).await?;
-                if linked.iter().any(|record| record.kind == kind::DECISION && record.event_id == *id) {
-                    return Ok(linked);
-                }
-                let text =
-                    format!("tenant {} has no decision {id:?}; give its full id or its entry number", self.tenant);
-                Err(ExportError::Failed(text))
-            }
+            let text =
+                format!("tenant {} has no decision {id:?}; give its full id or its entry number", selector.tenant);
+            Err(ExportError::Failed(text))
         }
     }
+}
 
-    /// The entries of some calls, and those of a run.
-    async fn linked(
-        &self,
-        mut links: DecisionLinks,
-        run: Option<&String>,
-        request: v1::EntriesRequest,
-    ) -> Result<Vec<Record>, ExportError> {
-        loop {
-            let known = links.clone();
-            let selects = |record: &Record| links.follow(record) || (run.is_some() && record.run.as_ref() == run);
-            let linked = self.list(request.clone(), selects).await?;
-            if links == known {
-                return Ok(linked);
-            }
+/// The entries of some calls, and those of a run.
+async fn linked(
+    entries: &TenantReader,
+    mut links: DecisionLinks,
+    run: Option<&String>,
+) -> Result<Vec<Record>, ExportError> {
+    loop {
+        let known = links.clone();
+        let selects = |record: &Record| links.follow(record) || (run.is_some() && record.run.as_ref() == run);
+        let linked = list(entries, selects).await?;
+        if links == known {
+            return Ok(linked);
         }
     }
+}
 
-    /// The tenant's entry before this one, found by bisection over positions.
-    async fn predecessor(&self, record: &Record) -> Result<Option<Record>, ExportError> {
-        let (mut low, mut high) = (0, record.seq);
-        while low < high {
-            let from_seq = low.midpoint(high);
-            match self.first(v1::EntriesRequest { from_seq, ..Default::default() }).await? {
-                Some(found) if found.tseq.checked_add(1) == Some(record.tseq) => return Ok(Some(found)),
-                Some(found) if (from_seq..high).contains(&found.seq) => low = found.seq + 1,
-                _ => high = from_seq,
-            }
+/// The tenant's entry before this one, found by bisection over positions.
+async fn predecessor(entries: &TenantReader, record: &Record) -> Result<Option<Record>, ExportError> {
+    let (mut low, mut high) = (0, record.seq);
+    while low < high {
+        let from_seq = low.midpoint(high);
+        match parse(entries.starting_at(from_seq).first().await?)? {
+            Some(found) if found.tseq.checked_add(1) == Some(record.tseq) => return Ok(Some(found)),
+            Some(found) if (from_seq..high).contains(&found.seq) => low = found.seq + 1,
+            _ => high = from_seq,
         }
-        Ok(None)
     }
+    Ok(None)
+}
 
-    /// Erasures of the selected entries' payloads, which can be in any run or period.
-    async fn erasures(&self, selected: &[Record]) -> Result<Vec<Record>, ExportError> {
-        let payloads: BTreeSet<Hash> = selected.iter().flat_map(|r| &r.payloads).map(|p| p.commitment).collect();
-        self.list(of_kind(kind::ERASED), |r| r.hash("commitment").is_some_and(|hash| payloads.contains(&hash))).await
-    }
+/// Erasures of the selected entries' payloads, which can be in any run or period.
+async fn erasures(entries: &TenantReader, selected: &[Record]) -> Result<Vec<Record>, ExportError> {
+    let payloads: BTreeSet<Hash> = selected.iter().flat_map(|r| &r.payloads).map(|p| p.commitment).collect();
+    list(&entries.of_kind(kind::ERASED), |r| r.hash("commitment").is_some_and(|hash| payloads.contains(&hash))).await
+}
 
-    /// The changes of the tenant's signers up to the last selected entry, if a selected entry depends on them.
-    async fn key_history(&self, selected: &[Record]) -> Result<Vec<Record>, ExportError> {
-        let is_needed = selected.iter().any(|record| [kind::VOTE, kind::SIGNERS].contains(&record.kind.as_str()));
-        let Some(last) = selected.last().filter(|_| is_needed) else { return Ok(Vec::new()) };
-        self.list(of_kind(kind::SIGNERS), |record| record.seq <= last.seq).await
-    }
+/// The changes of the tenant's signers up to the last selected entry, if a selected entry depends on them.
+async fn key_history(entries: &TenantReader, selected: &[Record]) -> Result<Vec<Record>, ExportError> {
+    let is_needed = selected.iter().any(|record| [kind::VOTE, kind::SIGNERS].contains(&record.kind.as_str()));
+    let Some(last) = selected.last().filter(|_| is_needed) else { return Ok(Vec::new()) };
+    list(&entries.of_kind(kind::SIGNERS), |record| record.seq <= last.seq).await
+}
 
-    /// The activation behind each selected decision, and optionally the bundles' sources.
-    async fn policies(&self, selected: &[Record], with_source: bool) -> Result<Vec<Record>, ExportError> {
-        let decisions = || selected.iter().filter(|record| record.kind == kind::DECISION);
-        let bundles: BTreeSet<Hash> = decisions().filter_map(|record| record.hash("bundle")).collect();
-        let is_used = |record: &Record| record.hash("bundle").is_some_and(|bundle| bundles.contains(&bundle));
-        let activations = self.list(of_kind(kind::ACTIVATED), is_used).await?;
-        let in_force = decisions().filter_map(|decision| {
-            let matches = |a: &Record| ["bundle", "environment"].iter().all(|key| a.text(key) == decision.text(key));
-            activations.iter().rfind(|activation| activation.seq < decision.seq && matches(activation))
-        });
-        let mut policies: Vec<Record> = in_force.cloned().collect();
-        if with_source {
-            policies.extend(self.list(of_kind(kind::OFFERED), is_used).await?);
-        }
-        Ok(policies)
+/// The activation behind each selected decision, and optionally the bundles' sources.
+async fn policies(entries: &TenantReader, selected: &[Record], with_source: bool) -> Result<Vec<Record>, ExportError> {
+    let decisions = || selected.iter().filter(|record| record.kind == kind::DECISION);
+    let bundles: BTreeSet<Hash> = decisions().filter_map(|record| record.hash("bundle")).collect();
+    let is_used = |record: &Record| record.hash("bundle").is_some_and(|bundle| bundles.contains(&bundle));
+    let activations = list(&entries.of_kind(kind::ACTIVATED), is_used).await?;
+    let in_force = decisions().filter_map(|decision| {
+        let matches = |a: &Record| ["bundle", "environment"].iter().all(|key| a.text(key) == decision.text(key));
+        activations.iter().rfind(|activation| activation.seq < decision.seq && matches(activation))
+    });
+    let mut policies: Vec<Record> = in_force.cloned().collect();
+    if with_source {
+        policies.extend(list(&entries.of_kind(kind::OFFERED), is_used).await?);
     }
+    Ok(policies)
 }

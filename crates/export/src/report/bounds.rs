@@ -4,9 +4,9 @@ use assent_calls::limits::APPROVAL_MICROS_MAX;
 use assent_evidence::report::limits::LEAD_IN_MICROS;
 use assent_evidence::{Record, Selector, kind};
 use assent_ledger::ids::Time;
-use assent_sdk::v1;
+use assent_sdk::TenantReader;
 
-use crate::entries::{TenantEntries, of_kind};
+use crate::entries::{self, parse};
 use crate::error::ExportError;
 use crate::source::Source;
 
@@ -23,15 +23,6 @@ pub struct Bounds {
     pub supporting: Vec<Record>,
 }
 
-fn text(time: Option<Time>) -> String {
-    time.map(|time| time.to_string()).unwrap_or_default()
-}
-
-/// The newest entry up to a position and before a time.
-fn newest_before(seq: u64, time: Option<Time>) -> v1::NewestEntriesRequest {
-    v1::NewestEntriesRequest { before_seq: seq, until_time: text(time), ..Default::default() }
-}
-
 pub async fn find(source: &Source, selector: &Selector) -> Result<Bounds, ExportError> {
     let entries = source.entries(&selector.tenant);
     let (last, sealed) = last_sealed(source, selector).await?;
@@ -39,31 +30,25 @@ pub async fn find(source: &Source, selector: &Selector) -> Result<Bounds, Export
     let from_seq = match selector.since {
         Some(since) => {
             let lead_in = lead_in(&entries, since).await?;
-            entries.newest(newest_before(end, Some(lead_in))).await?.map_or(0, |record| record.seq)
+            entries.during(None, Some(lead_in)).newest(end).await?.map_or(0, |record| record.seq)
         }
         None => 0,
     };
     let mut supporting = Vec::new();
     if from_seq > 0 {
-        let request = v1::NewestEntriesRequest { r#type: kind::RETENTION.to_owned(), ..newest_before(from_seq, None) };
-        supporting.extend(entries.newest(request).await?);
+        supporting.extend(parse(entries.of_kind(kind::RETENTION).newest(from_seq).await?)?);
     }
-    let first = entries.first(v1::EntriesRequest { from_time: text(selector.since), ..Default::default() }).await?;
-    let ends = first.zip(entries.newest(newest_before(end, selector.until)).await?);
+    let first = entries.during(selector.since, None).first().await?;
+    let ends = first.zip(entries.during(None, selector.until).newest(end).await?);
     let system = source.entries("-");
     for seq in ends.into_iter().filter(|(first, last)| first.seq <= last.seq).flat_map(|(a, b)| [a.seq, b.seq]) {
-        let request = v1::EntriesRequest { from_seq: seq, ..of_kind(kind::ANCHORED) };
-        supporting.extend(system.find(request, |anchor| decimal(anchor, "size") > seq).await?);
+        let anchors = system.of_kind(kind::ANCHORED).starting_at(seq);
+        supporting.extend(entries::find(&anchors, |anchor| decimal(anchor, "size") > seq).await?);
     }
     // A restore before the tenant existed lost nothing of it.
-    let created = entries.first(v1::EntriesRequest { from_seq, ..Default::default() }).await?;
-    let request = v1::EntriesRequest {
-        from_seq: created.map_or(from_seq, |record| record.seq),
-        from_time: text(selector.since),
-        limit: RESTORES_MAX,
-        ..of_kind(kind::RESTORED)
-    };
-    supporting.extend(system.list(request, |_| true).await?);
+    let created = entries.starting_at(from_seq).first().await?.map_or(from_seq, |record| record.seq);
+    let restores = system.of_kind(kind::RESTORED).starting_at(created).during(selector.since, None).limit(RESTORES_MAX);
+    supporting.extend(entries::list(&restores, |_| true).await?);
     supporting.retain(|record| record.seq < sealed);
     supporting.dedup_by_key(|record| record.seq);
     Ok(Bounds { from_seq, last, supporting })
@@ -73,9 +58,9 @@ pub async fn find(source: &Source, selector: &Selector) -> Result<Bounds, Export
 async fn last_sealed(source: &Source, selector: &Selector) -> Result<(Record, u64), ExportError> {
     let entries = source.entries(&selector.tenant);
     let none = |state: &str| ExportError::Failed(format!("tenant {} has no {state}entry", selector.tenant));
-    let newest = entries.newest(newest_before(0, None)).await?.ok_or_else(|| none(""))?;
+    let newest = parse(entries.newest(0).await?)?.ok_or_else(|| none(""))?;
     let last = match selector.until.filter(|until| newest.time >= *until) {
-        Some(until) => entries.first(v1::EntriesRequest { from_time: until.to_string(), ..Default::default() }).await?,
+        Some(until) => parse(entries.during(Some(until), None).first().await?)?,
         None => None,
     };
     let last = last.unwrap_or(newest);
@@ -83,19 +68,16 @@ async fn last_sealed(source: &Source, selector: &Selector) -> Result<(Record, u6
     if last.seq < sealed {
         return Ok((last, sealed));
     }
-    Ok((entries.newest(newest_before(sealed, None)).await?.ok_or_else(|| none("sealed "))?, sealed))
+    Ok((parse(entries.newest(sealed).await?)?.ok_or_else(|| none("sealed "))?, sealed))
 }
 
 /// The time from which entries can bear on the period: decisions that can be redeemed in it, and approvals that can be used in it.
-async fn lead_in(entries: &TenantEntries<'_>, since: Time) -> Result<Time, ExportError> {
+async fn lead_in(entries: &TenantReader, since: Time) -> Result<Time, ExportError> {
     let decisions = Time(since.0.saturating_sub(LEAD_IN_MICROS));
     let oldest_use = decisions.0.saturating_sub(LEAD_IN_MICROS);
-    let request = v1::EntriesRequest {
-        from_time: Time(oldest_use.saturating_sub(APPROVAL_MICROS_MAX)).to_string(),
-        until_time: decisions.to_string(),
-        ..of_kind(kind::APPROVAL_REQUESTED)
-    };
-    let approval = entries.find(request, |record| decimal(record, "expires") >= oldest_use).await?;
+    let oldest_request = Time(oldest_use.saturating_sub(APPROVAL_MICROS_MAX));
+    let requests = entries.of_kind(kind::APPROVAL_REQUESTED).during(Some(oldest_request), Some(decisions));
+    let approval = entries::find(&requests, |record| decimal(record, "expires") >= oldest_use).await?;
     Ok(approval.map_or(decisions, |record| record.time))
 }
 

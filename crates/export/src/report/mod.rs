@@ -13,7 +13,7 @@ use assent_ledger::evidence::{CONTENTS, Listed};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
 use assent_ledger::keys::SecretKey;
-use assent_sdk::{ClientError, v1};
+use assent_sdk::ClientError;
 
 use self::bounds::Bounds;
 use crate::directory;
@@ -120,8 +120,7 @@ impl<S: ReportSink> Writer<'_, S> {
         let (mut from_seq, mut lines) = (bounds.from_seq, Vec::new());
         for index in 0..CHAIN_FILES_MAX {
             // One listing per file: a stream that stayed open while payloads are fetched would occupy the node.
-            let request = v1::EntriesRequest { from_seq, ..Default::default() };
-            let mut entries = self.source.entries(self.tenant).stream(request).await?;
+            let mut entries = self.source.entries(self.tenant).starting_at(from_seq).entries().await?;
             lines.clear();
             while lines.len() < CHAIN_FILE_BYTES && from_seq <= bounds.last.seq {
                 let behind =
@@ -162,8 +161,7 @@ impl<S: ReportSink> Writer<'_, S> {
             return Ok(arguments);
         }
         let commitments: Vec<Hash> = wanted.iter().map(|payload| payload.commitment).collect();
-        let fetched = self.source.payload_reader.verified_payloads(self.tenant, &commitments, self.source.deadline());
-        let payloads = match fetched.await {
+        let payloads = match self.source.payloads(self.tenant).payloads(&commitments).await {
             Ok(payloads) => payloads,
             Err(error @ ClientError::Refused { .. }) => {
                 self.refusal = Some(error);
