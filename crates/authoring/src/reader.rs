@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use assent_kernel::replay::Recorded;
 use assent_ledger::hash::Hash;
-use assent_sdk::{Client, ClientError, Deadline, Entries, v1};
+use assent_sdk::{Client, ClientError, Deadline, TenantReader, v1};
 
 use crate::error::{AuthoringError, blocking};
 
@@ -18,15 +18,13 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// Opens a listing of entries.
-    pub(crate) async fn entries(&self, request: v1::EntriesRequest) -> Result<Entries, ClientError> {
-        self.client.entries(request, Deadline::after(self.timeout)).await
+    pub(crate) fn of(&self, tenant: &str) -> TenantReader {
+        self.client.reader(tenant, Deadline::after(self.timeout))
     }
 
     /// A tenant's payloads in the order of their commitments; `None` for one that was erased.
     pub async fn payloads(&self, tenant: &str, commitments: &[Hash]) -> Result<Vec<Option<Vec<u8>>>, AuthoringError> {
-        let found = self.client.verified_payloads(tenant, commitments, Deadline::after(self.timeout)).await;
-        let found = found.map_err(|error| match error {
+        let found = self.of(tenant).payloads(commitments).await.map_err(|error| match error {
             ClientError::Refused { code, .. } if code == "FORBIDDEN" => AuthoringError::Forbidden,
             error => error.into(),
         })?;

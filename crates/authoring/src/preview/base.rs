@@ -16,9 +16,8 @@ pub(super) async fn load(reader: &Reader, tenant: &str, base: &v1::Base) -> Resu
     for part in &base.parts {
         parts.push(reader.client.base_state(tenant, base.size, &part.id, || Deadline::after(reader.timeout)).await?);
     }
-    let (tenant, from_seq) = (TenantId::system().to_string(), base.size.saturating_sub(1));
-    let mut listing = reader.entries(v1::EntriesRequest { tenant, from_seq, limit: 1, ..Default::default() }).await?;
-    let seal = parse(Vec::from_iter(listing.next().await?)).await?.pop();
+    let seal = reader.of(TenantId::system().as_str()).starting_at(base.size.saturating_sub(1)).first().await?;
+    let seal = parse(Vec::from_iter(seal)).await?.pop();
     let check = move || {
         let (seal, (system, others)) = seal.zip(parts.split_first()).ok_or(BaseError::NoSeal)?;
         let mut state = BaseState::new(&seal, system)?;

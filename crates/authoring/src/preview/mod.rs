@@ -134,8 +134,7 @@ async fn simulate(
         }
     }
     // Expired entries at the period's end show only in the numbering of the next entry.
-    let request = v1::EntriesRequest { tenant, from_seq: history.next_seq, limit: 1, ..Default::default() };
-    let next = parse(Vec::from_iter(reader.entries(request).await?.next().await?)).await?;
+    let next = parse(Vec::from_iter(reader.of(&tenant).starting_at(history.next_seq).first().await?)).await?;
     let is_complete = simulation.is_full() || next.iter().all(|next| simulation.continues_with(next));
     is_complete.then(|| simulation.finish()).transpose()
 }
@@ -180,13 +179,7 @@ impl History {
     async fn open(reader: &Reader, tenant: &str, from_seq: u64, until: Time) -> Result<History, AuthoringError> {
         let mut listings = Vec::new();
         for tenant in [tenant, TenantId::system().as_str()] {
-            let request = v1::EntriesRequest {
-                tenant: tenant.to_owned(),
-                from_seq,
-                until_time: until.to_string(),
-                ..Default::default()
-            };
-            let mut entries = reader.entries(request).await?;
+            let mut entries = reader.of(tenant).starting_at(from_seq).during(None, Some(until)).entries().await?;
             let first = entries.next().await?;
             listings.push((entries, first));
         }

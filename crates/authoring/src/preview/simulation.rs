@@ -56,6 +56,8 @@ pub struct Simulation {
     consequences: Vec<Recorded>,
     /// The period's recorded approvals, by id.
     approvals: BTreeMap<String, Wait>,
+    /// The draft's result for the same calls, by the id of their first decision.
+    waited: BTreeMap<String, Wait>,
     /// Runs with a call that was not judged.
     gaps: BTreeSet<String>,
     /// Runs with an erased result.
@@ -94,6 +96,7 @@ impl Simulation {
             active: None,
             consequences: Vec::new(),
             approvals: BTreeMap::new(),
+            waited: BTreeMap::new(),
             gaps: BTreeSet::new(),
             erased_results: BTreeSet::new(),
             is_full: false,
@@ -230,9 +233,17 @@ impl Simulation {
         if let Some(approval) = &was.effects.approved_by {
             return self.decide_approved(recorded, was, approval, command);
         }
+        if was.effects.resumes.is_some() {
+            return command.is_some_and(|command| self.resume(recorded, &command));
+        }
         if was.effects.approval.is_some() && self.recorded_expiry().is_none() {
             // The agent repeated a call that is still waiting.
             return true;
+        }
+        if let Some(first) = &was.effects.replaces {
+            // Another policy decided a waiting call again. That call is counted at its first decision.
+            let wait = self.waited.get(first).copied().filter(|wait| *wait != Wait::Waits);
+            return wait.is_some_and(|wait| self.skip_decision(recorded, was, wait));
         }
         if self.findings.calls == PREVIEW_CALLS_MAX {
             (self.is_full, self.until) = (true, recorded.entry.time);
@@ -316,6 +327,7 @@ impl Simulation {
                 Verdict::Compute | Verdict::Allow => Wait::Ran,
             };
             self.approvals.insert(approval.clone(), wait);
+            self.waited.insert(recorded.entry.event_id.clone(), wait);
             // The recorded votes name the recorded approval.
             for event in &mut call.before {
                 if let EventBody::ApprovalRequested(request) = &mut event.body {
@@ -342,6 +354,14 @@ impl Simulation {
         }
     }
 
+    /// Resumes a call that was already counted, if the draft let it start.
+    fn resume(&mut self, recorded: &Recorded, command: &Command) -> bool {
+        if let Some(call) = self.state.decide(command).filter(|call| call.decision.effects.resumes.is_some()) {
+            self.state.apply(recorded, &call);
+        }
+        true
+    }
+
     /// Handles the decision that follows an approval. It belongs to a call that was already counted.
     fn decide_approved(
         &mut self,
@@ -351,36 +371,34 @@ impl Simulation {
         command: Option<Command>,
     ) -> bool {
         let Some(wait) = self.approvals.get(approval).copied() else { return false };
-        if let Some(further) = &was.effects.approval {
-            // More approvers are needed by now.
-            if matches!(wait, Wait::Waits | Wait::Compared) {
-                return false;
-            }
-            self.approvals.insert(further.clone(), wait);
-            return true;
+        if matches!(wait, Wait::Ran | Wait::Denied) {
+            return self.skip_decision(recorded, was, wait);
         }
-        match wait {
-            Wait::Denied => {}
-            Wait::Ran => {
-                // The call is already charged. Its recorded outcome still brings taint, and nested calls name this decision.
-                let effects = Effects {
-                    token_expires: was.effects.token_expires,
-                    depth: was.effects.depth,
-                    ..Effects::default()
-                };
-                let event = Event::new(self.tenant.clone(), None, PolicyDecision { effects, ..was.clone() });
-                self.state.evolve(recorded, &Event { run_id: recorded.entry.run_id.clone(), ..event }, None);
-            }
-            Wait::Waits | Wait::Compared => {
-                self.state.assume_approved(approval, recorded.entry.seq);
-                let call = command.and_then(|command| self.state.decide(&command));
-                let Some(call) = call.filter(|call| call.decision.effects.replaces.is_some()) else { return false };
-                if wait == Wait::Waits {
-                    self.findings.compare(recorded, was, &call);
-                    self.approvals.insert(approval.to_owned(), Wait::Compared);
-                }
-                self.state.apply(recorded, &call);
-            }
+        if was.effects.approval.is_some() {
+            // More approvers are needed by now.
+            return false;
+        }
+        self.state.assume_approved(approval, recorded.entry.seq);
+        let call = command.and_then(|command| self.state.decide(&command));
+        let Some(call) = call.filter(|call| call.decision.effects.replaces.is_some()) else { return false };
+        if wait == Wait::Waits {
+            self.findings.compare(recorded, was, &call);
+            self.approvals.insert(approval.to_owned(), Wait::Compared);
+        }
+        self.state.apply(recorded, &call);
+        true
+    }
+
+    /// Handles a later decision of a call that does not wait under the draft.
+    fn skip_decision(&mut self, recorded: &Recorded, was: &PolicyDecision, wait: Wait) -> bool {
+        if let Some(further) = &was.effects.approval {
+            self.approvals.insert(further.clone(), wait);
+        } else if wait == Wait::Ran {
+            // The call is already charged. Its recorded outcome still brings taint, and nested calls name this decision.
+            let effects =
+                Effects { token_expires: was.effects.token_expires, depth: was.effects.depth, ..Effects::default() };
+            let event = Event::new(self.tenant.clone(), None, PolicyDecision { effects, ..was.clone() });
+            self.state.evolve(recorded, &Event { run_id: recorded.entry.run_id.clone(), ..event }, None);
         }
         true
     }

@@ -14,7 +14,6 @@ use assent_kernel::value::parse_object;
 use assent_kernel::verdict::Verdict;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
-use assent_sdk::v1;
 
 use crate::error::{AuthoringError, blocking};
 use crate::limits::BATCH_ENTRIES;
@@ -76,13 +75,8 @@ pub async fn suggest(reader: &Reader, request: SuggestionRequest) -> Result<Sugg
 
 /// Reads the period's calls and their arguments, one batch at a time.
 async fn observe(reader: &Reader, request: &SuggestionRequest) -> Result<Seen, AuthoringError> {
-    let listing = v1::EntriesRequest {
-        tenant: request.tenant.clone(),
-        r#type: PolicyDecision::KIND.to_owned(),
-        from_time: request.since.to_string(),
-        ..Default::default()
-    };
-    let (mut entries, mut seen) = (reader.entries(listing).await?, Seen::default());
+    let decisions = reader.of(&request.tenant).of_kind(PolicyDecision::KIND).during(Some(request.since), None);
+    let (mut entries, mut seen) = (decisions.entries().await?, Seen::default());
     loop {
         let mut batch = Vec::new();
         while batch.len() < BATCH_ENTRIES
@@ -123,7 +117,8 @@ struct OpenCall {
 /// Counts a call of the environment, and returns it if the suggestion is to allow it.
 fn count(seen: &mut Seen, recorded: &Recorded, request: &SuggestionRequest) -> Option<OpenCall> {
     let Some(EventBody::Decision(decision)) = &recorded.body else { return None };
-    if decision.environment != request.environment {
+    // A resumption continues a call that was counted.
+    if decision.environment != request.environment || decision.effects.resumes.is_some() {
         return None;
     }
     let effects = &decision.effects;

@@ -103,6 +103,38 @@ async fn an_approved_call_counts_once_and_spends_the_drafts_budget() {
 }
 
 #[tokio::test]
+async fn a_resumed_call_counts_once_and_is_charged_once() {
+    let suspended = [
+        "{evaluate: {tool: pay, args: {amount: 40}, run: r}, save: first}",
+        "{redeem: {decision: first}}",
+        "{complete: {decision: first, status: suspended}}",
+        "{evaluate: {tool: pay, args: {amount: 40}, run: r}, save: resumed, expect: {verdict: allow, codes: [RESUMED]}}",
+        "{redeem: {decision: resumed}}",
+        "{complete: {decision: resumed, status: success}}",
+    ];
+    let history = record(&bundle("", &[ALLOW]), None, &suspended.repeat(3)).await;
+    let same = preview(&history, "# same", &[ALLOW]);
+    assert_eq!((same.calls, same.changed), (3, 0));
+    assert_eq!(changes(&preview(&history, BUDGET, &[ALLOW])), [(NewlyDenied, "BUDGET_EXCEEDED", 1)]);
+    assert_eq!(changes(&preview(&history, "", &[ASK, ALLOW])), [(NewlyWaiting, "APPROVAL_REQUIRED", 3)]);
+}
+
+#[tokio::test]
+async fn a_waiting_call_that_another_policy_allows_counts_once() {
+    let looser = format!("{{activate: {{text: {}}}}}", json!(bundle("", &[ALLOW])));
+    let steps = [
+        "{evaluate: {tool: pay, args: {amount: 40}, run: r}, save: asked, expect: {verdict: escalate}}",
+        &looser,
+        "{evaluate: {tool: pay, args: {amount: 40}, run: r}, save: allowed, expect: {verdict: allow}}",
+        "{redeem: {decision: allowed}}",
+    ];
+    let history = record(&bundle("", &[ASK, ALLOW]), None, &steps).await;
+    let (asking, allowing) = (preview(&history, "# same", &[ASK, ALLOW]), preview(&history, BUDGET, &[ALLOW]));
+    assert_eq!((asking.calls, asking.changed), (1, 0));
+    assert_eq!((allowing.calls, changes(&allowing)), (1, vec![(NewlyAllowed, "", 1)]));
+}
+
+#[tokio::test]
 async fn a_call_that_would_wait_is_assumed_to_be_approved() {
     let paid = ["{evaluate: {tool: pay, args: {amount: 40}, run: r}, save: paid}", "{redeem: {decision: paid}}"];
     let history = record(&bundle("", &[ALLOW]), None, &paid.repeat(40)).await;
