@@ -13,7 +13,16 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ("assent-evidence", &["assent-calls", "assent-ledger"], &[]),
     (
         "assent-export",
-        &["assent-calls", "assent-evidence", "assent-ledger", "assent-sdk", "assent-time", "assent-timestamp"],
+        &[
+            "assent-bundles",
+            "assent-calls",
+            "assent-evidence",
+            "assent-ledger",
+            "assent-platform",
+            "assent-sdk",
+            "assent-time",
+            "assent-timestamp",
+        ],
         &[],
     ),
     ("assent-storage", &["assent-ledger", "assent-platform"], &[]),
@@ -40,8 +49,12 @@ const DRAWN: &[(&str, &[&str], &[&str])] = &[
     ),
     ("assent-sdk", &["assent-ledger", "assent-platform", "assent-proto"], &["assent-kernel"]),
     ("assent-embedded", &["assent-kernel", "assent-ledger", "assent-node", "assent-sdk"], &["assent-testkit"]),
-    ("assent-mcp", &["assent-ledger", "assent-sdk"], &["assent-kernel"]),
-    ("assent-bundles", &["assent-calls", "assent-ledger", "assent-mcp", "assent-sdk"], &["assent-kernel"]),
+    ("assent-mcp", &["assent-ledger", "assent-platform", "assent-sdk"], &["assent-kernel"]),
+    (
+        "assent-bundles",
+        &["assent-calls", "assent-ledger", "assent-mcp", "assent-platform", "assent-sdk", "assent-time"],
+        &["assent-kernel"],
+    ),
     (
         "assent-authoring",
         &["assent-bundles", "assent-kernel", "assent-ledger", "assent-mcp", "assent-sdk"],

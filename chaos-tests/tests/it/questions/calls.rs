@@ -129,6 +129,14 @@ async fn every_command_tells_the_same_story_of_one_call() {
         let fields = ["end_user", "binding", "question", "answer"].map(|field| text(&shown[field]));
         assert_eq!(fields, ["4711", "end-user", "why?", "a refund"], "{line}");
     }
+    desk.ok("ann", &format!("approval resolve {approval} request-more-info --because which?")).await;
+    let shown = desk.json("auditor", &format!("calls show {approval}")).await.remove(0);
+    let messages = [("question", "why?"), ("answer", "a refund"), ("question", "which?")];
+    assert_eq!(shown["messages"], json!(messages.map(|(role, text)| json!({"role": role, "text": text}))));
+    assert_eq!([&shown["question"], &shown["answer"]], [&json!("which?"), &Value::Null]);
+    let shown = desk.ok("auditor", &format!("calls show {approval}")).await.out;
+    let lines = shown.lines().filter_map(|line| line.split_once("  ")).map(|(label, text)| (label, text.trim()));
+    assert_eq!(lines.filter(|(label, _)| ["question", "answer"].contains(label)).collect::<Vec<_>>(), messages);
     expect(&first, "4711", ["waiting"; 3]).await;
 
     desk.ok("ann", &format!(r#"approval resolve {approval} modify --inputs '{{"amount": 600}}'"#)).await;
@@ -149,6 +157,12 @@ async fn every_command_tells_the_same_story_of_one_call() {
         records.contains(r#""end_user":"4711","replacement":{"tool":"pay","payload":{"amount": 600}}"#),
         "{records}"
     );
+
+    let records = records.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let responses = records.filter(|record| record["tool"]["status"].is_string());
+    let statuses: Value =
+        responses.map(|record| json!([record["tool"]["status"], record["assent"]["status"]])).collect();
+    assert_eq!(statuses, json!([["unknown", "suspended"], ["success", "success"]]));
 
     desk.approve(&other).await;
     let unstarted = desk.json("ann", "approval list --status approved").await;
@@ -191,4 +205,22 @@ async fn a_suspended_call_needs_settlement_once_it_cannot_resume() {
     assert_eq!(settled[0]["settled"], json!([ids[0].0, ids[1].0]));
     let calls = desk.json("auditor", "calls").await;
     assert_eq!(calls.iter().map(|call| text(&call["state"])).collect::<Vec<_>>(), ["failure", "failure", "suspended"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_vote_that_granted_nothing_names_no_approver_of_an_allowed_call() {
+    let desk = Desk::start("question-partial-votes").await;
+    let activate = async |decision: &str| {
+        desk.write("next.yaml", &super::POLICY.replace("decision: escalate", decision));
+        desk.ok("admin", "policy activate next.yaml --tenant acme --environment prod").await;
+    };
+    let row = async || desk.ok("auditor", "calls").await.out.split_whitespace().collect::<Vec<_>>().join(" ");
+    activate("decision: escalate\n    approval: {required: 2}").await;
+    desk.approve(&desk.call("a", "pay", r#"{"amount": 900}"#).await).await;
+    assert!(row().await.ends_with(" ann waiting -"), "{}", row().await);
+    activate("decision: allow").await;
+    desk.call("a", "pay", r#"{"amount": 900}"#).await;
+    assert!(row().await.ends_with(" - running -"), "{}", row().await);
+    let calls = desk.json("auditor", "calls").await;
+    assert!(calls.len() == 1 && calls[0]["votes"][0]["approver"] == "ann", "{calls:?}");
 }

@@ -1,40 +1,25 @@
-//! Fetches a payload and checks it against its commitment.
+//! Fetches payloads and their keys, and checks them against their commitments.
 
 use assent_ledger::hash::Hash;
-use assent_sdk::{Client, ClientError, VerifiedPayload, v1};
+use assent_sdk::{ClientError, TenantReader, VerifiedPayload, v1};
 
-use crate::connection::context::Context;
 use crate::terminal::output::CliError;
-
-/// The bytes of one payload; `None` when it is erased or not for this credential. See [`Client::verified_payload`] for `entry`.
-pub async fn payload(
-    context: &Context,
-    client: &Client,
-    entry: (&str, u64),
-    commitment: &Hash,
-) -> Result<Option<Vec<u8>>, CliError> {
-    match client.verified_payload(entry, commitment, context.deadline()).await {
-        Err(ClientError::Refused { .. }) => Ok(None),
-        found => Ok(found?.map(|found| found.content)),
-    }
-}
 
 /// Several payloads of one tenant, verified and in their order; `None` for one that is erased or not for this credential.
 pub async fn fetch_many(
-    context: &Context,
-    client: &Client,
-    tenant: &str,
+    reader: &TenantReader,
     commitments: &[Hash],
     with_key: bool,
 ) -> Result<Vec<Option<v1::PayloadResponse>>, CliError> {
-    let answers = match client.payloads(tenant, commitments, with_key, context.deadline()).await {
+    let (client, tenant) = (&reader.client, &reader.filter.tenant);
+    let answers = match client.payloads(tenant, commitments, with_key, reader.deadline()).await {
         // Other roles than admins and auditors read only their own payloads, one at a time.
         Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" => {
             let mut answers = Vec::new();
             for commitment in commitments {
                 let (tenant, commitment) = (tenant.to_owned(), commitment.0.to_vec().into());
                 let request = v1::PayloadRequest { tenant, commitment, with_key, ..Default::default() };
-                answers.push(match client.payload(request, context.deadline()).await {
+                answers.push(match client.payload(request, reader.deadline()).await {
                     // It was erased, or belongs to another tenant.
                     Err(ClientError::Refused { .. }) => None,
                     answer => Some(answer?),

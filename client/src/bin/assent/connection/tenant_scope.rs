@@ -1,7 +1,7 @@
 //! The tenant that a reading command is about.
 
 use assent_ledger::ids::TenantId;
-use assent_sdk::{Client, v1};
+use assent_sdk::Client;
 
 use crate::connection::context::Context;
 use crate::terminal::output::CliError;
@@ -20,8 +20,7 @@ pub async fn resolve(context: &Context, client: &Client, named: String) -> Resul
 
 /// Refuses a tenant that does not exist. Every tenant has an entry.
 pub async fn require(context: &Context, client: &Client, tenant: &str) -> Result<(), CliError> {
-    let request = v1::EntriesRequest { tenant: tenant.to_owned(), ..Default::default() };
-    let first = client.first_entry(request, context.deadline()).await?;
+    let first = client.reader(tenant, context.deadline()).first().await?;
     first
         .map(drop)
         .ok_or_else(|| CliError::Failed(format!("there is no tenant {tenant}; `assent tenant list` lists them")))

@@ -5,31 +5,31 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use assent_bundles::BundleSource;
+use assent_bundles::offer::hashes_of;
 use assent_bundles::starter::{self, Tool};
 use assent_calls::kind;
 use assent_kernel::bundle;
 use assent_kernel::command::CallContext;
 use assent_kernel::event::{CONTEXT_ROLE, EventBody};
 use assent_kernel::replay::Recorded;
+use assent_mcp::stdio::{self, State};
 use assent_mcp::{Guess, ToolDeclaration};
 use assent_sdk::guard::policy_name;
 use assent_sdk::v1;
 use clap::{ArgGroup, Args, ValueEnum};
 use serde_json::json;
 
-use crate::auditors::payload::payload;
 use crate::connection::context::Context;
 use crate::files;
-use crate::getting_started::{mcp, mcp_state};
+use crate::getting_started::mcp;
 use crate::policies::activation;
-use crate::policies::bundle::names_of;
 use crate::policies::policy::cases_of;
 use crate::terminal::lists;
 use crate::terminal::output::{CliError, plain, warn};
 use crate::terminal::shell::word;
 
 /// The environment of `Assent.local()`.
-const DEFAULT_ENVIRONMENT: &str = mcp::SDK_ENVIRONMENT;
+const DEFAULT_ENVIRONMENT: &str = stdio::SDK_ENVIRONMENT;
 
 /// The source label with which the SDKs mark the calls of a function that only reads.
 const ONLY_READS: &str = "only_reads";
@@ -70,7 +70,7 @@ pub async fn run(context: &Context, args: InitArgs) -> Result<(), CliError> {
     let environment = match &args.environment {
         Some(name) => mcp::checked(name.clone(), "--environment")?,
         None if args.command.is_empty() => DEFAULT_ENVIRONMENT.to_owned(),
-        None => mcp::derived_name(&args.command, "--environment")?,
+        None => stdio::derived_name(&args.command, "--environment")?,
     };
     let (policy, cases) = match &args.preset {
         Some(name) => {
@@ -125,9 +125,9 @@ async fn tools(context: &Context, args: &InitArgs, environment: &str) -> Result<
     }
     let is_listed = !args.command.is_empty();
     let listed = if is_listed {
-        mcp::list_tools(&args.command).await?
+        stdio::list_tools(&args.command, mcp::host::log).await?
     } else {
-        mcp_state::known_tools(context.is_local(), environment)?
+        State::new(files::data_folder(), context.is_local()).known_tools(environment)?
     };
     let mut tools: BTreeMap<String, ToolDeclaration> =
         listed.into_iter().map(|(tool, declared)| (policy_name(&tool).into_owned(), declared)).collect();
@@ -186,8 +186,9 @@ async fn called(
     for (tool, said) in latest {
         let mut declared = ToolDeclaration::by_name(&tool);
         if let Some((tenant, commitment)) = said
-            && let Some(bytes) = payload(context, &client, (&tenant, 0), &commitment).await?
-            && CallContext::decode(&bytes).is_ok_and(|said| said.source_labels.iter().any(|label| label == ONLY_READS))
+            && let Some(found) = client.reader(&tenant, context.deadline()).payload(0, &commitment).await?
+            && CallContext::decode(&found.content)
+                .is_ok_and(|said| said.source_labels.iter().any(|label| label == ONLY_READS))
         {
             declared.guess = Guess::Read;
         }
@@ -227,7 +228,7 @@ async fn point_out_differences(context: &Context, path: &Path, generated: &str) 
     let active = async { lists::all_bundles(context, &context.reader("")?, "").await };
     match active.await.map(|all| all.into_iter().find(|bundle| bundle.environment == environment)) {
         Ok(Some(active))
-            if !names_of(&source.bytes).iter().any(|hash| hash.as_bytes()[..] == active.bundle_hash[..]) =>
+            if !hashes_of(&source.bytes).iter().any(|hash| hash.as_bytes()[..] == active.bundle_hash[..]) =>
         {
             warn(&format!(
                 "{file} differs from the policy that is active in {environment}, and has no effect until it is activated"

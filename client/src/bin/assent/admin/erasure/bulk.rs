@@ -1,23 +1,18 @@
-//! Erases the payloads of a search or of a plan, and resumes after an interruption.
+//! Previews and confirms the erasure of a search or of a plan.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use assent_calls::{TextSearch, kind};
-use assent_ledger::hash::Hash;
-use assent_sdk::{Client, ClientError, v1};
+use assent_calls::TextSearch;
+use assent_export::erasure::{Contents, Findings, Planned, Receipt};
+use assent_sdk::v1;
 use clap::Args;
-use futures::future::join_all;
 use serde_json::json;
 
-use super::check::erased_payload;
-use super::findings::{Findings, Reason};
-use super::limits::REQUESTS_MAX;
-use super::receipt::{Contents, Planned, Receipt};
+use super::findings::{report, to_text};
 use super::search::{self, SearchOptions};
 use crate::connection::context::Context;
 use crate::connection::tenant_scope;
-use crate::getting_started::calls::parse;
+
 use crate::operators::anchor::holds::recorded_holds;
 use crate::terminal::confirm;
 use crate::terminal::output::{CliError, counted, table, warn};
@@ -62,12 +57,12 @@ impl BulkArgs {
 
 pub async fn erase(context: &Context, tenant: &str, args: &BulkArgs, because: &str) -> Result<(), CliError> {
     context.must_be_fresh("a bulk erasure sends one request for each payload")?;
-    let (texts, reader) = (args.checked_texts(because)?, context.reader(tenant)?);
-    tenant_scope::require(context, &reader, tenant).await?;
-    let origin = reader.cluster_info(context.deadline()).await?.origin;
+    let (texts, client) = (args.checked_texts(because)?, context.reader(tenant)?);
+    tenant_scope::require(context, &client, tenant).await?;
+    let origin = client.cluster_info(context.deadline()).await?.origin;
     let receipt = args.receipt.as_deref().map(|path| Receipt::open(path, &origin, tenant)).transpose()?;
     let findings = match &texts {
-        Some(texts) => Some(search::search(context, &reader, tenant, (texts, &args.options)).await?),
+        Some(texts) => Some(args.options.search(&client.reader(tenant, context.deadline()), texts).await?),
         None if receipt.as_ref().is_some_and(|receipt| receipt.contents.has_plan) => None,
         None => {
             return Err(CliError::Failed("the receipt does not exist or has no plan; add --matching TEXT".to_owned()));
@@ -92,7 +87,8 @@ pub async fn erase(context: &Context, tenant: &str, args: &BulkArgs, because: &s
     }
     let before = receipt.contents.erased.len();
     // A new client: the local node may have exited while the person was away.
-    let result = async { complete(context, &context.client()?, &mut receipt, because).await }.await;
+    let result =
+        async { Ok::<_, CliError>(receipt.complete(&context.client()?, because, context.deadline()).await?) }.await;
     let Contents { planned, erased, .. } = &receipt.contents;
     result.inspect_err(|_| warn(&unfinished(&receipt.contents, path)))?;
     let value = json!({
@@ -100,7 +96,7 @@ pub async fn erase(context: &Context, tenant: &str, args: &BulkArgs, because: &s
         "search": findings.as_ref().map(Findings::summary),
     });
     context.out().emit(&value, || {
-        let report = findings.as_ref().filter(|_| !is_shown).map(|findings| findings.report() + "\n");
+        let report = findings.as_ref().filter(|_| !is_shown).map(|findings| report(findings) + "\n");
         let (now, all) = (counted((erased.len() - before) as u64, "payload"), counted(planned.len() as u64, "erasure"));
         format!("{}Erased {now}. The receipt {} lists {all}.", report.unwrap_or_default(), path.display())
     })
@@ -162,7 +158,7 @@ impl<'a> Preview<'a> {
     }
 
     fn to_text(&self) -> String {
-        let mut text = self.findings.map(|findings| findings.to_text() + "\n").unwrap_or_default();
+        let mut text = self.findings.map(|findings| to_text(findings) + "\n").unwrap_or_default();
         if !self.earlier.is_empty() {
             let row =
                 |payload: &Planned| vec![payload.seq.to_string(), payload.role.clone(), payload.commitment.to_string()];
@@ -171,60 +167,4 @@ impl<'a> Preview<'a> {
         }
         text
     }
-}
-
-/// Erases the receipt's pending payloads. A crash loses at most the record of erasures, which the next run finds in the ledger.
-async fn complete(context: &Context, client: &Client, receipt: &mut Receipt, because: &str) -> Result<(), CliError> {
-    let mut pending: Vec<Planned> = receipt.contents.pending().cloned().collect();
-    // Matches last, so that even without the receipt a new search finds what is left.
-    pending.sort_by_key(|payload| (payload.reason == Reason::Match, payload.seq));
-    let tenant = receipt.contents.tenant.clone();
-    let mut held = None;
-    for chunk in pending.chunks(REQUESTS_MAX) {
-        let requests = chunk.iter().map(|payload| v1::ErasePayloadRequest {
-            tenant: tenant.clone(),
-            seq: payload.seq,
-            commitment: payload.commitment.as_bytes().to_vec().into(),
-            justification: because.as_bytes().to_vec().into(),
-            ..Default::default()
-        });
-        let responses = join_all(requests.map(|request| client.erase_payload(request, context.deadline()))).await;
-        let (mut erasures, mut failure) = (Vec::new(), None);
-        for (payload, response) in chunk.iter().zip(responses) {
-            match response {
-                Ok(response) => erasures.push((payload.commitment, response.first_seq)),
-                Err(ClientError::Refused { code, .. }) if code == "UNCHANGED" => {}
-                // A hold on some entries must not keep the other payloads from being erased.
-                Err(error) if matches!(&error, ClientError::Refused { code, .. } if code == "LEGAL_HOLD") => {
-                    held = Some(error)
-                }
-                Err(error) => failure = failure.or(Some(error)),
-            }
-        }
-        receipt.record(&erasures)?;
-        failure.map_or(Ok(()), Err)?;
-    }
-    // Held payloads have no erasure to find, so the hold is the cause to report.
-    let recorded = record_earlier_erasures(context, client, receipt).await;
-    held.map_or(recorded, |refusal| Err(refusal.into()))
-}
-
-/// Looks up the entries of the payloads that were already erased.
-async fn record_earlier_erasures(context: &Context, client: &Client, receipt: &mut Receipt) -> Result<(), CliError> {
-    let Some(from_seq) = receipt.contents.pending().map(|payload| payload.seq).min() else { return Ok(()) };
-    let mut wanted: BTreeSet<Hash> = receipt.contents.pending().map(|payload| payload.commitment).collect();
-    let (tenant, kind) = (receipt.contents.tenant.clone(), kind::PAYLOAD_ERASED.to_owned());
-    let request = v1::EntriesRequest { tenant, from_seq, r#type: kind, ..Default::default() };
-    let (mut entries, mut erasures) = (client.entries(request, context.deadline()).await?, Vec::new());
-    while !wanted.is_empty()
-        && let Some(record) = entries.next().await?
-    {
-        let commitment = erased_payload(&parse(&record)?).map(|(_, commitment)| commitment);
-        erasures.extend(commitment.filter(|commitment| wanted.remove(commitment)).zip(Some(record.seq)));
-    }
-    receipt.record(&erasures)?;
-    if wanted.is_empty() {
-        return Ok(());
-    }
-    Err(CliError::Failed("some payloads are already erased, but the node has not listed their erasures yet".to_owned()))
 }

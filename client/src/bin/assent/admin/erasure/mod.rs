@@ -1,28 +1,27 @@
 //! `assent payload`: finding payloads by their text, erasing them, and checking the receipt.
 
 mod bulk;
-mod check;
+
 mod findings;
-mod limits;
-mod permanent;
-mod reader;
-mod receipt;
+
 mod search;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
+use assent_export::erasure::{Contents, ErasureError, Receipt};
 use assent_ledger::hash::Hash;
 use assent_sdk::v1;
 use clap::{Args, Subcommand};
+use serde_json::json;
 
 use crate::connection::context::Context;
 use crate::connection::tenant_scope;
 use crate::files;
-use crate::terminal::output::{CliError, warn};
+use crate::terminal::output::{CliError, counted, warn};
 use crate::terminal::response::recorded;
 use crate::terminal::shell::word;
 use bulk::BulkArgs;
-use receipt::Receipt;
+
 use search::SearchOptions;
 
 /// Payload commands.
@@ -76,11 +75,20 @@ pub struct EraseArgs {
     because: String,
 }
 
+impl From<ErasureError> for CliError {
+    fn from(error: ErasureError) -> CliError {
+        match error {
+            ErasureError::Client(error) => error.into(),
+            error => CliError::Failed(error.to_string()),
+        }
+    }
+}
+
 pub async fn run(context: &Context, command: Payload) -> Result<(), CliError> {
     match command {
         Payload::Find(args) => find(context, args).await,
         Payload::Erase(args) => erase(context, args).await,
-        Payload::CheckReceipt { file } => check::check(context, &file).await,
+        Payload::CheckReceipt { file } => check(context, &file).await,
     }
 }
 
@@ -89,12 +97,12 @@ async fn find(context: &Context, args: FindArgs) -> Result<(), CliError> {
     files::refuse_existing(args.out.as_deref())?;
     let client = context.reader(&args.tenant)?;
     let tenant = tenant_scope::resolve(context, &client, args.tenant).await?;
-    let findings = search::search(context, &client, &tenant, (&texts, &args.options)).await?;
+    let findings = args.options.search(&client.reader(&tenant, context.deadline()), &texts).await?;
     if let Some(path) = &args.out {
         let origin = client.cluster_info(context.deadline()).await?.origin;
         Receipt::open(path, &origin, &tenant)?.plan(&findings)?;
     }
-    context.out().emit(&findings.to_json(), || findings.to_text())?;
+    context.out().emit(&findings.to_json(), || findings::to_text(&findings))?;
     if let Some(path) = args.out.filter(|_| !context.out().is_json()) {
         let (tenant, path) = (word(&tenant), path.to_string_lossy());
         warn(&format!("To erase them: `assent payload erase --tenant {tenant} --receipt {}`", word(&path)));
@@ -115,4 +123,15 @@ async fn erase(context: &Context, args: EraseArgs) -> Result<(), CliError> {
     };
     let response = context.client()?.erase_payload(request, context.deadline()).await?;
     recorded(context, &response, &format!("payload {commitment} of entry {seq} erased"))
+}
+
+async fn check(context: &Context, path: &Path) -> Result<(), CliError> {
+    let (receipt, (client, _)) = (Contents::read(path)?, context.verifying_client()?);
+    receipt.check(&client, &context.pinned()?.0, context.deadline()).await?;
+    let Contents { origin, tenant, planned, .. } = &receipt;
+    let value = json!({"valid": true, "origin": origin, "tenant": tenant, "erasures": planned.len()});
+    context.out().emit(&value, || {
+        let count = counted(planned.len() as u64, "erasure");
+        format!("VALID: {count} of tenant {tenant}, each proven under a cosigned checkpoint of {origin}")
+    })
 }

@@ -1,26 +1,13 @@
-//! Searches a tenant's payloads in one pass, and selects the matches with their related payloads.
+//! The flags of a search.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::pin::pin;
-
-use assent_calls::{CallRecord, CallTracker, PayloadRef, TextSearch, kind};
-use assent_ledger::entry::EntryView;
+use assent_calls::TextSearch;
+use assent_export::erasure::{self, Findings};
 use assent_ledger::ids::Time;
-use assent_sdk::{Client, v1};
+use assent_sdk::TenantReader;
 use clap::{Args, ValueEnum};
-use futures::TryStreamExt;
-use serde::Deserialize;
 
-use super::findings::{Finding, Findings, Reason};
-use super::limits::{EXAMPLES_MAX, FINDINGS_MAX};
-use super::reader;
-use crate::connection::context::Context;
-use crate::getting_started::calls::parse;
 use crate::terminal::clock;
 use crate::terminal::output::CliError;
-
-/// The role of a policy's source. Nodes keep a copy in their state, so erasing it would only hide the policy's history.
-const POLICY_ROLE: &str = "bundle";
 
 /// The extent of a search.
 #[derive(Debug, Args)]
@@ -41,6 +28,15 @@ impl SearchOptions {
     pub fn is_given(&self) -> bool {
         self.scope.is_some() || self.partial || self.since.is_some()
     }
+
+    pub async fn search(&self, tenant: &TenantReader, texts: &TextSearch) -> Result<Findings, CliError> {
+        let scope = match self.scope {
+            Some(Scope::Payload) => erasure::Scope::Payload,
+            Some(Scope::Call) | None => erasure::Scope::Call,
+            Some(Scope::Run) => erasure::Scope::Run,
+        };
+        Ok(erasure::search(tenant, texts, scope, self.partial, self.since).await?)
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -53,220 +49,7 @@ enum Scope {
     Run,
 }
 
-/// The fields of a body that name a tool, a call or an erased payload.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Body {
-    approval: Option<serde_json::Value>,
-    decision_id: String,
-    entry: String,
-    tool: String,
-}
-
-impl Body {
-    fn of(entry: &EntryView<'_>) -> Body {
-        serde_json::from_str(entry.body).unwrap_or_default()
-    }
-}
-
 /// Checks the texts of a search.
 pub fn texts(texts: &[String]) -> Result<TextSearch, CliError> {
     TextSearch::new(texts).map_err(|error| CliError::Usage(error.to_string()))
-}
-
-pub async fn search(
-    context: &Context,
-    client: &Client,
-    tenant: &str,
-    (texts, options): (&TextSearch, &SearchOptions),
-) -> Result<Findings, CliError> {
-    let mut search = Search {
-        texts,
-        scope: options.scope.unwrap_or(Scope::Call),
-        is_partial_match: options.partial,
-        findings: Findings { since: options.since, ..Findings::default() },
-        first_seq: None,
-        tracker: CallTracker::default(),
-        unmatched: BTreeMap::new(),
-        matched: BTreeSet::new(),
-        matched_links: BTreeSet::new(),
-        runs: BTreeSet::new(),
-    };
-    let from_time = options.since.map(|since| since.to_string()).unwrap_or_default();
-    let request = v1::EntriesRequest { tenant: tenant.to_owned(), from_time, ..Default::default() };
-    let mut batches = pin!(reader::read(context, client, &request).await?);
-    while let Some(batch) = batches.try_next().await? {
-        batch.iter().try_for_each(|(record, contents)| search.examine(&parse(record)?, contents))?;
-    }
-    for run_id in std::mem::take(&mut search.runs) {
-        let request = v1::EntriesRequest { run_id, ..request.clone() };
-        let mut batches = pin!(reader::read(context, client, &request).await?);
-        while let Some(batch) = batches.try_next().await? {
-            for (record, contents) in
-                batch.iter().filter(|(record, _)| record.seq <= search.findings.last_seq).collect::<Vec<_>>()
-            {
-                search.select(search.readable(&parse(record)?, contents), Reason::SameRun)?;
-            }
-        }
-    }
-    Ok(search.finish())
-}
-
-struct Search<'a> {
-    texts: &'a TextSearch,
-    scope: Scope,
-    is_partial_match: bool,
-    findings: Findings,
-    first_seq: Option<u64>,
-    tracker: CallTracker,
-    /// The payloads so far of the open calls without a match, by the calls' ids.
-    unmatched: BTreeMap<u64, Vec<Finding>>,
-    /// The ids of the open calls with a match.
-    matched: BTreeSet<u64>,
-    /// The decision and approval ids of all calls with a match: a late vote or outcome belongs to a closed call.
-    matched_links: BTreeSet<String>,
-    /// The runs to select entirely.
-    runs: BTreeSet<String>,
-}
-
-impl Search<'_> {
-    fn examine(&mut self, entry: &EntryView<'_>, contents: &[Option<Vec<u8>>]) -> Result<(), CliError> {
-        self.count(entry, contents);
-        let payloads = self.readable(entry, contents);
-        for partial in payloads
-            .iter()
-            .filter(|finding| finding.occurrence.is_some() && !self.is_match(finding))
-            .collect::<Vec<_>>()
-        {
-            self.findings.partial += 1;
-            let examples = &mut self.findings.partial_examples;
-            examples.extend((examples.len() < EXAMPLES_MAX).then(|| partial.clone()));
-        }
-        let fields = self.findings.permanent.examine(entry, self.texts, self.is_partial_match);
-        // A memory value that is stored under a person's name is about that person.
-        let has_match = fields.contains("body.key") || payloads.iter().any(|finding| self.is_match(finding));
-        match self.scope {
-            Scope::Payload => {
-                return self
-                    .select(payloads.into_iter().filter(|finding| self.is_match(finding)).collect(), Reason::Match);
-            }
-            Scope::Run if has_match || fields.contains("run_id") => {
-                self.runs.extend(entry.run_id.as_deref().map(str::to_owned))
-            }
-            Scope::Run | Scope::Call => {}
-        }
-        let changed = self.tracker.apply(entry)?;
-        // The reason for a kill switch does not belong to the calls that it voids.
-        let is_own = |_: &&CallRecord| !matches!(assent_calls::Body::of(entry), Ok(assent_calls::Body::Control(_)));
-        match changed.iter().find(|call| call.last_seq == entry.seq.0).filter(is_own) {
-            Some(call) => self.add_to_call(call, payloads, has_match)?,
-            None if has_match => self.select(payloads, Reason::SameEntry)?,
-            None if !payloads.is_empty() && self.continues_matched_call(entry) => {
-                self.select(payloads, Reason::SameCall)?
-            }
-            None => {}
-        }
-        for closed in changed.iter().filter(|call| call.is_closed) {
-            self.unmatched.remove(&closed.id);
-            self.matched.remove(&closed.id);
-        }
-        Ok(())
-    }
-
-    /// Counts an entry's payloads, and searches those that are never selected.
-    fn count(&mut self, entry: &EntryView<'_>, contents: &[Option<Vec<u8>>]) {
-        let first_seq = *self.first_seq.get_or_insert(entry.seq.0);
-        self.findings.last_seq = entry.seq.0;
-        if entry.kind == kind::PAYLOAD_ERASED && Body::of(entry).entry.parse().is_ok_and(|seq: u64| seq >= first_seq) {
-            self.findings.erased += 1;
-        }
-        for (payload, content) in entry.payloads().zip(contents) {
-            let Some(content) = content else {
-                self.findings.unopened += 1;
-                continue;
-            };
-            self.findings.searched += 1;
-            if payload.role == POLICY_ROLE {
-                let files = assent_bundles::diff::files(content);
-                let mut found = files.values().filter_map(|text| self.texts.find(text.as_bytes()));
-                let has_text = found.any(|found| found.is_whole || self.is_partial_match);
-                self.findings.policies.extend(has_text.then_some(entry.seq.0));
-            }
-        }
-    }
-
-    /// The payloads of an entry that can be erased.
-    fn readable(&self, entry: &EntryView<'_>, contents: &[Option<Vec<u8>>]) -> Vec<Finding> {
-        let payloads = PayloadRef::of(entry);
-        let is_redacted = payloads.iter().any(|payload| payload.role == "output_redacted");
-        let tool = if payloads.is_empty() { String::new() } else { Body::of(entry).tool };
-        let findings = payloads.into_iter().zip(contents).filter_map(|(payload, content)| {
-            let mut occurrence = self.texts.find(content.as_ref().filter(|_| payload.role != POLICY_ROLE)?);
-            // An agent with a shell can run this command, and must not read what the policy redacted.
-            if let Some(found) = occurrence.as_mut().filter(|_| is_redacted && payload.role == "output") {
-                found.excerpt = "(in the result before redaction)".to_owned();
-            }
-            let run_id = entry.run_id.as_deref().unwrap_or_default().to_owned();
-            Some(Finding {
-                payload,
-                time: entry.time,
-                kind: entry.kind.to_owned(),
-                tool: tool.clone(),
-                run_id,
-                occurrence,
-            })
-        });
-        findings.collect()
-    }
-
-    fn is_match(&self, finding: &Finding) -> bool {
-        finding.occurrence.as_ref().is_some_and(|found| found.is_whole || self.is_partial_match)
-    }
-
-    fn add_to_call(&mut self, call: &CallRecord, payloads: Vec<Finding>, has_match: bool) -> Result<(), CliError> {
-        if !has_match && !self.matched.contains(&call.id) {
-            self.unmatched.entry(call.id).or_default().extend(payloads);
-            return Ok(());
-        }
-        self.matched.insert(call.id);
-        let approvals = call.approvals.iter().map(|approval| &approval.id);
-        self.matched_links.extend(approvals.chain([&call.decision_id]).cloned());
-        let earlier = self.unmatched.remove(&call.id).unwrap_or_default();
-        self.select([earlier, payloads].concat(), Reason::SameCall)
-    }
-
-    fn continues_matched_call(&self, entry: &EntryView<'_>) -> bool {
-        let Body { approval, decision_id, .. } = Body::of(entry);
-        let approval = approval.as_ref().and_then(|id| id.as_str());
-        approval.into_iter().chain([decision_id.as_str()]).any(|link| self.matched_links.contains(link))
-    }
-
-    /// Selects payloads; `related` is the reason for those without a match.
-    fn select(&mut self, payloads: Vec<Finding>, related: Reason) -> Result<(), CliError> {
-        for finding in payloads {
-            let reason = if self.is_match(&finding) { Reason::Match } else { related };
-            let key = (finding.payload.seq, finding.payload.commitment);
-            self.findings.selected.entry(key).or_insert((reason, finding));
-        }
-        if self.findings.selected.len() > FINDINGS_MAX {
-            return Err(CliError::Failed(format!(
-                "the search selects more than {FINDINGS_MAX} payloads; use a more specific text, or erase the newest first with --since"
-            )));
-        }
-        Ok(())
-    }
-
-    fn finish(self) -> Findings {
-        let mut findings = self.findings;
-        let selected = &findings.selected;
-        let partial =
-            selected.values().filter(|(reason, found)| *reason != Reason::Match && found.occurrence.is_some());
-        findings.partial = findings.partial.saturating_sub(partial.count() as u64);
-        findings
-            .partial_examples
-            .retain(|found| !selected.contains_key(&(found.payload.seq, found.payload.commitment)));
-        // An erasure during the search can follow the reading of its payload.
-        findings.erased = findings.erased.min(findings.unopened);
-        findings
-    }
 }

@@ -2,45 +2,38 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
+
 use std::path::{Path, PathBuf};
 
 use assent_ledger::base_state::directory;
 use assent_ledger::ids::TreeSize;
-use assent_sdk::{Client, ClientError, v1};
+use assent_platform::files;
+use assent_sdk::{ClientError, TenantReader, v1};
 
 use super::errors::failed;
-use crate::connection::context::Context;
+
 use crate::terminal::output::{CliError, warn};
 
 /// The newest bases whose state is exported: enough for a period of seven days.
 const NEWEST_BASES: usize = 8;
 
 /// The bases that a credential can read for one tenant.
-pub struct TenantBases<'a> {
-    client: &'a Client,
-    tenant: &'a str,
+pub struct TenantBases {
+    tenant: TenantReader,
     bases: Vec<v1::Base>,
 }
 
-impl<'a> TenantBases<'a> {
+impl TenantBases {
     /// The list is empty for a role that may not read the state, and with a node that predates bases.
-    pub async fn list(
-        context: &Context,
-        client: &'a Client,
-        tenant: &'a str,
-        start: u64,
-        with_keys: bool,
-    ) -> Result<Self, CliError> {
-        let mut bases = match client.bases(tenant, with_keys, context.deadline()).await {
+    pub async fn list(tenant: TenantReader, start: u64, with_keys: bool) -> Result<Self, CliError> {
+        let mut bases = match tenant.client.bases(&tenant.filter.tenant, with_keys, tenant.deadline()).await {
             Err(ClientError::Refused { code, .. }) if code == "FORBIDDEN" || code.ends_with("UNIMPLEMENTED") => {
                 Vec::new()
             }
             bases => bases?,
         };
         bases.retain(|base| base.size > start);
-        Ok(TenantBases { client, tenant, bases })
+        Ok(TenantBases { tenant, bases })
     }
 
     fn usable(&self) -> impl DoubleEndedIterator<Item = &v1::Base> {
@@ -48,14 +41,15 @@ impl<'a> TenantBases<'a> {
     }
 
     /// Writes the parts of a base that are not written yet. Returns false if the archive lacks one.
-    async fn write(&self, context: &Context, out: &Path, base: &v1::Base) -> Result<bool, CliError> {
+    async fn write(&self, out: &Path, base: &v1::Base) -> Result<bool, CliError> {
+        let TenantReader { client, filter, .. } = &self.tenant;
         for part in &base.parts {
             let id: assent_ledger::hash::Hash = part.id.parse().map_err(|e| failed(out, &e))?;
             let path = out.join(directory(TreeSize(base.size))).join(id.to_string());
             if path.exists() {
                 continue;
             }
-            match self.client.base_state(self.tenant, base.size, &part.id, || context.deadline()).await {
+            match client.base_state(&filter.tenant, base.size, &part.id, || self.tenant.deadline()).await {
                 Ok(bytes) => write_private(&path, &bytes).map_err(|e| failed(&path, &e))?,
                 Err(ClientError::Refused { code, .. }) if code == "NOT_FOUND" => return Ok(false),
                 Err(error) => return Err(error.into()),
@@ -66,19 +60,19 @@ impl<'a> TenantBases<'a> {
 }
 
 /// The keys of all parts, by their ids.
-pub fn keys<'a>(tenants: &'a [TenantBases<'_>]) -> BTreeMap<&'a [u8], &'a [u8]> {
+pub fn keys(tenants: &[TenantBases]) -> BTreeMap<&[u8], &[u8]> {
     let parts = tenants.iter().flat_map(|tenant| &tenant.bases).flat_map(|base| &base.parts);
     parts.map(|part| (part.key_id.as_ref(), part.key.as_ref())).collect()
 }
 
 /// Rewrites `bases` with the newest bases and with each tenant's oldest. An unreadable base is only a warning, because a replay may not need it.
-pub async fn export(context: &Context, out: &Path, tenants: &[TenantBases<'_>]) -> Result<(), CliError> {
+pub async fn export(out: &Path, tenants: &[TenantBases]) -> Result<(), CliError> {
     remove_parts(&out.join("bases"))?;
     let (mut sizes, mut failures) = (BTreeSet::new(), BTreeSet::new());
     for tenant in tenants {
         sizes.extend(tenant.usable().rev().take(NEWEST_BASES).map(|base| base.size));
         for base in tenant.usable() {
-            if !matches!(tenant.write(context, out, base).await, Ok(false)) {
+            if !matches!(tenant.write(out, base).await, Ok(false)) {
                 sizes.insert(base.size);
                 break;
             }
@@ -86,7 +80,7 @@ pub async fn export(context: &Context, out: &Path, tenants: &[TenantBases<'_>]) 
     }
     for tenant in tenants {
         for base in tenant.usable().filter(|base| sizes.contains(&base.size)) {
-            if let Err(error) = tenant.write(context, out, base).await {
+            if let Err(error) = tenant.write(out, base).await {
                 failures.insert(format!("note: the state of base {} was not exported: {error}", base.size));
             }
         }
@@ -108,5 +102,5 @@ fn remove_parts(bases: &Path) -> Result<(), CliError> {
 
 fn write_private(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
-    fs::File::options().write(true).create_new(true).mode(0o600).open(path)?.write_all(bytes)
+    files::create(path, bytes, files::PRIVATE)
 }

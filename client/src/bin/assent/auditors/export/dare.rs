@@ -6,12 +6,12 @@ mod records;
 mod yaml;
 
 use std::collections::BTreeMap;
-use std::fs::{self, OpenOptions};
+
 use std::io::{BufWriter, Write};
-use std::os::unix::fs::OpenOptionsExt;
+
 use std::path::Path;
 
-use assent_sdk::v1;
+use assent_platform::files::{AtomicFile, PRIVATE};
 use serde_json::json;
 
 pub use self::records::Records;
@@ -33,14 +33,9 @@ pub async fn run(context: &Context, args: &ExportArgs) -> Result<(), CliError> {
         return Err(CliError::Usage("--since must be before --until".to_owned()));
     }
     let client = context.client()?;
-    let selection = v1::EntriesRequest {
-        tenant: tenant_scope::resolve(context, &client, args.tenant.clone().unwrap_or_default()).await?,
-        run_id: args.run.clone().unwrap_or_default(),
-        from_time: args.since.map(|time| time.to_string()).unwrap_or_default(),
-        until_time: args.until.map(|time| time.to_string()).unwrap_or_default(),
-        ..Default::default()
-    };
-    let mut records = Records::open(context, &client, selection).await?;
+    let tenant = tenant_scope::resolve(context, &client, args.tenant.clone().unwrap_or_default()).await?;
+    let run = client.reader(&tenant, context.deadline()).in_run(args.run.as_deref().unwrap_or_default());
+    let mut records = Records::open(context, run.during(args.since, args.until)).await?;
     let is_yaml = args.yaml
         || args.out.extension().is_some_and(|end| ["yaml", "yml"].iter().any(|known| end.eq_ignore_ascii_case(known)));
     if args.out == Path::new("-") {
@@ -61,23 +56,15 @@ pub async fn run(context: &Context, args: &ExportArgs) -> Result<(), CliError> {
 type Counts = BTreeMap<&'static str, u64>;
 
 /// The file gets its name only when it is complete. Only its owner can read it, because it contains payloads.
-async fn write_file(records: &mut Records<'_>, is_yaml: bool, path: &Path) -> Result<Counts, CliError> {
+async fn write_file(records: &mut Records, is_yaml: bool, path: &Path) -> Result<Counts, CliError> {
     files::refuse_existing([path])?;
-    let unfinished = path.with_extension(format!("{}.unfinished", std::process::id()));
-    let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&unfinished);
-    let file = file.map_err(|e| failed(path, &e))?;
-    let written = write(records, is_yaml, &file, |e| failed(path, &e)).await.and_then(|counts| {
-        file.sync_all().and_then(|()| fs::rename(&unfinished, path)).map_err(|e| failed(path, &e))?;
-        Ok(counts)
-    });
-    if written.is_err() {
-        let _ = fs::remove_file(&unfinished);
-    }
-    written
+    let mut file = AtomicFile::new(path, PRIVATE).map_err(|e| failed(path, &e))?;
+    let counts = write(records, is_yaml, &mut file, |e| failed(path, &e)).await?;
+    file.commit_new().map(|()| counts).map_err(|e| failed(path, &e))
 }
 
 async fn write(
-    records: &mut Records<'_>,
+    records: &mut Records,
     is_yaml: bool,
     out: impl Write,
     failed: impl Fn(std::io::Error) -> CliError,

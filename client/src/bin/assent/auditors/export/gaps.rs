@@ -6,10 +6,8 @@ use std::ops::Range;
 use assent_calls::kind;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::{TenantId, Time};
-use assent_sdk::{Client, v1};
-use serde_json::Value;
+use assent_sdk::TenantReader;
 
-use crate::connection::context::Context;
 use crate::terminal::output::CliError;
 
 const DAY_MICROS: u64 = 86_400_000_000;
@@ -46,11 +44,10 @@ pub struct Gaps {
 
 impl Gaps {
     /// For an export that begins at `start`, with the retention classes that were set before it.
-    pub async fn starting_at(context: &Context, client: &Client, start: u64) -> Result<Gaps, CliError> {
+    pub async fn starting_at(ledger: &TenantReader, start: u64) -> Result<Gaps, CliError> {
         let mut gaps = Gaps { start, ..Gaps::default() };
         if start > 0 {
-            let request = v1::EntriesRequest { r#type: kind::RETENTION_SET.to_owned(), ..Default::default() };
-            let mut entries = client.entries(request, context.deadline()).await?;
+            let mut entries = ledger.of_kind(kind::RETENTION_SET).entries().await?;
             while let Some(record) = entries.next().await?.filter(|record| record.seq < start) {
                 gaps.add(&EntryView::parse(&record.leaf).map_err(|e| CliError::Failed(e.to_string()))?);
             }
@@ -97,8 +94,6 @@ impl Gaps {
 }
 
 fn number(entry: &EntryView<'_>, field: &str) -> Option<u64> {
-    match serde_json::from_str::<Value>(entry.body).ok()?.get(field)? {
-        Value::String(digits) => digits.parse().ok(),
-        other => other.as_u64(),
-    }
+    let body = entry.body_value().ok()?;
+    body.get(field).and_then(|value| value.as_int().or_else(|| value.as_decimal()))
 }

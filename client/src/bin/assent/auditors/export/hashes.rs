@@ -1,9 +1,8 @@
 //! The leaf hashes of other tenants' entries, read ahead in batches. The checkpoint's root verifies them later.
 
 use assent_ledger::hash::Hash;
-use assent_sdk::Client;
+use assent_sdk::TenantReader;
 
-use crate::connection::context::Context;
 use crate::terminal::output::CliError;
 
 /// Hashes that are read at once.
@@ -18,12 +17,10 @@ pub struct LeafHashes {
 
 impl LeafHashes {
     /// The hash of entry `seq` in a ledger that is known to have `size` entries.
-    pub async fn get(&mut self, context: &Context, client: &Client, seq: u64, size: u64) -> Result<Hash, CliError> {
+    pub async fn get(&mut self, ledger: &TenantReader, seq: u64, size: u64) -> Result<Hash, CliError> {
         if self.cached(seq).is_none() {
-            self.hashes = client
-                .leaf_hashes(seq, size.saturating_sub(seq).min(WINDOW), context.deadline())
-                .await
-                .map_err(super::errors::expired)?;
+            let hashes = ledger.client.leaf_hashes(seq, size.saturating_sub(seq).min(WINDOW), ledger.deadline());
+            self.hashes = hashes.await.map_err(super::errors::expired)?;
             self.start = seq;
         }
         self.cached(seq).ok_or_else(|| CliError::Failed(format!("the node returned no hash for entry {seq}")))

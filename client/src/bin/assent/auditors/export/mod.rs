@@ -23,7 +23,8 @@ use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::hash::leaf_hash;
 use assent_ledger::ids::Origin;
 use assent_ledger::ids::Time;
-use assent_sdk::{Client, v1};
+use assent_platform::files;
+use assent_sdk::TenantReader;
 use clap::{Args, ValueEnum};
 use serde_json::json;
 
@@ -101,18 +102,18 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
     if let Some(other) = kept.filter(|origin| *origin != checkpoint.origin) {
         return Err(failed(&args.out, &format!("it is an export of the ledger {other}, not {}", checkpoint.origin)));
     }
-    start::write(context, &client, &args, checkpoint.size.0).await?;
+    let ledger = client.reader("", context.deadline());
+    start::write(&ledger, &args, checkpoint.size.0).await?;
     let frontier = start::read(&args.out)?;
     let start = frontier.size().0;
-    let gaps = Gaps::starting_at(context, &client, start).await?;
+    let gaps = Gaps::starting_at(&ledger, start).await?;
     let mut copy = LedgerCopy::open(&args.out, checkpoint.size.0, frontier, gaps)?;
     let resumed = copy.tally().count;
-    let has_expired = download(context, &client, &mut copy, checkpoint.size.0).await?;
+    let has_expired = download(&ledger, &mut copy, checkpoint.size.0).await?;
     copy.tally().check_gaps()?;
     check_root(copy.tally(), checkpoint)?;
     let path = args.out.join("checkpoint");
-    let tmp = args.out.join("checkpoint.tmp");
-    std::fs::write(&tmp, &note).and_then(|()| std::fs::rename(&tmp, &path)).map_err(|e| failed(&path, &e))?;
+    files::replace(&path, &note, files::ORDINARY).map_err(|e| failed(&path, &e))?;
     let opened = match args.payloads || args.payload_keys {
         true => Some(payloads::export(context, &client, &args, start).await?),
         false => None,
@@ -151,10 +152,9 @@ async fn copy_ledger(context: &Context, args: ExportArgs) -> Result<(), CliError
 }
 
 /// Returns whether the node skipped expired entries.
-async fn download(context: &Context, client: &Client, copy: &mut LedgerCopy, sealed: u64) -> Result<bool, CliError> {
+async fn download(ledger: &TenantReader, copy: &mut LedgerCopy, sealed: u64) -> Result<bool, CliError> {
     let mut hashes = LeafHashes::default();
-    let request = v1::EntriesRequest { from_seq: copy.resume_from(), ..Default::default() };
-    let mut entries = client.entries(request, context.deadline()).await?;
+    let mut entries = ledger.starting_at(copy.resume_from()).entries().await?;
     while let Some(record) = entries.next().await? {
         let hash = leaf_hash(&record.leaf);
         if record.seq < copy.tally().count {
@@ -163,7 +163,7 @@ async fn download(context: &Context, client: &Client, copy: &mut LedgerCopy, sea
         }
         // The listing skips other tenants and expired entries. The last sealed entry belongs to the system, so no gap remains below the checkpoint.
         for seq in copy.tally().count..record.seq {
-            copy.append(&[], hashes.get(context, client, seq, sealed.max(record.seq)).await?)?;
+            copy.append(&[], hashes.get(ledger, seq, sealed.max(record.seq)).await?)?;
         }
         copy.append(&record.leaf, hash)?;
     }

@@ -1,14 +1,15 @@
 //! The payloads of an export, or their keys: fetched in batches, checked against their commitments, written as text.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{BufRead, BufReader, BufWriter, Write};
-use std::os::unix::fs::OpenOptionsExt;
+
 use std::path::{Path, PathBuf};
 
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
-use assent_sdk::Client;
+use assent_platform::files::{AtomicFile, ORDINARY, PRIVATE};
+use assent_sdk::{Client, TenantReader};
 
 use super::ExportArgs;
 use super::bases::{self, TenantBases};
@@ -36,15 +37,14 @@ pub struct Opened {
 /// A file of an export that is made anew; it takes its name when it is complete.
 struct Lines {
     path: PathBuf,
-    tmp: PathBuf,
-    out: BufWriter<File>,
+    out: BufWriter<AtomicFile>,
 }
 
 /// Fetches the payloads of all exported entries, or of one tenant's and the ledger's own, and writes them and their keys into the folder, as far as
 /// they are asked for.
 pub async fn export(context: &Context, client: &Client, args: &ExportArgs, start: u64) -> Result<Opened, CliError> {
     let entries = args.out.join("entries.jsonl");
-    let mut lines = BufReader::new(File::open(&entries).map_err(|e| failed(&entries, &e))?);
+    let lines = BufReader::new(File::open(&entries).map_err(|e| failed(&entries, &e))?);
     let mut batch = Batch {
         context,
         client,
@@ -53,21 +53,14 @@ pub async fn export(context: &Context, client: &Client, args: &ExportArgs, start
         commitments: BTreeMap::new(),
         count: 0,
         bytes: 0,
-        payloads: args.payloads.then(|| Lines::begin(&args.out, "payloads", 0o666)).transpose()?,
-        keys: args.payload_keys.then(|| Lines::begin(&args.out, "payload-keys", 0o600)).transpose()?,
+        payloads: args.payloads.then(|| Lines::begin(&args.out, "payloads", ORDINARY)).transpose()?,
+        keys: args.payload_keys.then(|| Lines::begin(&args.out, "payload-keys", PRIVATE)).transpose()?,
         opened: Opened::default(),
     };
-    let (mut line, mut tenants) = (Vec::new(), BTreeSet::new());
-    loop {
-        line.clear();
-        if lines.read_until(b'\n', &mut line).map_err(|e| failed(&entries, &e))? == 0 {
-            break;
-        }
-        let leaf = line.strip_suffix(b"\n").unwrap_or(&line);
-        if leaf.is_empty() {
-            continue;
-        }
-        let view = EntryView::parse(leaf).map_err(|e| failed(&entries, &e))?;
+    let mut tenants = BTreeSet::new();
+    for leaf in lines.split(b'\n').filter(|leaf| !leaf.as_ref().is_ok_and(Vec::is_empty)) {
+        let leaf = leaf.map_err(|e| failed(&entries, &e))?;
+        let view = EntryView::parse(&leaf).map_err(|e| failed(&entries, &e))?;
         if args.tenant.as_ref().is_some_and(|tenant| view.tenant != tenant && view.tenant != LEDGER) {
             continue;
         }
@@ -103,17 +96,21 @@ struct Batch<'a> {
 }
 
 impl Batch<'_> {
+    fn reader(&self, tenant: &str) -> TenantReader {
+        let client = if tenant == LocalNode::TENANT { &self.local } else { self.client };
+        client.reader(tenant, self.context.deadline())
+    }
+
     async fn write_bases(&mut self, out: &Path, tenants: &BTreeSet<String>, start: u64) -> Result<(), CliError> {
         let mut lists = Vec::new();
         for tenant in tenants {
-            let client = if tenant == LocalNode::TENANT { &self.local } else { self.client };
-            lists.push(TenantBases::list(self.context, client, tenant, start, self.keys.is_some()).await?);
+            lists.push(TenantBases::list(self.reader(tenant), start, self.keys.is_some()).await?);
         }
         if let Some(keys) = &mut self.keys {
             bases::keys(&lists).into_iter().try_for_each(|(id, key)| keys.add(&[id, key]))?;
         }
         if self.payloads.is_some() {
-            bases::export(self.context, out, &lists).await?;
+            bases::export(out, &lists).await?;
         }
         Ok(())
     }
@@ -121,8 +118,7 @@ impl Batch<'_> {
     async fn write(&mut self) -> Result<(), CliError> {
         (self.count, self.bytes) = (0, 0);
         for (tenant, commitments) in std::mem::take(&mut self.commitments) {
-            let client = if tenant == LocalNode::TENANT { &self.local } else { self.client };
-            let answers = fetch_many(self.context, client, &tenant, &commitments, self.keys.is_some()).await?;
+            let answers = fetch_many(&self.reader(&tenant), &commitments, self.keys.is_some()).await?;
             for (commitment, answer) in commitments.iter().zip(answers) {
                 let Some(answer) = answer else {
                     self.opened.gone += 1;
@@ -143,20 +139,19 @@ impl Batch<'_> {
 
 impl Lines {
     fn begin(folder: &Path, name: &str, mode: u32) -> Result<Lines, CliError> {
-        let (path, tmp) = (folder.join(name), folder.join(format!("{name}.tmp")));
-        let file = OpenOptions::new().write(true).create(true).truncate(true).mode(mode).open(&tmp);
-        let out = BufWriter::new(file.map_err(|e| failed(&tmp, &e))?);
-        Ok(Lines { path, tmp, out })
+        let path = folder.join(name);
+        let file =
+            AtomicFile::with_temporary(&path, path.with_extension("tmp"), mode).map_err(|e| failed(&path, &e))?;
+        Ok(Lines { path, out: BufWriter::new(file) })
     }
 
     /// Adds a line of fields in hexadecimal.
     fn add(&mut self, parts: &[&[u8]]) -> Result<(), CliError> {
         let parts: Vec<String> = parts.iter().map(hex::encode).collect();
-        writeln!(self.out, "{}", parts.join(" ")).map_err(|e| failed(&self.tmp, &e))
+        writeln!(self.out, "{}", parts.join(" ")).map_err(|e| failed(&self.path, &e))
     }
 
-    fn finish(mut self) -> Result<(), CliError> {
-        let flushed = self.out.flush().and_then(|()| self.out.get_ref().sync_all());
-        flushed.and_then(|()| std::fs::rename(&self.tmp, &self.path)).map_err(|e| failed(&self.path, &e))
+    fn finish(self) -> Result<(), CliError> {
+        self.out.into_inner().map_err(Into::into).and_then(AtomicFile::commit).map_err(|e| failed(&self.path, &e))
     }
 }

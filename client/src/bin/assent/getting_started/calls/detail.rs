@@ -1,7 +1,7 @@
 //! Calls with their results.
 
 use assent_calls::{CallRecord, CallState, Vote};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::display::{self, code_names};
 use super::history::{CallId, History};
@@ -22,12 +22,11 @@ pub async fn show(history: &History<'_>, call: &CallRecord) -> Result<(), CliErr
     let justification = history.content(call, "justification").await?;
     let conditions = history.content(call, "conditions").await?;
     let user = history.read(call, call.end_user()).await?;
-    let question = history.read(call, call.question.as_ref()).await?;
-    let answer = history.read(call, call.answer.as_ref()).await?;
+    let messages = history.contents(call.messages.iter().map(|message| (call, Some(message))).collect()).await?;
+    let messages: Vec<_> = call.messages.iter().map(|message| message.role.as_str()).zip(&messages).collect();
     // A content without a label repeats `arguments`.
     let label = |text, payload| if payload == call.arguments() { "" } else { text };
-    let texts =
-        [("end_user", "end user (claimed)", &user), ("question", "question", &question), ("answer", "answer", &answer)];
+
     let contents = [
         ("requested_arguments", label("requested", call.requested_arguments()), &requested),
         ("arguments", "arguments", &arguments),
@@ -40,14 +39,20 @@ pub async fn show(history: &History<'_>, call: &CallRecord) -> Result<(), CliErr
     if out.is_json() {
         if let Some(members) = value.as_object_mut() {
             members.insert("redacted".to_owned(), is_redacted.into());
+            let message = |(role, content): &(&str, &Content)| json!({"role": role, "text": content.recorded_text()});
+            members.insert("messages".to_owned(), messages.iter().map(message).collect());
         }
-        let (contents, texts) =
-            (contents.map(|(key, _, content)| (key, content)), texts.map(|(key, _, text)| (key, text)));
-        return out.line(&with_contents(&value, &contents, &texts)?);
+        // `question` is the latest one, and `answer` is the answer to it.
+        let latest = messages.iter().rposition(|(role, _)| *role == "question").and_then(|at| messages.get(at..));
+        let unset = [("question", &Content::Absent), ("answer", &Content::Absent), ("end_user", &user)];
+        let texts = [&unset, latest.unwrap_or_default()].concat();
+        return out.line(&with_contents(&value, &contents.map(|(key, _, content)| (key, content)), &texts)?);
     }
     out.emit(&value, || {
         let mut pairs = facts(call);
-        pairs.extend(texts.into_iter().chain(contents).map(|(_, label, content)| (label, content.text().into_owned())));
+        let texts = [("end user (claimed)", &user)].into_iter().chain(messages);
+        let all = texts.chain(contents.map(|(_, label, content)| (label, content)));
+        pairs.extend(all.map(|(label, content)| (label, content.text().into_owned())));
         pairs.extend(next_command(call).map(|command| ("next", command)));
         pairs.retain(|(label, text)| !label.is_empty() && !text.is_empty());
         fields(&pairs)

@@ -26,8 +26,7 @@ impl<'a> CallEntries<'a> {
     /// The entries from `from_seq` on.
     pub async fn open(history: &'a History<'a>, from_seq: u64, follow: bool) -> Result<Self, CliError> {
         let unsearched = from_seq..history.size().await?;
-        let request = v1::EntriesRequest { from_seq, follow, tenant: history.tenant.clone(), ..Default::default() };
-        let own = history.client.entries(request, history.context.deadline()).await?;
+        let own = history.entries().starting_at(from_seq).with(|filter| filter.follow = follow).entries().await?;
         Ok(CallEntries { history, own, upcoming: None, start: from_seq, unsearched, restores: BTreeMap::new() })
     }
 
@@ -54,21 +53,14 @@ impl<'a> CallEntries<'a> {
     }
 
     async fn search_until(&mut self, end: u64) -> Result<(), CliError> {
-        let request = v1::NewestEntriesRequest {
-            from_seq: std::mem::replace(&mut self.unsearched.start, end),
-            before_seq: end,
-            tenant: TenantId::system().to_string(),
-            r#type: kind::LEDGER_RESTORED.to_owned(),
-            ..Default::default()
-        };
-        let mut found = match self.history.client.newest_entries(request, self.history.context.deadline()).await {
+        let system = self.history.client.reader(TenantId::system().as_str(), self.history.context.deadline());
+        let start = std::mem::replace(&mut self.unsearched.start, end);
+        let found = match system.of_kind(kind::LEDGER_RESTORED).starting_at(start).newest_first(end).await {
             // A node of an earlier release, or a credential that may not read the system tenant.
             Err(ClientError::Refused { code, .. }) if code == "UNIMPLEMENTED" || code == "FORBIDDEN" => return Ok(()),
             found => found?,
         };
-        while let Some(record) = found.next().await? {
-            self.restores.insert(record.seq, record);
-        }
+        self.restores.extend(found.collect().await?.into_iter().map(|record| (record.seq, record)));
         Ok(())
     }
 }

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use assent_calls::{CallRecord, CallState, CallTracker, MalformedEntry};
 use assent_ledger::entry::EntryView;
-use assent_sdk::{Client, v1};
+use assent_sdk::{Client, TenantReader, v1};
 
 use super::entries::CallEntries;
 use super::limits::{FIRST_WINDOW, GROWTH};
@@ -65,6 +65,11 @@ impl<'a> History<'a> {
     /// The same with a new connection, for which the local node is started if it has exited.
     pub fn reconnect(self) -> Result<Self, CliError> {
         History::new(self.context, self.tenant)
+    }
+
+    /// The tenant's entries.
+    pub(super) fn entries(&self) -> TenantReader {
+        self.client.reader(&self.tenant, self.context.deadline())
     }
 
     /// The number of entries in the ledger.

@@ -35,10 +35,9 @@ impl<'a> Judge<'a> {
     ) -> Result<Vec<CallRecord>, CliError> {
         let filter = self.filter;
         calls.retain(|call| filter.admits(call) && filter.admits_rule(call) != Some(false));
-        let wanted = calls.iter().map(|call| (call, call.arguments().filter(|_| filter.condition.is_some())));
-        let arguments = history.contents(wanted.collect()).await?;
-        let users = calls.iter().map(|call| (call, call.end_user().filter(|_| filter.user.is_some())));
-        let (users, mut selected) = (history.contents(users.collect()).await?, Vec::new());
+        let arguments = history.of_each(&calls, |call| call.arguments().filter(|_| filter.condition.is_some())).await?;
+        let users = history.of_each(&calls, |call| call.end_user().filter(|_| filter.user.is_some())).await?;
+        let mut selected = Vec::new();
         for ((call, arguments), user) in calls.into_iter().zip(arguments).zip(users) {
             if matches!((&user, &filter.user), (Content::Bytes(own), Some(wanted)) if own != wanted.as_bytes()) {
                 continue;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use assent_calls::{Approval, CallRecord, CallState, PayloadRef};
+use assent_calls::{Approval, CallRecord, CallState};
 use serde_json::value::RawValue;
 
 use super::csv::{self, ArgumentColumns};
@@ -61,12 +61,12 @@ impl Listing {
             match &self.layout {
                 Layout::Table => self.lines(history, calls).await?.iter().try_for_each(|line| self.out.line(line))?,
                 Layout::JsonLines => {
-                    let ran = history.contents(each(calls, |call| call.arguments())).await?;
+                    let ran = history.of_each(calls, |call| call.arguments()).await?;
                     let is_changed = |call: &CallRecord| call.arguments() != call.requested_arguments();
-                    let asked = each(calls, |call| call.requested_arguments().filter(|_| is_changed(call)));
-                    let asked = history.contents(asked).await?;
-                    let replacements = history.contents(each(calls, |call| call.payload(REPLACEMENT))).await?;
-                    let users = history.contents(each(calls, CallRecord::end_user)).await?;
+                    let asked =
+                        history.of_each(calls, |call| call.requested_arguments().filter(|_| is_changed(call))).await?;
+                    let replacements = history.of_each(calls, |call| call.payload(REPLACEMENT)).await?;
+                    let users = history.of_each(calls, CallRecord::end_user).await?;
                     let others = asked.iter().zip(&replacements).zip(&users);
                     for ((call, ran), ((asked, replacement), user)) in calls.iter().zip(&ran).zip(others) {
                         let asked = if is_changed(call) { asked } else { ran };
@@ -76,10 +76,9 @@ impl Listing {
                     }
                 }
                 Layout::Csv(columns) => {
-                    let wanted = each(calls, |call| call.arguments().filter(|_| !columns.is_empty()));
-                    let arguments = history.contents(wanted).await?;
-                    let users =
-                        history.contents(each(calls, |call| call.end_user().filter(|_| columns.end_user))).await?;
+                    let arguments =
+                        history.of_each(calls, |call| call.arguments().filter(|_| !columns.is_empty())).await?;
+                    let users = history.of_each(calls, |call| call.end_user().filter(|_| columns.end_user)).await?;
                     if !std::mem::replace(&mut self.has_heading, true) {
                         csv::print_heading(self.out, columns)?;
                     }
@@ -106,8 +105,8 @@ impl Listing {
         if calls.is_empty() {
             return Ok(Vec::new());
         }
-        let arguments = history.contents(each(calls, |call| call.arguments())).await?;
-        let users = history.contents(each(calls, CallRecord::end_user)).await?;
+        let arguments = history.of_each(calls, |call| call.arguments()).await?;
+        let users = history.of_each(calls, CallRecord::end_user).await?;
         let needed = HEADING.len() - usize::from(calls.iter().all(|call| call.end_user().is_none()));
         let heading = (needed > self.columns).then(|| HEADING.map(str::to_owned));
         self.columns = self.columns.max(needed);
@@ -125,17 +124,11 @@ impl Listing {
     }
 }
 
-fn each<'a>(
-    calls: &'a [CallRecord],
-    payload: impl Fn(&'a CallRecord) -> Option<&'a PayloadRef>,
-) -> Vec<(&'a CallRecord, Option<&'a PayloadRef>)> {
-    calls.iter().map(|call| (call, payload(call))).collect()
-}
-
 fn row(call: &CallRecord, arguments: String, end_user: &str) -> Row {
     let time = call.requested_at.to_string();
-    let approval = call.approval().filter(|_| call.state != CallState::Refused);
-    let approvers = approval.map(Approval::approvers).unwrap_or_default();
+    // The votes so far are shown only while the verdict is to wait for them. Another policy may allow the call without them.
+    let is_held = call.decision.effects.approval.is_some() && call.state != CallState::Refused;
+    let approvers = call.approval().filter(|_| is_held).map_or_else(|| call.approvers(), Approval::approvers);
     let cells = [
         call.id.to_string(),
         format!("{}Z", time.split('.').next().unwrap_or_default()),

@@ -12,43 +12,17 @@ use super::history::History;
 use super::limits::{EXAMPLES_MAX, NAMES_MAX};
 use crate::terminal::output::{CliError, warn};
 
-/// A filter that takes a name.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Field {
-    Agent,
-    Subject,
-    OnBehalfOf,
-    Approver,
-    Tool,
-    Rule,
-}
+/// A filter that takes a name: its flag, and the names that it compares in a call.
+type Field = (&'static str, fn(&CallRecord) -> Vec<String>);
 
-impl Field {
-    const fn flag(self) -> &'static str {
-        match self {
-            Field::Agent => "--agent",
-            Field::Subject => "--subject",
-            Field::OnBehalfOf => "--on-behalf-of",
-            Field::Approver => "--approver",
-            Field::Tool => "--tool",
-            Field::Rule => "--rule",
-        }
-    }
-
-    fn values(self, call: &CallRecord) -> Vec<String> {
-        let decision = &call.decision;
-        match self {
-            Field::Agent => vec![decision.subject.clone(), decision.agent.name.clone()],
-            Field::Subject => vec![decision.subject.clone()],
-            Field::OnBehalfOf => decision.effects.chain.clone(),
-            Field::Approver => call.votes().map(|vote| vote.approver.clone()).collect(),
-            Field::Tool => vec![decision.tool.clone(), call.effective_tool().to_owned()],
-            Field::Rule => {
-                decision.rules.shown.iter().cloned().chain(decision.codes.iter().copied().map(code_name)).collect()
-            }
-        }
-    }
-}
+const AGENT: Field = ("--agent", |call| vec![call.decision.subject.clone(), call.decision.agent.name.clone()]);
+const SUBJECT: Field = ("--subject", |call| vec![call.decision.subject.clone()]);
+const ON_BEHALF_OF: Field = ("--on-behalf-of", |call| call.decision.effects.chain.clone());
+const APPROVER: Field = ("--approver", |call| call.votes().map(|vote| vote.approver.clone()).collect());
+const TOOL: Field = ("--tool", |call| vec![call.decision.tool.clone(), call.effective_tool().to_owned()]);
+const RULE: Field = ("--rule", |call| {
+    call.decision.rules.shown.iter().cloned().chain(call.decision.codes.iter().copied().map(code_name)).collect()
+});
 
 /// The names of a filter that no call has had so far, each with the names that did occur.
 pub struct Names<'a>(Vec<(Field, &'a str, BTreeSet<String>)>);
@@ -56,20 +30,20 @@ pub struct Names<'a>(Vec<(Field, &'a str, BTreeSet<String>)>);
 impl<'a> Names<'a> {
     pub fn new(filter: &'a Filter) -> Self {
         let all = [
-            (Field::Agent, &filter.selection.agent),
-            (Field::Subject, &filter.subject),
-            (Field::OnBehalfOf, &filter.on_behalf_of),
-            (Field::Approver, &filter.approver),
-            (Field::Tool, &filter.selection.tool),
-            (Field::Rule, &filter.rule),
+            (AGENT, &filter.selection.agent),
+            (SUBJECT, &filter.subject),
+            (ON_BEHALF_OF, &filter.on_behalf_of),
+            (APPROVER, &filter.approver),
+            (TOOL, &filter.selection.tool),
+            (RULE, &filter.rule),
         ];
         Names(all.into_iter().filter_map(|(field, name)| Some((field, name.as_deref()?, BTreeSet::new()))).collect())
     }
 
     pub fn observe(&mut self, call: &CallRecord) {
-        self.0.retain_mut(|(field, name, others)| {
-            let values = field.values(call);
-            let is_named = |value: &String| value == name || (*field == Field::Tool && policy_name(name) == *value);
+        self.0.retain_mut(|((flag, names_in), name, others)| {
+            let values = names_in(call);
+            let is_named = |value: &String| value == name || (*flag == TOOL.0 && policy_name(name) == *value);
             let is_unseen = !values.iter().any(is_named);
             others.extend(values.into_iter().filter(|value| !value.is_empty()).take(NAMES_MAX - others.len()));
             is_unseen
@@ -83,8 +57,8 @@ impl<'a> Names<'a> {
 
     /// Refuses a name that the tenant does not have, or that resembles one that occurs. Other names that no call has get a note.
     pub async fn check(&self, history: &History<'_>) -> Result<(), CliError> {
-        for (field, name, others) in &self.0 {
-            let is_known = is_known(history, *field, name).await;
+        for ((flag, _), name, others) in &self.0 {
+            let is_known = is_known(history, flag, name).await;
             if is_known == Some(true) || (is_known.is_none() && others.is_empty() && !name.is_empty()) {
                 continue;
             }
@@ -99,7 +73,7 @@ impl<'a> Names<'a> {
                 (true, true) => String::new(),
             };
             let unknown = if is_known.is_some() { ", and the tenant has no such subject" } else { "" };
-            let text = format!("{} {name:?}: no call in the period has this name{unknown}{hint}", field.flag());
+            let text = format!("{flag} {name:?}: no call in the period has this name{unknown}{hint}");
             if is_known.is_some() || !similar.is_empty() || name.is_empty() {
                 return Err(CliError::Failed(text));
             }
@@ -110,15 +84,15 @@ impl<'a> Names<'a> {
 }
 
 /// Whether the tenant has a principal or an approver with this subject; `None` if the credential cannot tell.
-async fn is_known(history: &History<'_>, field: Field, name: &str) -> Option<bool> {
-    if !matches!(field, Field::Agent | Field::Subject | Field::Approver) {
+async fn is_known(history: &History<'_>, flag: &str, name: &str) -> Option<bool> {
+    if ![AGENT.0, SUBJECT.0, APPROVER.0].contains(&flag) {
         return None;
     }
     let History { client, context, tenant } = history;
     let tenant = crate::connection::tenant_scope::resolve(context, client, tenant.clone()).await.ok()?;
     let mut request = v1::ListRequest { tenant, limit: 1_000, ..Default::default() };
     loop {
-        let (is_listed, next) = if field != Field::Approver {
+        let (is_listed, next) = if flag != APPROVER.0 {
             let page = client.principals(request.clone(), context.deadline()).await.ok()?;
             (page.principals.iter().any(|principal| principal.subject == name), page.next_after)
         } else {

@@ -39,6 +39,11 @@ impl Content {
         }
     }
 
+    /// The same as [`Self::text`], but only if the content was read.
+    pub fn recorded_text(&self) -> Option<Cow<'_, str>> {
+        matches!(self, Content::Bytes(_)).then(|| self.text())
+    }
+
     /// The content for people, exactly as it was recorded, with U+FFFD for bytes that are not UTF-8.
     pub fn text(&self) -> Cow<'_, str> {
         match self {
@@ -62,8 +67,7 @@ pub fn with_contents(
             members.insert((*name).to_owned(), RawValue::from_string(content.to_json())?);
         }
         for (name, content) in texts {
-            let text = matches!(content, Content::Bytes(_)).then(|| content.text());
-            members.insert((*name).to_owned(), serde_json::value::to_raw_value(&text)?);
+            members.insert((*name).to_owned(), serde_json::value::to_raw_value(&content.recorded_text())?);
         }
         serde_json::to_string(&members)
     };
@@ -77,6 +81,14 @@ impl History<'_> {
     }
 
     /// One payload of each call, in order.
+    pub(super) async fn of_each(
+        &self,
+        calls: &[CallRecord],
+        payload: impl Fn(&CallRecord) -> Option<&PayloadRef>,
+    ) -> Result<Vec<Content>, CliError> {
+        self.contents(calls.iter().map(|call| (call, payload(call))).collect()).await
+    }
+
     pub(super) async fn contents(
         &self,
         wanted: Vec<(&CallRecord, Option<&PayloadRef>)>,
@@ -94,13 +106,9 @@ impl History<'_> {
 
     pub(super) async fn read(&self, call: &CallRecord, payload: Option<&PayloadRef>) -> Result<Content, CliError> {
         let Some(payload) = payload else { return Ok(Content::Absent) };
-        let content = crate::auditors::payload::payload(
-            self.context,
-            &self.client,
-            (&call.tenant, payload.seq),
-            &payload.commitment,
-        );
-        Ok(content.await?.map_or(Content::Unreadable, Content::Bytes))
+        let found =
+            self.client.reader(&call.tenant, self.context.deadline()).payload(payload.seq, &payload.commitment).await?;
+        Ok(found.map_or(Content::Unreadable, |found| Content::Bytes(found.content)))
     }
 
     async fn read_batches(&self, wanted: &[(&CallRecord, Option<&PayloadRef>)]) -> Result<Vec<Content>, CliError> {

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use assent_calls::{CallRecord, CallTracker, kind};
 use assent_ledger::ids::Time;
-use assent_sdk::{ClientError, v1};
+use assent_sdk::ClientError;
 
 use super::filter::Filter;
 use super::history::History;
@@ -68,10 +68,7 @@ impl<'a> Query<'a> {
     /// The position of the first entry at or after a time. The node finds it by bisection.
     async fn position(&mut self, time: Option<Time>) -> Result<Option<u64>, CliError> {
         let Some(time) = time else { return Ok(None) };
-        let History { client, context, tenant } = self.history;
-        let request =
-            v1::EntriesRequest { tenant: tenant.clone(), from_time: time.to_string(), limit: 1, ..Default::default() };
-        let mut entries = client.entries(request, context.deadline()).await?;
+        let mut entries = self.history.entries().during(Some(time), None).limit(1).entries().await?;
         let listed = entries.next().await?.map(|record| record.seq);
         self.has_expired |= Some(time) == self.filter.since && entries.first_expired().is_some();
         Ok(listed)
@@ -111,29 +108,18 @@ impl<'a> Query<'a> {
 
     /// The end of the part of a range that has decisions of the selected run. The node searches newest first.
     async fn skip_back(&mut self, range: Range<u64>) -> Result<u64, CliError> {
-        let History { client, context, tenant } = self.history;
-        let Some(run_id) = self.filter.selection.run.clone().filter(|_| !tenant.is_empty()) else {
+        let Some(run_id) = self.filter.selection.run.as_ref().filter(|_| !self.history.tenant.is_empty()) else {
             return Ok(range.end);
         };
-        let request = v1::NewestEntriesRequest {
-            from_seq: range.start,
-            before_seq: range.end,
-            limit: 1,
-            tenant: tenant.clone(),
-            run_id: run_id.clone(),
-            r#type: kind::DECISION.to_owned(),
-            ..Default::default()
-        };
-        let newest = match client.newest_entries(request, context.deadline()).await {
+        let run = self.history.entries().in_run(run_id).starting_at(range.start);
+        let newest = match run.of_kind(kind::DECISION).newest(range.end).await {
             // A node of an earlier release.
             Err(ClientError::Refused { code, .. }) if code == "UNIMPLEMENTED" => return Ok(range.end),
-            entries => entries?.next().await?,
+            newest => newest?,
         };
         self.names.clear();
         if newest.is_none() {
-            let (from_seq, tenant) = (range.start, tenant.clone());
-            let request = v1::EntriesRequest { from_seq, limit: 1, tenant, run_id, ..Default::default() };
-            let mut oldest = client.entries(request, context.deadline()).await?;
+            let mut oldest = run.limit(1).entries().await?;
             oldest.next().await?;
             self.has_expired |= oldest.first_expired().is_some();
         }

@@ -8,7 +8,6 @@ use std::ops::Range;
 
 use assent_calls::{CallRecord, CallState, CallTracker, kind};
 use assent_ledger::entry::EntryView;
-use assent_sdk::v1;
 
 use super::entries::CallEntries;
 use super::filter::Selection;
@@ -159,10 +158,9 @@ impl<'a> Scan<'a> {
         }
         let mut found = BTreeMap::new();
         for ((tenant, run_id), calls) in runs {
-            let (from_seq, kind) = (self.tracker.next, kind::OUTCOME.to_owned());
-            let request = v1::EntriesRequest { from_seq, tenant, run_id, r#type: kind, ..Default::default() };
-            let mut entries = self.history.client.entries(request, self.history.context.deadline()).await?;
-            let mut tracker = CallTracker::resume(from_seq, calls);
+            let run = self.history.client.reader(&tenant, self.history.context.deadline()).in_run(&run_id);
+            let mut entries = run.of_kind(kind::OUTCOME).starting_at(self.tracker.next).entries().await?;
+            let mut tracker = CallTracker::resume(self.tracker.next, calls);
             while tracker.open().next().is_some()
                 && let Some(record) = entries.next().await?
             {

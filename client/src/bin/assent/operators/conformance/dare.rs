@@ -56,9 +56,8 @@ impl Deployment<'_> {
 
     #[cfg(feature = "policy")]
     async fn records(&self, part: &str) -> Result<Records, Found> {
-        let (tenant, run_id) = (self.plan.tenant.clone(), self.run_of(part));
-        let selection = assent_sdk::v1::EntriesRequest { tenant, run_id, ..Default::default() };
-        let stream = crate::auditors::export::dare::Records::open(self.context, &self.reader, selection).await;
+        let run = self.reader.reader(&self.plan.tenant, self.context.deadline()).in_run(&self.run_of(part));
+        let stream = crate::auditors::export::dare::Records::open(self.context, run).await;
         let (mut stream, mut records) = (stream.map_err(Found::not_run)?, Records::new());
         while let Some(batch) = stream.next().await.map_err(Found::not_run)? {
             for (kind, record) in batch {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use assent_calls::kind;
 use assent_ledger::entry::EntryView;
-use assent_sdk::{ClientError, Trust, v1};
+use assent_sdk::{ClientError, Trust};
 use serde_json::Value;
 use tokio::process::Command;
 use tokio::time::{Instant, sleep};
@@ -34,10 +34,9 @@ impl Deployment<'_> {
     }
 
     async fn leaves_of_run(&self, run_id: String, kind: &str) -> Result<Vec<(u64, Vec<u8>)>, Found> {
-        let tenant = self.plan.tenant.clone();
-        let request = v1::EntriesRequest { tenant, run_id, r#type: kind.to_owned(), ..Default::default() };
+        let run = self.reader.reader(&self.plan.tenant, self.context.deadline()).in_run(&run_id);
         let wrap = |e: ClientError| Found::NotRun(format!("the record cannot be read: {e}"));
-        let entries = self.reader.entries(request, self.context.deadline()).await.map_err(wrap)?;
+        let entries = run.of_kind(kind).entries().await.map_err(wrap)?;
         Ok(entries.collect().await.map_err(wrap)?.into_iter().map(|entry| (entry.seq, entry.leaf.to_vec())).collect())
     }
 

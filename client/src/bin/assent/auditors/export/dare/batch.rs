@@ -11,7 +11,7 @@ use assent_kernel::replay::{Held, Payloads, Recorded};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId};
 use assent_ledger::seal::SpanAnchored;
-use assent_sdk::{Client, Entries, v1};
+use assent_sdk::{Client, Entries, TenantReader, v1};
 
 use crate::auditors::payload::fetch_many;
 use crate::connection::context::Context;
@@ -26,11 +26,10 @@ pub async fn next(entries: &mut Entries) -> Result<Option<Recorded>, CliError> {
 }
 
 /// The evidence for one batch at a time.
-pub struct BatchEvidence<'a> {
-    context: &'a Context,
-    client: &'a Client,
-    reader: Client,
-    tenant: String,
+pub struct BatchEvidence {
+    /// All of the tenant's entries.
+    pub tenant: TenantReader,
+    payload_reader: TenantReader,
     erased: BTreeSet<Hash>,
     /// The commitment of each bundle's source.
     sources: BTreeMap<Hash, Hash>,
@@ -46,21 +45,13 @@ pub struct BatchEvidence<'a> {
     pub lacks_payloads: bool,
 }
 
-impl<'a> BatchEvidence<'a> {
+impl BatchEvidence {
     /// Reads what a tenant's entries from `from_seq` on have in common.
-    pub async fn open(
-        context: &'a Context,
-        client: &'a Client,
-        tenant: String,
-        from_seq: u64,
-    ) -> Result<Self, CliError> {
-        let of_kind = |tenant: &str, kind: &str, from_seq| {
-            let (tenant, r#type) = (tenant.to_owned(), kind.to_owned());
-            client.entries(v1::EntriesRequest { tenant, r#type, from_seq, ..Default::default() }, context.deadline())
-        };
+    pub async fn open(context: &Context, client: &Client, name: &str, from_seq: u64) -> Result<Self, CliError> {
+        let [tenant, system] = [name, "-"].map(|name| client.reader(name, context.deadline()));
         let (mut erased, mut sources) = (BTreeSet::new(), BTreeMap::new());
         for kind in [kind::PAYLOAD_ERASED, kind::BUNDLE_OFFERED] {
-            let mut entries = of_kind(&tenant, kind, 0).await?;
+            let mut entries = tenant.of_kind(kind).entries().await?;
             while let Some(recorded) = next(&mut entries).await? {
                 match &recorded.body {
                     Some(EventBody::PayloadErased(body)) => erased.extend([body.commitment]),
@@ -72,10 +63,8 @@ impl<'a> BatchEvidence<'a> {
             }
         }
         Ok(BatchEvidence {
-            anchors: Some(of_kind("-", SpanAnchored::KIND, from_seq).await?),
-            reader: context.reader(&tenant)?,
-            context,
-            client,
+            anchors: Some(system.of_kind(SpanAnchored::KIND).starting_at(from_seq).entries().await?),
+            payload_reader: context.reader(name)?.reader(name, context.deadline()),
             tenant,
             erased,
             sources,
@@ -104,7 +93,7 @@ impl<'a> BatchEvidence<'a> {
         self.bundles.retain(|hash, _| bundles.remove(hash));
         wanted.extend(bundles.iter().filter_map(|hash| self.sources.get(hash)));
         let wanted: Vec<Hash> = wanted.into_iter().filter(|hash| !self.erased.contains(hash)).collect();
-        let found = fetch_many(self.context, &self.reader, &self.tenant, &wanted, false).await?;
+        let found = fetch_many(&self.payload_reader, &wanted, false).await?;
         self.lacks_payloads |= found.iter().any(Option::is_none);
         self.payloads =
             wanted.into_iter().zip(found).filter_map(|(hash, found)| Some((hash, found?.content.to_vec()))).collect();
@@ -151,7 +140,7 @@ impl<'a> BatchEvidence<'a> {
                 _ => continue,
             };
             if let Some(from_seq) = seq.filter(|_| !self.decisions.contains_key(id)) {
-                let mut entries = self.list(v1::EntriesRequest { from_seq, limit: 1, ..Default::default() }).await?;
+                let mut entries = self.tenant.starting_at(from_seq).limit(1).entries().await?;
                 let found = next(&mut entries).await?.filter(|found| found.entry.event_id == *id);
                 self.decisions.extend(found.map(|found| (id.clone(), found)));
             }
@@ -161,8 +150,8 @@ impl<'a> BatchEvidence<'a> {
 
     async fn escalated_at(&mut self, id: &str) -> Result<Option<u64>, CliError> {
         if self.escalated.is_none() {
-            let request = v1::EntriesRequest { verdict: v1::Verdict::Escalate.into(), ..Default::default() };
-            let (mut entries, mut positions) = (self.list(request).await?, BTreeMap::new());
+            let escalated = self.tenant.with(|filter| filter.verdict = v1::Verdict::Escalate.into());
+            let (mut entries, mut positions) = (escalated.entries().await?, BTreeMap::new());
             while let Some(Recorded { entry, .. }) = next(&mut entries).await? {
                 positions.insert(entry.event_id, entry.seq.0);
             }
@@ -170,15 +159,9 @@ impl<'a> BatchEvidence<'a> {
         }
         Ok(self.escalated.as_ref().and_then(|positions| positions.get(id).copied()))
     }
-
-    /// Lists the tenant's entries.
-    pub async fn list(&self, request: v1::EntriesRequest) -> Result<Entries, CliError> {
-        let request = v1::EntriesRequest { tenant: self.tenant.clone(), ..request };
-        Ok(self.client.entries(request, self.context.deadline()).await?)
-    }
 }
 
-impl Payloads for BatchEvidence<'_> {
+impl Payloads for BatchEvidence {
     fn payload(&self, _tenant: &TenantId, commitment: &Hash) -> Held {
         match self.payloads.get(commitment) {
             Some(bytes) => Held::Bytes(bytes.clone()),
@@ -188,7 +171,7 @@ impl Payloads for BatchEvidence<'_> {
     }
 }
 
-impl Evidence for BatchEvidence<'_> {
+impl Evidence for BatchEvidence {
     fn bundle(&self, hash: &Hash) -> Option<Arc<CompiledBundle>> {
         self.bundles.get(hash)?.clone()
     }

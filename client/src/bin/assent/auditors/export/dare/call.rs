@@ -1,4 +1,4 @@
-//! The members of a decision's `assent` extension that describe its call: the id, whom it is for, and what runs in place of the request.
+//! The members of the `assent` extension that describe a call: the id, whom it is for, what runs in place of the request, and its status.
 
 use assent_kernel::dare::Json;
 use assent_kernel::event::{END_USER_ROLE, EventBody, REPLACEMENT_ROLE};
@@ -38,6 +38,16 @@ pub fn extend(mut envelope: Json, recorded: &Recorded, payloads: &impl Payloads)
         ("replacement", replacement),
     ];
     extension.extend(members.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))));
+    envelope
+}
+
+/// Adds the recorded status to a `ToolResponseEnvelope`. DARE's own field has `unknown` for `suspended` and `not-observed`.
+pub fn add_status(mut envelope: Json, recorded: &Recorded) -> Json {
+    if let (Some(EventBody::ToolResponse(response)), Some(Json::Object(extension))) =
+        (&recorded.body, member(&mut envelope, "assent"))
+    {
+        extension.push(("status".to_owned(), Json::Text(response.status.name().to_owned())));
+    }
     envelope
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use assent_kernel::dare::{self, Json, ReplayTrace};
 use assent_kernel::replay::Recorded;
-use assent_sdk::{Client, Entries, v1};
+use assent_sdk::{Entries, TenantReader, v1};
 
 use super::batch::{BatchEvidence, next};
 use super::call;
@@ -19,31 +19,28 @@ const BATCH_BYTES: u64 = 16 << 20;
 pub type Record = (&'static str, Json);
 
 /// A stream of records.
-pub struct Records<'a> {
-    selection: v1::EntriesRequest,
+pub struct Records {
+    selection: TenantReader,
     entries: Entries,
     upcoming: Option<Recorded>,
-    evidence: BatchEvidence<'a>,
+    evidence: BatchEvidence,
     traces: BTreeMap<String, ReplayTrace>,
     partial_traces: u64,
 }
 
-impl<'a> Records<'a> {
+impl Records {
     /// Fails if the selection has no entry.
-    pub async fn open(
-        context: &'a Context,
-        client: &'a Client,
-        selection: v1::EntriesRequest,
-    ) -> Result<Self, CliError> {
-        let mut entries = client.entries(selection.clone(), context.deadline()).await?;
+    pub async fn open(context: &Context, selection: TenantReader) -> Result<Self, CliError> {
+        let mut entries = selection.entries().await?;
         let Some(first) = next(&mut entries).await? else {
-            let v1::EntriesRequest { tenant, run_id, from_time, until_time, .. } = &selection;
+            let v1::EntriesRequest { tenant, run_id, from_time, until_time, .. } = &selection.filter;
             let what = if run_id.is_empty() { "entry".to_owned() } else { format!("run {run_id:?}") };
             let period = if from_time.is_empty() && until_time.is_empty() { "" } else { " in this period" };
             let cause = if entries.first_expired().is_some() { ", because its entries have expired" } else { "" };
             return Err(CliError::Failed(format!("tenant {tenant} has no {what}{period}{cause}; nothing was written")));
         };
-        let evidence = BatchEvidence::open(context, client, selection.tenant.clone(), first.entry.seq.0).await?;
+        let evidence =
+            BatchEvidence::open(context, &selection.client, &selection.filter.tenant, first.entry.seq.0).await?;
         Ok(Records { selection, entries, upcoming: Some(first), evidence, traces: BTreeMap::new(), partial_traces: 0 })
     }
 
@@ -65,7 +62,11 @@ impl<'a> Records<'a> {
             let views = [
                 ("ToolRequestEnvelope", request.map(|envelope| call::extend(envelope, recorded, evidence))),
                 ("PolicyDecisionRecord", dare::policy_decision_record(recorded, evidence)),
-                ("ToolResponseEnvelope", dare::tool_response_envelope(recorded, evidence)),
+                (
+                    "ToolResponseEnvelope",
+                    dare::tool_response_envelope(recorded, evidence)
+                        .map(|envelope| call::add_status(envelope, recorded)),
+                ),
                 ("HITLDecisionRecord", dare::hitl_decision_record(recorded, evidence)),
                 ("AgentMessageEnvelope", dare::agent_message_envelope(recorded, evidence)),
                 ("LedgerEvent", Some(dare::ledger_event(recorded, evidence))),
@@ -84,24 +85,24 @@ impl<'a> Records<'a> {
         if self.is_cut_by_period(&run_id).await? {
             trace.mark_partial();
             self.partial_traces += 1;
-        } else if self.entries.first_expired().is_some() && self.has_expired_entries(run_id).await? {
+        } else if self.entries.first_expired().is_some() && self.has_expired_entries(&run_id).await? {
             trace.mark_partial();
         }
         Ok(Some(trace.finish().map(|trace| ("ReplayTrace", trace)).into_iter().collect()))
     }
 
-    async fn has_expired_entries(&self, run_id: String) -> Result<bool, CliError> {
-        let mut entries = self.evidence.list(v1::EntriesRequest { run_id, ..Default::default() }).await?;
+    async fn has_expired_entries(&self, run_id: &str) -> Result<bool, CliError> {
+        let mut entries = self.evidence.tenant.in_run(run_id).entries().await?;
         while entries.first_expired().is_none() && entries.next().await?.is_some() {}
         Ok(entries.first_expired().is_some())
     }
 
     async fn is_cut_by_period(&self, run_id: &str) -> Result<bool, CliError> {
-        let of_run = v1::EntriesRequest { run_id: run_id.to_owned(), limit: 1, ..Default::default() };
-        let before = v1::EntriesRequest { until_time: self.selection.from_time.clone(), ..of_run.clone() };
-        let after = v1::EntriesRequest { from_time: self.selection.until_time.clone(), ..of_run.clone() };
-        for outside in [before, after].into_iter().filter(|outside| *outside != of_run) {
-            let mut entries = self.evidence.list(outside).await?;
+        let (run, period) = (self.evidence.tenant.in_run(run_id).limit(1), &self.selection.filter);
+        let before = run.with(|filter| filter.until_time.clone_from(&period.from_time));
+        let after = run.with(|filter| filter.from_time.clone_from(&period.until_time));
+        for outside in [before, after].into_iter().filter(|outside| outside.filter != run.filter) {
+            let mut entries = outside.entries().await?;
             if entries.next().await?.is_some() || entries.first_expired().is_some() {
                 return Ok(true);
             }
@@ -116,12 +117,11 @@ impl<'a> Records<'a> {
         let partial = format!(
             "note: the period cuts through {count} of the runs (see `assent.partial`); --run exports a whole run"
         );
-        self.evidence
-            .lacks_payloads
-            .then(|| payloads.to_owned())
-            .into_iter()
-            .chain((count > 0).then_some(partial))
-            .chain(self.entries.first_expired().map(|_| EXPIRED_NOTE.to_owned()))
-            .collect()
+        let notes = [
+            (self.evidence.lacks_payloads, payloads),
+            (count > 0, &partial),
+            (self.entries.first_expired().is_some(), EXPIRED_NOTE),
+        ];
+        notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()).collect()
     }
 }

@@ -9,14 +9,14 @@ use std::io::{self, BufRead, BufReader, ErrorKind, Read};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
+use assent_calls::as_text;
 use assent_ledger::hash::Hash;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::ErasureError;
 use super::findings::{Findings, Reason};
 use super::limits::RECEIPT_LINE_BYTES_MAX;
-use crate::terminal::clock;
-use crate::terminal::output::CliError;
 
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "lowercase")]
@@ -32,31 +32,39 @@ enum Line {
         result: Value,
     },
     Erased {
-        #[serde(with = "text")]
+        #[serde(with = "as_text")]
         commitment: Hash,
-        #[serde(with = "text")]
+        #[serde(with = "as_text")]
         erasure_seq: u64,
     },
 }
 
 /// A payload to erase.
 #[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Planned {
-    #[serde(with = "text")]
+    /// The position of its entry.
+    #[serde(with = "as_text")]
     pub seq: u64,
+    /// Its role.
     pub role: String,
-    #[serde(with = "text")]
+    /// Its commitment.
+    #[serde(with = "as_text")]
     pub commitment: Hash,
+    /// Why it was selected.
     pub reason: Reason,
 }
 
 /// The content of a receipt.
 #[derive(Default)]
 pub struct Contents {
+    /// The ledger's name.
     pub origin: String,
+    /// The tenant.
     pub tenant: String,
     /// Whether it has a complete plan, even an empty one.
     pub has_plan: bool,
+    /// The payloads to erase, by commitment.
     pub planned: BTreeMap<Hash, Planned>,
     /// The positions of the erasures' entries.
     pub erased: BTreeMap<Hash, u64>,
@@ -65,8 +73,11 @@ pub struct Contents {
 }
 
 impl Contents {
-    pub fn read(path: &Path) -> Result<Contents, CliError> {
-        File::open(path).and_then(|file| Contents::parse(&file)).map_err(|error| failed(path, &error))
+    /// Reads a receipt without locking it.
+    pub fn read(path: &Path) -> Result<Contents, ErasureError> {
+        File::open(path)
+            .and_then(|file| Contents::parse(&file))
+            .map_err(|error| ErasureError::Receipt(path.to_owned(), error))
     }
 
     fn parse(file: &File) -> io::Result<Contents> {
@@ -107,6 +118,7 @@ impl Contents {
 
 /// A receipt that this process writes. The file is created with its first record.
 pub struct Receipt {
+    /// Its records so far.
     pub contents: Contents,
     path: PathBuf,
     file: Option<File>,
@@ -114,17 +126,21 @@ pub struct Receipt {
 
 impl Receipt {
     /// Opens and locks the receipt if it exists, and checks that it is about this ledger and tenant.
-    pub fn open(path: &Path, origin: &str, tenant: &str) -> Result<Receipt, CliError> {
+    pub fn open(path: &Path, origin: &str, tenant: &str) -> Result<Receipt, ErasureError> {
         let file = match File::options().read(true).write(true).open(path).and_then(locked) {
             Err(error) if error.kind() == ErrorKind::NotFound => None,
-            file => Some(file.map_err(|error| failed(path, &error))?),
+            file => Some(file.map_err(|error| ErasureError::Receipt(path.to_owned(), error))?),
         };
-        let contents = file.as_ref().map(Contents::parse).transpose().map_err(|error| failed(path, &error))?;
+        let contents = file
+            .as_ref()
+            .map(Contents::parse)
+            .transpose()
+            .map_err(|error| ErasureError::Receipt(path.to_owned(), error))?;
         let (origin, tenant) = (origin.to_owned(), tenant.to_owned());
         let contents = match contents.filter(|contents| contents.length > 0) {
             Some(contents) if (&contents.origin, &contents.tenant) != (&origin, &tenant) => {
                 let about = format!("it is about tenant {} of the ledger {}", contents.tenant, contents.origin);
-                return Err(failed(path, &io::Error::other(about)));
+                return Err(ErasureError::Receipt(path.to_owned(), io::Error::other(about)));
             }
             Some(contents) => contents,
             None => Contents { origin, tenant, ..Contents::default() },
@@ -133,7 +149,7 @@ impl Receipt {
     }
 
     /// Adds the payloads of a search to the plan.
-    pub fn plan(&mut self, findings: &Findings) -> Result<(), CliError> {
+    pub fn plan(&mut self, findings: &Findings) -> Result<(), ErasureError> {
         let Contents { origin, tenant, planned, length, .. } = &mut self.contents;
         let header = (*length == 0).then(|| Line::Header { origin: origin.clone(), tenant: tenant.clone() });
         let mut lines = Vec::from_iter(header);
@@ -143,16 +159,16 @@ impl Receipt {
                 lines.push(Line::Planned(payload));
             }
         }
-        lines.push(Line::Search { time: clock::now().to_string(), result: findings.summary() });
+        lines.push(Line::Search { time: assent_time::now().to_string(), result: findings.summary() });
         self.contents.has_plan = true;
-        self.append(&lines).map_err(|error| failed(&self.path, &error))
+        self.append(&lines).map_err(|error| ErasureError::Receipt(self.path.clone(), error))
     }
 
     /// Records erasures: each a commitment and the position of its erasure's entry.
-    pub fn record(&mut self, erasures: &[(Hash, u64)]) -> Result<(), CliError> {
+    pub(super) fn record(&mut self, erasures: &[(Hash, u64)]) -> Result<(), ErasureError> {
         self.contents.erased.extend(erasures.iter().copied());
         let lines = erasures.iter().map(|&(commitment, erasure_seq)| Line::Erased { commitment, erasure_seq });
-        self.append(&lines.collect::<Vec<_>>()).map_err(|error| failed(&self.path, &error))
+        self.append(&lines.collect::<Vec<_>>()).map_err(|error| ErasureError::Receipt(self.path.clone(), error))
     }
 
     fn append(&mut self, lines: &[Line]) -> io::Result<()> {
@@ -165,8 +181,7 @@ impl Receipt {
             Some(file) => file,
             None => {
                 let file = locked(File::create_new(&self.path)?)?;
-                let directory = self.path.parent().filter(|parent| !parent.as_os_str().is_empty());
-                File::open(directory.unwrap_or(Path::new(".")))?.sync_all()?;
+                assent_platform::files::sync_parent(&self.path)?;
                 file
             }
         };
@@ -183,25 +198,5 @@ fn locked(file: File) -> io::Result<File> {
         Err(std::fs::TryLockError::WouldBlock) => Err(io::Error::other("another process is writing it")),
         // Some network file systems have no locks.
         _ => Ok(file),
-    }
-}
-
-fn failed(path: &Path, error: &io::Error) -> CliError {
-    CliError::Failed(format!("cannot use the receipt {}: {error}", path.display()))
-}
-
-/// Hashes and positions as JSON strings.
-mod text {
-    use std::fmt::Display;
-    use std::str::FromStr;
-
-    use serde::{Deserialize, Deserializer, Serializer, de};
-
-    pub fn serialize<S: Serializer>(value: &impl Display, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(value)
-    }
-
-    pub fn deserialize<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(deserializer: D) -> Result<T, D::Error> {
-        String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
     }
 }

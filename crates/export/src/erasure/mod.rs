@@ -1,0 +1,18 @@
+//! Finds a person's payloads by their text, erases them, and checks the receipt.
+//!
+//! [`search`] selects the payloads, [`Receipt::plan`] stores that selection, and [`Receipt::complete`] erases it. An interrupted erasure
+//! continues from the receipt alone.
+
+mod erase;
+mod error;
+mod findings;
+mod limits;
+mod permanent;
+mod reader;
+mod receipt;
+mod search;
+
+pub use error::ErasureError;
+pub use findings::{Finding, Findings, Reason};
+pub use receipt::{Contents, Planned, Receipt};
+pub use search::{Scope, search};
