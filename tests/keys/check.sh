@@ -10,7 +10,7 @@ shift 2
 
 pip_install "$work/venv" --no-compile -r ../s3/requirements.txt
 if [[ ${1:-} == --quick ]]; then
-    set -- test_quick
+    set -- test_quick test_http
 else
     has softhsm2-util pkcs11-tool || apt_install softhsm2 opensc
     has vault || has micromamba || skip "needs vault, or micromamba to install it"
