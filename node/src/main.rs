@@ -144,12 +144,12 @@ fn main() -> ExitCode {
 /// What is logged: `ASSENT_LOG`, or else what an operator needs.
 ///
 /// openraft reports each message to a dead node that fails, several a second for as long as it is dead. The network reports the change
-/// instead (`raft/peers.rs`), so these are left out, unless `ASSENT_LOG` says something about openraft itself.
+/// instead (`consensus/peers.rs`), so these are left out, unless `ASSENT_LOG` says something about openraft itself.
 fn log_filter() -> EnvFilter {
     const EACH_FAILURE: &str = "openraft::replication=error,openraft::core::heartbeat=error,\
                                 openraft::engine::handler::replication_handler=error";
     let usual = || EnvFilter::new(format!("info,openraft=warn,{EACH_FAILURE}"));
-    match std::env::var("ASSENT_LOG") {
+    match std::env::var("ASSENT_LOG").map(|own| assent_node::with_current_log_targets(&own)) {
         Ok(own) if own.contains("openraft") => EnvFilter::try_new(own).unwrap_or_else(|_| usual()),
         Ok(own) => EnvFilter::try_new(format!("{own},{EACH_FAILURE}")).unwrap_or_else(|_| usual()),
         Err(_) => usual(),

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use assent_ledger::ids::Time;
-use assent_node::lifecycle::ticker;
 use assent_node::node::Node;
 use assent_node::support::clock::Clock;
+use assent_node::ticker;
 use assent_scenario::Clock as ScenarioClock;
 use assent_sdk::{Client, ClientConfig, RetryPolicy, Trust};
 use futures::future::BoxFuture;

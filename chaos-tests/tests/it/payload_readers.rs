@@ -11,7 +11,7 @@ use assent_kernel::command::{Caller, Command, CommandBody, ControlCommand, Paylo
 use assent_ledger::entry::Entry;
 use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::{TenantId, Time};
-use assent_node::lifecycle::payload_reads::commit_for_peer;
+use assent_node::payload_reads::commit_for_peer;
 use assent_proto::v1::ledger_client::LedgerClient;
 use assent_sdk::{Client, ClientError, Deadline, v1};
 use serde_json::Value;

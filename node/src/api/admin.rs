@@ -66,7 +66,8 @@ plain_commands_of!(Admin, command_service, {
         }
 
         async fn seal_now(&self, request: Request<v1::SealNowRequest>) -> ServiceResult<CommandResponse> {
-            crate::seal::default_class::await_recorded(&self.api.node).await;
+            let node = &self.api.node;
+            crate::seal::default_class::await_recorded(node.config(), node.store(), &node.leadership).await;
             let make = |api: &Api, asked: v1::SealNowRequest, caller: &Caller| api.seal_now(&asked, caller);
             let at_leader = |channel, asked| async move { admin(channel).seal_now(asked).await };
             // Callers take `first_seq` for the seal's position, so a base marker before it is left out.

@@ -20,7 +20,6 @@ use super::{Api, errors};
 use crate::consensus::outcome::ApiError;
 use crate::node::Node;
 use crate::seal::compare::last_anchored;
-use crate::seal::lineage;
 use crate::store::seals::SealRow;
 
 /// Most attestations of one checkpoint in an answer.
@@ -133,7 +132,7 @@ fn record_of(node: &Node, row: &SealRow) -> Option<SpanAnchored> {
 
 async fn attestations(node: &Node, from: TreeSize) -> Result<v1::AttestationsResponse, ApiError> {
     let mut answer = v1::AttestationsResponse { configured: node.config().anchor.is_attested(), ..Default::default() };
-    let archive = lineage::archive(node).await.map_err(unusable)?;
+    let archive = node.lineages.archive().await.map_err(unusable)?;
     let storage = archive.storage().await.map_err(unusable)?;
     for (name, object) in archive.attestations(from, None).await.map_err(unusable)?.into_iter().take(ATTESTATIONS_MAX) {
         let content = storage.read(&object, None).await.map_err(unusable)?;

@@ -43,7 +43,7 @@ impl Cluster for ClusterService {
     }
 
     async fn identities(&self, _request: Request<IdentitiesRequest>) -> Result<Response<IdentitiesResponse>, Status> {
-        Ok(Response::new(IdentitiesResponse { nodes: membership::identities(&self.api.node).await }))
+        Ok(Response::new(IdentitiesResponse { nodes: membership::identities(&self.api.node.discovery()).await }))
     }
 
     async fn examine(&self, request: Request<ExamineRequest>) -> Result<Response<ExamineResponse>, Status> {

@@ -51,11 +51,7 @@ pub fn storage(error: impl std::fmt::Display + std::any::Any) -> ApiError {
     }
 }
 
-/// The same error in other words.
-pub fn with_message(mut error: ApiError, message: impl Into<String>) -> ApiError {
-    error.message = message.into();
-    error
-}
+pub use crate::consensus::outcome::with_message;
 
 /// An inconsistency that prevents building the response to a committed command.
 #[derive(Debug, thiserror::Error)]

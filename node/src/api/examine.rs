@@ -14,7 +14,8 @@ use super::errors::CallError;
 use super::{Api, must_be_operator};
 use crate::config::tls::date;
 use crate::consensus::outcome::ApiError;
-use crate::health::reach::Dialing;
+use crate::consensus::reach::Dialing;
+use crate::lifecycle::pruning;
 
 /// How often the disk is tried.
 const TRIES: usize = 32;
@@ -89,7 +90,7 @@ impl Api {
 
     /// The floor is in the database, so it is not reported while the disk hangs.
     fn history(&self) -> Option<Finding> {
-        if let Some(trouble) = self.node.history_trouble() {
+        if let Some(trouble) = pruning::trouble(&self.node.pruner()) {
             return Some(finding("history", false, format!("old data is not being removed: {trouble}")));
         }
         let floor = (!self.node.sickness().is_disk_suspect()).then(|| self.node.store().floor().0)?;

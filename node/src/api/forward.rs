@@ -1,8 +1,6 @@
 //! Passing calls on to the leader, with the caller's own token: the leader authenticates and decides as if it had been asked itself.
 
-use std::collections::BTreeMap;
 use std::future::Future;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use assent_proto::v1::admin_client::AdminClient;
@@ -18,34 +16,31 @@ use assent_proto::v1::runs_client::RunsClient;
 use assent_proto::v1::signals_client::SignalsClient;
 use assent_telemetry::{TRACEPARENT, call};
 use tonic::metadata::MetadataMap;
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
 use super::auth::AUTHORIZATION_KEY;
 use super::errors::{self, CallError};
 use super::server::{LEDGER_MESSAGE_BYTES_MAX, MESSAGE_BYTES_MAX};
 use crate::config::tls::TlsMaterial;
+use crate::consensus::client_channels::ClientChannels;
 use crate::consensus::outcome::ApiError;
 
 /// Metadata key that counts how often a call was passed on.
 pub const HOPS_KEY: &str = "assent-hops";
 /// A call is passed on at most this often: nodes that disagree about the leader must not play ball.
 pub const HOPS_MAX: u8 = 2;
-/// Connections kept; a cluster has far fewer nodes.
-const CHANNELS_MAX: usize = 32;
 
 /// Makes calls to the leader.
 pub struct Forwarder {
-    tls: TlsMaterial,
     timeout: Duration,
-    /// By address, and how often the certificates were renewed before these were made.
-    channels: Mutex<(u64, BTreeMap<String, Channel>)>,
+    channels: ClientChannels,
 }
 
 impl Forwarder {
     /// With this node's certificate and the longest time that a call may take.
     pub fn new(tls: TlsMaterial, timeout: Duration) -> Self {
-        Forwarder { tls, timeout, channels: Mutex::default() }
+        Forwarder { timeout, channels: ClientChannels::new(tls) }
     }
 
     /// A client of the leader's `Ledger`.
@@ -64,23 +59,9 @@ impl Forwarder {
 
     /// A connection to the leader.
     pub fn channel(&self, address: &str) -> Result<Channel, ApiError> {
-        let mut kept = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
-        let renewals = self.tls.renewals();
-        if kept.0 != renewals {
-            *kept = (renewals, BTreeMap::new());
-        }
-        let channels = &mut kept.1;
-        if let Some(channel) = channels.get(address) {
-            return Ok(channel.clone());
-        }
-        let channel = connect(address, &self.tls).map_err(|error| {
+        self.channels.get(address).map_err(|error| {
             errors::with_message(ApiError::no_leader(), format!("the leader's address {address} is invalid: {error}"))
-        })?;
-        if channels.len() >= CHANNELS_MAX {
-            channels.clear();
-        }
-        channels.insert(address.to_owned(), channel.clone());
-        Ok(channel)
+        })
     }
 
     /// Waits for the leader's answer and says of a failure whether anything can have happened.
@@ -125,17 +106,6 @@ clients! {
     runs: RunsClient,
     /// A client of `Signals`.
     signals: SignalsClient,
-}
-
-/// A connection that is made with the first call and made anew when it breaks.
-fn connect(address: &str, tls: &TlsMaterial) -> Result<Channel, tonic::transport::Error> {
-    let endpoint = Endpoint::from_shared(format!("https://{address}"))?
-        .tls_config(tls.client())?
-        .connect_timeout(Duration::from_millis(500))
-        .tcp_nodelay(true)
-        .http2_keep_alive_interval(Duration::from_secs(5))
-        .keep_alive_timeout(Duration::from_secs(5));
-    Ok(endpoint.connect_lazy())
 }
 
 fn failed(status: &Status) -> CallError {
@@ -226,7 +196,7 @@ mod tests {
     }
 
     async fn write_word(address: std::net::SocketAddr) -> String {
-        let channel = Endpoint::from_shared(format!("http://{address}")).unwrap().connect_lazy();
+        let channel = tonic::transport::Endpoint::from_shared(format!("http://{address}")).unwrap().connect_lazy();
         let mut client = LedgerClient::new(channel);
         let status = client.evaluate(assent_proto::v1::EvaluateRequest::default()).await.unwrap_err();
         let status = Status::from(failed(&status));

@@ -11,14 +11,13 @@ use axum::routing::get;
 
 use super::Api;
 use crate::consensus::leader_transfer::known_leader;
+use crate::lifecycle::key_rotation;
 
 /// A node is ready while it lacks at most this many Raft entries that it knows to be committed.
 const LAG_MAX: u64 = 5000;
 /// How far this node's clock may be off before it is worth a warning. Nothing else comes of it: the ledger's time is the voters' median.
 const CLOCK_OFF_MAX: Duration = Duration::from_secs(2);
 const JSON: [(header::HeaderName, &str); 1] = [(header::CONTENT_TYPE, "application/json")];
-const OPEN_METRICS: [(header::HeaderName, &str); 1] =
-    [(header::CONTENT_TYPE, "application/openmetrics-text; version=1.0.0; charset=utf-8")];
 
 /// The routes.
 pub fn router(api: Arc<Api>) -> Router {
@@ -158,9 +157,10 @@ impl Api {
             .into_iter()
             .chain(endorse)
             .chain(self.node.too_few_signers())
-            .chain(self.node.rotation_progress());
+            .chain(key_rotation::progress(&self.node.key_rotation()));
         let others = clock.into_iter().chain(erasure).chain(storage).chain(keys);
-        sick.chain(self.node.formation().key_mismatch()).chain(others).collect()
+        let tasks = self.node.tasks.warnings();
+        sick.chain(self.node.formation().key_mismatch()).chain(others).chain(tasks).collect()
     }
 }
 
@@ -184,10 +184,7 @@ async fn ready(State(api): State<Arc<Api>>) -> Response {
 }
 
 async fn metrics(State(api): State<Arc<Api>>) -> Response {
-    match api.metrics_text() {
-        Ok(text) => (StatusCode::OK, OPEN_METRICS, text).into_response(),
-        Err(_) => (StatusCode::INTERNAL_SERVER_ERROR, "could not encode the metrics\n").into_response(),
-    }
+    api.scrape().into_response()
 }
 
 #[cfg(test)]

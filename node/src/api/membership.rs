@@ -21,10 +21,9 @@ use super::errors::{self, CallError};
 use super::route::Route;
 use super::{Api, auth, convert, forward, must_be_operator};
 use crate::consensus::outcome::ApiError;
+use crate::membership::check_voters;
 use crate::store::replication::types::{Member, StoredMembership, TypeConfig};
 
-/// A node may become a voter when it lacks at most this many Raft entries: a voter without data would hold up every commit.
-const VOTER_LAG_MAX: u64 = 1000;
 /// How long a change of the voters waits for them to answer; less than a client waits for one attempt.
 const VOTER_WAIT: Duration = Duration::from_secs(1);
 
@@ -242,29 +241,6 @@ fn check_removable(membership: &StoredMembership, id: NodeId) -> Result<(), ApiE
     }
     if membership.voter_ids().any(|voter| voter == id.0) {
         return Err(ApiError::conflict(format!("node {id} is a voter; to remove it, set the voters without it")));
-    }
-    Ok(())
-}
-
-/// Voters must be known already and hold nearly everything.
-pub(crate) fn check_voters(metrics: &RaftMetrics<TypeConfig>, voters: &BTreeSet<u64>) -> Result<(), ApiError> {
-    let present: BTreeSet<u64> = metrics.membership_config.voter_ids().collect();
-    let last = metrics.last_log_index.unwrap_or(0);
-    for id in voters.difference(&present) {
-        let name = NodeId(*id);
-        if metrics.membership_config.get_node(id).is_none() {
-            return Err(ApiError::conflict(format!("node {name} is not in the cluster; add it as a learner first")));
-        }
-        let Some(matched) = metrics.replication.as_ref().and_then(|r| r.get(id)?.map(|log_id| log_id.index)) else {
-            return Err(ApiError::conflict(format!(
-                "node {name} has not acknowledged any entry; check that it is running with this id, and wait until it has caught up"
-            )));
-        };
-        if last.saturating_sub(matched) > VOTER_LAG_MAX {
-            return Err(ApiError::conflict(format!(
-                "node {name} has {matched} of {last} Raft entries; wait until it has caught up"
-            )));
-        }
     }
     Ok(())
 }

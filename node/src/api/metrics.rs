@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use assent_kernel::verdict::Verdict;
+use assent_platform::metrics::{Scrape, scrape};
 use prometheus_client::encoding::EncodeLabelSet;
-use prometheus_client::encoding::text::encode;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
@@ -130,21 +130,15 @@ impl Metrics {
             self.batch_commands.observe(settled.batch.answers.len() as f64);
         }
     }
-
-    fn encode(&self) -> Result<String, std::fmt::Error> {
-        let mut text = String::new();
-        encode(&mut text, &self.registry)?;
-        Ok(text)
-    }
 }
 
 impl Api {
     /// Every metric as text, in the OpenMetrics format.
-    pub(super) fn metrics_text(&self) -> Result<String, std::fmt::Error> {
+    pub(super) fn scrape(&self) -> Scrape {
         self.metrics.process.observe();
         self.metrics.observed.observe(&self.node, &self.under_way);
         self.metrics.spans_dropped.inner().store(self.node.traces().tracer().dropped(), Ordering::Relaxed);
-        self.metrics.encode()
+        scrape(&self.metrics.registry)
     }
 }
 
@@ -159,7 +153,7 @@ mod tests {
         metrics.decided(Verdict::Deny, false);
         metrics.decided(Verdict::Allow, true);
         metrics.refused("OVERLOADED");
-        let text = metrics.encode().unwrap();
+        let (.., text) = scrape(&metrics.registry);
         for line in [
             r#"assent_decisions_total{verdict="deny",replayed="false"} 2"#,
             r#"assent_decisions_total{verdict="allow",replayed="true"} 1"#,

@@ -12,9 +12,9 @@ use prometheus_client::registry::{Metric, Registry};
 use super::archive::storage_check;
 use super::history_metrics::HistoryMetrics;
 use super::in_flight::InFlightRequests;
-use crate::health::Cause;
 use crate::node::Node;
 use crate::store::disk_space::Room;
+use crate::support::diagnosis::Cause;
 
 type Number = Gauge<u64, AtomicU64>;
 type Seconds = Gauge<f64, AtomicU64>;
@@ -27,6 +27,11 @@ struct PeerLabels {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct CauseLabels {
     cause: &'static str,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct TaskLabels {
+    task: &'static str,
 }
 
 /// The gauges of the data directory's file system.
@@ -80,6 +85,7 @@ pub struct Observed {
     fenced: Number,
     outdated: Number,
     sick: Family<CauseLabels, Number>,
+    task_failed: Family<TaskLabels, Number>,
     disk: DiskGauges,
     under_way: Number,
     anchor_backlog: Number,
@@ -121,6 +127,7 @@ impl Observed {
             fenced: add(r, "fenced", "1 while this node is fenced and serves no requests"),
             outdated: add(r, "outdated", "1 while a newer release is needed to apply committed entries"),
             sick: add(r, "sick", "1 while this node is sick for this cause"),
+            task_failed: add(r, "task_failed", "1 once this background task has panicked or ended unexpectedly"),
             disk: DiskGauges::new(r),
             under_way: add(r, "commands_under_way", "Requests that are queued or being committed"),
             anchor_backlog: add(r, "anchor_backlog", "Entries that are cosigned but not anchored yet"),
@@ -183,6 +190,9 @@ impl Observed {
         for cause in Cause::ALL {
             self.sick.get_or_create(&CauseLabels { cause: cause.name() }).set(u64::from(node.sickness().has(cause)));
         }
+        for (task, has_failed) in node.tasks.states() {
+            self.task_failed.get_or_create(&TaskLabels { task }).set(u64::from(has_failed));
+        }
         self.applied_index.set(progress.applied_index);
         self.observe_raft(node, progress.applied_index);
         self.fenced.set(u64::from(node.fence().is_up()));
@@ -202,7 +212,7 @@ impl Observed {
         self.clock_ahead.set(node.clock().ahead_micros(node.is_leader()) as f64 / 1e6);
         self.certificate_ends.set(node.tls().ends().unwrap_or(0));
         self.unendorsed_voters.set(node.unendorsed_voters().len() as u64);
-        crate::backup::sample(node);
+        crate::backup::ship::sample(node.backup(), node.store(), &node.leadership);
         self.backup_behind.set(node.backup().behind().as_secs_f64());
         self.backup_broken.set(u64::from(node.backup().is_broken()));
     }

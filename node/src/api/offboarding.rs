@@ -87,7 +87,10 @@ impl Api {
             }
             if let Some(held) = check.held.first() {
                 if !is_dry_run {
-                    check.record(&self.node).await.map_err(|error| ApiError::conflict(error.to_string()))?;
+                    check
+                        .record(&self.node.retention())
+                        .await
+                        .map_err(|error| ApiError::conflict(error.to_string()))?;
                 }
                 let (from, through) = (held.start, held.end - 1);
                 let error = errors::refused(&Refusal::LegalHold { name: String::new() });
@@ -115,7 +118,8 @@ impl Api {
         let (key, started) = ((tenant.clone(), id), Instant::now());
         let paused = self.bucket_checks.recent().remove(&key);
         let mut check = paused.map_or_else(|| BucketCheck::new(tenant.clone(), 0), |(_, check)| check);
-        while check.advance(&self.node, u64::MAX).await.map_err(|error| ApiError::conflict(error.to_string()))? {
+        let retention = self.node.retention();
+        while check.advance(&retention, u64::MAX).await.map_err(|error| ApiError::conflict(error.to_string()))? {
             if started.elapsed() >= SLICE {
                 self.bucket_checks.recent().insert(key, (Instant::now(), check.clone()));
                 return Ok((check, false));

@@ -13,7 +13,7 @@ use super::limits::{AUTHOR_SEARCH_MAX, PAGE_BYTES_MAX, PAYLOADS_MAX};
 use super::scans::{SLICE_ROWS, Scan};
 use super::{Api, authors, convert, errors};
 use crate::consensus::outcome::ApiError;
-use crate::lifecycle::payload_reads::{self, Disclosure};
+use crate::lifecycle::payload_reads::Disclosure;
 use crate::store::StoreError;
 
 /// A payload for a caller that may read it.
@@ -73,7 +73,7 @@ async fn disclose(
     let results = scan.slice(open).await?;
     let payloads = results.iter().filter(|result| result.payload.is_some()).count();
     let disclosure = Disclosure { payloads, keys: if with_key { payloads } else { 0 }, waiting_calls: 0 };
-    payload_reads::count(&scan.api.node, tenant, &scan.caller, disclosure);
+    scan.api.node.count_payload_reads(tenant, &scan.caller, disclosure);
     Ok(results)
 }
 

@@ -19,7 +19,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::config::tls;
 use crate::consensus::network::{FINGERPRINT_KEY, LEDGER_KEY, TARGET_KEY};
-use crate::health::reach::Dialing;
+use crate::consensus::reach::Dialing;
 use crate::lifecycle::payload_reads;
 use crate::membership;
 use crate::node::Node;
@@ -228,7 +228,7 @@ impl Peer for PeerService {
 
     async fn standing(&self, request: Request<StandingRequest>) -> Result<Response<StandingResponse>, Status> {
         self.admit(&request, &request.get_ref().ledger, self.node.id().0)?;
-        Ok(Response::new(start::standing(&self.node).await))
+        Ok(Response::new(start::answer_standing(&self.node.gate_opener()).await))
     }
 
     async fn record_reads(
@@ -236,7 +236,7 @@ impl Peer for PeerService {
         request: Request<RecordReadsRequest>,
     ) -> Result<Response<RecordReadsResponse>, Status> {
         self.admit(&request, &request.get_ref().ledger, self.node.id().0)?;
-        payload_reads::commit_for_peer(&self.node, &request.get_ref().command).await?;
+        payload_reads::commit_for_peer(&self.node.read_recorder(), &request.get_ref().command).await?;
         Ok(Response::new(RecordReadsResponse {}))
     }
 
@@ -247,7 +247,7 @@ impl Peer for PeerService {
 
     async fn introduce(&self, request: Request<IntroduceRequest>) -> Result<Response<IntroduceResponse>, Status> {
         self.admit_node(&request, &request.get_ref().ledger)?;
-        Ok(Response::new(membership::introduction(&self.node)))
+        Ok(Response::new(membership::introduction(&self.node.discovery())))
     }
 
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {
@@ -259,7 +259,7 @@ impl Peer for PeerService {
             return Err(Status::permission_denied(format!("the certificate does not belong to node {:?}", asked.name)));
         }
         self.node.compare_storage_key(&asked.name, &storage_key_fingerprint).map_err(Status::failed_precondition)?;
-        Ok(Response::new(membership::admit(&self.node, asked).await))
+        Ok(Response::new(membership::admit(&self.node.discovery(), asked).await))
     }
 }
 

@@ -15,7 +15,7 @@ use super::limits::LEAF_HASHES_MAX;
 use super::scans::{SLICE_ROWS, Scan};
 use super::{Api, approval_policy, convert, errors, payloads, recipients, signers, state};
 use crate::consensus::outcome::ApiError;
-use crate::lifecycle::payload_reads::{self, Disclosure};
+use crate::lifecycle::payload_reads::Disclosure;
 
 /// Serves `Query`.
 pub struct QueryService {
@@ -100,7 +100,7 @@ impl Query for QueryService {
             let tenant = state::tenant_of(&request.tenant, &caller)?;
             let terms = signers::vote_terms(api.node.store().view().as_ref(), &caller, &tenant, &request.approval_id)?;
             let disclosure = Disclosure { waiting_calls: terms.signable.into(), ..Disclosure::default() };
-            payload_reads::count(&api.node, &tenant, &caller, disclosure);
+            api.node.count_payload_reads(&tenant, &caller, disclosure);
             Ok(terms)
         };
         self.respond(scan.slice(read).await)

@@ -17,7 +17,7 @@ use assent_proto::v1;
 use super::scans::Scan;
 use super::{Api, authors, errors};
 use crate::consensus::outcome::ApiError;
-use crate::lifecycle::payload_reads::{self, Disclosure};
+use crate::lifecycle::payload_reads::Disclosure;
 
 /// A message for its recipient.
 pub(super) async fn read(scan: &Scan, request: v1::ReadMessageRequest) -> Result<v1::ReadMessageResponse, ApiError> {
@@ -41,7 +41,7 @@ pub(super) async fn read(scan: &Scan, request: v1::ReadMessageRequest) -> Result
     };
     let response = scan.slice(open).await?;
     let disclosure = Disclosure { payloads: 2, ..Disclosure::default() };
-    payload_reads::count(&scan.api.node, &scan.caller.tenant, &scan.caller, disclosure);
+    scan.api.node.count_payload_reads(&scan.caller.tenant, &scan.caller, disclosure);
     Ok(response)
 }
 

@@ -13,7 +13,6 @@ use super::in_flight::RequestKey;
 use super::route::Route;
 use super::{Api, auth, convert, forward, must_be_operator};
 use crate::consensus::outcome::ApiError;
-use crate::seal::lineage;
 
 impl Api {
     /// Records the reason and lets the ledger go on.
@@ -69,7 +68,7 @@ impl Api {
         let Some(seal) = store.seal(TreeSize(floor.0)).map_err(errors::storage)? else { return Ok(false) };
         let (span, manifest) =
             (SpanName { start: seal.start, end: seal.size }, seal.cosigned.map(|row| row.manifest).unwrap_or_default());
-        let holds = async { lineage::archive(&self.node).await?.holds(span, &manifest).await };
+        let holds = async { self.node.lineages.archive().await?.holds(span, &manifest).await };
         match tokio::time::timeout(self.request_timeout() / 2, holds).await {
             Ok(Ok(false)) => Err(ApiError::conflict(format!(
                 "entries before {floor} were pruned and exist only in the archive, but this archive lacks span {span}; mount or copy the \

@@ -3,7 +3,7 @@
 use super::Api;
 use super::errors;
 use crate::consensus::outcome::ApiError;
-use crate::health::Cause;
+use crate::support::diagnosis::Cause;
 
 /// The destination of a command.
 #[derive(Debug, PartialEq, Eq)]

@@ -21,7 +21,7 @@ use super::scans::{SLICE_ROWS, Scan};
 use super::{Api, convert, errors, sees_everything};
 use crate::consensus::outcome::ApiError;
 use crate::lifecycle::last_use;
-use crate::lifecycle::payload_reads::{self, Disclosure};
+use crate::lifecycle::payload_reads::Disclosure;
 
 /// Serves `State`.
 pub struct StateService {
@@ -167,7 +167,7 @@ async fn credentials(scan: &Scan, request: ListRequest) -> Result<v1::Credential
         return Err(ApiError::forbidden("only operators, tenant admins and auditors may list credentials"));
     }
     let tenant = tenant_of(&request.tenant, &scan.caller)?;
-    last_use::poll(&scan.api.node, last_use::LISTING_WAIT_MAX).await;
+    last_use::poll(&scan.api.node.last_use_poller(), last_use::LISTING_WAIT_MAX).await;
     let step = move |api: &Api, page: &mut Page<v1::CredentialInfo>| {
         let key = |name| StateKey::CredentialName(tenant.clone(), name);
         let rows = api.node.store().records(key, &page.after, page.rows_wanted()).map_err(errors::storage)?;
@@ -213,7 +213,7 @@ async fn approvals(scan: &Scan, request: ListRequest) -> Result<v1::ApprovalsRes
         };
         let disclosure =
             Disclosure { waiting_calls: page.approvals.iter().filter(has_text).count(), ..Disclosure::default() };
-        payload_reads::count(&scan.api.node, &tenant, &scan.caller, disclosure);
+        scan.api.node.count_payload_reads(&tenant, &scan.caller, disclosure);
     }
     Ok(page)
 }

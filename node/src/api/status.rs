@@ -20,7 +20,7 @@ use super::route::Route;
 use super::scans::Scan;
 use super::{Api, auth, authors, convert, forward, payloads};
 use crate::consensus::outcome::ApiError;
-use crate::lifecycle::payload_reads::{self, Disclosure};
+use crate::lifecycle::payload_reads::Disclosure;
 
 impl Api {
     /// What became of one of the caller's requests.
@@ -85,8 +85,7 @@ impl Api {
             let is_replaced = decision.terms.as_ref().is_some_and(|terms| !terms.replacement_inputs.is_empty());
             usize::from(is_replaced || !decision.detail.is_empty())
         });
-        payload_reads::count(
-            &self.node,
+        self.node.count_payload_reads(
             &scan.caller.tenant,
             &scan.caller,
             Disclosure { payloads, ..Disclosure::default() },

@@ -25,18 +25,19 @@ mod recover;
 mod restore;
 mod rotation;
 mod scrub;
-mod ship;
+pub(crate) mod ship;
 mod source;
 mod status;
 mod target;
-mod upkeep;
+pub(crate) mod upkeep;
 mod vault;
 mod void;
 
 pub use restore::{RestoreError, Restored, begin_lineage, is_unfinished, restore};
-pub use ship::{keep_log, sample, watch};
 pub use status::BackupStatus;
-pub use upkeep::keep_copies;
+
+#[doc(hidden)]
+pub use crate::compat::in_backup::*;
 
 use crate::store::snapshot::SnapshotError;
 

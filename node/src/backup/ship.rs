@@ -6,47 +6,72 @@ use std::time::Duration;
 use openraft::storage::RaftLogReader;
 use tokio::time::Instant;
 
+use super::BackupStatus;
 use super::limits::{BUCKET_FOLLOW_EVERY, SHIP_EVERY, pause_after};
 use super::log::Piece;
 use super::status::{Position, Task};
 use super::target::Target;
 use super::{BackupError, copies, log};
-use crate::node::Node;
-use crate::seal::lineage;
+use crate::config::Config;
+use crate::config::storage_key::StorageKey;
+use crate::consensus::leadership::Leadership;
+use crate::consensus::log_store::RaftLogStore;
+use crate::seal::lineage::Lineages;
+use crate::store::Store;
+use crate::support::clock::LedgerClock;
+use crate::support::shutdown::Shutdown;
+
+/// The handles of log shipping.
+pub(crate) struct LogShipping {
+    pub config: Arc<Config>,
+    pub store: Arc<Store>,
+    pub raft_log: RaftLogStore,
+    pub leadership: Arc<Leadership>,
+    pub clock: LedgerClock,
+    pub storage_key: StorageKey,
+    pub lineages: Lineages,
+    pub backup: Arc<BackupStatus>,
+    pub shutdown: Shutdown,
+}
 
 /// Ships the log while this node leads; runs until the node stops.
-pub async fn keep_log(node: Arc<Node>) {
-    let Some(backup) = &node.config().backup else { return };
+pub(crate) async fn keep_log(task: LogShipping) {
+    let Some(backup) = &task.config.backup else { return };
     let mut shipper = Shipper { target: Target::new(backup.location()), tail: None };
     let (mut position, mut next_look) = (None, Instant::now());
     loop {
-        if let Some(term) = writing_term(&node) {
-            let shipped = shipper.ship(&node, term, &mut position).await;
+        if let Some(term) = writing_term(&task.leadership) {
+            let shipped = shipper.ship(&task, term, &mut position).await;
             position = position.filter(|_| shipped.is_ok());
-            node.backup().report(Task::Ship, shipped.err().map(|error| error.to_string()));
+            task.backup.report(Task::Ship, shipped.err().map(|error| error.to_string()));
         } else if Instant::now() >= next_look {
             let begun = Instant::now();
-            node.backup().report(Task::Follow, shipper.follow(&node).await.err().map(|error| error.to_string()));
+            task.backup.report(Task::Follow, shipper.follow(&task).await.err().map(|error| error.to_string()));
             let wait = if shipper.target.is_bucket() { BUCKET_FOLLOW_EVERY } else { pause_after(begun.elapsed()) };
             next_look = Instant::now() + wait;
         }
-        if pause(&node, SHIP_EVERY).await.is_err() {
+        if !task.shutdown.sleep(SHIP_EVERY).await {
             return;
         }
     }
 }
 
 /// Measures the lag and logs problems; runs until the node stops. It never touches the directory, so it continues while that hangs.
-pub async fn watch(node: Arc<Node>) {
-    while node.config().backup.is_some() && pause(&node, SHIP_EVERY / 4).await.is_ok() {
-        sample(&node);
+pub(crate) async fn watch(
+    status: Arc<BackupStatus>,
+    store: Arc<Store>,
+    leadership: Arc<Leadership>,
+    shutdown: Shutdown,
+) {
+    while status.is_configured() && shutdown.sleep(SHIP_EVERY / 4).await {
+        sample(&status, &store, &leadership);
     }
 }
 
 /// Brings the status up to date, so that a lag of zero covers every applied entry.
-pub fn sample(node: &Node) {
-    if node.config().backup.is_some() {
-        node.backup().tick(applied_index(node), node.is_leader(), writing_term(node).is_some());
+pub(crate) fn sample(status: &BackupStatus, store: &Store, leadership: &Leadership) {
+    if status.is_configured() {
+        status.tick(applied_index(store), leadership.is_leader(), writing_term(leadership).is_some());
     }
 }
 
@@ -61,17 +86,22 @@ impl Shipper {
     /// Ships what was committed since the last call.
     ///
     /// A crash in between leaves the pieces so far. The next leader continues after the last one.
-    async fn ship(&mut self, node: &Node, term: u64, position: &mut Option<Position>) -> Result<(), BackupError> {
-        let committed = applied_index(node);
+    async fn ship(
+        &mut self,
+        task: &LogShipping,
+        term: u64,
+        position: &mut Option<Position>,
+    ) -> Result<(), BackupError> {
+        let committed = applied_index(&task.store);
         let is_resuming = position.is_none_or(|position| position.term != term);
         let position = match position {
             Some(position) if position.term == term => position,
-            _ => position.insert(self.find_position(node, term, committed).await?),
+            _ => position.insert(self.find_position(task, term, committed).await?),
         };
-        node.backup().tick(committed, true, true);
-        node.backup().shipped(*position);
-        let mut raft_log = node.raft_log().clone();
-        while position.index < committed && writing_term(node) == Some(term) {
+        task.backup.tick(committed, true, true);
+        task.backup.shipped(*position);
+        let mut raft_log = task.raft_log.clone();
+        while position.index < committed && writing_term(&task.leadership) == Some(term) {
             let next = position.index + 1;
             let entries = raft_log.limited_get_log_entries(next, committed + 1).await?;
             let is_purged = entries.first().is_none_or(|first| first.log_id.index != next);
@@ -79,12 +109,12 @@ impl Shipper {
             if let Some(time) =
                 entries.iter().filter(|_| is_resuming).find_map(|entry| log::times(entry).first().copied())
             {
-                node.backup().backdate(Duration::from_micros(node.now().0.saturating_sub(time.0)));
+                task.backup.backdate(Duration::from_micros(task.clock.now().0.saturating_sub(time.0)));
             }
-            let vault = self.target.open(node, position.lineage).await?;
+            let vault = self.target.open(&task.config, &task.backup, &task.storage_key, position.lineage).await?;
             if !is_purged && let Some((piece, bytes)) = log::put(&vault, &entries).await? {
                 (position.index, self.tail) = (piece.last, Some(piece));
-                node.backup().add_shipped_bytes(bytes);
+                task.backup.add_shipped_bytes(bytes);
             } else if let Some(copied) =
                 copies::indexes(&vault).await?.into_iter().rfind(|at| (next..=committed).contains(at))
             {
@@ -94,40 +124,40 @@ impl Shipper {
                     next,
                     "the backup lacks entries that are already purged; writing a new copy of the store"
                 );
-                node.backup().lacks_entries(committed);
+                task.backup.lacks_entries(committed);
                 position.index = committed;
             }
-            node.backup().shipped(*position);
+            task.backup.shipped(*position);
         }
         Ok(())
     }
 
-    async fn find_position(&mut self, node: &Node, term: u64, committed: u64) -> Result<Position, BackupError> {
-        let reading = node.backup().pending().begin("reading the ledger's lineage from the archive".to_owned());
-        let lineage = lineage::number(node).await.map_err(std::io::Error::other)?;
+    async fn find_position(&mut self, task: &LogShipping, term: u64, committed: u64) -> Result<Position, BackupError> {
+        let reading = task.backup.pending().begin("reading the ledger's lineage from the archive".to_owned());
+        let lineage = task.lineages.number().await.map_err(std::io::Error::other)?;
         drop(reading);
-        let end = self.end_of_log(node, lineage).await?;
+        let end = self.end_of_log(task, lineage).await?;
         if end.is_none() {
-            node.backup().lacks_entries(committed);
+            task.backup.lacks_entries(committed);
         }
         Ok(Position { term, lineage, index: end.unwrap_or(committed) })
     }
 
     /// Notes how far the leader has shipped. Once the directory hangs, a new leader cannot find that out any more.
-    async fn follow(&mut self, node: &Node) -> Result<(), BackupError> {
+    async fn follow(&mut self, task: &LogShipping) -> Result<(), BackupError> {
         // Trouble with the archive has its own warning.
-        let Ok(lineage) = lineage::number(node).await else { return Ok(()) };
-        if let Some(end) = self.end_of_log(node, lineage).await? {
-            node.backup().reached(end);
+        let Ok(lineage) = task.lineages.number().await else { return Ok(()) };
+        if let Some(end) = self.end_of_log(task, lineage).await? {
+            task.backup.reached(end);
         }
         Ok(())
     }
 
     /// The last Raft entry in the backup. Only names are read, so that no damaged file stops the shipping.
-    async fn end_of_log(&mut self, node: &Node, lineage: u32) -> Result<Option<u64>, BackupError> {
-        let vault = self.target.open(node, lineage).await?;
+    async fn end_of_log(&mut self, task: &LogShipping, lineage: u32) -> Result<Option<u64>, BackupError> {
+        let vault = self.target.open(&task.config, &task.backup, &task.storage_key, lineage).await?;
         let newest = |pieces: Vec<Piece>| {
-            let own_end = last_index(node);
+            let own_end = last_index(&task.leadership, &task.store);
             pieces.into_iter().filter(|piece| piece.last <= own_end).max_by_key(|piece| piece.last)
         };
         if let Some(tail) = self.tail {
@@ -139,29 +169,24 @@ impl Shipper {
         // The log comes first: an older copy needs it even where a newer copy covers it.
         match self.tail {
             Some(tail) => Ok(Some(tail.last)),
-            None => Ok(copies::indexes(&vault).await?.into_iter().rfind(|index| *index <= last_index(node))),
+            None => Ok(copies::indexes(&vault)
+                .await?
+                .into_iter()
+                .rfind(|index| *index <= last_index(&task.leadership, &task.store))),
         }
     }
 }
 
 /// The current term, if this node may write the backup in it.
-pub(super) fn writing_term(node: &Node) -> Option<u64> {
-    node.may_write().then(|| node.raft_metrics().current_term)
+pub(super) fn writing_term(leadership: &Leadership) -> Option<u64> {
+    leadership.may_write().then(|| leadership.raft_metrics().current_term)
 }
 
-fn applied_index(node: &Node) -> u64 {
-    node.store().progress().borrow().applied_index
+fn applied_index(store: &Store) -> u64 {
+    store.progress().borrow().applied_index
 }
 
 /// The end of this node's Raft log. No leader of this ledger has shipped a later entry than the current leader has.
-pub(super) fn last_index(node: &Node) -> u64 {
-    node.raft_metrics().last_log_index.unwrap_or(0).max(applied_index(node))
-}
-
-/// `Err` when the node stops.
-pub(super) async fn pause(node: &Node, time: Duration) -> Result<(), ()> {
-    tokio::select! {
-        () = tokio::time::sleep(time) => Ok(()),
-        () = node.stopped() => Err(()),
-    }
+pub(super) fn last_index(leadership: &Leadership, store: &Store) -> u64 {
+    leadership.raft_metrics().last_log_index.unwrap_or(0).max(applied_index(store))
 }

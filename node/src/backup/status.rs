@@ -3,11 +3,13 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::limits::{HANGS_AFTER, LATE_AFTER, LOG_AGAIN_AFTER, SAMPLES_MAX, SEAL_WAIT};
 use super::pending::Pending;
+use crate::seal::BackupBarrier;
 
 /// An activity that can fail independently of the others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -136,6 +138,11 @@ impl BackupStatus {
         }
     }
 
+    /// Whether the configuration has a backup.
+    pub(super) const fn is_configured(&self) -> bool {
+        self.is_configured
+    }
+
     /// The storage operations in flight.
     pub(super) const fn pending(&self) -> &Pending {
         &self.pending
@@ -251,6 +258,12 @@ impl BackupStatus {
         });
         // After that time the seal continues without the backup.
         let _ = tokio::time::timeout(SEAL_WAIT, shipped).await;
+    }
+}
+
+impl BackupBarrier for BackupStatus {
+    fn has(&self, index: u64) -> BoxFuture<'_, ()> {
+        Box::pin(BackupStatus::has(self, index))
     }
 }
 

@@ -3,11 +3,12 @@
 use assent_storage::Location;
 use tokio::time::Instant;
 
-use super::BackupError;
 use super::limits::BUCKET_POLICY_EVERY;
 use super::medium::Medium;
 use super::vault::Vault;
-use crate::node::Node;
+use super::{BackupError, BackupStatus};
+use crate::config::Config;
+use crate::config::storage_key::StorageKey;
 
 /// The configured storage, as one task uses it.
 pub struct Target {
@@ -30,10 +31,16 @@ impl Target {
     }
 
     /// Opens a lineage's backup for writing. A directory is opened each time, because its path may lead to another mount by now.
-    pub async fn open(&mut self, node: &Node, lineage: u32) -> Result<Vault, BackupError> {
+    pub async fn open(
+        &mut self,
+        config: &Config,
+        status: &BackupStatus,
+        key: &StorageKey,
+        lineage: u32,
+    ) -> Result<Vault, BackupError> {
         let medium = match &self.bucket {
             Some(bucket) => bucket.clone(),
-            None => Medium::open(&self.location, node.backup().pending()).await?,
+            None => Medium::open(&self.location, status.pending()).await?,
         };
         self.bucket = self.is_bucket().then(|| medium.clone());
         // Object Lock can be enabled on an existing bucket.
@@ -41,6 +48,6 @@ impl Target {
             medium.check_policy().await?;
             self.accepted = Some(Instant::now());
         }
-        Ok(Vault::new(medium, node.origin(), lineage, node.storage_key()))
+        Ok(Vault::new(medium, &config.origin, lineage, key))
     }
 }

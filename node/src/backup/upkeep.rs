@@ -5,9 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use assent_ledger::ids::Time;
+use assent_platform::backoff::Backoff;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
+use super::BackupStatus;
 use super::check::{Checker, Report};
 use super::erasure::Remains;
 use super::limits::{
@@ -16,16 +18,36 @@ use super::limits::{
 use super::log::Piece;
 use super::plan::{Condition, Plan, Reason, plan};
 use super::rotation::OldFiles;
-use super::ship::{last_index, pause, writing_term};
+use super::ship::{last_index, writing_term};
 use super::status::{Position, Task};
 use super::target::Target;
 use super::vault::Vault;
 use super::{BackupError, copies, log};
 use crate::config::Backup;
-use crate::node::Node;
+use crate::config::Config;
+use crate::config::storage_key::StorageKey;
+use crate::consensus::leadership::Leadership;
+use crate::lifecycle::erasure::ErasureStatus;
+use crate::lifecycle::key_rotation::RotationStatus;
+use crate::store::Store;
 use crate::store::erasure::Erasure;
+use crate::support::clock::LedgerClock;
+use crate::support::shutdown::Shutdown;
 
 type CopyTask = JoinHandle<Result<CopyRecord, BackupError>>;
+
+/// The handles of the upkeep.
+pub(crate) struct Copier {
+    pub config: Arc<Config>,
+    pub store: Arc<Store>,
+    pub leadership: Arc<Leadership>,
+    pub clock: LedgerClock,
+    pub storage_key: StorageKey,
+    pub backup: Arc<BackupStatus>,
+    pub erasure: Arc<ErasureStatus>,
+    pub rotation: Arc<RotationStatus>,
+    pub shutdown: Shutdown,
+}
 
 /// A copy that this leader has written.
 #[derive(Clone, Copy)]
@@ -53,7 +75,8 @@ struct Upkeep {
     copying: Option<(CopyTask, Option<String>)>,
     /// The earliest time of the next copy. Without it, storage that damages every copy would keep the leader compacting.
     not_before: Option<Instant>,
-    backoff: Duration,
+    /// The copies that have ended since none was needed.
+    copies_in_a_row: u32,
     /// The time up to which the backup was last found free of erased data.
     clean_to: Option<Time>,
     last_copy: Option<CopyRecord>,
@@ -68,75 +91,78 @@ struct Upkeep {
 }
 
 /// Checks the backup and writes copies of the store while this node leads; runs until the node stops.
-pub async fn keep_copies(node: Arc<Node>) {
-    let Some(backup) = node.config().backup.clone() else { return };
+pub(crate) async fn keep_copies(task: Arc<Copier>) {
+    let Some(backup) = task.config.backup.clone() else { return };
     let mut target = Target::new(backup.location());
     let (mut upkeep, mut next_check) = (Upkeep::default(), Instant::now());
-    while pause(&node, SHIP_EVERY).await.is_ok() {
+    while task.shutdown.sleep(SHIP_EVERY).await {
         // A copy is useful only with the log after it, so shipping starts first.
-        let position = node.backup().position().filter(|position| Some(position.term) == writing_term(&node));
+        let position = task.backup.position().filter(|position| Some(position.term) == writing_term(&task.leadership));
         let Some(position) = position else { continue };
         if upkeep.term != position.term {
             (upkeep, next_check) =
                 (Upkeep { term: position.term, shipped_from: position.index, ..Upkeep::default() }, Instant::now());
         }
-        if upkeep.finish_copy(&node).await || (Instant::now() >= next_check && !upkeep.is_quiet(&node)) {
+        if upkeep.finish_copy(&task).await || (Instant::now() >= next_check && !upkeep.is_quiet(&task)) {
             let begun = Instant::now();
-            let checked = upkeep.round(&node, &mut target, position, &backup).await;
-            node.backup().report(Task::Check, checked.err().map(|error| error.to_string()));
+            let checked = upkeep.round(&task, &mut target, position, &backup).await;
+            task.backup.report(Task::Check, checked.err().map(|error| error.to_string()));
             // An erasure takes several checks, so slow storage must not stretch the pauses beyond its deadline.
-            next_check = Instant::now() + pause_after(begun.elapsed()).min(node.config().erasure.batch_time() / 3);
+            next_check = Instant::now() + pause_after(begun.elapsed()).min(task.config.erasure.batch_time() / 3);
         }
     }
 }
 
 impl Upkeep {
     /// Whether a check can be skipped, to save requests.
-    fn is_quiet(&self, node: &Node) -> bool {
+    fn is_quiet(&self, task: &Copier) -> bool {
         self.quiet_until.is_some_and(|time| Instant::now() < time)
-            && !node.backup().is_broken()
-            && !self.is_due_by_size(node)
+            && !task.backup.is_broken()
+            && !self.is_due_by_size(task)
     }
 
-    fn is_due_by_size(&self, node: &Node) -> bool {
+    fn is_due_by_size(&self, task: &Copier) -> bool {
         self.copying.is_none()
-            && self.copy_at_bytes.is_some_and(|bytes| node.backup().shipped_bytes() >= bytes)
+            && self.copy_at_bytes.is_some_and(|bytes| task.backup.shipped_bytes() >= bytes)
             && self.last_copy.is_none_or(|copy| Instant::now() >= copy.rest_until)
     }
 
-    fn is_rotating(&self, node: &Node) -> bool {
-        !node.storage_key().previous_keys().is_empty() && !node.rotation.is_backup_done(self.term)
+    fn is_rotating(&self, task: &Copier) -> bool {
+        !task.storage_key.previous_keys().is_empty() && !task.rotation.is_backup_done(self.term)
     }
 
     /// Collects the result of a copy that has ended; returns whether there was one.
-    async fn finish_copy(&mut self, node: &Node) -> bool {
-        let Some((task, fault)) = self.copying.take_if(|(task, _)| task.is_finished()) else { return false };
-        let written = task.await.unwrap_or_else(|error| Err(io::Error::other(error).into()));
+    async fn finish_copy(&mut self, task: &Copier) -> bool {
+        let Some((copy, fault)) = self.copying.take_if(|(copy, _)| copy.is_finished()) else { return false };
+        let written = copy.await.unwrap_or_else(|error| Err(io::Error::other(error).into()));
         self.last_copy = written.as_ref().ok().copied();
         if written.is_err() {
             self.fault = self.fault.take().or(fault);
         }
         if !matches!(written, Err(BackupError::NotLeader)) {
-            node.backup().report(Task::Copy, written.err().map(|error| error.to_string()));
+            task.backup.report(Task::Copy, written.err().map(|error| error.to_string()));
         }
-        self.not_before = Some(Instant::now() + self.backoff);
-        self.backoff = (2 * self.backoff).clamp(CHECK_PAUSE_MIN, COPY_BACKOFF_MAX);
+        let backoff = Backoff::new(CHECK_PAUSE_MIN, COPY_BACKOFF_MAX);
+        let pause = self.copies_in_a_row.checked_sub(1).map_or(Duration::ZERO, |earlier| backoff.after(earlier));
+        self.not_before = Some(Instant::now() + pause);
+        self.copies_in_a_row = self.copies_in_a_row.saturating_add(1);
         true
     }
 
     async fn round(
         &mut self,
-        node: &Arc<Node>,
+        task: &Arc<Copier>,
         target: &mut Target,
         position: Position,
         config: &Backup,
     ) -> Result<(), BackupError> {
         self.quiet_until = None;
-        let vault = target.open(node, position.lineage).await?;
+        let vault = target.open(&task.config, &task.backup, &task.storage_key, position.lineage).await?;
         // Read before the listing, so that a piece that is shipped during the check is counted.
-        let shipped_bytes = node.backup().shipped_bytes();
-        let mut report = self.checker.check(&vault, position.index, || last_index(node)).await?;
-        if writing_term(node) != Some(self.term) {
+        let shipped_bytes = task.backup.shipped_bytes();
+        let mut report =
+            self.checker.check(&vault, position.index, || last_index(&task.leadership, &task.store)).await?;
+        if writing_term(&task.leadership) != Some(self.term) {
             return Ok(());
         }
         self.fault = self.fault.take().or(report.new_fault.take());
@@ -150,48 +176,47 @@ impl Upkeep {
         let defect = report.defect.clone().filter(|_| !awaits_first).or(fault);
         let bytes_left = config.copy_log_bytes.saturating_sub(report.log_bytes);
         self.copy_at_bytes = (config.copy_log_bytes > 0).then(|| shipped_bytes.saturating_add(bytes_left));
-        let pause =
-            bucket_pause(report.parts.len() + report.inventory.pieces.len(), node.config().erasure.batch_time());
+        let pause = bucket_pause(report.parts.len() + report.inventory.pieces.len(), task.config.erasure.batch_time());
         let quiet_until = target.is_bucket().then(|| Instant::now() + pause);
         if self.copying.is_some() {
             self.quiet_until = quiet_until;
-            node.backup().checked(position.index, has(Condition::Sound), defect);
+            task.backup.checked(position.index, has(Condition::Sound), defect);
             return Ok(());
         }
-        let step = plan(&report.inventory, node.now(), Duration::from_secs(u64::from(config.copy_hours) * 3600));
-        let step = self.with_erasure(node, &vault, &report, step).await?;
-        let step = self.with_rotation(node, &vault, &report, step).await?;
+        let step = plan(&report.inventory, task.clock.now(), Duration::from_secs(u64::from(config.copy_hours) * 3600));
+        let step = self.with_erasure(task, &vault, &report, step).await?;
+        let step = self.with_rotation(task, &vault, &report, step).await?;
         // Deleting comes first: under heavy load another copy is always due.
         let is_idle = step.is_idle() && report.unused_parts(&[]).is_empty();
-        let step = if is_idle && self.is_due_by_size(node) { Plan::Copy(Reason::Size) } else { step };
+        let step = if is_idle && self.is_due_by_size(task) { Plan::Copy(Reason::Size) } else { step };
         // A damaged copy that is about to be deleted has been replaced.
         let defect = defect.filter(|_| !matches!(step, Plan::Delete { .. }));
-        node.backup().checked(position.index, has(Condition::Sound), defect);
+        task.backup.checked(position.index, has(Condition::Sound), defect);
         if let Plan::Copy(reason) = step {
             if self.not_before.is_none_or(|time| Instant::now() >= time) {
-                let copy = write_copy(node.clone(), vault, self.term, reason, has(Condition::Damaged), self.last_copy);
+                let copy = write_copy(task.clone(), vault, self.term, reason, has(Condition::Damaged), self.last_copy);
                 self.copying = Some((tokio::spawn(copy), self.fault.take()));
             }
             return Ok(());
         }
-        (self.not_before, self.backoff) = (None, Duration::ZERO);
-        node.backup().report(Task::Copy, None);
+        (self.not_before, self.copies_in_a_row) = (None, 0);
+        task.backup.report(Task::Copy, None);
         if let Plan::Delete { copies, pieces } = step {
-            self.delete(node, &vault, &report, &copies, &pieces).await?;
+            self.delete(task, &vault, &report, &copies, &pieces).await?;
         }
-        self.quiet_until = quiet_until.filter(|_| is_idle && !self.is_rotating(node));
+        self.quiet_until = quiet_until.filter(|_| is_idle && !self.is_rotating(task));
         Ok(())
     }
 
     /// Amends the plan for the last erasure, and reports how far erased data has left the backup.
     async fn with_erasure(
         &mut self,
-        node: &Node,
+        task: &Copier,
         vault: &Vault,
         report: &Report,
         plan: Plan,
     ) -> Result<Plan, BackupError> {
-        let store = node.store().clone();
+        let store = task.store.clone();
         let last = tokio::task::spawn_blocking(move || store.last_erasure()).await.map_err(io::Error::other)??;
         let Some(erasure) = last else { return Ok(plan) };
         // Until this lineage has a copy, the earlier one is the only backup.
@@ -200,9 +225,9 @@ impl Upkeep {
         // The operator's deletion of it has left versions behind.
         self.is_purged &= earlier.is_some() || !self.has_earlier_lineage;
         self.has_earlier_lineage = earlier.is_some();
-        node.erasure().set_earlier_backup(earlier.filter(|_| has_copy));
+        task.erasure.set_earlier_backup(earlier.filter(|_| has_copy));
         let has_unused_parts = !report.unused_parts(&[]).is_empty();
-        let batch = node.config().erasure.batch_time();
+        let batch = task.config.erasure.batch_time();
         let remains = Remains { inventory: &report.inventory, has_unused_parts, erasure, batch };
         if let Some(time) = remains.clean_to().filter(|time| Some(*time) > self.clean_to) {
             // No copy is being written, and the piece that is being shipped comes after the oldest copy.
@@ -213,23 +238,23 @@ impl Upkeep {
                 Err(error) => return Err(error),
                 Ok(()) => {
                     self.clean_to = Some(time);
-                    node.erasure().backup_is_clean_to(time);
+                    task.erasure.backup_is_clean_to(time);
                 }
             }
         }
-        let applied = node.store().progress().borrow().applied_index;
-        Ok(remains.amend(plan, node.now(), applied))
+        let applied = task.store.progress().borrow().applied_index;
+        Ok(remains.amend(plan, task.clock.now(), applied))
     }
 
     /// Amends the plan while the storage key has a predecessor, and reports when the backup no longer needs it.
     async fn with_rotation(
         &self,
-        node: &Node,
+        task: &Copier,
         vault: &Vault,
         report: &Report,
         plan: Plan,
     ) -> Result<Plan, BackupError> {
-        if !self.is_rotating(node) {
+        if !self.is_rotating(task) {
             return Ok(plan);
         }
         let inherited = report.inventory.pieces.iter().filter(|piece| piece.first <= self.shipped_from);
@@ -241,16 +266,16 @@ impl Upkeep {
         if old.are_gone(&plan) {
             // No copy is being written, and this leader's own pieces come later.
             remove_hidden(vault, self.shipped_from).await?;
-            node.rotation.set_backup_done(self.term);
+            task.rotation.set_backup_done(self.term);
         }
-        let applied = node.store().progress().borrow().applied_index;
+        let applied = task.store.progress().borrow().applied_index;
         Ok(old.amend(plan, applied))
     }
 
     /// A crash in between leaves more than is needed, which the next leader deletes.
     async fn delete(
         &mut self,
-        node: &Node,
+        task: &Copier,
         vault: &Vault,
         report: &Report,
         indexes: &[u64],
@@ -264,7 +289,7 @@ impl Upkeep {
         let groups: [Vec<String>; 3] = [copies, pieces, parts];
         let (begun, term) = (Instant::now(), self.term);
         // A day's log takes long to delete, and the next check must not wait for it. The next leader may need what this one would delete.
-        let continues = || begun.elapsed() <= CHECK_PAUSE_MIN && writing_term(node) == Some(term);
+        let continues = || begun.elapsed() <= CHECK_PAUSE_MIN && writing_term(&task.leadership) == Some(term);
         for names in groups {
             self.is_purged &= names.is_empty();
             vault.remove(&names, continues).await?;
@@ -288,14 +313,14 @@ async fn remove_hidden(vault: &Vault, index: u64) -> Result<(), BackupError> {
 
 /// With `verify`, parts that the backup has already are read before they are reused. `previous` is this leader's last copy.
 async fn write_copy(
-    node: Arc<Node>,
+    task: Arc<Copier>,
     vault: Vault,
     term: u64,
     reason: Reason,
     verify: bool,
     previous: Option<CopyRecord>,
 ) -> Result<CopyRecord, BackupError> {
-    let (begun, now, store) = (Instant::now(), node.now(), node.store().clone());
+    let (begun, now, store) = (Instant::now(), task.clock.now(), task.store.clone());
     let made = tokio::task::spawn_blocking(move || {
         // Erased data stays in a table until that is rewritten, and a copy consists of tables. Rewritten tables are uploaded again,
         // which the frequent copies by size avoid while nothing more is erased.
@@ -310,14 +335,14 @@ async fn write_copy(
         Ok::<_, BackupError>((snapshot, erasure))
     });
     let (snapshot, erasure) = made.await.map_err(io::Error::other)??;
-    let copy = copies::put(&vault, &snapshot, now, verify, || writing_term(&node) == Some(term)).await?;
+    let copy = copies::put(&vault, &snapshot, now, verify, || writing_term(&task.leadership) == Some(term)).await?;
     tracing::info!(
         index = copy.index(),
         size = copy.header.size,
         ?reason,
         "wrote a new copy of the store to the backup"
     );
-    let batch = node.config().erasure.batch_time();
+    let batch = task.config.erasure.batch_time();
     let is_clean = erasure.is_none_or(|erasure| Duration::from_micros(now.0.saturating_sub(erasure.time.0)) >= batch);
     Ok(CopyRecord { erasure, is_clean, rest_until: Instant::now() + begun.elapsed() * COPY_REST_FACTOR })
 }

@@ -1,9 +1,9 @@
 //! `[[issuer]]`: the token issuers that tenants may trust. Nodes contact no other address for keys.
 
 use std::io;
-use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
+use assent_platform::http::is_secure;
 use reqwest::Url;
 use serde::Deserialize;
 
@@ -74,19 +74,10 @@ impl IssuerSource {
     pub fn serves(&self, tenant: &str) -> bool {
         self.tenants.as_ref().is_none_or(|tenants| tenants.iter().any(|listed| listed == tenant))
     }
-
-    /// Whether an address is on this machine.
-    pub(crate) fn is_loopback(url: &Url) -> bool {
-        let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
-        host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
-    }
 }
 
 fn is_protected(address: &str) -> bool {
-    Url::parse(address).is_ok_and(|url| {
-        let has_tls = url.scheme() == "https" || (url.scheme() == "http" && IssuerSource::is_loopback(&url));
-        has_tls && url.username().is_empty() && url.password().is_none()
-    })
+    Url::parse(address).is_ok_and(|url| is_secure(&url) && url.username().is_empty() && url.password().is_none())
 }
 
 /// The key and the fault of the first wrong setting.

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use assent_kms::{FormatError, KeyFile, KmsError, Purpose, Secret};
+use assent_platform::backoff::Backoff;
 
 use crate::config::Keys;
 use crate::config::log_keys::LogKeys;
@@ -15,9 +16,8 @@ use crate::support::runtime::run_blocking;
 
 /// How long a starting node waits for the service. The Helm chart's startup probe allows ten minutes.
 const OUTAGE_MAX: Duration = Duration::from_secs(300);
-/// The pause between attempts doubles from the first of these to the second.
-const PAUSE_MIN: Duration = Duration::from_millis(500);
-const PAUSE_MAX: Duration = Duration::from_secs(10);
+/// The pauses between attempts.
+const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(10));
 
 fn unreadable(path: &Path, cause: impl std::error::Error + Send + Sync + 'static) -> KeyFileError {
     KeyFileError::Read { path: path.to_owned(), source: io::Error::other(cause) }
@@ -45,7 +45,7 @@ pub fn storage_key(path: &Path) -> Result<StorageKey, KeyFileError> {
 
 /// Loads all keys of a starting node, and waits if the service is unavailable. A refusal fails immediately.
 pub async fn load_at_start(keys: &Keys) -> Result<(LogKeys, StorageKey), KeyFileError> {
-    let (deadline, mut pause) = (Instant::now() + OUTAGE_MAX, PAUSE_MIN);
+    let (deadline, mut backoff) = (Instant::now() + OUTAGE_MAX, PAUSES);
     loop {
         match LogKeys::load(keys).and_then(|log| Ok((log, storage_key(&keys.storage)?))) {
             Err(error) if is_outage(&error) && Instant::now() < deadline => {
@@ -53,8 +53,7 @@ pub async fn load_at_start(keys: &Keys) -> Result<(LogKeys, StorageKey), KeyFile
             }
             loaded => return loaded,
         }
-        tokio::time::sleep(pause).await;
-        pause = PAUSE_MAX.min(2 * pause);
+        tokio::time::sleep(backoff.pause()).await;
     }
 }
 

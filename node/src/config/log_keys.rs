@@ -4,12 +4,14 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use assent_ledger::ids::TreeSize;
+use assent_kernel::decide::recorded_keyring;
+use assent_kernel::state::StateRead;
+use assent_ledger::endorse::KeyringError;
+use assent_ledger::ids::{Origin, TreeSize};
 use assent_ledger::keys::{Role, SecretKey, log_key_name};
 
 use crate::config::Keys;
 use crate::config::key_files;
-use crate::node::Node;
 use crate::support::files::KeyFileError;
 
 /// Every log key that this node has.
@@ -18,33 +20,40 @@ pub struct LogKeys {
     earlier: Vec<Arc<SecretKey>>,
 }
 
+/// Why a node cannot sign for the log at a size.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum LogKeyError {
+    #[error(transparent)]
+    Keyring(#[from] KeyringError),
+    #[error("no log key is endorsed for size {0}; have the root key endorse one")]
+    NoneEndorsed(TreeSize),
+    #[error("a different log key is endorsed for size {0}; list its file in keys.log_earlier")]
+    Missing(TreeSize),
+}
+
 impl LogKeys {
     /// Loads the files that a configuration names.
     pub fn load(keys: &Keys) -> Result<LogKeys, KeyFileError> {
         let load = |file: &PathBuf| Ok(Arc::new(SecretKey::from_seed(&*key_files::log_key(file)?)));
         Ok(LogKeys { today: load(&keys.log)?, earlier: keys.log_earlier.iter().map(load).collect::<Result<_, _>>()? })
     }
-}
 
-impl Node {
     /// Today's log key.
-    pub fn log_key(&self) -> Arc<SecretKey> {
-        self.log_keys().today.clone()
+    pub(crate) fn current(&self) -> Arc<SecretKey> {
+        self.today.clone()
     }
 
-    /// The log key of a size.
-    pub fn log_key_at(&self, size: TreeSize) -> Result<Arc<SecretKey>, String> {
-        let keyring = match self.keyring() {
-            Some(keyring) => keyring.map_err(|e| e.to_string())?,
-            None => return Ok(self.log_key()),
-        };
-        let Ok(endorsed) = keyring.key_at(Role::Log, &log_key_name(self.origin()), size) else {
-            return Err(format!("no log key is endorsed for size {size}; have the root key endorse one"));
-        };
-        let LogKeys { today, earlier } = self.log_keys();
-        let own = core::iter::once(today).chain(earlier).find(|key| key.public() == *endorsed);
-        own.cloned().ok_or_else(|| {
-            format!("a different log key is endorsed for size {size}; list its file in keys.log_earlier")
-        })
+    /// The log key of a size, by the keyring that `state` records.
+    pub(crate) fn at(
+        &self,
+        state: &impl StateRead,
+        origin: &Origin,
+        size: TreeSize,
+    ) -> Result<Arc<SecretKey>, LogKeyError> {
+        let Some(keyring) = recorded_keyring(state).transpose()? else { return Ok(self.current()) };
+        let endorsed =
+            keyring.key_at(Role::Log, &log_key_name(origin), size).map_err(|_| LogKeyError::NoneEndorsed(size))?;
+        let own = core::iter::once(&self.today).chain(&self.earlier).find(|key| key.public() == *endorsed);
+        own.cloned().ok_or(LogKeyError::Missing(size))
     }
 }

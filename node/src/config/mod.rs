@@ -10,7 +10,7 @@ pub mod identity;
 mod issuer;
 pub mod key_files;
 pub mod log_keys;
-pub mod renewal;
+pub(crate) mod renewal;
 pub mod storage_key;
 pub mod tls;
 

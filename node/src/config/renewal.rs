@@ -1,27 +1,26 @@
 //! Certificates are renewed while the node runs: whoever issues them writes the files anew, and new connections use them.
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use crate::config::tls::date;
-use crate::node::Node;
+use crate::config::tls::{TlsMaterial, date};
+use crate::support::shutdown::Shutdown;
 
 /// How often the files are looked at; certificates that are issued automatically hold for an hour or longer.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
 
 /// Looks at the files until the node stops. What is wrong is said once, until it changes.
-pub async fn watch(node: Arc<Node>) {
+pub(crate) async fn watch(tls: TlsMaterial, shutdown: Shutdown) {
     let mut said = None;
     loop {
-        let tls = node.tls().clone();
-        let renewed = tokio::task::spawn_blocking(move || tls.renew()).await;
+        let files = tls.clone();
+        let renewed = tokio::task::spawn_blocking(move || files.renew()).await;
         let wrong = match renewed {
             Ok(Ok(renewed)) => {
                 if renewed {
-                    let until = node.tls().ends().map(date).unwrap_or_default();
+                    let until = tls.ends().map(date).unwrap_or_default();
                     tracing::info!(until, "the certificates were renewed; new connections use them");
                 }
-                node.tls().trouble()
+                tls.trouble()
             }
             Ok(Err(error)) => Some(format!("cannot use the new certificates, so the old ones stay in use: {error}")),
             Err(error) => Some(error.to_string()),
@@ -32,9 +31,8 @@ pub async fn watch(node: Arc<Node>) {
             }
             said = wrong;
         }
-        tokio::select! {
-            () = tokio::time::sleep(LOOK_EVERY) => {}
-            () = node.stopped() => return,
+        if !shutdown.sleep(LOOK_EVERY).await {
+            return;
         }
     }
 }

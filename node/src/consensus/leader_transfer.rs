@@ -9,8 +9,9 @@ use openraft::Instant;
 use openraft::RaftMetrics;
 use openraft::async_runtime::watch::WatchReceiver;
 
-use crate::node::Node;
+use super::leadership::Leadership;
 use crate::store::replication::types::{TypeConfig, Vote};
+use crate::support::diagnosis::Cause;
 
 /// How long a handed-over leadership may take to be taken up.
 const TAKEN_WITHIN: Duration = Duration::from_secs(3);
@@ -66,7 +67,7 @@ fn successor(
     }
 }
 
-impl Node {
+impl Leadership {
     /// Who is to lead after this node: the asked voter, or else the furthest that would.
     ///
     /// The leader asks its choice first. The last heartbeat may be older than that node's fence or restart, and a handover that is refused
@@ -82,11 +83,11 @@ impl Node {
     }
 
     async fn choose_among(&self, asked: Option<NodeId>, even_sick: bool) -> Result<u64, NoSuccessor> {
-        let (network, timing) = (self.network(), &self.config().raft);
+        let (network, timing) = (&self.network, &self.config.raft);
         let mut unfit = BTreeSet::new();
         loop {
             let metrics = self.raft_metrics();
-            if metrics.current_leader != Some(self.id().0) {
+            if metrics.current_leader != Some(self.id.0) {
                 return Err(NoSuccessor::Follows);
             }
             let fit = |node| !unfit.contains(&node) && network.peers().answered_within(node, timing.lately());
@@ -105,16 +106,16 @@ impl Node {
 
     /// Whether this node leads and has heard from a majority of the voters lately.
     pub fn leads_a_quorum(&self) -> bool {
-        let (metrics, id) = (self.raft_metrics(), self.id().0);
+        let (metrics, id) = (self.raft_metrics(), self.id.0);
         let alone = metrics.membership_config.voter_ids().all(|voter| voter == id);
-        let lately = self.config().raft.lately();
+        let lately = self.config.raft.lately();
         let answered = metrics.last_quorum_acked.as_ref().is_some_and(|at| at.elapsed() <= lately);
         metrics.current_leader == Some(id) && (alone || answered)
     }
 
     /// Whether this node must not lead: it is fenced off, stopping, older than what it would have to apply, or nobody vouches for its keys.
     pub fn declines_to_lead(&self) -> bool {
-        self.fence().is_up() || self.leaving() || self.store().outdated().is_up() || !self.is_endorsed()
+        self.fence.is_up() || self.leaving() || self.store.outdated().is_up() || !self.is_endorsed()
     }
 
     /// Hands leadership to the voter that is furthest, if this node leads; to the next one when that refuses.
@@ -135,14 +136,14 @@ impl Node {
                 return false;
             }
         };
-        if let Err(error) = self.raft().trigger().transfer_leader(to).await {
+        if let Err(error) = self.raft.trigger().transfer_leader(to).await {
             tracing::warn!(%error, "leadership transfer failed");
             return false;
         }
-        let mut metrics = self.raft().server_metrics();
-        let own = self.id().0;
+        let mut metrics = self.raft.server_metrics();
+        let own = self.id.0;
         let refused = async {
-            while !self.network().peers().declines(to) {
+            while !self.network.peers().declines(to) {
                 tokio::time::sleep(REFUSAL_SEEN_WITHIN).await;
             }
         };
@@ -154,27 +155,66 @@ impl Node {
             () = refused => true,
         }
     }
+
+    /// Whether the leader, this node or another, is sick and has no sound successor.
+    pub fn lacks_sound_leader(&self) -> bool {
+        if self.is_leader() {
+            return self.sickness.is_sick() && self.leads_a_quorum() && !self.has_sound_successor();
+        }
+        self.network.reach().leader_lacks_successor(self.config.raft.lately())
+    }
+
+    /// Whether this node is sick and takes no entries, as when corruption keeps it from comparing the ledger with the anchors.
+    pub fn is_sick_and_held(&self) -> bool {
+        self.sickness.is_sick() && self.gate.held().is_some()
+    }
+
+    /// Whether another voter is sound and could win an election.
+    pub fn has_sound_successor(&self) -> bool {
+        let (peers, reach, voters) = (self.network.peers(), self.network.reach(), self.voters());
+        let answers = |id: &u64| *id != self.id.0 && peers.answered_within(*id, self.config.raft.lately());
+        let answering: Vec<u64> = voters.keys().copied().filter(answers).collect();
+        // A successor cannot count on this node's vote when this node cannot store it or cannot be asked for it.
+        let votes = !self.sickness.has(Cause::DiskStalled) && !self.sickness.has(Cause::Unreachable);
+        answering.len() + usize::from(votes) > voters.len() / 2
+            && answering.iter().any(|id| !peers.declines(*id) && !peers.is_sick(*id) && reach.can_dial(*id))
+    }
 }
 
 /// A fenced node keeps replicating and voting, so that the healthy majority is not weakened, but never leads: it does not stand for election,
 /// and where it leads all the same it hands over, again and again until somebody else leads.
-pub async fn keep_fenced_node_from_leading(node: Arc<Node>) {
-    let mut fence = node.fence().watch();
+pub(crate) async fn keep_fenced_node_from_leading(leadership: Arc<Leadership>) {
+    let mut fence = leadership.fence.watch();
     let raised = tokio::select! {
         raised = fence.wait_for(Option::is_some) => raised.is_ok(),
-        () = node.stopped() => return,
+        () = leadership.shutdown.requested() => return,
     };
     if !raised {
         return;
     }
-    node.raft().runtime_config().elect(false);
+    leadership.raft.runtime_config().elect(false);
     loop {
-        node.hand_over().await;
-        tokio::select! {
-            () = tokio::time::sleep(LOOK_EVERY) => {}
-            () = node.stopped() => return,
+        leadership.hand_over().await;
+        if !leadership.shutdown.sleep(LOOK_EVERY).await {
+            return;
         }
     }
+}
+
+/// A node that cannot apply what is committed cannot answer for it: it leaves leading to others.
+pub(crate) async fn keep_outdated_node_from_leading(leadership: Arc<Leadership>) {
+    let mut outdated = leadership.store.outdated().watch();
+    let follow = async {
+        while outdated.wait_for(Option::is_some).await.is_ok() {
+            leadership.raft.runtime_config().elect(false);
+            leadership.hand_over().await;
+            if outdated.wait_for(Option::is_none).await.is_err() {
+                return;
+            }
+            leadership.raft.runtime_config().elect(!leadership.fence.is_up());
+        }
+    };
+    leadership.shutdown.cancels(follow).await;
 }
 
 #[cfg(test)]

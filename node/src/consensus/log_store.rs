@@ -11,13 +11,13 @@ use prometheus_client::metrics::histogram::Histogram;
 use tokio::sync::oneshot;
 
 use crate::consensus::raft_log::{LogRecord, Purged, RaftLogEngine};
-use crate::health::disk::PendingWrites;
 use crate::store::compiled::CompiledBundles;
 use crate::store::replication::codec::{
     decode_log_id, decode_vote, encode_log_id, encode_vote, entry_to_record, record_log_id, record_to_entry,
 };
 use crate::store::replication::traces::Traces;
 use crate::store::replication::types::{Entry, LogId, TypeConfig, Vote};
+use crate::support::pending_writes::PendingWrites;
 
 /// Entries for replication are read in portions of about this many bytes.
 const READ_BYTES_MAX: usize = 2 << 20;

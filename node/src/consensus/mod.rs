@@ -2,18 +2,23 @@
 
 pub mod batcher;
 pub mod channels;
+pub(crate) mod client_channels;
+pub(crate) mod endorsement;
 pub mod leader_transfer;
+pub(crate) mod leadership;
 pub mod log_store;
 pub mod network;
 mod notices;
 pub mod open;
 pub mod outcome;
 pub mod peers;
+pub(crate) mod proposer;
 pub mod raft_log;
+pub mod reach;
 pub mod receipts;
 pub mod reconcile;
 mod revocable;
-pub mod watchers;
+pub(crate) mod watchers;
 pub mod write_gate;
 
 use openraft::errors::RaftError;

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use assent_kernel::codec::CodecError;
 use assent_ledger::ids::Time;
 use assent_proto::v1::peer_client::PeerClient;
-use assent_proto::v1::{RaftCall, RaftMessage, SnapshotChunk, raft_call::Kind};
+use assent_proto::v1::{RaftCall, RaftMessage, raft_call::Kind};
 use futures::{Stream, StreamExt};
 use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
@@ -23,15 +23,17 @@ use tonic::transport::Channel;
 use super::channels::{Channels, Purpose};
 use super::notices;
 use super::peers::Peers;
+use super::reach::Reach;
 use super::revocable::revocable;
 use crate::config::RaftTiming;
 use crate::config::tls::TlsMaterial;
-use crate::health::reach::Reach;
 use crate::store::replication::traces::Traces;
 use crate::store::replication::types::{Member, TypeConfig, Vote};
 use crate::store::replication::wire;
 use crate::store::snapshot::SnapshotFolder;
 use crate::support::clock::LedgerClock;
+
+pub use crate::store::snapshot::chunk;
 
 /// Metadata key that names the ledger on a stream.
 pub const LEDGER_KEY: &str = "assent-ledger";
@@ -437,11 +439,6 @@ async fn next_answer(
             Err(_) => Some(Err(unreachable("the append stream stalled"))),
         };
     }
-}
-
-/// One piece of a snapshot on its way.
-pub fn chunk(file: u32, offset: u64, data: Vec<u8>) -> SnapshotChunk {
-    SnapshotChunk { header: Default::default(), file, offset, data: data.into() }
 }
 
 #[cfg(test)]

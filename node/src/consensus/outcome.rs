@@ -265,3 +265,9 @@ impl From<ApiError> for Status {
         status
     }
 }
+
+/// The same error in other words.
+pub fn with_message(mut error: ApiError, message: impl Into<String>) -> ApiError {
+    error.message = message.into();
+    error
+}

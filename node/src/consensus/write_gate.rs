@@ -6,8 +6,7 @@ use std::sync::Arc;
 
 use tokio::sync::watch;
 
-use crate::api::errors::with_message;
-use crate::consensus::outcome::ApiError;
+use crate::consensus::outcome::{ApiError, with_message};
 
 /// Whether new commands may be proposed.
 #[derive(Debug, Clone, PartialEq, Eq)]

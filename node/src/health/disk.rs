@@ -6,10 +6,10 @@ use std::fs::OpenOptions;
 use std::io::{self, Write};
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use crate::node::Node;
+use crate::config::Config;
+use crate::support::diagnosis::Sickness;
 
 /// Ticks (5 s) for which a write is pending before the disk is suspect.
 const SUSPECT_TICKS: u32 = 20;
@@ -21,39 +21,6 @@ const RECOVERY_TICKS: u32 = 28;
 const PROBE_EVERY: Duration = Duration::from_secs(1);
 /// The targets of the watched writes, in the order of [`DiskWatch::tick`]'s argument.
 const TARGETS: [&str; 3] = ["the Raft log", "the cosigner's promise file", "the database directory"];
-
-/// A count of the writes that have begun and ended; clones share it.
-#[derive(Clone, Default)]
-pub struct PendingWrites(Arc<Counts>);
-
-#[derive(Default)]
-struct Counts {
-    begun: AtomicU64,
-    ended: AtomicU64,
-}
-
-/// A write that is pending until this is dropped.
-pub struct PendingWrite(Arc<Counts>);
-
-impl PendingWrites {
-    /// Counts a write.
-    pub fn begin(&self) -> PendingWrite {
-        self.0.begun.fetch_add(1, Ordering::AcqRel);
-        PendingWrite(self.0.clone())
-    }
-
-    /// The number of the oldest pending write; it changes whenever a write ends.
-    pub(super) fn oldest(&self) -> Option<u64> {
-        let ended = self.0.ended.load(Ordering::Acquire);
-        (self.0.begun.load(Ordering::Acquire) > ended).then_some(ended)
-    }
-}
-
-impl Drop for PendingWrite {
-    fn drop(&mut self) {
-        self.0.ended.fetch_add(1, Ordering::AcqRel);
-    }
-}
 
 /// The result of one tick.
 pub(super) struct DiskState {
@@ -88,11 +55,11 @@ impl DiskWatch {
 }
 
 /// Keeps syncing a small file next to the database: RocksDB's own syncs cannot be observed, and an idle node makes none.
-pub(super) async fn probe(node: Arc<Node>) {
-    let path = node.config().data_dir.join("db").join("probe");
+pub(crate) async fn probe(config: Arc<Config>, sickness: Sickness) {
+    let path = config.data_dir.join("db").join("probe");
     loop {
         tokio::time::sleep(PROBE_EVERY).await;
-        let (path, _pending) = (path.clone(), node.sickness().probe.begin());
+        let (path, _pending) = (path.clone(), sickness.probe.begin());
         // A write that fails does not hang. The Raft log and the database handle their own errors.
         let _ = tokio::task::spawn_blocking(move || write(&path)).await;
     }

@@ -111,7 +111,7 @@ async fn serve(node: &Arc<Node>, stop: &CancellationToken, ready: &mut Ready) ->
     }
     stop.cancelled().await;
     let _ = tokio::time::timeout(STOP_STEP_MAX, connection).await;
-    payload_reads::flush(node).await;
+    payload_reads::flush(&node.read_recorder()).await;
     Ok(())
 }
 

@@ -36,11 +36,11 @@ pub async fn serve(node: Arc<Node>, idle_max: Option<Duration>) -> Result<(), St
     tracing::info!("stopping: transferring leadership, draining, flushing");
     node.begin_leaving();
     // While a cluster that stops as a whole still has its quorum.
-    payload_reads::flush(&node).await;
+    payload_reads::flush(&node.read_recorder()).await;
     node.hand_over().await;
     node.begin_stop();
     servers.drain().await;
-    payload_reads::flush(&node).await;
+    payload_reads::flush(&node.read_recorder()).await;
     node.finish().await;
     Ok(())
 }

@@ -6,4 +6,4 @@ pub(crate) mod last_use;
 pub mod payload_reads;
 pub mod pruning;
 pub(crate) mod retention;
-pub mod ticker;
+pub(crate) mod ticker;

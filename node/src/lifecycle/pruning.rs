@@ -6,15 +6,21 @@ use std::time::Duration;
 use assent_kernel::command::WriteOnce;
 use assent_kernel::rules::{Rules, version_in_force};
 use assent_ledger::ids::{Seq, TreeSize};
+use assent_platform::backoff::Backoff;
 
-use crate::lifecycle::erasure::pause;
-use crate::node::Node;
+use crate::config::Config;
+use crate::consensus::RaftHandle;
+use crate::consensus::write_gate::WriteGate;
+use crate::store::Store;
 use crate::store::StoreError;
+use crate::store::anchor::AnchorTarget;
+use crate::store::fence::Fence;
 use crate::store::seals::SealRow;
+use crate::support::shutdown::Shutdown;
 
 const CHECK_EVERY: Duration = Duration::from_secs(1);
-/// Pauses after failures double up to this, because each attempt downloads a span.
-const RETRY_AFTER_MAX: Duration = Duration::from_secs(64);
+/// Pauses after failures grow, because each attempt downloads a span.
+const RETRY_AFTER: Backoff = Backoff::new(Duration::from_secs(2), Duration::from_secs(64));
 /// Rounds in the time of one window. Each costs a compaction and a snapshot.
 const ROUNDS_PER_WINDOW: u32 = 24;
 /// Most spans of one round, so that the first pruning of a large ledger frees space early.
@@ -22,9 +28,9 @@ const ROUND_SPANS_MAX: usize = 1_024;
 
 const UNPROVEN: &str = "the archive is not proven to be write-once; prove its Object Lock with `assent doctor`, or set history.allow_unproven = true";
 
-/// What health checks report about pruning.
-#[derive(Default)]
-pub struct HistoryStatus(Mutex<Option<String>>);
+/// What health checks report about pruning; clones share it.
+#[derive(Clone, Default)]
+pub struct HistoryStatus(Arc<Mutex<Option<String>>>);
 
 impl HistoryStatus {
     /// Why this node does not prune, or does not destroy expired keys, although it should.
@@ -41,92 +47,103 @@ impl HistoryStatus {
     }
 }
 
-impl Node {
-    /// Why old data is not being removed, counting a proof of the lock that `assent doctor` has only just recorded.
-    pub(crate) fn history_trouble(&self) -> Option<String> {
-        self.history.trouble().filter(|trouble| trouble != UNPROVEN || obstacle(self).is_some())
-    }
+/// The handles of the task.
+pub(crate) struct Pruner {
+    pub config: Arc<Config>,
+    pub store: Arc<Store>,
+    pub raft: RaftHandle,
+    pub gate: WriteGate,
+    pub fence: Arc<Fence>,
+    pub anchor: AnchorTarget,
+    pub history: HistoryStatus,
+    pub shutdown: Shutdown,
+}
 
-    /// The state of pruning.
-    pub const fn history(&self) -> &HistoryStatus {
-        &self.history
-    }
+/// Why old data is not being removed, counting a proof of the lock that `assent doctor` has only just recorded.
+pub(crate) fn trouble(task: &Pruner) -> Option<String> {
+    task.history.trouble().filter(|trouble| trouble != UNPROVEN || obstacle(task).is_some())
 }
 
 /// Runs until the node stops.
-pub async fn run(node: Arc<Node>) {
-    let mut wait = CHECK_EVERY;
-    while pause(&node, wait).await {
+pub(crate) async fn run(task: Arc<Pruner>) {
+    let (mut wait, mut backoff) = (CHECK_EVERY, RETRY_AFTER);
+    while task.shutdown.sleep(wait).await {
         // A fenced node's data is evidence, and a node that is held may be running on a stale copy.
-        if node.fence().is_up() || !node.gate().is_open() {
+        if task.fence.is_up() || !task.gate.is_open() {
             continue;
         }
-        let own = node.clone();
+        let own = task.clone();
         let work = move || {
-            let obstacle = own.config().history.keep.and_then(|_| obstacle(&own));
+            let obstacle = own.config.history.keep.and_then(|_| obstacle(&own));
             let worked = expire(&own).and_then(|()| if obstacle.is_none() { prune(&own) } else { Ok(()) });
-            (obstacle, worked, own.store().compact_pruned())
+            (obstacle, worked, own.store.compact_pruned())
         };
         let Ok((obstacle, worked, compacted)) = tokio::task::spawn_blocking(work).await else { return };
         // The last snapshot links the old tables, and is what a new node would receive.
-        if matches!(compacted, Ok(true)) && node.raft().trigger().snapshot().await.is_err() {
+        if matches!(compacted, Ok(true)) && task.raft.trigger().snapshot().await.is_err() {
             return;
         }
         let failure = worked.and(compacted).err().map(|error| error.to_string());
-        wait = if failure.is_some() { RETRY_AFTER_MAX.min(2 * wait) } else { CHECK_EVERY };
-        node.history().set(failure.or(obstacle.map(str::to_owned)));
+        wait = if failure.is_some() {
+            backoff.pause()
+        } else {
+            backoff.reset();
+            CHECK_EVERY
+        };
+        task.history.set(failure.or(obstacle.map(str::to_owned)));
     }
 }
 
 /// Why this node must not rely on the archive as the only copy.
-fn obstacle(node: &Node) -> Option<&'static str> {
-    let (view, config) = (node.store().view(), node.config());
+fn obstacle(task: &Pruner) -> Option<&'static str> {
+    let (view, config) = (task.store.view(), &task.config);
     if !Rules::of(view.ledger()?.kernel_version).history_can_be_pruned {
         return Some("pruning needs kernel version 12; upgrade all nodes, then activate it");
     }
     let is_locked = config.anchor.lock.as_ref().is_some_and(|lock| lock.mode.0.is_some());
-    let check = view.storage_check().filter(|check| check.storage == node.anchor().location().name());
+    let check = view.storage_check().filter(|check| check.storage == task.anchor.location().name());
     let is_proven = is_locked && check.is_some_and(|check| check.write_once == WriteOnce::Proven);
     (!is_proven && !config.history.allow_unproven).then_some(UNPROVEN)
 }
 
 /// Migrates the key rows of older kernel versions; false if that is not finished.
-fn locate(node: &Node) -> Result<bool, StoreError> {
-    while !node.stopping() && Rules::of(version_in_force(node.store().view().as_ref())).history_can_be_pruned {
-        if node.store().locate_payloads()? {
+fn locate(task: &Pruner) -> Result<bool, StoreError> {
+    while !task.shutdown.is_requested() && Rules::of(version_in_force(task.store.view().as_ref())).history_can_be_pruned
+    {
+        if task.store.locate_payloads()? {
             return Ok(true);
         }
     }
     Ok(false)
 }
 
-fn expire(node: &Node) -> Result<(), StoreError> {
+fn expire(task: &Pruner) -> Result<(), StoreError> {
     // The ledger's time, so that one wrong clock deletes nothing early.
-    let (store, now) = (node.store(), || node.store().view().progress().unwrap_or_default().time);
-    if store.is_sweep_due(now())? && locate(node)? {
+    let (store, now) = (&task.store, || task.store.view().progress().unwrap_or_default().time);
+    if store.is_sweep_due(now())? && locate(task)? {
         let mut sweep = store.key_sweep()?;
-        while !node.stopping() && sweep.step(now())? {}
+        while !task.shutdown.is_requested() && sweep.step(now())? {}
     }
     store.purge_swept(now())
 }
 
-fn prune(node: &Node) -> Result<(), StoreError> {
-    let Some(keep) = node.config().history.keep else { return Ok(()) };
-    if prunable(node, keep + keep / ROUNDS_PER_WINDOW, 1)?.is_empty() || !locate(node)? {
+fn prune(task: &Pruner) -> Result<(), StoreError> {
+    let Some(keep) = task.config.history.keep else { return Ok(()) };
+    if prunable(task, keep + keep / ROUNDS_PER_WINDOW, 1)?.is_empty() || !locate(task)? {
         return Ok(());
     }
-    let (spans, pruning) = (prunable(node, keep, ROUND_SPANS_MAX)?, node.store().pruning()?);
-    spans.iter().take_while(|_| !node.stopping()).try_for_each(|span| pruning.span(span))?;
-    tracing::info!(floor = node.store().floor().0, "archived entries were pruned");
+    let (spans, pruning) = (prunable(task, keep, ROUND_SPANS_MAX)?, task.store.pruning()?);
+    spans.iter().take_while(|_| !task.shutdown.is_requested()).try_for_each(|span| pruning.span(span))?;
+    tracing::info!(floor = task.store.floor().0, "archived entries were pruned");
     pruning.release()
 }
 
 /// Anchored spans from the floor on that are at least this old by the ledger's time. The two newest anchored spans always stay.
-fn prunable(node: &Node, age: Duration, limit: usize) -> Result<Vec<SealRow>, StoreError> {
-    let view = node.store().view();
+fn prunable(task: &Pruner, age: Duration, limit: usize) -> Result<Vec<SealRow>, StoreError> {
+    let view = task.store.view();
     let progress = view.progress().unwrap_or_default();
     let newest = view.seal(progress.anchored)?.map_or(Seq(0), |span| span.start);
-    let mut spans = node.store().seals(TreeSize(view.floor()?.0 + 1), limit)?;
+    let mut spans = task.store.seals(TreeSize(view.floor()?.0 + 1), limit)?;
     spans.retain(|span| {
         span.size.0 < newest.0 && Duration::from_micros(progress.time.0.saturating_sub(span.time.0)) >= age
     });

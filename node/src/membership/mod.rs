@@ -2,23 +2,46 @@
 //! replace a node that lost its data.
 
 mod admission;
-mod endorsed;
 mod formation;
 mod identities;
 mod introduction;
-mod storage_key;
+pub(crate) mod storage_key;
 
-pub use admission::admit;
-pub use endorsed::{hand_over_until_endorsed, hand_over_while_unendorsed};
-pub use formation::{Formation, run};
-pub use identities::identities;
-pub use introduction::introduction;
+pub(crate) use admission::{admit, check_candidates, check_voters};
+pub use formation::Formation;
+pub(crate) use formation::run;
+pub(crate) use identities::identities;
+pub(crate) use introduction::introduction;
 pub use storage_key::fingerprint;
 
-use assent_ledger::ids::NodeId;
+use std::sync::Arc;
 
 use crate::config::Config;
+use crate::config::storage_key::StorageKey;
+use crate::consensus::RaftHandle;
+use crate::consensus::leadership::Leadership;
+use crate::consensus::network::PeerNetwork;
+use crate::consensus::receipts::ReceiptSigner;
+use crate::seal::cosigner::Cosigner;
+use crate::store::anchor::AnchorTarget;
+use crate::store::fence::Fence;
 use crate::store::replication::types::Member;
+use crate::support::shutdown::Shutdown;
+
+/// The handles with which a node finds the others, and answers them.
+pub(crate) struct Discovery {
+    pub config: Arc<Config>,
+    pub raft: RaftHandle,
+    pub network: PeerNetwork,
+    pub leadership: Arc<Leadership>,
+    pub fence: Arc<Fence>,
+    pub cosigner: Arc<Cosigner>,
+    pub receipts: ReceiptSigner,
+    pub storage_key: StorageKey,
+    pub anchor: AnchorTarget,
+    pub formation: Arc<Formation>,
+    pub shutdown: Shutdown,
+}
 
 /// A node as its configuration tells others of it.
 pub fn own_member(config: &Config) -> Member {
@@ -27,10 +50,4 @@ pub fn own_member(config: &Config) -> Member {
         peer_address: config.peer_address().to_owned(),
         client_address: config.client_address().to_owned(),
     }
-}
-
-/// Nodes for people.
-pub(crate) fn named(nodes: impl IntoIterator<Item = (NodeId, String)>) -> String {
-    let shown: Vec<String> = nodes.into_iter().map(|(id, name)| format!("{name} ({id})")).collect();
-    shown.join(", ")
 }

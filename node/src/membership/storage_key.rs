@@ -9,8 +9,9 @@ use std::time::{Duration, Instant};
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::Origin;
 
+use crate::config::Config;
 use crate::config::storage_key::StorageKey;
-use crate::node::Node;
+use crate::consensus::network::PeerNetwork;
 
 /// How long a mismatch is reported after the last message that showed it.
 const REPORTED_FOR: Duration = Duration::from_secs(10);
@@ -27,6 +28,14 @@ pub fn fingerprint(key: &StorageKey, origin: &Origin) -> String {
 pub struct KeyMismatch(Mutex<Option<Instant>>);
 
 impl KeyMismatch {
+    /// Records such a message, and logs the first.
+    pub fn note(&self, refusal: &str) {
+        if self.warning().is_none() {
+            tracing::error!(refusal, "storage keys differ");
+        }
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+    }
+
     /// The warning for health, while such messages arrive.
     pub fn warning(&self) -> Option<String> {
         let seen = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -35,25 +44,26 @@ impl KeyMismatch {
     }
 }
 
-impl Node {
-    /// Compares the fingerprint that the node called `name` sent with this node's.
-    pub fn compare_storage_key(&self, name: &str, theirs: &str) -> Result<(), String> {
-        // During a rotation, the other node may be one step ahead or behind.
-        let is_known = || self.storage_key().all().any(|key| fingerprint(key, self.origin()) == theirs);
-        if theirs.is_empty() || theirs == self.network().key_fingerprint() || is_known() {
-            return Ok(());
-        }
-        Err(format!("the storage key of {name} differs from that of {}: {REMEDY}", self.config().name))
-    }
+/// Another node has a storage key that this one does not know.
+#[derive(Debug, thiserror::Error)]
+#[error("the storage key of {other} differs from that of {own}: {REMEDY}")]
+pub(crate) struct DifferentKey {
+    other: String,
+    own: String,
+}
 
-    /// Checks the fingerprint in a Raft message; only a node that has not joined yet refuses the message.
-    pub fn admit_storage_key(&self, theirs: &str) -> Result<(), String> {
-        let Err(refusal) = self.compare_storage_key("the calling node", theirs) else { return Ok(()) };
-        let mismatch = &self.formation().key_mismatch;
-        if mismatch.warning().is_none() {
-            tracing::error!(refusal, "storage keys differ");
-        }
-        *mismatch.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
-        if self.members().is_empty() { Err(refusal) } else { Ok(()) }
+/// Compares the fingerprint that the node called `name` sent with this node's.
+pub(crate) fn compare(
+    config: &Config,
+    key: &StorageKey,
+    network: &PeerNetwork,
+    name: &str,
+    theirs: &str,
+) -> Result<(), DifferentKey> {
+    // During a rotation, the other node may be one step ahead or behind.
+    let is_known = || key.all().any(|key| fingerprint(key, &config.origin) == theirs);
+    if theirs.is_empty() || theirs == network.key_fingerprint() || is_known() {
+        return Ok(());
     }
+    Err(DifferentKey { other: name.to_owned(), own: config.name.clone() })
 }

@@ -1,61 +1,57 @@
 //! A running node: its parts, how they start, and how they stop.
 
-use std::collections::BTreeMap;
+mod queries;
+mod tasks;
+mod wiring;
+
 use std::fs::File;
 use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
-use assent_kernel::decide::recorded_keyring;
 use assent_kernel::stamp::Stamp;
 use assent_ledger::endorse::{Keyring, KeyringError};
 use assent_ledger::ids::{NodeId, Origin, Time};
 use assent_ledger::receipt::BatchSigner;
-use openraft::async_runtime::watch::WatchReceiver;
-use openraft::errors::{LinearizableReadError, RaftError};
-use openraft::{RaftMetrics, ReadPolicy};
-use tokio_util::sync::CancellationToken;
 
 use crate::backup::{self, BackupStatus};
 use crate::config::Config;
 use crate::config::identity::{IdentityError, NodeIdentity};
 use crate::config::key_files;
 use crate::config::log_keys::LogKeys;
-use crate::config::renewal;
 use crate::config::storage_key::StorageKey;
 use crate::config::tls::TlsMaterial;
 use crate::consensus::batcher::Batcher;
+use crate::consensus::leadership::Leadership;
 use crate::consensus::log_store::RaftLogStore;
 use crate::consensus::network::PeerNetwork;
+use crate::consensus::proposer::Proposer;
 use crate::consensus::receipts::ReceiptSigner;
 use crate::consensus::write_gate::WriteGate;
 use crate::consensus::{self, RaftHandle};
-use crate::consensus::{leader_transfer, watchers};
-use crate::health::{self, Sickness};
-use crate::lifecycle::erasure::{self, ErasureStatus};
-use crate::lifecycle::key_rotation::{self, RotationStatus};
-use crate::lifecycle::last_use::{self, LastUses};
-use crate::lifecycle::payload_reads::{self, PayloadReads};
-use crate::lifecycle::pruning::{self, HistoryStatus};
-use crate::lifecycle::ticker;
+use crate::lifecycle::erasure::ErasureStatus;
+use crate::lifecycle::key_rotation::RotationStatus;
+use crate::lifecycle::last_use::LastUses;
+use crate::lifecycle::payload_reads::PayloadReads;
+use crate::lifecycle::pruning::HistoryStatus;
 use crate::membership::{self, Formation};
 use crate::seal::cosigner::Cosigner;
-use crate::seal::uploader::{self, ArchiveAccess};
-use crate::seal::{attester, sealer, start};
+use crate::seal::lineage::Lineages;
+use crate::seal::uploader::ArchiveAccess;
 use crate::store::Store;
 use crate::store::anchor::AnchorTarget;
 use crate::store::cold::ColdReader;
-use crate::store::disk_space::{self, Room};
+use crate::store::disk_space::Room;
 use crate::store::fence::Fence;
-use crate::store::outdated;
 use crate::store::replication::traces::Traces;
-use crate::store::replication::types::{Member, TypeConfig};
 use crate::store::state_machine::StateMachine;
 use crate::support::clock::{Clock, LedgerClock, SystemClock};
+use crate::support::diagnosis::Sickness;
 use crate::support::files;
-use crate::support::random;
+use crate::support::shutdown::Shutdown;
+use tasks::Tasks;
 
 /// Longest time that an earlier process on the same folder is given to stop.
 const STOPS_WITHIN: Duration = Duration::from_secs(5);
@@ -71,39 +67,39 @@ fn failed(error: impl core::fmt::Display) -> StartError {
 
 /// A running node.
 pub struct Node {
-    config: Config,
+    config: Arc<Config>,
     id: NodeId,
     store: Arc<Store>,
     raft: RaftHandle,
-    batcher: Batcher,
+    pub(crate) leadership: Arc<Leadership>,
+    proposer: Proposer,
     receipts: ReceiptSigner,
-    cosigner: Cosigner,
-    fence: Arc<Fence>,
+    cosigner: Arc<Cosigner>,
+    pub(crate) fence: Arc<Fence>,
     network: PeerNetwork,
     tls: TlsMaterial,
-    log_keys: LogKeys,
+    log_keys: Arc<LogKeys>,
     anchor: AnchorTarget,
-    archive: ArchiveAccess,
+    pub(crate) lineages: Lineages,
+    archive: Arc<ArchiveAccess>,
     gate: WriteGate,
-    formation: Formation,
-    backup: BackupStatus,
+    formation: Arc<Formation>,
+    pub(crate) backup: Arc<BackupStatus>,
     storage_key: StorageKey,
-    erasure: ErasureStatus,
-    pub(crate) history: HistoryStatus,
-    pub(crate) rotation: RotationStatus,
+    erasure: Arc<ErasureStatus>,
+    history: HistoryStatus,
+    rotation: Arc<RotationStatus>,
     payload_reads: PayloadReads,
-    pub(crate) last_uses: LastUses,
+    pub(crate) last_uses: Arc<LastUses>,
     raft_log: RaftLogStore,
     clock: LedgerClock,
-    leaving: AtomicBool,
     /// Whether this is the local development node, `assentd --dev`.
     pub(crate) is_local: AtomicBool,
     room: Arc<Room>,
     sickness: Sickness,
     traces: Traces,
-    stop: CancellationToken,
-    /// Held for as long as the node may write to its folder.
-    _folder: File,
+    pub(crate) tasks: Tasks,
+    pub(crate) shutdown: Shutdown,
 }
 
 /// Compiles what is active beside the rest of the start. An error here is one that apply meets too, and ends the process for.
@@ -159,6 +155,23 @@ async fn open_data(
     Ok((store, log))
 }
 
+async fn start_raft(
+    id: NodeId,
+    config: &Config,
+    store: &Arc<Store>,
+    raft_log: &RaftLogStore,
+    network: &PeerNetwork,
+    fence: &Fence,
+    traces: &Traces,
+) -> Result<RaftHandle, StartError> {
+    let mut raft_config = consensus::raft_config(&config.raft, config.origin.as_str()).map_err(failed)?;
+    // Set before Raft starts, because a sole voter elects itself immediately.
+    raft_config.enable_elect = !fence.is_up();
+    let machine = StateMachine::new(store.clone()).tracing(traces.clone());
+    let log = raft_log.clone().compiling(store.bundles().clone()).tracing(traces.clone());
+    RaftHandle::new(id.0, Arc::new(raft_config), network.clone(), log, machine).await.map_err(failed)
+}
+
 impl Node {
     /// Opens everything below the data folder and starts Raft; serves nothing yet.
     pub async fn start(config: Config) -> Result<Arc<Node>, StartError> {
@@ -168,106 +181,73 @@ impl Node {
     /// The same with another clock than the system's: for tests that let time pass.
     pub async fn start_with_clock(config: Config, clock: Arc<dyn Clock>) -> Result<Arc<Node>, StartError> {
         let identity = identity(&config)?;
-        let folder = own_folder(&config.data_dir).await?;
+        let shutdown = Shutdown::new(own_folder(&config.data_dir).await?);
         let (log_keys, storage_key) = key_files::load_at_start(&config.keys).await.map_err(failed)?;
         let tls = TlsMaterial::load(&config.tls).map_err(failed)?;
         let fence = Arc::new(Fence::load(&config.data_dir).map_err(failed)?);
         // First of all: what follows writes to the disk, for which this makes room.
         let room = Room::open(&config.data_dir, config.limits.disk_reserve_bytes).map_err(failed)?;
-        let (anchor, gate) = (AnchorTarget::new(&config.anchor, &config.origin), WriteGate::default());
+        let anchor = AnchorTarget::new(&config.anchor, &config.origin);
         let (store, raft_log) = open_data(&config, &storage_key, &fence).await?;
         let traces = Traces::start(&config.telemetry, &config.name).map_err(failed)?;
         let clock = LedgerClock::new(clock);
         let network = PeerNetwork::new(tls.clone(), config.origin.as_str(), &config.raft, clock.clone());
         let network = network.tracing(traces.clone()).keyed(&membership::fingerprint(&storage_key, &config.origin));
-        let mut raft_config = consensus::raft_config(&config.raft, config.origin.as_str()).map_err(failed)?;
-        // Set before Raft starts, because a sole voter elects itself immediately.
-        raft_config.enable_elect = !fence.is_up();
-        let machine = StateMachine::new(store.clone()).tracing(traces.clone());
-        let log = raft_log.clone().compiling(store.bundles().clone()).tracing(traces.clone());
-        let raft = RaftHandle::new(identity.id.0, Arc::new(raft_config), network.clone(), log, machine)
-            .await
-            .map_err(failed)?;
-        let receipts = ReceiptSigner::new(BatchSigner::new(config.origin.clone(), identity.id, identity.receipt));
-        let batcher = Batcher::start(raft.clone(), receipts.clone(), &config.limits).for_store(&store);
-        let batcher = batcher.with_write_gate(gate.clone()).with_disk_guard(room.clone());
-        let cosigner = Cosigner::load(
-            config.origin.clone(),
-            identity.id,
-            identity.cosigner,
-            &config.data_dir,
+        let raft = start_raft(identity.id, &config, &store, &raft_log, &network, &fence, &traces).await?;
+        let (id, config, origin) = (identity.id, Arc::new(config), store.origin().clone());
+        let leadership = Leadership::new(
+            id,
+            config.clone(),
+            raft.clone(),
+            network.clone(),
             store.clone(),
             fence.clone(),
-            clock.own(),
-        )
-        .map_err(failed)?;
+            shutdown.clone(),
+        );
+        let receipts = ReceiptSigner::new(BatchSigner::new(origin.clone(), id, identity.receipt));
+        let (batcher, gather) = Batcher::with_task(raft.clone(), receipts.clone(), &config.limits);
+        let batcher =
+            batcher.for_store(&store).with_write_gate(leadership.gate().clone()).with_disk_guard(room.clone());
+        let cosigner =
+            Cosigner::load(origin, id, identity.cosigner, &config.data_dir, store.clone(), fence.clone(), clock.own());
         let node = Arc::new(Node {
             is_local: AtomicBool::new(false),
-            last_uses: LastUses::open(&config.data_dir),
-            backup: BackupStatus::new(config.backup.is_some()),
-            erasure: ErasureStatus::new(config.erasure.within()),
+            last_uses: Arc::new(LastUses::open(&config.data_dir)),
+            backup: Arc::new(BackupStatus::new(config.backup.is_some())),
+            erasure: Arc::new(ErasureStatus::new(config.erasure.within())),
+            proposer: Proposer::new(id, batcher, clock.clone()),
+            lineages: Lineages { anchor: anchor.clone(), store: store.clone() },
+            gate: leadership.gate().clone(),
+            sickness: leadership.sickness().clone(),
+            leadership: Arc::new(leadership),
+            cosigner: Arc::new(cosigner.map_err(failed)?),
+            log_keys: Arc::new(log_keys),
+            history: HistoryStatus::default(),
+            rotation: Arc::default(),
+            archive: Arc::default(),
+            formation: Arc::default(),
+            payload_reads: PayloadReads::default(),
+            tasks: Tasks::new(shutdown.clone()),
             config,
-            id: identity.id,
+            id,
             store,
             storage_key,
-            history: HistoryStatus::default(),
-            rotation: RotationStatus::default(),
             raft_log,
             raft,
-            batcher,
             receipts,
-            cosigner,
             fence,
             network,
             tls,
-            log_keys,
             anchor,
-            archive: ArchiveAccess::default(),
-            gate,
-            formation: Formation::default(),
-            payload_reads: PayloadReads::default(),
             clock,
-            leaving: AtomicBool::new(false),
             room,
-            sickness: Sickness::default(),
             traces,
-            stop: CancellationToken::new(),
-            _folder: folder,
+            shutdown,
         });
-        node.begin();
+        node.tasks.spawn("batcher", gather);
+        node.start_tasks();
+        tracing::info!(node = %node.id, name = node.config.name, origin = %node.config.origin, "started");
         Ok(node)
-    }
-
-    /// Begins what a node does by itself; each task ends when the node stops.
-    fn begin(self: &Arc<Self>) {
-        health::watch(self);
-        tokio::spawn(start::run(self.clone()));
-        tokio::spawn(sealer::run(self.clone()));
-        tokio::spawn(uploader::run(self.clone()));
-        tokio::spawn(crate::seal::state_uploader::run(self.clone()));
-        tokio::spawn(attester::run(self.clone()));
-        tokio::spawn(ticker::run(self.clone()));
-        tokio::spawn(crate::lifecycle::retention::run(self.clone()));
-        tokio::spawn(erasure::run(self.clone()));
-        tokio::spawn(pruning::run(self.clone()));
-        tokio::spawn(key_rotation::run(self.clone()));
-        tokio::spawn(payload_reads::run(self.clone()));
-        tokio::spawn(last_use::run(self.clone()));
-        tokio::spawn(watchers::follow_members(self.clone()));
-        tokio::spawn(watchers::bound_log(self.clone()));
-        tokio::spawn(watchers::stop_when_raft_stops(self.clone()));
-        tokio::spawn(leader_transfer::keep_fenced_node_from_leading(self.clone()));
-        tokio::spawn(disk_space::watch(self.clone()));
-        tokio::spawn(disk_space::sample_usage(self.clone()));
-        tokio::spawn(outdated::keep_from_leading(self.clone()));
-        tokio::spawn(renewal::watch(self.clone()));
-        tokio::spawn(backup::watch(self.clone()));
-        tokio::spawn(backup::keep_log(self.clone()));
-        tokio::spawn(backup::keep_copies(self.clone()));
-        tokio::spawn(membership::run(self.clone()));
-        tokio::spawn(membership::hand_over_while_unendorsed(self.clone()));
-        tokio::spawn(crate::seal::lineage::watch(self.clone()));
-        tracing::info!(node = %self.id, name = self.config.name, origin = %self.config.origin, "started");
     }
 
     /// The configuration.
@@ -297,7 +277,7 @@ impl Node {
 
     /// The way in for commands.
     pub fn batcher(&self) -> &Batcher {
-        &self.batcher
+        self.proposer.batcher()
     }
 
     /// Signs receipts.
@@ -323,11 +303,6 @@ impl Node {
     /// Certificates.
     pub fn tls(&self) -> &TlsMaterial {
         &self.tls
-    }
-
-    /// The log's keys.
-    pub(crate) const fn log_keys(&self) -> &LogKeys {
-        &self.log_keys
     }
 
     /// Where sealed spans go.
@@ -365,6 +340,11 @@ impl Node {
         &self.payload_reads
     }
 
+    /// The state of pruning.
+    pub const fn history(&self) -> &HistoryStatus {
+        &self.history
+    }
+
     /// The key of all that is stored.
     pub fn storage_key(&self) -> &StorageKey {
         &self.storage_key
@@ -373,11 +353,6 @@ impl Node {
     /// How this node finds its place in a cluster.
     pub fn formation(&self) -> &Formation {
         &self.formation
-    }
-
-    /// Whether this node proposes commands of its own: seals, anchors, ticks.
-    pub fn may_write(&self) -> bool {
-        self.is_leader() && self.gate.is_open() && !self.fence.is_up() && !self.stopping() && self.is_endorsed()
     }
 
     /// Room on the disk.
@@ -395,46 +370,9 @@ impl Node {
         &self.traces
     }
 
-    /// What the Raft core says of itself. This is a copy: the core waits until nobody reads the original, and who asks for it a second time
-    /// while he reads it waits for the core.
-    pub fn raft_metrics(&self) -> RaftMetrics<TypeConfig> {
-        self.raft.metrics().borrow_watched().clone()
-    }
-
-    /// Has a quorum confirm that this node leads, and waits until everything that was committed by then can be read.
-    pub async fn catch_up(&self) -> Result<(), RaftError<TypeConfig, LinearizableReadError<TypeConfig>>> {
-        self.raft.ensure_linearizable(ReadPolicy::ReadIndex).await?;
-        self.store.written().await;
-        Ok(())
-    }
-
-    /// The present leader, as this node knows it.
-    pub fn leader(&self) -> Option<(NodeId, Member)> {
-        let metrics = self.raft_metrics();
-        let id = metrics.current_leader?;
-        let member = metrics.membership_config.get_node(&id)?.clone();
-        Some((NodeId(id), member))
-    }
-
-    /// Whether this node leads.
-    pub fn is_leader(&self) -> bool {
-        self.raft.is_leader()
-    }
-
-    /// Every member and its addresses, voter or not; nobody before the node belongs to a cluster.
-    pub fn members(&self) -> BTreeMap<u64, Member> {
-        self.raft_metrics().membership_config.nodes().map(|(id, member)| (*id, member.clone())).collect()
-    }
-
-    /// The voters and their addresses.
-    pub fn voters(&self) -> BTreeMap<u64, Member> {
-        let membership = self.raft_metrics().membership_config;
-        membership.voter_ids().filter_map(|id| Some((id, membership.get_node(&id)?.clone()))).collect()
-    }
-
     /// The keys that the root key has endorsed so far; `None` before the genesis.
     pub fn keyring(&self) -> Option<Result<Keyring, KeyringError>> {
-        recorded_keyring(self.store.view().as_ref())
+        self.store.keyring()
     }
 
     /// The node's clock and what it makes of the others'.
@@ -449,33 +387,22 @@ impl Node {
 
     /// Time and randomness for one command: nothing random happens after this.
     pub fn stamp(&self) -> Stamp {
-        Stamp { time: self.now(), seed: random::bytes() }
-    }
-
-    /// Whether the node is about to stop: it still works, but is not ready, and takes no leadership.
-    pub fn leaving(&self) -> bool {
-        self.leaving.load(Ordering::Acquire) || self.stopping()
-    }
-
-    /// Announces that the node will stop.
-    pub fn begin_leaving(&self) {
-        self.leaving.store(true, Ordering::Release);
-        self.raft.runtime_config().elect(false);
+        self.proposer.stamp()
     }
 
     /// Whether the node is stopping: it takes no new work.
     pub fn stopping(&self) -> bool {
-        self.stop.is_cancelled()
+        self.shutdown.is_requested()
     }
 
     /// Waits until the node is told to stop.
     pub async fn stopped(&self) {
-        self.stop.cancelled().await;
+        self.shutdown.requested().await;
     }
 
     /// Tells the node to stop taking work.
     pub fn begin_stop(&self) {
-        self.stop.cancel();
+        self.tasks.stop();
     }
 
     /// Stops Raft and makes everything durable. Call after the listeners have drained.

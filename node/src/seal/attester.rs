@@ -12,14 +12,23 @@ use assent_ledger::ids::TreeSize;
 use assent_ledger::limits::ATTESTATION_BYTES_MAX;
 use assent_ledger::tree::consistency_path;
 use assent_ledger::witness::{AddCheckpoint, AttestationKind, cosignature_in};
+use assent_platform::http::{ClientBuilder, read_body, root_cause};
 use assent_timestamp::Timestamp;
 use reqwest::{StatusCode, Url};
 
 use super::compare::last_anchored;
+use crate::config::Config;
+use crate::config::log_keys::LogKeys;
 use crate::config::{TimeAuthority, Witness};
-use crate::node::Node;
-use crate::seal::lineage;
+use crate::consensus::leadership::Leadership;
+use crate::seal::lineage::Lineages;
+use crate::seal::uploader::ArchiveAccess;
+use crate::store::Store;
 use crate::store::seals::SealRow;
+use crate::support::shutdown::Shutdown;
+
+#[doc(hidden)]
+pub use crate::compat::in_attester::*;
 
 /// How often a node looks whether there is a new checkpoint.
 const LOOK_EVERY: Duration = Duration::from_millis(250);
@@ -39,55 +48,62 @@ struct Outsider<'a> {
     attested: TreeSize,
 }
 
+/// The handles of the attester.
+pub(crate) struct Attester {
+    pub config: Arc<Config>,
+    pub store: Arc<Store>,
+    pub leadership: Arc<Leadership>,
+    pub log_keys: Arc<LogKeys>,
+    pub lineages: Lineages,
+    pub archive: Arc<ArchiveAccess>,
+    pub shutdown: Shutdown,
+}
+
 /// Runs until the node stops.
-pub async fn run(node: Arc<Node>) {
-    if node.config().anchor.is_attested() {
-        tokio::select! {
-            () = rounds(&node) => {}
-            () = node.stopped() => {}
-        }
+pub(crate) async fn attest_checkpoints(task: Attester) {
+    if task.config.anchor.is_attested() {
+        task.shutdown.cancels(rounds(&task)).await;
     }
 }
 
-async fn rounds(node: &Node) {
-    let settings = &node.config().anchor;
-    let client =
-        match reqwest::Client::builder().timeout(ANSWERS_WITHIN).redirect(reqwest::redirect::Policy::none()).build() {
-            Ok(client) => client,
-            Err(error) => {
-                return node.archive().set_unattested(vec![format!("cannot request attestations: {}", cause(&error))]);
-            }
-        };
+async fn rounds(task: &Attester) {
+    let settings = &task.config.anchor;
+    let client = match ClientBuilder::new(ANSWERS_WITHIN).build() {
+        Ok(client) => client,
+        Err(error) => {
+            return task.archive.set_unattested(vec![format!("cannot request attestations: {error}")]);
+        }
+    };
     let mut outsiders: Vec<Outsider<'_>> = (settings.witness.iter().map(Party::Witness))
         .chain(settings.time_authority.iter().map(Party::Authority))
         .map(|party| Outsider { party, attested: TreeSize(0) })
         .collect();
     loop {
-        let newest = last_anchored(node.store()).ok().flatten().filter(|_| node.may_write());
+        let newest = last_anchored(&task.store).ok().flatten().filter(|_| task.leadership.may_write());
         let Some(row) = newest.filter(|row| outsiders.iter().any(|outsider| outsider.attested < row.size)) else {
-            node.archive().set_unattested(Vec::new());
+            task.archive.set_unattested(Vec::new());
             tokio::time::sleep(LOOK_EVERY).await;
             continue;
         };
-        let asked: Vec<_> = outsiders.iter_mut().map(|outsider| outsider.catch_up(node, &client, &row)).collect();
-        node.archive().set_unattested(futures::future::join_all(asked).await.into_iter().flatten().collect());
+        let asked: Vec<_> = outsiders.iter_mut().map(|outsider| outsider.catch_up(task, &client, &row)).collect();
+        task.archive.set_unattested(futures::future::join_all(asked).await.into_iter().flatten().collect());
         tokio::time::sleep(Duration::from_secs(settings.attest_seconds.into())).await;
     }
 }
 
 impl Outsider<'_> {
     /// Says what went wrong, if anything did.
-    async fn catch_up(&mut self, node: &Node, client: &reqwest::Client, row: &SealRow) -> Option<String> {
+    async fn catch_up(&mut self, task: &Attester, client: &reqwest::Client, row: &SealRow) -> Option<String> {
         if self.attested >= row.size {
             return None;
         }
-        let error = self.attest(node, client, row).await.err()?;
+        let error = self.attest(task, client, row).await.err()?;
         // A URL may hold a password.
         let who = match self.party {
             Party::Witness(witness) => format!("witness {}", witness.key.name()),
             Party::Authority(authority) => {
                 let same = |other: &TimeAuthority| other.url == authority.url;
-                let number = node.config().anchor.time_authority.iter().position(same).unwrap_or_default() + 1;
+                let number = task.config.anchor.time_authority.iter().position(same).unwrap_or_default() + 1;
                 format!("timestamp authority {number} ({})", authority.url.host_str().unwrap_or_default())
             }
         };
@@ -96,15 +112,16 @@ impl Outsider<'_> {
         Some(trouble)
     }
 
-    async fn attest(&mut self, node: &Node, client: &reqwest::Client, row: &SealRow) -> Attempt<()> {
-        let checkpoint = Checkpoint { origin: node.origin().clone(), size: row.size, root: row.root };
+    async fn attest(&mut self, task: &Attester, client: &reqwest::Client, row: &SealRow) -> Attempt<()> {
+        let checkpoint = Checkpoint { origin: task.config.origin.clone(), size: row.size, root: row.root };
         let (kind, bytes) = match self.party {
             Party::Witness(witness) => {
-                (AttestationKind::Cosigned, cosigned(node, client, witness, self.attested, &checkpoint).await?)
+                (AttestationKind::Cosigned, cosigned(task, client, witness, self.attested, &checkpoint).await?)
             }
             Party::Authority(authority) => (AttestationKind::Timestamp, stamped(client, authority, &checkpoint).await?),
         };
-        lineage::archive(node)
+        task.lineages
+            .archive()
             .await?
             .attest(SpanName { start: row.start, end: row.size }, row.time, kind, bytes)
             .await?;
@@ -114,13 +131,13 @@ impl Outsider<'_> {
 }
 
 async fn cosigned(
-    node: &Node,
+    task: &Attester,
     client: &reqwest::Client,
     witness: &Witness,
     mut old: TreeSize,
     checkpoint: &Checkpoint,
 ) -> Attempt<Vec<u8>> {
-    let key = node.log_key_at(checkpoint.size)?;
+    let key = task.log_keys.at(task.store.view().as_ref(), &checkpoint.origin, checkpoint.size)?;
     let mut note = checkpoint.sign(&key)?;
     let mut url = witness.url.clone();
     url.set_path(&format!("{}/add-checkpoint", witness.url.path().trim_end_matches('/')));
@@ -129,7 +146,7 @@ async fn cosigned(
         if old > checkpoint.size {
             return Err(format!("it has already cosigned size {old}").into());
         }
-        let proof = consistency_path(node.store().nodes().as_ref(), old, checkpoint.size).map_err(|e| e.to_string())?;
+        let proof = consistency_path(task.store.nodes().as_ref(), old, checkpoint.size).map_err(|e| e.to_string())?;
         let request = AddCheckpoint { old, proof, note: note.clone() }.to_bytes();
         let (status, answer) = post(client, url.clone(), "text/plain; charset=utf-8", request).await?;
         let answer = String::from_utf8_lossy(&answer);
@@ -164,19 +181,7 @@ async fn stamped(client: &reqwest::Client, authority: &TimeAuthority, checkpoint
 }
 
 async fn post(client: &reqwest::Client, url: Url, media_type: &str, body: Vec<u8>) -> Attempt<(StatusCode, Vec<u8>)> {
-    let failed = |error: reqwest::Error| cause(&error.without_url());
-    let mut response = client.post(url).header("content-type", media_type).body(body).send().await.map_err(failed)?;
-    let mut answer = Vec::new();
-    while let Some(bytes) = response.chunk().await.map_err(failed)? {
-        answer.extend_from_slice(&bytes);
-        if answer.len() > ATTESTATION_BYTES_MAX {
-            return Err(format!("its response is longer than {ATTESTATION_BYTES_MAX} bytes").into());
-        }
-    }
-    Ok((response.status(), answer))
-}
-
-/// The innermost error: those around it only say that a request failed.
-fn cause(error: &dyn Error) -> String {
-    error.source().map_or_else(|| error.to_string(), cause)
+    let request = client.post(url).header("content-type", media_type).body(body);
+    let mut response = request.send().await.map_err(|error| root_cause(&error))?;
+    Ok((response.status(), read_body(&mut response, ATTESTATION_BYTES_MAX).await?))
 }

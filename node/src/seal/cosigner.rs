@@ -14,11 +14,11 @@ use assent_ledger::note::NoteSignature;
 use assent_proto::v1::CosignResponse;
 use tokio::sync::Mutex;
 
-use crate::health::disk::PendingWrites;
 use crate::store::Store;
 use crate::store::fence::Fence;
 use crate::support::clock::Clock;
 use crate::support::files;
+use crate::support::pending_writes::PendingWrites;
 
 /// How long a node that is behind may take to catch up before it declines.
 const CATCH_UP: Duration = Duration::from_secs(2);

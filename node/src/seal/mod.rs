@@ -8,7 +8,7 @@ mod base;
 pub mod compare;
 pub mod cosigner;
 pub(crate) mod default_class;
-pub mod lineage;
+pub(crate) mod lineage;
 pub mod sealer;
 pub mod start;
 pub mod state_uploader;
@@ -17,3 +17,9 @@ pub mod uploader;
 
 #[doc(hidden)]
 pub use crate::compat::in_seal::*;
+
+/// Holds back what cannot be undone until the backup has the Raft entries that it rests on.
+pub(crate) trait BackupBarrier: Send + Sync {
+    /// Waits until the backup has an entry, unless there is no working backup.
+    fn has(&self, index: u64) -> futures::future::BoxFuture<'_, ()>;
+}

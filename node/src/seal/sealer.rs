@@ -6,28 +6,42 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use assent_kernel::command::{Caller, Command, CommandBody, RequestId, Role};
+use assent_kernel::command::CommandBody;
 use assent_kernel::machine::CommandAnswer;
 use assent_kernel::state::keys::{LedgerRecord, ProgressRecord};
 use assent_ledger::archive::SpanObject;
 use assent_ledger::checkpoint::VerifiedCheckpoint;
 use assent_ledger::cosignature::quorum;
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::{TenantId, Time, TreeSize};
+use assent_ledger::ids::{Time, TreeSize};
 use assent_ledger::limits::NOTE_BYTES_MAX;
 use assent_ledger::note::{Note, NoteSignature};
 use assent_ledger::seal::{SealReason, SpanCosigned};
 use assent_proto::v1::{CosignRequest, CosignResponse};
 use tokio::time::{Instant, timeout, timeout_at};
 
+use super::BackupBarrier;
 use super::compare::Finding;
 use super::cosigner::CosignRefusal;
 use super::step::Step;
-use crate::node::Node;
-use crate::seal::lineage;
+use crate::config::Config;
+use crate::config::log_keys::LogKeys;
+use crate::consensus::leadership::Leadership;
+use crate::consensus::network::PeerNetwork;
+use crate::consensus::proposer::Proposer;
+use crate::seal::cosigner::Cosigner;
+use crate::seal::lineage::Lineages;
+use crate::seal::uploader::ArchiveAccess;
+use crate::store::Store;
+use crate::store::fence::Fence;
 use crate::store::replication::types::Member;
 use crate::store::seals::SealRow;
 use crate::store::span::{self, SpanObjects};
+use crate::support::diagnosis::Sickness;
+use crate::support::shutdown::Shutdown;
+
+#[doc(hidden)]
+pub use crate::compat::in_sealer::*;
 
 /// How often a quiet leader looks whether a seal is due.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
@@ -83,6 +97,23 @@ pub(super) fn other(error: impl core::fmt::Display) -> SealError {
     SealError::Other(error.to_string())
 }
 
+/// The handles of the sealer.
+pub(crate) struct Sealer {
+    pub config: Arc<Config>,
+    pub store: Arc<Store>,
+    pub network: PeerNetwork,
+    pub leadership: Arc<Leadership>,
+    pub proposer: Proposer,
+    pub fence: Arc<Fence>,
+    pub sickness: Sickness,
+    pub cosigner: Arc<Cosigner>,
+    pub log_keys: Arc<LogKeys>,
+    pub lineages: Lineages,
+    pub archive: Arc<ArchiveAccess>,
+    pub backup: Arc<dyn BackupBarrier>,
+    pub shutdown: Shutdown,
+}
+
 /// What the sealer remembers between two steps.
 #[derive(Default)]
 struct Position {
@@ -93,11 +124,11 @@ struct Position {
 }
 
 /// Runs until the node stops.
-pub async fn run(node: Arc<Node>) {
+pub(crate) async fn seal_spans(task: Arc<Sealer>) {
     let (mut position, mut logged) = (Position::default(), None::<Instant>);
     loop {
-        let pause = if node.may_write() {
-            match step(&node, &mut position).await {
+        let pause = if task.leadership.may_write() {
+            match step(&task, &mut position).await {
                 Ok(true) => continue,
                 Ok(false) => LOOK_EVERY,
                 Err(error) => {
@@ -112,27 +143,26 @@ pub async fn run(node: Arc<Node>) {
             position.has_cosigned = false;
             LOOK_EVERY
         };
-        tokio::select! {
-            () = tokio::time::sleep(pause) => {}
-            () = node.stopped() => return,
+        if !task.shutdown.sleep(pause).await {
+            return;
         }
     }
 }
 
 /// Does the next thing that is due; false when nothing is.
-async fn step(node: &Arc<Node>, position: &mut Position) -> Result<bool, SealError> {
-    let view = node.store().view();
+async fn step(task: &Arc<Sealer>, position: &mut Position) -> Result<bool, SealError> {
+    let view = task.store.view();
     let (Some(ledger), Some(progress)) = (view.ledger(), view.progress()) else { return Ok(false) };
     let cosigned = progress.cosigned.as_ref().map(|c| c.size).unwrap_or_default();
     if cosigned < progress.sealed {
-        cosign(node, progress.sealed, !position.has_cosigned).await?;
+        cosign(task, progress.sealed, !position.has_cosigned).await?;
         position.has_cosigned = true;
         return Ok(true);
     }
-    super::default_class::record(node, &view).await?;
+    super::default_class::record(&task.config, &task.proposer, &view).await?;
     // Without a seal there is no silence that was attested: the first one is due at once.
-    let sealed = node.store().seal(progress.sealed).map_err(other)?.map_or(Time(0), |row| row.time);
-    let now = node.now();
+    let sealed = task.store.seal(progress.sealed).map_err(other)?.map_or(Time(0), |row| row.time);
+    let now = task.proposer.now();
     let Some(reason) = due(&ledger, &progress, sealed, now) else {
         position.due_since = None;
         return Ok(false);
@@ -141,14 +171,14 @@ async fn step(node: &Arc<Node>, position: &mut Position) -> Result<bool, SealErr
     let behind = progress.anchored < cosigned;
     // Waiting for the archive must not take the silence beyond the signed interval.
     let urgent = seconds(sealed, now) + ARCHIVE_WAIT.as_secs() >= u64::from(ledger.interval_max_seconds);
-    if behind && !urgent && waits_for_archive(node.archive().is_good(), waited, progress.span_entries) {
+    if behind && !urgent && waits_for_archive(task.archive.is_good(), waited, progress.span_entries) {
         return Ok(false);
     }
     // Too few may sign after the loss of a majority: what is sealed then could not be closed with the keys that the span itself endorses.
-    if node.signers() < ledger.quorum as usize {
+    if task.leadership.signers() < ledger.quorum as usize {
         return Ok(false);
     }
-    seal(node, reason, &progress).await?;
+    seal(task, reason, &progress).await?;
     position.due_since = None;
     Ok(true)
 }
@@ -180,25 +210,15 @@ fn seconds(since: Time, now: Time) -> u64 {
     now.0.saturating_sub(since.0) / 1_000_000
 }
 
-async fn seal(node: &Node, reason: SealReason, progress: &ProgressRecord) -> Result<(), SealError> {
+async fn seal(task: &Sealer, reason: SealReason, progress: &ProgressRecord) -> Result<(), SealError> {
     let expected_start = TreeSize(progress.span_start.0);
-    submit(node, CommandBody::Seal { reason, expected_start }).await
+    submit(&task.proposer, CommandBody::Seal { reason, expected_start }).await
 }
 
 /// Commits a command of the node itself. A refusal means that the stage was done meanwhile: nothing is lost.
-pub(super) async fn submit(node: &Node, body: CommandBody) -> Result<(), SealError> {
+pub(super) async fn submit(proposer: &Proposer, body: CommandBody) -> Result<(), SealError> {
     let name = body.name();
-    let stamp = node.stamp();
-    let caller = Caller {
-        tenant: TenantId::system(),
-        subject: None,
-        attested: true,
-        role: Role::Node,
-        credential: format!("node/{}", node.id()),
-    };
-    let request_id = RequestId::new(stamp.time.0 / 1000, crate::support::random::bytes());
-    let settled =
-        node.batcher().submit(Command { request_id, stamp, caller, body }).await.map_err(SealError::Submit)?;
+    let settled = proposer.submit(body).await.map_err(SealError::Submit)?;
     if let CommandAnswer::Refused(refusal) = &settled.answer {
         tracing::info!(name, %refusal, "the command is no longer needed");
     }
@@ -208,74 +228,86 @@ pub(super) async fn submit(node: &Node, body: CommandBody) -> Result<(), SealErr
 /// Gathers a quorum's cosignatures and commits the choice together with the manifest's digest, before anything is uploaded.
 ///
 /// The `first` span of a leader may be in the archive all the same: a ledger that was restored can lack the choice that was committed then.
-async fn cosign(node: &Arc<Node>, size: TreeSize, first: bool) -> Result<(), SealError> {
-    Step::Sealed.done(node);
-    let row = seal_row(node, size)?;
-    let applied = node.store().progress().borrow().applied_index;
-    node.backup().has(applied).await;
-    let objects = build(node, &row).await?;
-    let chosen = if first { archived(node, &objects).await? } else { None };
+async fn cosign(task: &Arc<Sealer>, size: TreeSize, first: bool) -> Result<(), SealError> {
+    Step::Sealed.done(&task.config.data_dir);
+    let row = seal_row(task, size)?;
+    let applied = task.store.progress().borrow().applied_index;
+    task.backup.has(applied).await;
+    let objects = build(&task.proposer, &task.store, &task.log_keys, &row).await?;
+    let chosen = if first { archived(task, &objects).await? } else { None };
     let lines = match chosen {
         Some(lines) => lines,
-        None => gather(node, &row, &objects).await?,
+        None => gather(task, &row, &objects).await?,
     };
-    Step::Gathered.done(node);
+    Step::Gathered.done(&task.config.data_dir);
     let body = SpanCosigned {
         checkpoint: objects.checkpoint.text_digest(),
         cosignatures: lines,
         manifest: objects.manifest.digest(),
         size,
     };
-    node.batcher().spans().keep(objects);
-    submit(node, CommandBody::Cosigned(Box::new(body))).await
+    task.proposer.batcher().spans().keep(objects);
+    submit(&task.proposer, CommandBody::Cosigned(Box::new(body))).await
 }
 
-fn seal_row(node: &Node, size: TreeSize) -> Result<SealRow, SealError> {
-    node.store().seal(size).map_err(other)?.ok_or_else(|| SealError::Other(format!("no seal of size {size}")))
+fn seal_row(task: &Sealer, size: TreeSize) -> Result<SealRow, SealError> {
+    task.store.seal(size).map_err(other)?.ok_or_else(|| SealError::Other(format!("no seal of size {size}")))
 }
 
 /// Makes a span's objects; the same bytes whenever and wherever it is done.
-pub(super) async fn build(node: &Node, row: &SealRow) -> Result<SpanObjects, SealError> {
-    let recent = node.batcher().spans();
+pub(super) async fn build(
+    proposer: &Proposer,
+    store: &Arc<Store>,
+    keys: &LogKeys,
+    row: &SealRow,
+) -> Result<SpanObjects, SealError> {
+    let recent = proposer.batcher().spans();
     if let Some(built) = recent.take_built(row.size) {
         return Ok(built);
     }
     let at_hand = recent.take_sealed(row.size);
-    let key = node.log_key_at(row.size).map_err(SealError::Other)?;
-    let (store, origin, row) = (node.store().clone(), node.origin().clone(), row.clone());
+    let key = keys.at(store.view().as_ref(), store.origin(), row.size).map_err(other)?;
+    let (store, origin, row) = (store.clone(), store.origin().clone(), row.clone());
     let built = tokio::task::spawn_blocking(move || span::build_of(&store, &origin, &key, &row, at_hand)).await;
     Ok(built.map_err(other)??)
 }
 
 /// The cosignatures under the checkpoint that the archive has of this span. One that cannot be read holds nothing up.
-async fn archived(node: &Node, objects: &SpanObjects) -> Result<Option<Vec<NoteSignature>>, SealError> {
+async fn archived(task: &Sealer, objects: &SpanObjects) -> Result<Option<Vec<NoteSignature>>, SealError> {
     let read =
-        async { lineage::archive(node).await?.object(objects.folder, SpanObject::Checkpoint, NOTE_BYTES_MAX).await };
+        async { task.lineages.archive().await?.object(objects.folder, SpanObject::Checkpoint, NOTE_BYTES_MAX).await };
     let Ok(Ok(Some(bytes))) = timeout(ARCHIVE_LIMIT, read).await else { return Ok(None) };
     let Some(note) = Note::parse(&bytes).ok().filter(|note| note.text() == objects.checkpoint.text()) else {
         return Ok(None);
     };
-    let lines = note.signatures().iter().filter(|line| line.name() != node.origin().as_str()).cloned().collect();
-    Round { lines, others: BTreeMap::new(), reasons: Vec::new() }.quorum(node, objects, quorum_needed(node))
+    let lines = note.signatures().iter().filter(|line| line.name() != task.config.origin.as_str()).cloned().collect();
+    Round { lines, others: BTreeMap::new(), reasons: Vec::new() }.quorum(task, objects, quorum_needed(task))
 }
 
-fn quorum_needed(node: &Node) -> u32 {
-    node.store().view().ledger().map_or(1, |ledger| ledger.quorum)
+fn quorum_needed(task: &Sealer) -> u32 {
+    task.store.view().ledger().map_or(1, |ledger| ledger.quorum)
 }
 
 /// Asks every voter and returns the cosignatures of the first quorum, in order of key name.
-async fn gather(node: &Arc<Node>, row: &SealRow, objects: &SpanObjects) -> Result<Vec<NoteSignature>, SealError> {
-    let needed = quorum_needed(node);
-    let members = node.voters();
+async fn gather(task: &Arc<Sealer>, row: &SealRow, objects: &SpanObjects) -> Result<Vec<NoteSignature>, SealError> {
+    let needed = quorum_needed(task);
+    let members = task.leadership.voters();
     let mut answers = tokio::task::JoinSet::new();
-    for (id, member) in members.iter().filter(|(id, _)| **id != node.id().0) {
-        answers.spawn(ask(node.network().clone(), *id, member.clone(), node.origin().to_string(), row.size, row.root));
+    for (id, member) in members.iter().filter(|(id, _)| **id != task.leadership.id().0) {
+        answers.spawn(ask(
+            task.network.clone(),
+            *id,
+            member.clone(),
+            task.config.origin.to_string(),
+            row.size,
+            row.root,
+        ));
     }
     let mut round = Round { lines: Vec::new(), others: BTreeMap::new(), reasons: Vec::new() };
     // A task of its own, because writing the promise blocks. Dropping the set cancels a task that waits behind a write that hangs.
     let mut own = tokio::task::JoinSet::new();
-    own.spawn(sign_own(node.clone(), row.size, row.root));
-    let head_start = if node.sickness().is_disk_suspect() { Duration::ZERO } else { OWN_HEAD_START };
+    own.spawn(sign_own(task.clone(), row.size, row.root));
+    let head_start = if task.sickness.is_disk_suspect() { Duration::ZERO } else { OWN_HEAD_START };
     let until = Instant::now() + COSIGN_LIMIT;
     if let Ok(Some(signed)) = timeout(head_start, own.join_next()).await {
         round.take_own(signed.map_err(other)?)?;
@@ -286,7 +318,7 @@ async fn gather(node: &Arc<Node>, row: &SealRow, objects: &SpanObjects) -> Resul
         if let Some(signed) = own.try_join_next() {
             round.take_own(signed.map_err(other)?)?;
         }
-        if let Some(lines) = round.quorum(node, objects, needed)? {
+        if let Some(lines) = round.quorum(task, objects, needed)? {
             return Ok(lines);
         }
     }
@@ -295,23 +327,23 @@ async fn gather(node: &Arc<Node>, row: &SealRow, objects: &SpanObjects) -> Resul
         Ok(None) => {}
         Err(_) => round.reasons.push("this node did not sign in time: its disk is slow or stalled".to_owned()),
     }
-    if let Some(lines) = round.quorum(node, objects, needed)? {
+    if let Some(lines) = round.quorum(task, objects, needed)? {
         return Ok(lines);
     }
-    round.fence_if_contradicted(node, row, members.len());
-    if !node.unendorsed_voters().is_empty() {
+    round.fence_if_contradicted(task, row, members.len());
+    if !task.leadership.unendorsed_voters().is_empty() {
         round.reasons.push("cosignatures of unendorsed nodes do not count: assent cluster endorse".to_owned());
     }
-    round.reasons.extend(node.too_few_signers());
+    round.reasons.extend(task.leadership.too_few_signers());
     let (got, reasons) = (round.lines.len(), round.reasons.join("; "));
     Err(SealError::Quorum { size: row.size, got, needed, reasons })
 }
 
-async fn sign_own(node: Arc<Node>, size: TreeSize, root: Hash) -> Result<NoteSignature, CosignRefusal> {
-    let signed = node.cosigner().sign(size, root).await;
+async fn sign_own(task: Arc<Sealer>, size: TreeSize, root: Hash) -> Result<NoteSignature, CosignRefusal> {
+    let signed = task.cosigner.sign(size, root).await;
     // Its own store gives another root now than when it sealed: nothing that it holds can be trusted.
     if let Err(CosignRefusal::OtherRoot(own)) = &signed {
-        node.fence().raise(&format!("the local store has root {own} at size {size}, but it sealed {root}"));
+        task.fence.raise(&format!("the local store has root {own} at size {size}, but it sealed {root}"));
     }
     signed
 }
@@ -334,7 +366,7 @@ impl Round {
         Ok(())
     }
 
-    fn take(&mut self, id: u64, answer: Result<CosignResponse, String>, root: Hash) {
+    fn take(&mut self, id: u64, answer: Result<CosignResponse, NoAnswer>, root: Hash) {
         match answer {
             Ok(answer) if answer.refusal.is_empty() => match NoteSignature::parse(&answer.signature_line) {
                 Some(line) => self.lines.push(line),
@@ -353,8 +385,13 @@ impl Round {
     }
 
     /// The verified lines, once they reach the ledger's quorum.
-    fn quorum(&self, node: &Node, objects: &SpanObjects, needed: u32) -> Result<Option<Vec<NoteSignature>>, SealError> {
-        let keyring = node.keyring().ok_or_else(|| other("there is no ledger yet"))?.map_err(other)?;
+    fn quorum(
+        &self,
+        task: &Sealer,
+        objects: &SpanObjects,
+        needed: u32,
+    ) -> Result<Option<Vec<NoteSignature>>, SealError> {
+        let keyring = task.store.keyring().ok_or_else(|| other("there is no ledger yet"))?.map_err(other)?;
         let checkpoint = VerifiedCheckpoint::verify_with(&objects.checkpoint.to_bytes(), &keyring).map_err(other)?;
         let mut lines = self.lines.clone();
         lines.sort_by(|a, b| a.name().cmp(b.name()));
@@ -367,10 +404,10 @@ impl Round {
     }
 
     /// When a majority of the voters recomputed one and the same other root, this leader is the one that is wrong.
-    fn fence_if_contradicted(&self, node: &Node, row: &SealRow, voters: usize) {
+    fn fence_if_contradicted(&self, task: &Sealer, row: &SealRow, voters: usize) {
         for (root, count) in &self.others {
             if *count > voters / 2 {
-                node.fence().raise(&format!(
+                task.fence.raise(&format!(
                     "{count} of {voters} nodes recomputed root {root} at size {}, this node has {}",
                     row.size, row.root
                 ));
@@ -379,22 +416,33 @@ impl Round {
     }
 }
 
+/// Why a voter's answer is missing.
+#[derive(Debug, thiserror::Error)]
+enum NoAnswer {
+    #[error("{0}")]
+    Unreachable(String),
+    #[error("{}", .0.message())]
+    Failed(tonic::Status),
+    #[error("did not respond in time")]
+    Late,
+}
+
 async fn ask(
-    network: crate::consensus::network::PeerNetwork,
+    network: PeerNetwork,
     id: u64,
     member: Member,
     ledger: String,
     size: TreeSize,
     root: Hash,
-) -> (u64, Result<CosignResponse, String>) {
+) -> (u64, Result<CosignResponse, NoAnswer>) {
     let request = CosignRequest { ledger, size: size.0, root: root.0.to_vec().into() };
     let answer = match network.connect(id, &member).client() {
         Ok(mut client) => match timeout(COSIGN_LIMIT, client.cosign(request)).await {
             Ok(Ok(answer)) => Ok(answer.into_inner()),
-            Ok(Err(status)) => Err(status.message().to_owned()),
-            Err(_) => Err("did not respond in time".to_owned()),
+            Ok(Err(status)) => Err(NoAnswer::Failed(status)),
+            Err(_) => Err(NoAnswer::Late),
         },
-        Err(error) => Err(error.to_string()),
+        Err(error) => Err(NoAnswer::Unreachable(error.to_string())),
     };
     (id, answer)
 }

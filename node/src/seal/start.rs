@@ -11,10 +11,22 @@ use assent_proto::v1::{StandingRequest, StandingResponse};
 use tokio::time::timeout;
 
 use super::compare::{Finding, compare};
-use crate::node::Node;
+use crate::config::Config;
+use crate::consensus::RaftHandle;
+use crate::consensus::leadership::Leadership;
+use crate::consensus::network::PeerNetwork;
+use crate::consensus::write_gate::WriteGate;
 use crate::seal::lineage;
+use crate::seal::lineage::Lineages;
+use crate::store::Store;
+use crate::store::anchor::AnchorTarget;
 use crate::store::anchor::attended;
+use crate::store::fence::Fence;
 use crate::store::replication::types::Member;
+use crate::support::shutdown::Shutdown;
+
+#[doc(hidden)]
+pub use crate::compat::in_start::*;
 
 /// How long to wait before looking again who leads and what is said.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
@@ -27,77 +39,91 @@ const CATCH_UP: Duration = Duration::from_secs(10);
 /// What an operator can do besides mending the cause.
 const OVERRIDE: &str = "or continue without it: assent cluster resume --because TEXT";
 
+/// The handles that opening the gate needs.
+pub(crate) struct GateOpener {
+    pub config: Arc<Config>,
+    pub store: Arc<Store>,
+    pub raft: RaftHandle,
+    pub network: PeerNetwork,
+    pub leadership: Arc<Leadership>,
+    pub gate: WriteGate,
+    pub fence: Arc<Fence>,
+    pub anchor: AnchorTarget,
+    pub lineages: Lineages,
+    pub shutdown: Shutdown,
+}
+
 /// Runs until the gate is open or the node stops.
-pub async fn run(node: Arc<Node>) {
-    while !node.gate().is_open() {
+pub(crate) async fn open_gate(task: GateOpener) {
+    while !task.gate.is_open() {
         let look = async {
-            if node.is_leader() {
-                compare_here(&node).await;
-            } else if let Some((id, member)) = node.leader() {
-                ask(&node, id, &member).await;
+            if task.leadership.is_leader() {
+                compare_here(&task).await;
+            } else if let Some((id, member)) = task.leadership.leader() {
+                ask(&task, id, &member).await;
             }
-            tokio::time::sleep(if node.gate().held().is_some() { LOOK_AGAIN } else { LOOK_EVERY }).await;
+            tokio::time::sleep(if task.gate.held().is_some() { LOOK_AGAIN } else { LOOK_EVERY }).await;
         };
         tokio::select! {
             () = look => {}
-            () = node.gate().opened() => {}
-            () = node.stopped() => return,
+            () = task.gate.opened() => {}
+            () = task.shutdown.requested() => return,
         }
     }
 }
 
 /// The leader's part. Nothing was written in its term so far; a crash anywhere in here leaves the comparison to the next leader.
-async fn compare_here(node: &Node) {
+async fn compare_here(task: &GateOpener) {
     // Everything that was committed before this term is applied first: the store alone may be behind the Raft log.
-    if node.catch_up().await.is_err() {
+    if task.leadership.catch_up().await.is_err() {
         return;
     }
-    let slow = || node.gate().hold(format!("{}; fix it, {OVERRIDE}", node.anchor().silent()));
+    let slow = || task.gate.hold(format!("{}; fix it, {OVERRIDE}", task.anchor.silent()));
     let unreadable = |error: &dyn core::fmt::Display| {
         format!("the ledger cannot be compared with its archive ({error}); fix it, {OVERRIDE}")
     };
-    match attended(lineage::taken_over(node), slow).await {
+    match attended(lineage::taken_over(&task.lineages, &task.leadership), slow).await {
         Ok(None) => {}
-        Ok(Some(why)) => return node.fence().raise(&why),
-        Err(error) => return node.gate().hold(unreadable(&error)),
+        Ok(Some(why)) => return task.fence.raise(&why),
+        Err(error) => return task.gate.hold(unreadable(&error)),
     }
-    let compared = async { compare(&lineage::archive(node).await?, node.store()).await };
+    let compared = async { compare(&task.lineages.archive().await?, &task.store).await };
     match attended(compared, slow).await {
-        Ok(Finding::Agrees) => node.gate().open("the archive has nothing that this ledger lacks"),
-        Ok(finding) => node.gate().hold(format!("{finding}, {OVERRIDE}")),
-        Err(error) => node.gate().hold(unreadable(&error)),
+        Ok(Finding::Agrees) => task.gate.open("the archive has nothing that this ledger lacks"),
+        Ok(finding) => task.gate.hold(format!("{finding}, {OVERRIDE}")),
+        Err(error) => task.gate.hold(unreadable(&error)),
     }
 }
 
 /// Asks the leader whether the ledger was compared, and waits until this node has all that the leader had.
-async fn ask(node: &Node, leader: NodeId, member: &Member) {
-    let Ok(mut client) = node.network().connect(leader.0, member).client() else { return };
-    let request = StandingRequest { ledger: node.origin().to_string() };
+async fn ask(task: &GateOpener, leader: NodeId, member: &Member) {
+    let Ok(mut client) = task.network.connect(leader.0, member).client() else { return };
+    let request = StandingRequest { ledger: task.config.origin.to_string() };
     let applied_index = match timeout(ANSWER_LIMIT, client.standing(request)).await {
         Ok(Ok(answer)) => match answer.into_inner() {
             StandingResponse { writes: true, applied_index, .. } => applied_index,
             StandingResponse { reason, .. } if reason.is_empty() => return,
-            StandingResponse { reason, .. } => return node.gate().hold(reason),
+            StandingResponse { reason, .. } => return task.gate.hold(reason),
         },
         // A leader of a version without this question writes in any case.
         Ok(Err(status)) if status.code() == tonic::Code::Unimplemented => 0,
         _ => return,
     };
-    let mut progress = node.store().progress();
+    let mut progress = task.store.progress();
     if let Ok(Ok(_)) = timeout(CATCH_UP, progress.wait_for(|p| p.applied_index >= applied_index)).await {
-        node.gate().open("the leader has compared its ledger with the archive");
+        task.gate.open("the leader has compared its ledger with the archive");
     }
 }
 
 /// The answer to another node's question. A quorum confirms that this node leads: one that was cut off would vouch for an old ledger.
-pub async fn standing(node: &Node) -> StandingResponse {
-    if !node.is_leader() || node.catch_up().await.is_err() {
+pub(crate) async fn answer_standing(task: &GateOpener) -> StandingResponse {
+    if !task.leadership.is_leader() || task.leadership.catch_up().await.is_err() {
         return StandingResponse::default();
     }
     // The asking node has just started and waits for entries, while Raft pauses for up to a second between its tries. The question names no
     // node, so all pauses end. This fails only when Raft has stopped.
-    let _ = node.raft().trigger().reset_backoff([]).await;
-    let reason = node.gate().held().unwrap_or_default();
-    let applied_index = node.store().progress().borrow().applied_index;
-    StandingResponse { writes: node.gate().is_open(), applied_index, reason }
+    let _ = task.raft.trigger().reset_backoff([]).await;
+    let reason = task.gate.held().unwrap_or_default();
+    let applied_index = task.store.progress().borrow().applied_index;
+    StandingResponse { writes: task.gate.is_open(), applied_index, reason }
 }

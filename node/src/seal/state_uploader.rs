@@ -9,39 +9,49 @@ use std::time::Duration;
 
 use assent_kernel::decide::signed_days;
 use assent_ledger::base_state::{OBJECT_BYTES, PartLocation, StateIndex, index_path, object_path};
+use assent_ledger::ids::NodeId;
 use assent_ledger::ids::TenantId;
 
 use super::sealer::{SealError, other};
-use crate::node::Node;
-use crate::seal::lineage;
+use crate::seal::lineage::Lineages;
+use crate::store::Store;
 use crate::store::bases::CapturedState;
 use crate::support::runtime::run_blocking;
+use crate::support::shutdown::Shutdown;
+
+#[doc(hidden)]
+pub use crate::compat::in_state_uploader::*;
 
 /// The pauses before the attempts to upload one base.
 const PAUSES_SECONDS: [u64; 8] = [0, 1, 5, 30, 120, 600, 3600, 4 * 3600];
 
+/// The handles of the task.
+pub(crate) struct StateUploader {
+    pub id: NodeId,
+    pub store: Arc<Store>,
+    pub lineages: Lineages,
+    pub shutdown: Shutdown,
+}
+
 /// Runs until the node stops.
-pub async fn run(node: Arc<Node>) {
-    let mut captures = node.store().bases.subscribe(node.id());
+pub(crate) async fn upload_states(task: StateUploader) {
+    let mut captures = task.store.bases.subscribe(task.id);
     let work = async {
         while let Some(state) = captures.recv().await {
-            let mut progress = node.store().progress();
+            let mut progress = task.store.progress();
             if progress.wait_for(|progress| progress.anchored >= state.seal.size_after).await.is_ok() {
-                upload_with_retries(&node, &state).await;
+                upload_with_retries(&task, &state).await;
             }
         }
     };
-    tokio::select! {
-        () = work => {}
-        () = node.stopped() => {}
-    }
+    task.shutdown.cancels(work).await;
 }
 
-async fn upload_with_retries(node: &Node, state: &CapturedState) {
-    let (counters, size) = (&node.store().bases, state.seal.size_after.0);
+async fn upload_with_retries(task: &StateUploader, state: &CapturedState) {
+    let (counters, size) = (&task.store.bases, state.seal.size_after.0);
     for seconds in PAUSES_SECONDS {
         tokio::time::sleep(Duration::from_secs(seconds)).await;
-        let Err(error) = upload(node, state).await else {
+        let Err(error) = upload(task, state).await else {
             counters.written.inc();
             return tracing::info!(size, "the state of a base is archived");
         };
@@ -50,9 +60,9 @@ async fn upload_with_retries(node: &Node, state: &CapturedState) {
     }
 }
 
-async fn upload(node: &Node, state: &CapturedState) -> Result<(), SealError> {
-    let (target, size) = (lineage::archive(node).await?, state.seal.size_after);
-    let class_of = |owner: &TenantId| signed_days(node.store().view().as_ref(), owner, state.seal.span_start);
+async fn upload(task: &StateUploader, state: &CapturedState) -> Result<(), SealError> {
+    let (target, size) = (task.lineages.archive().await?, state.seal.size_after);
+    let class_of = |owner: &TenantId| signed_days(task.store.view().as_ref(), owner, state.seal.span_start);
     let mut classes = BTreeMap::<u32, Vec<_>>::new();
     state.parts.iter().for_each(|part| classes.entry(class_of(&part.owner)).or_default().push(part));
     let mut index = StateIndex::default();

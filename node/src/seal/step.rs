@@ -1,6 +1,6 @@
 //! The steps from a seal to the record of its anchor, and what a crash right after each leaves behind.
 
-use crate::node::Node;
+use std::path::Path;
 
 /// What a leader has just done.
 #[derive(Debug, Clone, Copy)]
@@ -38,9 +38,9 @@ impl Step {
         format!("kill-after-step-{}", self as u8)
     }
 
-    pub(super) fn done(self, node: &Node) {
+    pub(super) fn done(self, data_dir: &Path) {
         tracing::debug!(step = ?self, "sealing");
-        if cfg!(debug_assertions) && std::fs::remove_file(node.config().data_dir.join(self.kill_file())).is_ok() {
+        if cfg!(debug_assertions) && std::fs::remove_file(data_dir.join(self.kill_file())).is_ok() {
             let _ = rustix::process::kill_process(rustix::process::getpid(), rustix::process::Signal::KILL);
         }
     }

@@ -12,19 +12,29 @@ use assent_kernel::decide::awaiting_anchor;
 use assent_ledger::archive::{SpanName, SpanObject};
 use assent_ledger::ids::TreeSize;
 use assent_ledger::seal::{SpanAnchored, is_sink_text};
+use assent_platform::backoff::Backoff;
 use assent_storage::WriteConfirmation;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+use super::BackupBarrier;
 use super::base;
 use super::compare::{Finding, contradiction, lacking};
 use super::sealer::{SealError, build, other, submit};
 use super::step::Step;
-use crate::node::Node;
-use crate::seal::lineage;
+use crate::config::Config;
+use crate::config::log_keys::LogKeys;
+use crate::consensus::leadership::Leadership;
+use crate::consensus::proposer::Proposer;
+use crate::seal::lineage::Lineages;
+use crate::store::Store;
 use crate::store::anchor::{AnchorTarget, attended};
 use crate::store::seals::{CosignedRow, SealRow};
 use crate::store::span;
+use crate::support::shutdown::Shutdown;
+
+#[doc(hidden)]
+pub use crate::compat::in_uploader::*;
 
 /// How often a leader looks whether there is something to upload.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
@@ -35,9 +45,7 @@ const COMPARE_BUCKET_EVERY: Duration = Duration::from_secs(30);
 /// How often in a row a span must be missing before a node says so: shared folders show new files a little later elsewhere.
 const MISSES: u32 = 3;
 /// How long to wait after a failure. It doubles with each one in a row, so that storage which throttles gets its rest.
-const RETRY_AFTER: Duration = Duration::from_secs(1);
-/// The longest such wait.
-const RETRY_AFTER_MAX: Duration = Duration::from_secs(16);
+const RETRY_AFTER: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(16));
 /// Bytes of the version ids in one record: room for some hundred objects, well within a leaf.
 const VERSIONS_BYTES_MAX: usize = 16 << 10;
 
@@ -104,6 +112,20 @@ impl ArchiveAccess {
     }
 }
 
+/// The handles of the uploader.
+pub(crate) struct Uploader {
+    pub config: Arc<Config>,
+    pub store: Arc<Store>,
+    pub leadership: Arc<Leadership>,
+    pub proposer: Proposer,
+    pub log_keys: Arc<LogKeys>,
+    pub anchor: AnchorTarget,
+    pub lineages: Lineages,
+    pub archive: Arc<ArchiveAccess>,
+    pub backup: Arc<dyn BackupBarrier>,
+    pub shutdown: Shutdown,
+}
+
 /// What the uploader remembers between two steps. All of it can be found again from the record and the archive.
 #[derive(Default)]
 struct Position {
@@ -116,93 +138,93 @@ struct Position {
 }
 
 /// Runs until the node stops.
-pub async fn run(node: Arc<Node>) {
-    let (mut position, mut retry_after) = (Position::default(), Duration::ZERO);
+pub(crate) async fn upload_spans(task: Uploader) {
+    let (mut position, mut backoff) = (Position::default(), RETRY_AFTER);
     loop {
-        let slow = || node.archive().set(Some(node.anchor().silent().to_owned()));
+        let slow = || task.archive.set(Some(task.anchor.silent().to_owned()));
         let worked = tokio::select! {
-            worked = attended(step(&node, &mut position), slow) => worked,
-            () = node.stopped() => return,
+            worked = attended(step(&task, &mut position), slow) => worked,
+            () = task.shutdown.requested() => return,
         };
-        retry_after =
-            if worked.is_ok() { Duration::ZERO } else { (2 * retry_after).clamp(RETRY_AFTER, RETRY_AFTER_MAX) };
+        if worked.is_ok() {
+            backoff.reset();
+        }
         let pause = match worked {
             Ok(true) => Duration::ZERO,
             Ok(false) => LOOK_EVERY,
             Err(error) => {
-                node.archive().set(Some(error.to_string()));
-                retry_after
+                task.archive.set(Some(error.to_string()));
+                backoff.pause()
             }
         };
-        tokio::select! {
-            () = tokio::time::sleep(pause) => {}
-            () = node.stopped() => return,
+        if !task.shutdown.sleep(pause).await {
+            return;
         }
     }
 }
 
 /// Uploads the next span, or looks at the archive when it is time to; false when there is nothing to upload.
-async fn step(node: &Node, position: &mut Position) -> Result<bool, SealError> {
-    if !node.may_write() {
+async fn step(task: &Uploader, position: &mut Position) -> Result<bool, SealError> {
+    if !task.leadership.may_write() {
         position.uploaded = TreeSize(0);
         position.searched = false;
-        return observe(node, position).await.map(|()| false);
+        return observe(task, position).await.map(|()| false);
     }
-    let Some(progress) = node.store().view().progress() else { return Ok(false) };
+    let Some(progress) = task.store.view().progress() else { return Ok(false) };
     let cosigned = progress.cosigned.map(|last| last.size).unwrap_or_default();
     let from = TreeSize(position.uploaded.max(progress.anchored).0 + 1);
-    let next = node.store().seals(from, 1).map_err(other)?.into_iter().next();
+    let next = task.store.seals(from, 1).map_err(other)?.into_iter().next();
     let Some(row) = next.filter(|row| row.size <= cosigned) else {
-        return observe(node, position).await.map(|()| false);
+        return observe(task, position).await.map(|()| false);
     };
     // What is uploaded stays for good: a ledger that goes on from its backup must know the cosignatures that were chosen for it.
-    let applied = node.store().progress().borrow().applied_index;
-    node.backup().has(applied).await;
-    Step::Cosigned.done(node);
-    let target = lineage::archive(node).await?;
+    let applied = task.store.progress().borrow().applied_index;
+    task.backup.has(applied).await;
+    Step::Cosigned.done(&task.config.data_dir);
+    let target = task.lineages.archive().await?;
     target.policy().await?;
-    ensure_same_archive(node, &target, position).await?;
-    advance(node, &target, &row).await?;
+    ensure_same_archive(task, &target, position).await?;
+    advance(task, &target, &row).await?;
     position.uploaded = row.size;
-    node.archive().set(None);
+    task.archive.set(None);
     Ok(true)
 }
 
 /// Looks from time to time whether the newest anchored span is where this node would look for it.
-async fn observe(node: &Node, position: &mut Position) -> Result<(), SealError> {
-    let is_calm = node.anchor().location().bucket().is_some() && node.archive().is_good();
+async fn observe(task: &Uploader, position: &mut Position) -> Result<(), SealError> {
+    let is_calm = task.anchor.location().bucket().is_some() && task.archive.is_good();
     if position.compared.is_some_and(|at| at.elapsed() < if is_calm { COMPARE_BUCKET_EVERY } else { COMPARE_EVERY }) {
         return Ok(());
     }
     position.compared = Some(Instant::now());
-    node.anchor().policy().await?;
-    match lacking(&lineage::archive(node).await?, node.store()).await.map_err(other)? {
+    task.anchor.policy().await?;
+    match lacking(&task.lineages.archive().await?, &task.store).await.map_err(other)? {
         Some(span) => {
             position.misses += 1;
             if position.misses >= MISSES {
-                node.archive().lacks.store(true, Ordering::Release);
-                node.archive().set(Some(Finding::Lacks(span).to_string()));
+                task.archive.lacks.store(true, Ordering::Release);
+                task.archive.set(Some(Finding::Lacks(span).to_string()));
             }
         }
         None => {
             position.misses = 0;
-            node.archive().lacks.store(false, Ordering::Release);
-            node.archive().set(None);
+            task.archive.lacks.store(false, Ordering::Release);
+            task.archive.set(None);
         }
     }
     Ok(())
 }
 
 /// A span is uploaded only to where the ones before it are, and never beside another history: either would spoil the archive for good.
-async fn ensure_same_archive(node: &Node, target: &AnchorTarget, position: &mut Position) -> Result<(), SealError> {
-    let archive = node.archive();
-    let lack = lacking(target, node.store()).await.map_err(other)?;
+async fn ensure_same_archive(task: &Uploader, target: &AnchorTarget, position: &mut Position) -> Result<(), SealError> {
+    let archive = &task.archive;
+    let lack = lacking(target, &task.store).await.map_err(other)?;
     archive.lacks.store(lack.is_some(), Ordering::Release);
     if let Some(span) = lack.filter(|_| !archive.lack_accepted.load(Ordering::Acquire)) {
         return Err(SealError::Archive(Finding::Lacks(span)));
     }
     if !position.searched {
-        match contradiction(target, node.store()).await.map_err(other)? {
+        match contradiction(target, &task.store).await.map_err(other)? {
             Finding::Agrees => position.searched = true,
             finding => return Err(SealError::Archive(finding)),
         }
@@ -211,37 +233,37 @@ async fn ensure_same_archive(node: &Node, target: &AnchorTarget, position: &mut 
 }
 
 /// Brings a span into the archive and records it. Before kernel version 8 only the newest span of a backlog has a record, which covers the others.
-async fn advance(node: &Node, target: &AnchorTarget, row: &SealRow) -> Result<(), SealError> {
-    let awaits_record = || awaiting_anchor(node.store().view().as_ref(), row.size).is_some();
+async fn advance(task: &Uploader, target: &AnchorTarget, row: &SealRow) -> Result<(), SealError> {
+    let awaits_record = || awaiting_anchor(task.store.view().as_ref(), row.size).is_some();
     let chosen = row.cosigned.as_ref().ok_or_else(|| other(format!("size {} is not cosigned", row.size)))?;
     if !awaits_record() && target.holds(SpanName { start: row.start, end: row.size }, &chosen.manifest).await? {
         return Ok(());
     }
-    let body = upload(node, target, row, chosen).await?;
+    let body = upload(task, target, row, chosen).await?;
     if awaits_record() {
-        submit(node, CommandBody::Anchored(Box::new(body))).await?;
+        submit(&task.proposer, CommandBody::Anchored(Box::new(body))).await?;
         if awaits_record() {
             return Err(other(format!("the anchor of size {} cannot be recorded before the next seal", row.size)));
         }
-        node.archive().lack_accepted.store(false, Ordering::Release);
-        Step::Recorded.done(node);
+        task.archive.lack_accepted.store(false, Ordering::Release);
+        Step::Recorded.done(&task.config.data_dir);
     }
     Ok(())
 }
 
 /// The manifest goes last: where it stands, the span is complete.
 async fn upload(
-    node: &Node,
+    task: &Uploader,
     target: &AnchorTarget,
     row: &SealRow,
     chosen: &CosignedRow,
 ) -> Result<SpanAnchored, SealError> {
-    let made = build(node, row).await?;
+    let made = build(&task.proposer, &task.store, &task.log_keys, row).await?;
     if made.manifest.digest() != chosen.manifest {
         return Err(other(format!("the manifest of size {} differs from the committed one", row.size)));
     }
     let checkpoint = span::with_cosignatures(made.checkpoint, &chosen.cosignatures).map_err(other)?;
-    let (store, seal) = (node.store().clone(), row.clone());
+    let (store, seal) = (task.store.clone(), row.clone());
     let base = tokio::task::spawn_blocking(move || base::build(&store, &seal)).await.map_err(other)??;
     let names: Vec<SpanObject> = made.objects.iter().map(|(object, _)| *object).collect();
     let notes = [(SpanObject::Checkpoint, checkpoint.to_bytes()), (SpanObject::Manifest, made.manifest.to_bytes())];
@@ -252,9 +274,9 @@ async fn upload(
         }
         kept.push((object, upload.put(object, bytes.into()).await?));
         match object {
-            SpanObject::Checkpoint => Step::CheckpointUploaded.done(node),
-            SpanObject::Manifest => Step::ManifestUploaded.done(node),
-            _ => Step::ObjectUploaded.done(node),
+            SpanObject::Checkpoint => Step::CheckpointUploaded.done(&task.config.data_dir),
+            SpanObject::Manifest => Step::ManifestUploaded.done(&task.config.data_dir),
+            _ => Step::ObjectUploaded.done(&task.config.data_dir),
         }
     }
     upload.finish(&kept).await?;

@@ -45,8 +45,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock, Weak};
 use std::time::{Duration, Instant};
 
+use assent_kernel::decide::recorded_keyring;
 use assent_kernel::rules::version_in_force;
 use assent_kernel::state::StateRead;
+use assent_ledger::endorse::{Keyring, KeyringError};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Origin, TreeSize};
 use tokio::sync::watch;
@@ -226,6 +228,11 @@ impl Store {
     /// The ledger that this store is for.
     pub fn origin(&self) -> &Origin {
         &self.origin
+    }
+
+    /// The keys that the root key has endorsed so far; `None` before the genesis.
+    pub(crate) fn keyring(&self) -> Option<Result<Keyring, KeyringError>> {
+        recorded_keyring(self.view().as_ref())
     }
 
     /// Digest of the kernel's state as of now; waits for the entry that is being applied.

@@ -1,13 +1,10 @@
 //! A program that is older than its ledger: a committed batch that it cannot read was written by a newer release, for damage does not pass
 //! the Raft log's checksums. From that batch on this node applies nothing until its program is replaced. It goes on replicating and voting.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use assent_kernel::codec::CodecError;
 use tokio::sync::watch;
-
-use crate::node::Node;
 
 /// Entries that wait in the Raft log for a newer program, before no more are taken: each costs some 50 bytes of memory besides.
 const WAITING_MAX: u64 = 4_000_000;
@@ -64,24 +61,5 @@ impl Outdated {
     pub fn clear(&self) {
         self.waiting.store(0, Ordering::Relaxed);
         self.state.send_if_modified(|state| state.take().is_some());
-    }
-}
-
-/// A node that cannot apply what is committed cannot answer for it: it leaves leading to others.
-pub async fn keep_from_leading(node: Arc<Node>) {
-    let mut outdated = node.store().outdated().watch();
-    let follow = async {
-        while outdated.wait_for(Option::is_some).await.is_ok() {
-            node.raft().runtime_config().elect(false);
-            node.hand_over().await;
-            if outdated.wait_for(Option::is_none).await.is_err() {
-                return;
-            }
-            node.raft().runtime_config().elect(!node.fence().is_up());
-        }
-    };
-    tokio::select! {
-        () = follow => {}
-        () = node.stopped() => {}
     }
 }

@@ -24,6 +24,7 @@ use super::load;
 use crate::store::replication::wire::SnapshotHeader;
 
 pub use keeping::{SnapshotStore, finished_snapshots};
+pub use sending::chunk;
 
 /// A snapshot on this node's disk: the files in a folder, and what they must come to.
 #[derive(Clone, Debug)]

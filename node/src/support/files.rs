@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
+use assent_platform::files::{self as atomic, AtomicFile};
 use rustix::io::Errno;
 use rustix::process;
 use zeroize::Zeroizing;
@@ -21,13 +22,9 @@ const PEM_KEY: &[u8] = b"PRIVATE KEY-----";
 /// synced last, so that the rename itself cannot be lost after this returns.
 pub fn write_durably(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
     run_blocking(|| {
-        let tmp = path.with_extension("tmp");
-        let mut file = OpenOptions::new().write(true).create(true).truncate(true).mode(mode).open(&tmp)?;
+        let mut file = AtomicFile::with_temporary(path, path.with_extension("tmp"), mode)?;
         file.write_all(bytes)?;
-        file.sync_all()?;
-        drop(file);
-        fs::rename(&tmp, path)?;
-        sync_folder_of(path)
+        file.commit()
     })
 }
 
@@ -35,24 +32,7 @@ pub fn write_durably(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
 ///
 /// A crash leaves the whole file or none, and possibly a `.tmp` file in the same directory.
 pub fn create_secret(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    run_blocking(|| {
-        let tmp = path.with_extension(format!("{}.tmp", hex::encode(random::bytes::<8>())));
-        let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&tmp)?;
-        let created = file.write_all(bytes).and_then(|()| file.sync_all()).and_then(|()| {
-            // Unlike a rename, a link fails when the name is taken.
-            match fs::hard_link(&tmp, path) {
-                // Some file systems have no hard links.
-                Err(_) if path.symlink_metadata().is_err() => fs::rename(&tmp, path),
-                Err(_) => Err(io::Error::new(
-                    io::ErrorKind::AlreadyExists,
-                    format!("{} already exists and will not be overwritten", path.display()),
-                )),
-                Ok(()) => Ok(()),
-            }
-        });
-        let _ = fs::remove_file(&tmp);
-        created.and_then(|()| sync_folder_of(path))
-    })
+    run_blocking(|| atomic::create(path, bytes, atomic::PRIVATE))
 }
 
 /// Whether `path` is a file with a key or a token: 64 hexadecimal characters, a wrapped key, or a private key in PEM. An unreadable file counts as one.
@@ -68,8 +48,7 @@ pub fn is_key_file(path: &Path) -> bool {
 
 /// Makes a rename, creation or removal in the folder that holds `path` durable.
 pub fn sync_folder_of(path: &Path) -> io::Result<()> {
-    let folder = path.parent().filter(|p| !p.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    File::open(folder)?.sync_all()
+    atomic::sync_parent(path)
 }
 
 /// Keeps a folder for this process for as long as the file lives; a second process gets an error. The system gives it up with the process, however
@@ -141,7 +120,7 @@ pub(crate) fn read_secret(path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyFileErro
     fs::read(path).map(Zeroizing::new).map_err(wrap)
 }
 
-/// Reads a plain key from a secret file. [`crate::config::key_files`] reads the keys that may be wrapped.
+/// Reads a plain key from a secret file. `config::key_files` reads the keys that may be wrapped.
 pub fn read_key(path: &Path) -> Result<Zeroizing<[u8; 32]>, KeyFileError> {
     str::from_utf8(&read_secret(path)?)
         .ok()

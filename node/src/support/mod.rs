@@ -2,7 +2,10 @@
 
 pub mod cipher;
 pub mod clock;
+pub mod diagnosis;
 pub mod files;
 pub mod open_files;
+pub mod pending_writes;
 pub mod random;
 pub mod runtime;
+pub(crate) mod shutdown;

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
 mod archive_comparison;
+mod failed_tasks;
 mod key_files;
 mod old_programs;
 mod program;

@@ -16,3 +16,18 @@ async fn handing_over_until_endorsed_returns_on_an_endorsed_node() {
     node.begin_stop();
     node.finish().await;
 }
+
+#[test]
+fn a_log_filter_that_names_a_former_module_selects_it_at_its_current_path() {
+    for (filter, added) in [
+        ("info,assent_node::rlog=debug", "assent_node::consensus::raft_log=debug"),
+        ("assent_node::raft::network=off", "assent_node::consensus::network=off"),
+        ("assent_node::seal=warn", "assent_node::consensus::write_gate=warn"),
+    ] {
+        let current = assent_node::with_current_log_targets(filter);
+        let directives: Vec<_> = current.split(',').collect();
+        assert!(filter.split(',').chain([added]).all(|directive| directives.contains(&directive)), "{current}");
+    }
+    let unaffected = "info,openraft=warn,assent_node::backup=debug";
+    assert_eq!(assent_node::with_current_log_targets(unaffected), unaffected);
+}

@@ -11,8 +11,7 @@ use crate::api::payloads::{reads_all, tenant_of};
 use crate::api::scans::{SLICE_ROWS, Scan};
 use crate::api::{Api, convert, errors};
 use crate::consensus::outcome::ApiError;
-use crate::lifecycle::payload_reads::{self, Disclosure};
-use crate::seal::lineage;
+use crate::lifecycle::payload_reads::Disclosure;
 use crate::store::bases::BaseKey;
 use crate::store::{Store, StoreError};
 
@@ -61,8 +60,7 @@ impl ReadableParts {
 
 /// A disclosed part counts as one payload and one key.
 fn count(scan: &Scan, owner: &TenantId, parts: usize) {
-    payload_reads::count(
-        &scan.api.node,
+    scan.api.node.count_payload_reads(
         owner,
         &scan.caller,
         Disclosure { payloads: parts, keys: parts, waiting_calls: 0 },
@@ -100,7 +98,7 @@ pub(super) async fn page(scan: &Scan, request: &v1::BaseStateRequest) -> Result<
         return Err(ApiError::forbidden("this credential may read only the parts that the list of bases shows it"));
     }
     let read = async {
-        lineage::archive(node).await.map_err(unusable)?.state_page(size, &part, request.offset).await.map_err(unusable)
+        node.lineages.archive().await.map_err(unusable)?.state_page(size, &part, request.offset).await.map_err(unusable)
     };
     let (content, length) = scan.archive(read).await?.ok_or_else(|| {
         ApiError::not_found(format!("the archive lacks this state of base {size}: it has expired or was not written"))

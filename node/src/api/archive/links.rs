@@ -15,7 +15,6 @@ use crate::api::errors;
 use crate::api::payloads::{reads_all, tenant_of};
 use crate::consensus::outcome::ApiError;
 use crate::node::Node;
-use crate::seal::lineage;
 use crate::store::anchor::AnchorTarget;
 use crate::store::seals::SealRow;
 use crate::store::span::opaque_id;
@@ -32,7 +31,7 @@ pub async fn page(node: &Node, request: &v1::LinksRequest, caller: &Caller) -> R
     if !reads_all(caller) {
         return Err(ApiError::forbidden("only a tenant's admins and auditors may read its part of the archive"));
     }
-    let archive = lineage::archive(node).await.map_err(unusable)?;
+    let archive = node.lineages.archive().await.map_err(unusable)?;
     let s3 = archive.storage().await.map_err(unusable)?.s3();
     let s3 = s3.ok_or_else(|| {
         ApiError::conflict(

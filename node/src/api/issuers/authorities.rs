@@ -12,8 +12,8 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, TrustAnchor, UnixTime};
 use webpki::{EndEntityCert, Error, KeyUsage};
 
+use super::errors::{KeysError, TokenError};
 use super::limits::{KEYS_MAX, SKEW_SECONDS};
-use crate::config::tls::date;
 
 /// Trust anchors, each with its expiry in Unix seconds.
 pub struct Authorities(Vec<(TrustAnchor<'static>, u64)>);
@@ -25,30 +25,30 @@ pub fn certificate(value: &Value) -> Option<CertificateDer<'static>> {
 
 impl Authorities {
     /// The `x509-svid` entries of a SPIFFE bundle. Unreadable ones are skipped, as other keys are.
-    pub fn of_keys(keys: &[Value]) -> Result<Authorities, String> {
+    pub fn of_keys(keys: &[Value]) -> Result<Authorities, KeysError> {
         let entries = keys.iter().filter(|key| key.get("use").is_some_and(|purpose| purpose == "x509-svid"));
         Authorities::of(entries.filter_map(|key| certificate(key.pointer("/x5c/0")?)))
     }
 
     /// The certificates of a PEM file.
-    pub fn of_pem(pem: &[u8]) -> Result<Authorities, String> {
+    pub fn of_pem(pem: &[u8]) -> Result<Authorities, KeysError> {
         let read: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
-        Authorities::of(read.map_err(|_| "its bundle is not valid PEM")?.into_iter())
+        Authorities::of(read.map_err(|_| KeysError::NotPem)?.into_iter())
     }
 
-    fn of(certificates: impl Iterator<Item = CertificateDer<'static>>) -> Result<Authorities, String> {
+    fn of(certificates: impl Iterator<Item = CertificateDer<'static>>) -> Result<Authorities, KeysError> {
         let anchor = |der: CertificateDer<'_>| {
             Some((webpki::anchor_from_trusted_cert(&der).ok()?.to_owned(), Validity::of(&der)?.until))
         };
         let anchors: Vec<_> = certificates.filter_map(anchor).collect();
         if anchors.len() > KEYS_MAX {
-            return Err(format!("the bundle has {} X.509 authorities; the limit is {KEYS_MAX}", anchors.len()));
+            return Err(KeysError::TooManyAuthorities(anchors.len()));
         }
         Ok(Authorities(anchors))
     }
 
     /// Checks that a chain, leaf first, leads to an authority that has not expired.
-    pub fn verify(&self, chain: &[CertificateDer<'_>], now: Time) -> Result<(), String> {
+    pub fn verify(&self, chain: &[CertificateDer<'_>], now: Time) -> Result<(), TokenError> {
         // An authority that does not backdate may have a clock that is ahead.
         let now = Duration::from_micros(now.0);
         let starts =
@@ -58,9 +58,9 @@ impl Authorities {
         let current = self.0.iter().filter(|(_, until)| now.as_secs() <= *until);
         let anchors: Vec<_> = current.map(|(anchor, _)| anchor.clone()).collect();
         if anchors.is_empty() {
-            return Err("the trust domain's bundle has no valid X.509 authority".to_owned());
+            return Err(TokenError::NoAuthority);
         }
-        let (leaf, intermediates) = chain.split_first().ok_or("the SVID has no certificate")?;
+        let (leaf, intermediates) = chain.split_first().ok_or(TokenError::NoCertificate)?;
         let algorithms = aws_lc_rs::default_provider().signature_verification_algorithms.all;
         let verified = EndEntityCert::try_from(leaf).and_then(|leaf| {
             leaf.verify_for_usage(algorithms, &anchors, intermediates, now, KeyUsage::client_auth(), None, None)
@@ -68,12 +68,10 @@ impl Authorities {
         });
         verified.map_err(|error| match error {
             // Successive authorities often share a name, so a removed one shows as a wrong signature.
-            Error::UnknownIssuer | Error::InvalidSignatureForPublicKey => {
-                "the SVID is not signed by an authority in its trust domain's bundle; its file must include the intermediate certificates".to_owned()
-            }
-            Error::CertNotValidYet { not_before, .. } => format!("the SVID is not valid before {}", date(not_before.as_secs())),
-            Error::RequiredEkuNotFoundContext(_) => "the SVID's extended key usage lacks clientAuth".to_owned(),
-            other => format!("the SVID's chain is not valid: {other}"),
+            Error::UnknownIssuer | Error::InvalidSignatureForPublicKey => TokenError::UnknownAuthority,
+            Error::CertNotValidYet { not_before, .. } => TokenError::SvidNotYetValid(not_before.as_secs()),
+            Error::RequiredEkuNotFoundContext(_) => TokenError::NoClientAuth,
+            other => TokenError::InvalidChain(other),
         })
     }
 }

@@ -10,6 +10,7 @@ use assent_kernel::terms::person::escaped;
 use assent_ledger::ids::Time;
 use serde_json::Value;
 
+use super::errors::TokenError;
 use super::jwt::Jwt;
 use super::limits::SKEW_SECONDS;
 use super::person;
@@ -56,43 +57,43 @@ pub fn trust_domain<'a>(jwt: &'a Jwt<'_>) -> Option<&'a str> {
 }
 
 /// The token's expiry, if the token is valid now.
-pub fn expiry(jwt: &Jwt<'_>, now: Time) -> Result<Time, String> {
-    let seconds = |claim: &str| {
-        let number = |value: &Value| value.as_f64().ok_or_else(|| format!("the token's {claim} is not a number"));
+pub fn expiry(jwt: &Jwt<'_>, now: Time) -> Result<Time, TokenError> {
+    let seconds = |claim: &'static str| {
+        let number = |value: &Value| value.as_f64().ok_or(TokenError::NotANumber(claim));
         jwt.claims.get(claim).map(number).transpose()
     };
     let time = |seconds: f64| Time((seconds * 1e6) as u64).min(Time::MAX);
-    let expires = time(seconds("exp")?.ok_or("the token has no expiry (exp)")?);
+    let expires = time(seconds("exp")?.ok_or(TokenError::NoExpiry)?);
     if expires <= now {
-        return Err(format!("the token expired at {expires}"));
+        return Err(TokenError::Expired(expires));
     }
     for claim in ["nbf", "iat"] {
         if let Some(start) = seconds(claim)?.filter(|start| time(start - SKEW_SECONDS) > now) {
-            return Err(format!("the token is not valid before {} ({claim}); check the issuer's clock", time(start)));
+            return Err(TokenError::NotYetValid(time(start), claim));
         }
     }
     Ok(expires)
 }
 
 /// Checks audience, subject, required claims and role. An error does not reveal the patterns.
-pub fn accept(jwt: &Jwt<'_>, issuer: &Issuer, requested: Option<Role>) -> Result<Accepted, String> {
+pub fn accept(jwt: &Jwt<'_>, issuer: &Issuer, requested: Option<Role>) -> Result<Accepted, TokenError> {
     if !values(jwt, "aud").contains(&issuer.audience) {
-        return Err(format!("the token's audience does not include {:?}", issuer.audience));
+        return Err(TokenError::Audience(issuer.audience.clone()));
     }
     let subject = text(jwt, &issuer.subject_claim)
         .filter(|subject| !subject.is_empty())
-        .ok_or_else(|| format!("the token has no subject ({})", issuer.subject_claim))?;
+        .ok_or_else(|| TokenError::NoSubject(issuer.subject_claim.clone()))?;
     person::check_email(jwt, issuer)?;
     let lowered = person::is_address(issuer, &issuer.subject_claim).then(|| subject.to_ascii_lowercase());
     let subject = lowered.as_deref().unwrap_or(subject);
     if !issuer.subjects.iter().any(|pattern| matches_pattern(pattern, subject)) {
-        return Err(format!("the token's subject {:?} is not accepted", beginning(subject, CLAIM_BYTES_MAX)));
+        return Err(TokenError::Subject(beginning(subject, CLAIM_BYTES_MAX).into_owned()));
     }
     let has = |claim: &str, pattern: &str| values(jwt, claim).iter().any(|value| matches_pattern(pattern, value));
     let required: BTreeSet<&String> = issuer.required_claims.iter().map(|(claim, _)| claim).collect();
     for claim in required {
         if !issuer.required_claims.iter().any(|(other, pattern)| other == claim && has(claim, pattern)) {
-            return Err(format!("the token's claim {claim} is missing or has another value than is required"));
+            return Err(TokenError::RequiredClaim(claim.clone()));
         }
     }
     let applies = |mapping: &&RoleMapping| {
@@ -101,11 +102,9 @@ pub fn accept(jwt: &Jwt<'_>, issuer: &Issuer, requested: Option<Role>) -> Result
             && (mapping.claim.is_empty() || has(&mapping.claim, &mapping.value))
     };
     let role = issuer.roles.iter().find(applies).map(|mapping| mapping.role).ok_or_else(|| match requested {
-        Some(role) => format!("the token does not get the role {role}{}", mapped_claims(jwt, issuer)),
-        None if find(jwt, "/_claim_names/groups").is_some() => {
-            "the token gets no role: the provider left out the groups because there are too many; map application roles instead".to_owned()
-        }
-        None => format!("the token gets no role{}", mapped_claims(jwt, issuer)),
+        Some(role) => TokenError::Role { role, claims: mapped_claims(jwt, issuer) },
+        None if find(jwt, "/_claim_names/groups").is_some() => TokenError::GroupsOmitted,
+        None => TokenError::NoRole { claims: mapped_claims(jwt, issuer) },
     })?;
     person::check_party(jwt, issuer, role)?;
     // Nothing is cut to fit: the kernel refuses too many values, because a dropped one could evade a deny rule.

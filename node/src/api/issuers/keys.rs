@@ -7,6 +7,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use serde_json::Value;
 
 use super::authorities::Authorities;
+use super::errors::{KeysError, TokenError};
 use super::jwt::Jwt;
 use super::limits::KEYS_MAX;
 
@@ -35,17 +36,17 @@ enum Material {
 
 impl KeySet {
     /// Reads a key set or a SPIFFE bundle. Keys of other types or for other uses are skipped.
-    pub fn of(document: &Value) -> Result<KeySet, String> {
-        let listed = document.get("keys").and_then(Value::as_array).ok_or("the key set has no list `keys`")?;
+    pub fn of(document: &Value) -> Result<KeySet, KeysError> {
+        let listed = document.get("keys").and_then(Value::as_array).ok_or(KeysError::NoKeys)?;
         let keys: Vec<Key> = listed.iter().filter_map(Key::of).collect();
         if keys.len() > KEYS_MAX {
-            return Err(format!("the key set has {} signing keys; the limit is {KEYS_MAX}", keys.len()));
+            return Err(KeysError::TooManyKeys(keys.len()));
         }
         Ok(KeySet { keys, authorities: Authorities::of_keys(listed)? })
     }
 
     /// Reads a bundle in PEM, which has no keys for JWTs.
-    pub fn of_pem(pem: &[u8]) -> Result<KeySet, String> {
+    pub fn of_pem(pem: &[u8]) -> Result<KeySet, KeysError> {
         Ok(KeySet { keys: Vec::new(), authorities: Authorities::of_pem(pem)? })
     }
 
@@ -60,16 +61,16 @@ impl KeySet {
     }
 
     /// Checks a token's signature.
-    pub fn verify(&self, jwt: &Jwt<'_>) -> Result<(), String> {
+    pub fn verify(&self, jwt: &Jwt<'_>) -> Result<(), TokenError> {
         let results: Vec<Option<bool>> = self.candidates(jwt).map(|key| key.verify(jwt)).collect();
         if results.contains(&Some(true)) {
             Ok(())
         } else if results.contains(&Some(false)) {
-            Err("the token's signature is not valid".to_owned())
+            Err(TokenError::Signature)
         } else if let (Some(id), true) = (&jwt.key_id, results.is_empty()) {
-            Err(format!("the issuer has no signing key {}; it may have been rotated out", shown(id)))
+            Err(TokenError::UnknownKey(shown(id)))
         } else {
-            Err(format!("the token's algorithm {} does not fit the issuer's key", jwt.algorithm))
+            Err(TokenError::KeyType(jwt.algorithm))
         }
     }
 }

@@ -2,6 +2,7 @@
 
 mod authorities;
 mod claims;
+mod errors;
 mod jwt;
 mod keys;
 mod limits;
@@ -9,6 +10,7 @@ mod person;
 mod source;
 mod svid;
 
+use std::fmt::Display;
 use std::sync::Arc;
 
 use assent_kernel::command::{Role, VerifiedToken};
@@ -21,6 +23,7 @@ use assent_ledger::ids::{TenantId, Time};
 use crate::config::IssuerSource;
 use crate::consensus::outcome::ApiError;
 pub use claims::roles_of;
+use errors::TokenError;
 use jwt::Jwt;
 use source::KeySource;
 use svid::Svid;
@@ -42,8 +45,8 @@ pub struct Exchange<'a> {
     pub token_hash: Hash,
 }
 
-fn refused(reason: String) -> ApiError {
-    ApiError::from(&Refusal::TokenRefused { reason })
+fn refused(reason: impl Display) -> ApiError {
+    ApiError::from(&Refusal::TokenRefused { reason: reason.to_string() })
 }
 
 impl Issuers {
@@ -52,16 +55,14 @@ impl Issuers {
         Issuers(listed.iter().cloned().map(KeySource::new).collect())
     }
 
-    fn source(&self, tenant: &TenantId, url: &str) -> Result<&Arc<KeySource>, String> {
+    fn source(&self, tenant: &TenantId, url: &str) -> Result<&Arc<KeySource>, TokenError> {
         let listed = self.0.iter().find(|source| source.config().url == url && source.config().serves(tenant.as_str()));
-        listed.ok_or_else(|| {
-            format!("the nodes' configuration does not list the issuer {url} for this tenant; ask the operator to add it as [[issuer]]")
-        })
+        listed.ok_or_else(|| TokenError::NotListed(url.to_owned()))
     }
 
     /// Fails unless the operator lets a tenant trust an issuer.
     pub fn check_listed(&self, tenant: &TenantId, url: &str) -> Result<(), ApiError> {
-        self.source(tenant, url).map(drop).map_err(ApiError::conflict)
+        self.source(tenant, url).map(drop).map_err(|error| ApiError::conflict(error.to_string()))
     }
 
     /// Verifies a token against a tenant's issuers. Of several issuers with the token's URL, the first by name that accepts it applies.
@@ -95,7 +96,7 @@ impl Issuers {
             Some(svid) => keys.authorities.verify(&svid.chain, now).is_ok(),
             None => keys.knows(&jwt),
         };
-        let keys = source.keys(suffice).await.map_err(|cause| ApiError::issuer_unavailable(&cause))?;
+        let keys = source.keys(suffice).await.map_err(|cause| ApiError::issuer_unavailable(&cause.to_string()))?;
         svid.as_ref()
             .map_or_else(|| keys.verify(&jwt), |svid| keys.authorities.verify(&svid.chain, now))
             .map_err(refused)?;

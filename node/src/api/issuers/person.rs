@@ -6,6 +6,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 
 use super::claims::{text, values};
+use super::errors::TokenError;
 use super::jwt::Jwt;
 
 /// The claims with names that an `owner` may be written as.
@@ -27,20 +28,20 @@ pub fn is_unverified(jwt: &Jwt<'_>, issuer: &Issuer, claim: &str) -> bool {
 }
 
 /// Refuses a token whose subject, required claims or recorded claims would rest on an unverified address.
-pub fn check_email(jwt: &Jwt<'_>, issuer: &Issuer) -> Result<(), String> {
+pub fn check_email(jwt: &Jwt<'_>, issuer: &Issuer) -> Result<(), TokenError> {
     let required = issuer.required_claims.iter().map(|(claim, _)| claim);
     let mut used = required.chain(issuer.recorded_claims.iter().map(|(_, claim)| claim)).chain([&issuer.subject_claim]);
     if used.any(|claim| is_unverified(jwt, issuer, claim) && !values(jwt, claim).is_empty()) {
-        return Err("the token's email is not verified (email_verified); verify it at the provider".to_owned());
+        return Err(TokenError::UnverifiedEmail);
     }
     Ok(())
 }
 
 /// Refuses a token that was issued to another application, unless the terms name the accepted ones. A workload's `azp` is the workload itself.
-pub fn check_party(jwt: &Jwt<'_>, issuer: &Issuer, role: Role) -> Result<(), String> {
+pub fn check_party(jwt: &Jwt<'_>, issuer: &Issuer, role: Role) -> Result<(), TokenError> {
     let is_named = issuer.required_claims.iter().any(|(claim, _)| matches!(claim.as_str(), "azp" | "/azp"));
     if role != Role::Agent && !is_named && values(jwt, "azp").iter().any(|party| *party != issuer.audience) {
-        return Err("the token was issued to another client (azp); to accept that client, require the claim".to_owned());
+        return Err(TokenError::OtherClient);
     }
     Ok(())
 }

@@ -1,14 +1,15 @@
 //! Fetching and caching the keys of one issuer.
 
-use std::error::Error;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use reqwest::{Certificate, Url};
+use assent_platform::http::{ClientBuilder, read_body};
+use reqwest::Url;
 use serde_json::Value;
 use tokio::time::{Instant, sleep_until, timeout};
 
+use super::errors::KeysError;
 use super::keys::KeySet;
 use super::limits::{DOCUMENT_BYTES_MAX, FETCH_MAX, FETCH_PAUSE, STALE_WAIT_MAX, WAIT_MAX};
 use crate::config::IssuerSource;
@@ -25,7 +26,7 @@ pub struct KeySource {
 struct Cache {
     keys: Option<(Instant, Arc<KeySet>)>,
     /// Why the last fetch failed, if it did.
-    error: Option<String>,
+    error: Option<Arc<KeysError>>,
 }
 
 impl Cache {
@@ -49,7 +50,7 @@ impl KeySource {
     }
 
     /// The keys to verify a token with. They are fetched if the cached ones are due for a refresh, or do not `suffice`.
-    pub async fn keys(self: &Arc<Self>, suffice: impl Fn(&KeySet) -> bool) -> Result<Arc<KeySet>, String> {
+    pub async fn keys(self: &Arc<Self>, suffice: impl Fn(&KeySet) -> bool) -> Result<Arc<KeySet>, Arc<KeysError>> {
         let (cache, fresh) = (self.cache(), u64::from(self.config.refresh_seconds));
         if let Some(keys) = cache.younger_than(fresh).filter(|keys| suffice(keys)) {
             return Ok(keys);
@@ -66,7 +67,7 @@ impl KeySource {
         let is_done = timeout(wait, refresh).await.is_ok_and(|joined| joined.is_ok());
         match self.cache() {
             Cache { keys: Some((_, keys)), error: None } if is_done => Ok(keys),
-            Cache { error, .. } => fallback.ok_or_else(|| error.unwrap_or_else(|| "no response in time".to_owned())),
+            Cache { error, .. } => fallback.ok_or_else(|| error.unwrap_or_else(|| Arc::new(KeysError::Late))),
         }
     }
 
@@ -84,15 +85,15 @@ impl KeySource {
         match result {
             Ok(keys) => *cache = Cache { keys: Some((Instant::now(), Arc::new(keys))), error: None },
             Err(error) => {
-                if cache.error.as_ref() != Some(&error) {
-                    tracing::warn!(issuer = self.config.url, error, "cannot get the issuer's keys");
+                if cache.error.as_ref().is_none_or(|last| last.to_string() != error.to_string()) {
+                    tracing::warn!(issuer = self.config.url, error = error.to_string(), "cannot get the issuer's keys");
                 }
-                cache.error = Some(error);
+                cache.error = Some(Arc::new(error));
             }
         }
     }
 
-    async fn fetch(&self) -> Result<KeySet, String> {
+    async fn fetch(&self) -> Result<KeySet, KeysError> {
         let document = match (&self.config.keys_file, &self.config.keys_url) {
             (Some(file), _) => {
                 let bytes = read(file, "keys_file").await?;
@@ -111,71 +112,50 @@ impl KeySource {
     }
 
     /// The address of the key set, which must be on the origin that the operator listed.
-    async fn discover(&self) -> Result<Url, String> {
+    async fn discover(&self) -> Result<Url, KeysError> {
         let issuer = self.config.url.as_str();
         let address = url(&format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/')))?;
         let document = self.get(address.clone()).await?;
         if document.get("issuer").and_then(Value::as_str) != Some(issuer) {
-            return Err("its discovery document names another issuer".to_owned());
+            return Err(KeysError::OtherIssuer);
         }
-        let keys =
-            url(document.get("jwks_uri").and_then(Value::as_str).ok_or("its discovery document has no jwks_uri")?)?;
+        let keys = url(document.get("jwks_uri").and_then(Value::as_str).ok_or(KeysError::NoKeysUrl)?)?;
         if keys.origin() != address.origin() {
-            return Err("its jwks_uri is on another origin; the operator must list it as keys_url".to_owned());
+            return Err(KeysError::OtherOrigin);
         }
         Ok(keys)
     }
 
     /// The files are read for each request, because Kubernetes rotates them.
-    async fn get(&self, address: Url) -> Result<Value, String> {
-        let mut client = reqwest::Client::builder().timeout(FETCH_MAX).redirect(reqwest::redirect::Policy::none());
-        if IssuerSource::is_loopback(&address) {
-            client = client.no_proxy();
-        }
+    async fn get(&self, address: Url) -> Result<Value, KeysError> {
+        let mut client = ClientBuilder::new(FETCH_MAX);
         if let Some(ca) = &self.config.ca {
-            client = client.tls_certs_only(Certificate::from_pem_bundle(&read(ca, "ca").await?).map_err(cause)?);
-        } else if address.scheme() == "http" {
-            // The client would not be built on a system without certificates.
-            client = client.tls_certs_only([]);
+            client = client.ca_pem(&read(ca, "ca").await?).map_err(KeysError::Authorities)?;
         }
-        let mut request = client.build().map_err(cause)?.get(address);
+        let mut request = client.build()?.get(address);
         if let Some(file) = &self.config.token_file {
             request = request.bearer_auth(String::from_utf8_lossy(&read(file, "token_file").await?).trim());
         }
-        let mut response = request.send().await.map_err(cause)?;
+        let mut response = request.send().await?;
         if !response.status().is_success() {
-            return Err(format!("it returned {}", response.status()));
+            return Err(KeysError::Status(response.status()));
         }
-        let mut body = Vec::new();
-        while let Some(bytes) = response.chunk().await.map_err(cause)? {
-            body.extend_from_slice(&bytes);
-            if body.len() > DOCUMENT_BYTES_MAX {
-                return Err(format!("its response is longer than {DOCUMENT_BYTES_MAX} bytes"));
-            }
-        }
-        json(&body)
+        json(&read_body(&mut response, DOCUMENT_BYTES_MAX).await?)
     }
 }
 
-fn url(address: &str) -> Result<Url, String> {
-    Url::parse(address).map_err(|error| format!("the address of its keys is not a URL: {error}"))
+fn url(address: &str) -> Result<Url, KeysError> {
+    Url::parse(address).map_err(|error| KeysError::NotUrl(error.to_string()))
 }
 
-fn json(bytes: &[u8]) -> Result<Value, String> {
+fn json(bytes: &[u8]) -> Result<Value, KeysError> {
     let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-    serde_json::from_slice(bytes).map_err(|error| format!("its document is not JSON: {error}"))
+    serde_json::from_slice(bytes).map_err(KeysError::NotJson)
 }
 
 /// Reads the file of a setting. Errors reach callers without a credential, so they name the setting and not the path.
-async fn read(file: &Path, setting: &str) -> Result<Vec<u8>, String> {
+async fn read(file: &Path, setting: &'static str) -> Result<Vec<u8>, KeysError> {
     let file = file.to_owned();
-    let bytes = tokio::task::spawn_blocking(move || std::fs::read(file)).await.map_err(|error| error.to_string())?;
-    bytes.map_err(|error| format!("the node cannot read issuer.{setting}: {error}"))
-}
-
-/// The innermost cause, without the address.
-fn cause(error: reqwest::Error) -> String {
-    let error = error.without_url();
-    let causes = std::iter::successors(Some(&error as &dyn Error), |error| (*error).source());
-    causes.last().map(ToString::to_string).unwrap_or_default()
+    let bytes = tokio::task::spawn_blocking(move || std::fs::read(file)).await?;
+    bytes.map_err(|error| KeysError::Unreadable(setting, error))
 }

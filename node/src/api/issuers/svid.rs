@@ -13,10 +13,10 @@ use x509_cert::ext::pkix::{BasicConstraints, KeyUsage, SubjectAltName};
 use x509_cert::{Certificate, TbsCertificate};
 
 use super::authorities::certificate;
+use super::errors::TokenError;
 use super::jwt::Jwt;
 use super::limits::{CHAIN_MAX, PROOF_SECONDS_MAX};
 use super::{Exchange, claims};
-use crate::config::tls::date;
 
 /// The `typ` of a proof.
 const PROOF_TYPE: &str = "assent-svid+jwt";
@@ -32,23 +32,22 @@ pub struct Svid {
 
 impl Svid {
     /// The SVID of a proof for this exchange; `None` for any other JWT.
-    pub fn proven_by(jwt: &Jwt<'_>, exchange: &Exchange<'_>, now: Time) -> Result<Option<Svid>, String> {
+    pub fn proven_by(jwt: &Jwt<'_>, exchange: &Exchange<'_>, now: Time) -> Result<Option<Svid>, TokenError> {
         if jwt.header.get("typ").is_none_or(|kind| kind != PROOF_TYPE) {
             return Ok(None);
         }
-        let malformed = || format!("the proof's x5c must list 1 to {CHAIN_MAX} certificates in base64");
         let listed = jwt.header.get("x5c").and_then(Value::as_array).filter(|list| list.len() <= CHAIN_MAX);
         let chain: Vec<_> =
-            listed.and_then(|list| list.iter().map(certificate).collect::<Option<_>>()).ok_or_else(malformed)?;
+            listed.and_then(|list| list.iter().map(certificate).collect::<Option<_>>()).ok_or(TokenError::Chain)?;
         let parsed = chain.iter().map(|der| Certificate::from_der(der).map(|read| read.tbs_certificate));
-        let parsed = parsed.collect::<Result<Vec<_>, _>>().map_err(unreadable)?;
-        let (leaf, intermediates) = parsed.split_first().ok_or_else(malformed)?;
+        let parsed = parsed.collect::<Result<Vec<_>, _>>()?;
+        let (leaf, intermediates) = parsed.split_first().ok_or(TokenError::Chain)?;
         check_binding(jwt, exchange, now)?;
         check_signature(jwt, leaf)?;
         check_usage(leaf, intermediates)?;
         let expires = parsed.iter().map(|one| one.validity.not_after.to_unix_duration().as_secs()).min().unwrap_or(0);
         if expires <= now.0 / 1_000_000 {
-            return Err(format!("the SVID expired on {}", date(expires)));
+            return Err(TokenError::SvidExpired(expires));
         }
         Ok(Some(Svid { id: spiffe_id(leaf)?, chain, expires }))
     }
@@ -61,67 +60,60 @@ impl Svid {
     }
 }
 
-fn unreadable(error: x509_cert::der::Error) -> String {
-    format!("the SVID has a malformed certificate: {error}")
-}
-
 /// A captured proof is useless for another ledger, tenant or bearer token.
-fn check_binding(jwt: &Jwt<'_>, exchange: &Exchange<'_>, now: Time) -> Result<(), String> {
+fn check_binding(jwt: &Jwt<'_>, exchange: &Exchange<'_>, now: Time) -> Result<(), TokenError> {
     let token_hash = exchange.token_hash.to_string();
     for (claim, expected) in
         [("aud", exchange.origin), ("tenant", exchange.tenant.as_str()), ("token_hash", token_hash.as_str())]
     {
         if claims::text(jwt, claim) != Some(expected) {
-            return Err(format!("the proof is for another ledger or request: its {claim} must be {expected:?}"));
+            return Err(TokenError::OtherRequest { claim, expected: expected.to_owned() });
         }
     }
     match claims::expiry(jwt, now) {
         Ok(expires) if expires.0.saturating_sub(now.0) <= PROOF_SECONDS_MAX * 1_000_000 => Ok(()),
-        _ => Err(format!(
-            "the proof must expire within the next {PROOF_SECONDS_MAX} seconds; check the workload's clock"
-        )),
+        _ => Err(TokenError::ProofLifetime),
     }
 }
 
-fn check_signature(jwt: &Jwt<'_>, leaf: &TbsCertificate) -> Result<(), String> {
+fn check_signature(jwt: &Jwt<'_>, leaf: &TbsCertificate) -> Result<(), TokenError> {
     let algorithm: &'static dyn VerificationAlgorithm = match jwt.algorithm {
         "ES256" => &signature::ECDSA_P256_SHA256_FIXED,
         "ES384" => &signature::ECDSA_P384_SHA384_FIXED,
         "RS256" => &signature::RSA_PKCS1_2048_8192_SHA256,
-        other => return Err(format!("the proof's algorithm {other} is not accepted; use ES256, ES384 or RS256")),
+        other => return Err(TokenError::ProofAlgorithm(other)),
     };
     let key = UnparsedPublicKey::new(algorithm, leaf.subject_public_key_info.subject_public_key.raw_bytes());
-    key.verify(jwt.signed.as_bytes(), &jwt.signature)
-        .map_err(|_| "the proof is not signed by the SVID's key".to_owned())
+    key.verify(jwt.signed.as_bytes(), &jwt.signature).map_err(|_| TokenError::ProofSignature)
 }
 
 /// The constraints of the X.509-SVID standard. Path validation ignores key usage.
-fn check_usage(leaf: &TbsCertificate, intermediates: &[TbsCertificate]) -> Result<(), String> {
-    if leaf.get::<BasicConstraints>().map_err(unreadable)?.is_some_and(|(_, constraints)| constraints.ca) {
-        return Err("the SVID is a CA certificate; the leaf must come first".to_owned());
+fn check_usage(leaf: &TbsCertificate, intermediates: &[TbsCertificate]) -> Result<(), TokenError> {
+    if leaf.get::<BasicConstraints>()?.is_some_and(|(_, constraints)| constraints.ca) {
+        return Err(TokenError::LeafIsAuthority);
     }
-    let usage = leaf.get::<KeyUsage>().map_err(unreadable)?;
+    let usage = leaf.get::<KeyUsage>()?;
     if !usage.is_some_and(|(_, usage)| usage.digital_signature() && !usage.key_cert_sign() && !usage.crl_sign()) {
-        return Err("the SVID's key usage must have digitalSignature, and neither keyCertSign nor cRLSign".to_owned());
+        return Err(TokenError::LeafKeyUsage);
     }
     for signer in intermediates {
-        if !signer.get::<KeyUsage>().map_err(unreadable)?.is_some_and(|(_, usage)| usage.key_cert_sign()) {
-            return Err("an intermediate certificate of the SVID lacks the key usage keyCertSign".to_owned());
+        if !signer.get::<KeyUsage>()?.is_some_and(|(_, usage)| usage.key_cert_sign()) {
+            return Err(TokenError::IntermediateKeyUsage);
         }
     }
     Ok(())
 }
 
-fn spiffe_id(leaf: &TbsCertificate) -> Result<String, String> {
-    let names = leaf.get::<SubjectAltName>().map_err(unreadable)?.map(|(_, names)| names.0).unwrap_or_default();
+fn spiffe_id(leaf: &TbsCertificate) -> Result<String, TokenError> {
+    let names = leaf.get::<SubjectAltName>()?.map(|(_, names)| names.0).unwrap_or_default();
     let uris = names.iter().filter_map(|name| match name {
         GeneralName::UniformResourceIdentifier(uri) => Some(uri.as_str()),
         _ => None,
     });
     match uris.collect::<Vec<_>>().as_slice() {
         [id] if is_workload_id(id) => Ok((*id).to_owned()),
-        [_] => Err("the SVID's URI is not a SPIFFE ID with a path".to_owned()),
-        all => Err(format!("the SVID must have exactly one URI name, but has {}", all.len())),
+        [_] => Err(TokenError::NoSpiffeId),
+        all => Err(TokenError::UriCount(all.len())),
     }
 }
 

@@ -93,10 +93,21 @@ impl Proposer {
 impl Batcher {
     /// Starts gathering. Ends when every handle is dropped and what was queued is settled.
     pub fn start(raft: RaftHandle, signer: ReceiptSigner, limits: &Limits) -> Self {
+        let (batcher, task) = Self::with_task(raft, signer, limits);
+        tokio::spawn(task);
+        batcher
+    }
+
+    /// The same for a caller that spawns the task.
+    pub(crate) fn with_task(
+        raft: RaftHandle,
+        signer: ReceiptSigner,
+        limits: &Limits,
+    ) -> (Self, impl Future<Output = ()> + use<>) {
         let (sender, receiver) = queue::queue(limits);
         let proposer = Arc::<Proposer>::default();
-        tokio::spawn(gather(raft, signer, proposer.clone(), receiver));
-        Batcher { sender, proposer, room: None, gate: None }
+        let task = gather(raft, signer, proposer.clone(), receiver);
+        (Batcher { sender, proposer, room: None, gate: None }, task)
     }
 
     /// The spans whose entries came this way.
@@ -281,5 +292,12 @@ fn api_error(error: &RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> Api
         // Discarded here while another leader's log was taken over; an earlier copy may yet be committed by that leader.
         RaftError::APIError(ClientWriteError::LogEntryDiscarded(_)) => ProposalError::LeaderChanged.into(),
         other => ProposalError::Consensus(other).into(),
+    }
+}
+
+impl Room {
+    /// Whether a new command may be recorded.
+    pub fn admit(&self) -> Result<(), ApiError> {
+        if self.is_enough() { Ok(()) } else { Err(ApiError::disk_full(self.free_bytes(), self.reserve_bytes)) }
     }
 }

@@ -11,17 +11,7 @@ use super::disk::DiskFile;
 use super::frame::{self, Header, Kind};
 use super::segment;
 use super::state::{LogState, Purged};
-
-/// One entry of the log. The engine looks at the index only.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LogRecord {
-    /// Position in the log; consecutive.
-    pub index: u64,
-    /// Small part, up to 65,535 bytes (the adapter keeps term, node and kind here).
-    pub meta: Vec<u8>,
-    /// Large part, shared and never copied.
-    pub payload: Arc<[u8]>,
-}
+pub use crate::store::replication::record::LogRecord;
 
 impl LogRecord {
     fn cost(&self) -> usize {

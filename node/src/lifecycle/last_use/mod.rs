@@ -18,7 +18,10 @@ use assent_proto::v1::{LastUsesRequest, LastUsesResponse};
 use futures::future::join_all;
 use tokio::time::{sleep, timeout};
 
-use crate::node::Node;
+use crate::config::Config;
+use crate::consensus::leadership::Leadership;
+use crate::consensus::network::PeerNetwork;
+use crate::support::shutdown::Shutdown;
 use crate::support::{files, random};
 pub use limits::LISTING_WAIT_MAX;
 use limits::{INTERVAL, PAGE, ROUND_WAIT_MAX, SLOTS};
@@ -104,36 +107,47 @@ impl LastUses {
     }
 }
 
+/// The handles with which a node learns the others' last uses.
+pub(crate) struct LastUsePoller {
+    pub config: Arc<Config>,
+    pub network: PeerNetwork,
+    pub leadership: Arc<Leadership>,
+    pub last_uses: Arc<LastUses>,
+    pub shutdown: Shutdown,
+}
+
 /// Learns the uses that the reachable nodes know of.
-pub async fn poll(node: &Node, wait: Duration) {
-    let own = &node.last_uses;
-    let polls = node.members().into_iter().filter(|(id, _)| *id != node.id().0).map(|(id, member)| async move {
-        let Ok(mut client) = node.network().connect(id, &member).client() else { return };
-        loop {
-            let (process, revision) = lock(&own.cursors).get(&id).copied().unwrap_or_default();
-            let request = LastUsesRequest { ledger: node.origin().to_string(), process, revision };
-            let Ok(page) = client.last_uses(request).await.map(tonic::Response::into_inner) else { return };
-            lock(&own.table).merge(&page.uses);
-            lock(&own.cursors).insert(id, (page.process, page.revision));
-            if page.uses.len() < PAGE * USE_BYTES {
-                return;
+pub(crate) async fn poll(task: &LastUsePoller, wait: Duration) {
+    let own = &task.last_uses;
+    let polls = task.leadership.members().into_iter().filter(|(id, _)| *id != task.leadership.id().0).map(
+        |(id, member)| async move {
+            let Ok(mut client) = task.network.connect(id, &member).client() else { return };
+            loop {
+                let (process, revision) = lock(&own.cursors).get(&id).copied().unwrap_or_default();
+                let request = LastUsesRequest { ledger: task.config.origin.to_string(), process, revision };
+                let Ok(page) = client.last_uses(request).await.map(tonic::Response::into_inner) else { return };
+                lock(&own.table).merge(&page.uses);
+                lock(&own.cursors).insert(id, (page.process, page.revision));
+                if page.uses.len() < PAGE * USE_BYTES {
+                    return;
+                }
             }
-        }
-    });
+        },
+    );
     let _ = timeout(wait, join_all(polls)).await;
 }
 
 /// Polls and saves periodically, until the node stops.
-pub async fn run(node: Arc<Node>) {
+pub(crate) async fn run(task: LastUsePoller) {
     loop {
         let round = async {
             sleep(INTERVAL).await;
-            node.last_uses.noted.iter().for_each(|slot| slot.store(0, Relaxed));
-            poll(&node, ROUND_WAIT_MAX).await;
+            task.last_uses.noted.iter().for_each(|slot| slot.store(0, Relaxed));
+            poll(&task, ROUND_WAIT_MAX).await;
         };
         tokio::select! {
-            () = round => node.last_uses.save().await,
-            () = node.stopped() => return,
+            () = round => task.last_uses.save().await,
+            () = task.shutdown.requested() => return,
         }
     }
 }

@@ -17,9 +17,15 @@ use prometheus_client::metrics::counter::Counter;
 use tokio::time::{sleep, timeout};
 use tonic::Status;
 
+use crate::config::Config;
+use crate::consensus::leadership::Leadership;
+use crate::consensus::network::PeerNetwork;
 use crate::consensus::outcome::{ApiError, WriteOutcome};
-use crate::node::Node;
-use crate::support::random;
+use crate::consensus::proposer::Proposer;
+use crate::store::Store;
+use crate::store::fence::Fence;
+use crate::support::clock::LedgerClock;
+use crate::support::shutdown::Shutdown;
 use counts::Counts;
 pub use counts::Disclosure;
 use limits::{ATTEMPT_MAX, FLUSH_MAX, FLUSH_PAUSE, IN_FLIGHT_MAX, POLL_INTERVAL};
@@ -27,12 +33,12 @@ use limits::{ATTEMPT_MAX, FLUSH_MAX, FLUSH_PAUSE, IN_FLIGHT_MAX, POLL_INTERVAL};
 /// The first kernel version that can record a count.
 const FIRST_KERNEL_VERSION: u32 = 12;
 
-/// A node's payload reads that are not recorded yet.
-#[derive(Default)]
+/// A node's payload reads that are not recorded yet; clones share them.
+#[derive(Clone, Default)]
 pub struct PayloadReads {
-    counts: Mutex<Counts>,
+    counts: Arc<Mutex<Counts>>,
     /// Counts that no longer change. The lock is held while they are proposed.
-    proposals: tokio::sync::Mutex<Vec<Proposal>>,
+    proposals: Arc<tokio::sync::Mutex<Vec<Proposal>>>,
     /// Reads and counts that were given up.
     pub(crate) dropped: Counter,
 }
@@ -52,35 +58,51 @@ impl PayloadReads {
 }
 
 /// Counts a response that discloses a tenant's payload text to a caller.
-pub fn count(node: &Node, tenant: &TenantId, caller: &Caller, disclosure: Disclosure) {
-    if disclosure == Disclosure::default() || version_in_force(node.store().view().as_ref()) < FIRST_KERNEL_VERSION {
+pub(crate) fn count(
+    reads: &PayloadReads,
+    store: &Store,
+    clock: &LedgerClock,
+    tenant: &TenantId,
+    caller: &Caller,
+    disclosure: Disclosure,
+) {
+    if disclosure == Disclosure::default() || version_in_force(store.view().as_ref()) < FIRST_KERNEL_VERSION {
         return;
     }
-    let (reads, now) = (node.payload_reads(), node.now());
+    let now = clock.now();
     if !reads.counts().add(tenant, caller, disclosure, now) {
         reads.dropped.inc();
     }
 }
 
+/// The handles with which a node has its counts committed.
+pub(crate) struct ReadRecorder {
+    pub config: Arc<Config>,
+    pub store: Arc<Store>,
+    pub network: PeerNetwork,
+    pub leadership: Arc<Leadership>,
+    pub proposer: Proposer,
+    pub fence: Arc<Fence>,
+    pub payload_reads: PayloadReads,
+    pub shutdown: Shutdown,
+}
+
 /// Records counts as they fall due, until the node stops.
-pub async fn run(node: Arc<Node>) {
+pub(crate) async fn run(task: ReadRecorder) {
     let record = async {
         loop {
             sleep(POLL_INTERVAL).await;
-            while round(&node, Some(node.now())).await == Round::Recorded {}
+            while round(&task, Some(task.proposer.now())).await == Round::Recorded {}
         }
     };
-    tokio::select! {
-        () = record => {}
-        () = node.stopped() => {}
-    }
+    task.shutdown.cancels(record).await;
 }
 
 /// Records all counts, due or not, within a few seconds. It returns immediately if there are none.
-pub async fn flush(node: &Node) {
+pub(crate) async fn flush(task: &ReadRecorder) {
     let record = async {
         loop {
-            match round(node, None).await {
+            match round(task, None).await {
                 Round::Idle => return,
                 Round::Recorded => {}
                 Round::Postponed => sleep(FLUSH_PAUSE).await,
@@ -88,7 +110,7 @@ pub async fn flush(node: &Node) {
         }
     };
     if timeout(FLUSH_MAX, record).await.is_err() {
-        let reads = node.payload_reads();
+        let reads = &task.payload_reads;
         let counts = reads.counts().len() + reads.proposals.try_lock().map_or(0, |proposals| proposals.len());
         tracing::warn!(counts, "could not record the counts of payload reads while stopping");
     }
@@ -103,8 +125,8 @@ enum Round {
 }
 
 /// Proposes the counts that are due at `now`, or all without it. It may be cancelled at any point.
-async fn round(node: &Node, now: Option<Time>) -> Round {
-    let reads = node.payload_reads();
+async fn round(task: &ReadRecorder, now: Option<Time>) -> Round {
+    let reads = &task.payload_reads;
     let mut proposals = reads.proposals.lock().await;
     proposals.retain(|proposal| !proposal.is_done);
     let due = reads.counts().take(now, IN_FLIGHT_MAX - proposals.len());
@@ -112,20 +134,18 @@ async fn round(node: &Node, now: Option<Time>) -> Round {
     if proposals.is_empty() {
         return Round::Idle;
     }
-    join_all(proposals.iter_mut().map(|proposal| proposal.attempt(node))).await;
+    join_all(proposals.iter_mut().map(|proposal| proposal.attempt(task))).await;
     proposals.retain(|proposal| !proposal.is_done);
     if proposals.is_empty() { Round::Recorded } else { Round::Postponed }
 }
 
 impl Proposal {
-    async fn attempt(&mut self, node: &Node) {
-        let stamp = node.stamp();
-        let was_in_doubt = self.in_doubt.is_some();
-        let request_id = *self.in_doubt.get_or_insert_with(|| RequestId::new(stamp.time.0 / 1000, random::bytes()));
-        let credential = format!("node/{}", node.id());
-        let caller = Caller { tenant: TenantId::system(), subject: None, attested: true, role: Role::Node, credential };
+    async fn attempt(&mut self, task: &ReadRecorder) {
         let body = CommandBody::Control(Box::new(ControlCommand::RecordPayloadReads(self.count.clone())));
-        let Ok(result) = timeout(ATTEMPT_MAX, send(node, Command { request_id, stamp, caller, body })).await else {
+        let command = task.proposer.command(body);
+        let was_in_doubt = self.in_doubt.is_some();
+        let request_id = *self.in_doubt.get_or_insert(command.request_id);
+        let Ok(result) = timeout(ATTEMPT_MAX, send(task, Command { request_id, ..command })).await else {
             return;
         };
         let Err(status) = result else {
@@ -140,41 +160,41 @@ impl Proposal {
             self.in_doubt = None;
         } else if is(WriteOutcome::Refused) {
             tracing::warn!(count = ?self.count, error = status.message(), "dropping a count of payload reads");
-            node.payload_reads().dropped.inc();
+            task.payload_reads.dropped.inc();
             self.is_done = true;
         }
     }
 }
 
 /// Hands a command to the leader, which may be this node.
-async fn send(node: &Node, command: Command) -> Result<(), Status> {
-    if node.is_leader() {
-        return Ok(commit(node, command).await?);
+async fn send(task: &ReadRecorder, command: Command) -> Result<(), Status> {
+    if task.leadership.is_leader() {
+        return Ok(commit(task, command).await?);
     }
-    let (leader, member) = node.leader().ok_or_else(ApiError::no_leader)?;
-    let mut client = node.network().connect(leader.0, &member).client().map_err(|_| ApiError::no_leader())?;
-    let request = RecordReadsRequest { ledger: node.origin().to_string(), command: command.encode().into() };
+    let (leader, member) = task.leadership.leader().ok_or_else(ApiError::no_leader)?;
+    let mut client = task.network.connect(leader.0, &member).client().map_err(|_| ApiError::no_leader())?;
+    let request = RecordReadsRequest { ledger: task.config.origin.to_string(), command: command.encode().into() };
     client.record_reads(request).await.map(drop)
 }
 
 /// Commits the encoded count of another node. No other command is accepted on this path.
-pub async fn commit_for_peer(node: &Node, command: &[u8]) -> Result<(), ApiError> {
+pub(crate) async fn commit_for_peer(task: &ReadRecorder, command: &[u8]) -> Result<(), ApiError> {
     let command = Command::decode(command).map_err(|e| ApiError::malformed(e.to_string()))?;
     if command.body.payload_reads().is_none() || command.caller.role != Role::Node {
         return Err(ApiError::malformed("the command is not a node's count of payload reads"));
     }
-    commit(node, Command { stamp: node.stamp(), ..command }).await
+    commit(task, Command { stamp: task.proposer.stamp(), ..command }).await
 }
 
-async fn commit(node: &Node, command: Command) -> Result<(), ApiError> {
-    if !node.is_leader() || node.fence().is_up() || !node.is_endorsed() {
+async fn commit(task: &ReadRecorder, command: Command) -> Result<(), ApiError> {
+    if !task.leadership.is_leader() || task.fence.is_up() || !task.leadership.is_endorsed() {
         return Err(ApiError::no_leader());
     }
     // A new leader may not have applied the activation of the kernel version yet.
-    rules::admits(node.store().view().as_ref(), &command.body).map_err(|_| ApiError::no_leader())?;
+    rules::admits(task.store.view().as_ref(), &command.body).map_err(|_| ApiError::no_leader())?;
     // A fence that is raised while the command is queued does not mean that it was not committed.
     let in_doubt = |error: ApiError| if error.code == "FENCED" { ApiError::unknown(error.message) } else { error };
-    match &node.batcher().submit(command).await.map_err(in_doubt)?.answer {
+    match &task.proposer.batcher().submit(command).await.map_err(in_doubt)?.answer {
         CommandAnswer::Refused(refusal) => Err(refusal.into()),
         _ => Ok(()),
     }

@@ -10,10 +10,9 @@ use assent_ledger::archive::{SpanName, SpanObject};
 use assent_ledger::ids::{Seq, TenantId};
 use futures::future::try_join_all;
 
+use super::Retention;
 use super::limits::{HOLDS_PER_CHECK_MAX, IMPORTED_HOLDS_MAX, SPANS_AT_ONCE, STORAGE_TIMEOUT};
 use super::proposal::{RetentionError, next_span, propose, read};
-use crate::node::Node;
-use crate::seal::lineage;
 use crate::store::anchor::{AnchorError, AnchorTarget};
 
 /// A resumable walk over the sealed spans that contain a tenant's entries.
@@ -40,37 +39,37 @@ impl BucketCheck {
     }
 
     /// Checks the next spans that end at or before `end`; returns whether more may follow.
-    pub(crate) async fn advance(&mut self, node: &Arc<Node>, end: u64) -> Result<bool, RetentionError> {
+    pub(crate) async fn advance(&mut self, task: &Arc<Retention>, end: u64) -> Result<bool, RetentionError> {
         // A directory has no legal holds.
-        if node.anchor().location().bucket().is_none() {
+        if task.anchor.location().bucket().is_none() {
             return Ok(false);
         }
         let mut from = self.next;
-        let list = move |node: &Node, tenant: &TenantId| {
+        let list = move |task: &Retention, tenant: &TenantId| {
             let mut spans = Vec::new();
             while spans.len() < SPANS_AT_ONCE
-                && let Some(row) = next_span(node.store(), tenant, from)?.filter(|row| row.size.0 <= end)
+                && let Some(row) = next_span(&task.store, tenant, from)?.filter(|row| row.size.0 <= end)
             {
                 from = row.size.0;
                 spans.push(SpanName { start: row.start, end: row.size });
             }
             Ok(spans)
         };
-        let spans = read(node, &self.tenant, list).await?;
-        let results = tokio::time::timeout(STORAGE_TIMEOUT, self.read_holds(node, &spans)).await;
+        let spans = read(task, &self.tenant, list).await?;
+        let results = tokio::time::timeout(STORAGE_TIMEOUT, self.read_holds(task, &spans)).await;
         let results = results.map_err(|_| RetentionError::Bucket("the storage does not respond".to_owned()))?;
         let results = results.map_err(|error| RetentionError::Bucket(error.to_string()))?;
         spans.iter().zip(results).for_each(|(span, is_held)| self.note(span.start.0..span.end.0, is_held));
         Ok(spans.len() == SPANS_AT_ONCE)
     }
 
-    async fn read_holds(&mut self, node: &Node, spans: &[SpanName]) -> Result<Vec<bool>, AnchorError> {
+    async fn read_holds(&mut self, task: &Retention, spans: &[SpanName]) -> Result<Vec<bool>, AnchorError> {
         let archive = match self.archive.take() {
             Some(archive) => archive,
-            None => lineage::archive(node).await?,
+            None => task.lineages.archive().await?,
         };
         let archive = &*self.archive.insert(archive);
-        let reads: Vec<_> = spans.iter().map(|span| is_held(node, archive, &self.tenant, *span)).collect();
+        let reads: Vec<_> = spans.iter().map(|span| is_held(task, archive, &self.tenant, *span)).collect();
         try_join_all(reads).await
     }
 
@@ -85,9 +84,9 @@ impl BucketCheck {
     }
 
     /// Records the holds that were found as the tenant's.
-    pub(crate) async fn record(&self, node: &Node) -> Result<(), RetentionError> {
+    pub(crate) async fn record(&self, task: &Retention) -> Result<(), RetentionError> {
         for range in &self.held {
-            let known = HoldsRecord::of(node.store().view().as_ref(), &self.tenant).unwrap_or_default();
+            let known = HoldsRecord::of(task.store.view().as_ref(), &self.tenant).unwrap_or_default();
             if known.holds.len() >= IMPORTED_HOLDS_MAX {
                 return Err(RetentionError::TooManyHolds);
             }
@@ -96,16 +95,21 @@ impl BucketCheck {
             tracing::info!(%tenant, name, "recording a legal hold that the bucket has");
             let hold =
                 RetentionCommand::PlaceHold { tenant, name, from, through: Some(last), justification: Vec::new() };
-            propose(node, hold).await?;
+            propose(task, hold).await?;
         }
         Ok(())
     }
 }
 
 /// Whether an object with the tenant's entries or payloads is held. An object that a lifecycle rule has deleted was not.
-async fn is_held(node: &Node, archive: &AnchorTarget, tenant: &TenantId, span: SpanName) -> Result<bool, AnchorError> {
-    let id = node.store().view().opaque_id(tenant);
-    let class = signed_days(node.store().view().as_ref(), tenant, span.start);
+async fn is_held(
+    task: &Retention,
+    archive: &AnchorTarget,
+    tenant: &TenantId,
+    span: SpanName,
+) -> Result<bool, AnchorError> {
+    let id = task.store.view().opaque_id(tenant);
+    let class = signed_days(task.store.view().as_ref(), tenant, span.start);
     for (name, object) in archive.objects_of(span).await? {
         let is_affected = match name {
             SpanObject::Pack(days) => days == class,

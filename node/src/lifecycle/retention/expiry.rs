@@ -9,44 +9,44 @@ use assent_kernel::limits::DAY_MICROS;
 use assent_kernel::state::keys::ExpiredRecord;
 use assent_ledger::ids::{Seq, TenantId};
 
+use super::Retention;
 use super::bucket::BucketCheck;
 use super::limits::SPANS_PER_EXPIRY_MAX;
 use super::proposal::{RetentionError, next_span, propose, read, span_of};
-use crate::node::Node;
 use crate::store::StoreError;
 use crate::store::seals::SealRow;
 
 /// Records everything that is due, unless the tenant had an expiry within a day: each one makes every node rewrite its keys.
-pub(super) async fn record_due(node: &Arc<Node>, tenant: &TenantId) -> Result<(), RetentionError> {
-    let now = node.now().0;
-    let last = ExpiredRecord::of(node.store().view().as_ref(), tenant);
+pub(super) async fn record_due(task: &Arc<Retention>, tenant: &TenantId) -> Result<(), RetentionError> {
+    let now = task.proposer.now().0;
+    let last = ExpiredRecord::of(task.store.view().as_ref(), tenant);
     if last.is_some_and(|last| now.saturating_sub(last.recorded.0) < DAY_MICROS) {
         return Ok(());
     }
-    while let Some(mut due) = read(node, tenant, move |node, tenant| first_due(node, tenant, now)).await? {
+    while let Some(mut due) = read(task, tenant, move |task, tenant| first_due(task, tenant, now)).await? {
         let mut check = BucketCheck::new(tenant.clone(), due.start);
-        while check.advance(node, due.end).await? {
+        while check.advance(task, due.end).await? {
             if check.spans >= SPANS_PER_EXPIRY_MAX {
                 due.end = check.next;
             }
         }
         if !check.held.is_empty() {
             // Follow the hold to its end, or each span would get a hold of its own as it becomes due.
-            while check.is_in_hold() && check.advance(node, u64::MAX).await? {}
-            check.record(node).await?;
+            while check.is_in_hold() && check.advance(task, u64::MAX).await? {}
+            check.record(task).await?;
             continue;
         }
         let through = Seq(due.end - 1);
-        let sealed = span_of(node.store(), through)?.ok_or(StoreError::Malformed("seal"))?.time;
-        propose(node, RetentionCommand::End { tenant: tenant.clone(), from: Seq(due.start), through, sealed }).await?;
+        let sealed = span_of(&task.store, through)?.ok_or(StoreError::Malformed("seal"))?.time;
+        propose(task, RetentionCommand::End { tenant: tenant.clone(), from: Seq(due.start), through, sealed }).await?;
         tracing::info!(%tenant, from = due.start, %through, "retention has ended");
     }
     Ok(())
 }
 
 /// The first range of spans that has one ended class and an entry of the tenant, and is neither expired nor held.
-fn first_due(node: &Node, tenant: &TenantId, now: u64) -> Result<Option<Range<u64>>, StoreError> {
-    let (store, view) = (node.store(), node.store().view());
+fn first_due(task: &Retention, tenant: &TenantId, now: u64) -> Result<Option<Range<u64>>, StoreError> {
+    let (store, view) = (&task.store, task.store.view());
     let mut excluded = expired_ranges(view.as_ref(), tenant);
     excluded.push(view.progress().unwrap_or_default().anchored.0..u64::MAX);
     for hold in holds_on(view.as_ref(), tenant) {

@@ -10,18 +10,17 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::ids::{Seq, TenantId, Time, TreeSize};
 use futures::future::join_all;
 
+use super::Retention;
 use super::limits::PAGE_ROWS;
 use super::proposal::{RetentionError, propose, read, span_of};
-use crate::lifecycle::ticker::node_command;
-use crate::node::Node;
 use crate::store::{Store, StoreError};
 
 /// Closes the tenant's runs that have no entry after `cutoff` and nothing open.
-pub(super) async fn close_all(node: &Arc<Node>, tenant: &TenantId, cutoff: Time) -> Result<(), RetentionError> {
+pub(super) async fn close_all(task: &Arc<Retention>, tenant: &TenantId, cutoff: Time) -> Result<(), RetentionError> {
     let mut cursor = Some(String::new());
-    while let Some(after) = cursor.filter(|_| node.may_write()) {
-        let (commands, next) = read(node, tenant, move |node, tenant| page(node, tenant, &after, cutoff)).await?;
-        let proposals: Vec<_> = commands.into_iter().map(|command| propose(node, command)).collect();
+    while let Some(after) = cursor.filter(|_| task.leadership.may_write()) {
+        let (commands, next) = read(task, tenant, move |task, tenant| page(task, tenant, &after, cutoff)).await?;
+        let proposals: Vec<_> = commands.into_iter().map(|command| propose(task, command)).collect();
         // A refusal concerns one run, which has usually resumed.
         let results = join_all(proposals).await.into_iter();
         results.filter(|result| !matches!(result, Err(RetentionError::Refused(_)))).collect::<Result<(), _>>()?;
@@ -32,12 +31,12 @@ pub(super) async fn close_all(node: &Arc<Node>, tenant: &TenantId, cutoff: Time)
 
 /// The commands for the runs after `after`, and the last run that was read.
 fn page(
-    node: &Node,
+    task: &Retention,
     tenant: &TenantId,
     after: &str,
     cutoff: Time,
 ) -> Result<(Vec<RetentionCommand>, Option<String>), StoreError> {
-    let (store, view) = (node.store(), node.store().view());
+    let (store, view) = (&task.store, task.store.view());
     // The records are read before the index, so that a call that the index lacks changes the digest.
     let runs = store.records(|id| StateKey::Run(tenant.clone(), id), after, PAGE_ROWS)?;
     let mut commands = BTreeMap::new();
@@ -46,7 +45,7 @@ fn page(
         if is_candidate && is_idle(store, tenant, id, cutoff)? {
             let (tenant, run_id, expected) = (tenant.clone(), id.clone(), Some(run_digest(record)));
             let command = RetentionCommand::CloseIdleRun { tenant, run_id, idle_since: cutoff, expected };
-            if decide(view.as_ref(), &node_command(node, command.clone().into())).is_ok() {
+            if decide(view.as_ref(), &task.proposer.command(command.clone().into())).is_ok() {
                 commands.insert(id, command);
             }
         }

@@ -17,21 +17,35 @@ use assent_kernel::state::keys::RetentionPolicyRecord;
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::{TenantId, Time};
 
-use crate::node::Node;
+use crate::consensus::leadership::Leadership;
+use crate::consensus::proposer::Proposer;
+use crate::seal::lineage::Lineages;
+use crate::seal::uploader::ArchiveAccess;
+use crate::store::Store;
+use crate::store::anchor::AnchorTarget;
+use crate::support::shutdown::Shutdown;
 use limits::{IDLE_SEARCH_SECONDS_MAX, PAUSE, PAUSE_PER_TENANT, RETRY};
 
-/// Runs until the node stops. The loops are separate, so that an unreachable bucket delays only expiry.
-pub async fn run(node: Arc<Node>) {
-    tokio::select! {
-        _ = futures::future::join3(expire(&node), close_idle(&node), sweep(&node)) => {}
-        () = node.stopped() => {}
-    }
+/// The handles of the retention work.
+pub(crate) struct Retention {
+    pub store: Arc<Store>,
+    pub leadership: Arc<Leadership>,
+    pub proposer: Proposer,
+    pub anchor: AnchorTarget,
+    pub lineages: Lineages,
+    pub archive: Arc<ArchiveAccess>,
+    pub shutdown: Shutdown,
 }
 
-async fn expire(node: &Arc<Node>) {
+/// Runs until the node stops. The loops are separate, so that an unreachable bucket delays only expiry.
+pub(crate) async fn run(task: Arc<Retention>) {
+    task.shutdown.cancels(futures::future::join3(expire(&task), close_idle(&task), sweep(&task))).await;
+}
+
+async fn expire(task: &Arc<Retention>) {
     let mut failures: BTreeMap<TenantId, (Instant, String)> = BTreeMap::new();
     loop {
-        let mut tenants = policies(node).await;
+        let mut tenants = policies(task).await;
         tenants.retain(|_, policy| policy.destroy_expired);
         failures.retain(|tenant, _| tenants.contains_key(tenant));
         for tenant in tenants.keys() {
@@ -39,7 +53,7 @@ async fn expire(node: &Arc<Node>) {
                 continue;
             }
             let is_known = failures.remove(tenant).is_some();
-            if let Err(error) = expiry::record_due(node, tenant).await {
+            if let Err(error) = expiry::record_due(task, tenant).await {
                 if !is_known {
                     tracing::warn!(%tenant, %error, "expiry is postponed");
                 }
@@ -47,28 +61,28 @@ async fn expire(node: &Arc<Node>) {
             }
         }
         let trouble = failures.values().next().map(|(_, error)| format!("expired payloads are being kept: {error}"));
-        node.archive().set_expiry_trouble(trouble);
+        task.archive.set_expiry_trouble(trouble);
         pause(tenants.len()).await;
     }
 }
 
-async fn close_idle(node: &Arc<Node>) {
+async fn close_idle(task: &Arc<Retention>) {
     let mut searched: BTreeMap<TenantId, (u32, Time)> = BTreeMap::new();
     loop {
-        let tenants = policies(node).await;
+        let tenants = policies(task).await;
         searched.retain(|tenant, (seconds, time)| {
             let interval = u64::from(IDLE_SEARCH_SECONDS_MAX.min(*seconds / 10)) * 1_000_000;
             tenants.get(tenant).is_some_and(|policy| policy.close_idle_seconds == *seconds)
-                && node.now().0.saturating_sub(time.0) < interval
+                && task.proposer.now().0.saturating_sub(time.0) < interval
         });
         for (tenant, policy) in &tenants {
-            let (seconds, now) = (policy.close_idle_seconds, node.now());
+            let (seconds, now) = (policy.close_idle_seconds, task.proposer.now());
             if seconds == 0 || searched.contains_key(tenant) {
                 continue;
             }
             searched.insert(tenant.clone(), (seconds, now));
             let cutoff = Time(now.0.saturating_sub(u64::from(seconds) * 1_000_000));
-            if let Err(error) = idle::close_all(node, tenant, cutoff).await {
+            if let Err(error) = idle::close_all(task, tenant, cutoff).await {
                 tracing::info!(%tenant, %error, "closing idle runs is postponed");
             }
         }
@@ -76,12 +90,12 @@ async fn close_idle(node: &Arc<Node>) {
     }
 }
 
-async fn sweep(node: &Arc<Node>) {
+async fn sweep(task: &Arc<Retention>) {
     loop {
-        let tenants = records(node, StateKey::Offboarded).await;
+        let tenants = records(task, StateKey::Offboarded).await;
         for (tenant, record) in &tenants {
             if matches!(&**record, Record::Offboarded(known) if !known.swept)
-                && let Err(error) = sweep::finish(node, tenant).await
+                && let Err(error) = sweep::finish(task, tenant).await
             {
                 tracing::info!(%tenant, %error, "removing an off-boarded tenant's state is postponed");
             }
@@ -90,28 +104,28 @@ async fn sweep(node: &Arc<Node>) {
     }
 }
 
-async fn policies(node: &Arc<Node>) -> BTreeMap<TenantId, RetentionPolicyRecord> {
+async fn policies(task: &Arc<Retention>) -> BTreeMap<TenantId, RetentionPolicyRecord> {
     let policy = |(tenant, record): (TenantId, Arc<Record>)| match &*record {
         Record::RetentionPolicy(policy) => Some((tenant, policy.clone())),
         _ => None,
     };
-    records(node, StateKey::RetentionPolicy).await.into_iter().filter_map(policy).collect()
+    records(task, StateKey::RetentionPolicy).await.into_iter().filter_map(policy).collect()
 }
 
 /// The tenants that have a record of this kind; none unless this node leads.
-async fn records(node: &Arc<Node>, kind: fn(TenantId) -> StateKey) -> Vec<(TenantId, Arc<Record>)> {
-    if !node.may_write() {
+async fn records(task: &Arc<Retention>, kind: fn(TenantId) -> StateKey) -> Vec<(TenantId, Arc<Record>)> {
+    if !task.leadership.may_write() {
         return Vec::new();
     }
-    let list = move |node: &Node, system: &TenantId| {
+    let list = move |task: &Retention, system: &TenantId| {
         let mut found = Vec::new();
-        node.store().view().scan(&[kind(system.clone()).number()], &mut |key, record| {
+        task.store.view().scan(&[kind(system.clone()).number()], &mut |key, record| {
             found.extend(key.tenant().map(|tenant| (tenant.clone(), record.clone())));
             true
         });
         Ok(found)
     };
-    proposal::read(node, &TenantId::system(), list).await.unwrap_or_default()
+    proposal::read(task, &TenantId::system(), list).await.unwrap_or_default()
 }
 
 async fn pause(tenants: usize) {

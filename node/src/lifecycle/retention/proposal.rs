@@ -7,8 +7,7 @@ use assent_kernel::machine::CommandAnswer;
 use assent_kernel::refusal::Refusal;
 use assent_ledger::ids::{Seq, TenantId, TreeSize};
 
-use crate::lifecycle::ticker::node_command;
-use crate::node::Node;
+use super::Retention;
 use crate::store::seals::SealRow;
 use crate::store::{Store, StoreError};
 
@@ -31,17 +30,17 @@ pub(crate) enum RetentionError {
 
 /// Runs reads of the store outside the runtime's threads.
 pub(super) async fn read<T: Send + 'static>(
-    node: &Arc<Node>,
+    task: &Arc<Retention>,
     tenant: &TenantId,
-    work: impl FnOnce(&Node, &TenantId) -> Result<T, StoreError> + Send + 'static,
+    work: impl FnOnce(&Retention, &TenantId) -> Result<T, StoreError> + Send + 'static,
 ) -> Result<T, RetentionError> {
-    let (node, tenant) = (node.clone(), tenant.clone());
-    Ok(tokio::task::spawn_blocking(move || work(&node, &tenant)).await??)
+    let (task, tenant) = (task.clone(), tenant.clone());
+    Ok(tokio::task::spawn_blocking(move || work(&task, &tenant)).await??)
 }
 
 /// Commits a command and waits until this node has applied it.
-pub(super) async fn propose(node: &Node, command: RetentionCommand) -> Result<(), RetentionError> {
-    let result = node.batcher().submit(node_command(node, command.into())).await;
+pub(super) async fn propose(task: &Retention, command: RetentionCommand) -> Result<(), RetentionError> {
+    let result = task.proposer.submit(command.into()).await;
     match result.map_err(|error| RetentionError::NotCommitted(error.to_string()))?.answer {
         CommandAnswer::Refused(refusal) => Err(RetentionError::Refused(refusal)),
         _ => Ok(()),

@@ -7,23 +7,23 @@ use assent_kernel::evolve::keys_to_sweep;
 use assent_kernel::limits::SWEEP_RECORDS_MAX;
 use assent_ledger::ids::{Seq, TenantId};
 
+use super::Retention;
 use super::limits::PAGE_ROWS;
 use super::proposal::{RetentionError, propose, read};
-use crate::node::Node;
 use crate::store::{Store, StoreError};
 
 /// Proposes one step at a time, so that other tenants' commands are applied in between.
-pub(super) async fn finish(node: &Arc<Node>, tenant: &TenantId) -> Result<(), RetentionError> {
-    let end = Seq(node.store().view().progress().unwrap_or_default().size.0);
+pub(super) async fn finish(task: &Arc<Retention>, tenant: &TenantId) -> Result<(), RetentionError> {
+    let end = Seq(task.store.view().progress().unwrap_or_default().size.0);
     let mut from = Seq(0);
     loop {
-        let find = move |node: &Node, tenant: &TenantId| {
-            let decisions = decisions(node.store(), tenant, from, end)?;
-            Ok((decisions.is_empty() && keys_to_sweep(node.store().view().as_ref(), tenant).is_empty(), decisions))
+        let find = move |task: &Retention, tenant: &TenantId| {
+            let decisions = decisions(&task.store, tenant, from, end)?;
+            Ok((decisions.is_empty() && keys_to_sweep(task.store.view().as_ref(), tenant).is_empty(), decisions))
         };
-        let (last, decisions) = read(node, tenant, find).await?;
+        let (last, decisions) = read(task, tenant, find).await?;
         from = decisions.last().map_or(end, |seq| Seq(seq.0 + 1));
-        propose(node, RetentionCommand::Sweep { tenant: tenant.clone(), decisions, last }).await?;
+        propose(task, RetentionCommand::Sweep { tenant: tenant.clone(), decisions, last }).await?;
         if last {
             return Ok(());
         }

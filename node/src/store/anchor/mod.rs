@@ -24,6 +24,7 @@ use futures::TryStreamExt;
 use tokio::sync::OnceCell;
 
 use crate::config::{Anchor, LockSettings};
+pub use lineages::{archive_of, signed};
 
 /// How long the storage may take for one step before that counts as a failure.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);

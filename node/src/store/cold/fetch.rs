@@ -9,8 +9,7 @@ use bytes::Bytes;
 use tokio::runtime::{Builder, Runtime};
 
 use super::ColdError;
-use crate::seal::lineage;
-use crate::store::anchor::{AnchorError, AnchorTarget};
+use crate::store::anchor::{AnchorError, AnchorTarget, archive_of, signed};
 use crate::store::generation::Generation;
 
 /// Timeout of a request, before the allowance for its size. It is below clients' usual deadline, so that they learn the cause.
@@ -77,7 +76,7 @@ impl Fetcher {
             (SpanName { start: newest.start, end: newest.size }, newest.cosigned.ok_or_else(lacks)?.manifest);
         let configured = self.configured.clone();
         let find = async move {
-            let archive = lineage::archive_of(&configured, &lineage::signed(&configured, &ledger).await?);
+            let archive = archive_of(&configured, &signed(&configured, &ledger).await?);
             Ok(archive.holds(span, &manifest).await?.then_some(archive))
         };
         let archive = self.run(0, find)?.ok_or_else(lacks)?;

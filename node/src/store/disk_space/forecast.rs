@@ -4,12 +4,11 @@
 
 use std::fmt;
 use std::path::Path;
-use std::sync::{Arc, PoisonError};
+use std::sync::PoisonError;
 use std::time::Duration;
 
 use super::Room;
 use super::trend::{BLOCKS, SAMPLE_EVERY, SAMPLES_MAX, Trend, trend};
-use crate::node::Node;
 use crate::support::files;
 
 /// The samples in the data directory: used bytes, one number a line, oldest first.
@@ -87,7 +86,8 @@ impl Room {
         self.total_bytes().saturating_sub(self.free_bytes())
     }
 
-    fn sample(&self) {
+    /// Adds a sample of the usage, and saves all of them. It blocks.
+    pub(crate) fn sample(&self) {
         let mut samples = self.samples.lock().unwrap_or_else(PoisonError::into_inner);
         samples.push(self.used_bytes());
         let excess = samples.len().saturating_sub(SAMPLES_MAX);
@@ -104,14 +104,6 @@ impl Room {
 pub(super) fn load(data_dir: &Path) -> Vec<u64> {
     let text = std::fs::read_to_string(data_dir.join(FILE)).unwrap_or_default();
     text.lines().map(str::parse).collect::<Result<_, _>>().unwrap_or_default()
-}
-
-/// Samples the disk's usage until the node stops.
-pub async fn sample_usage(node: Arc<Node>) {
-    while tokio::time::timeout(SAMPLE_EVERY, node.stopped()).await.is_err() {
-        let room = node.room().clone();
-        let _ = tokio::task::spawn_blocking(move || room.sample()).await;
-    }
 }
 
 #[cfg(test)]

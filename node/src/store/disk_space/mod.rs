@@ -6,26 +6,17 @@
 mod forecast;
 mod trend;
 
-pub use forecast::{Forecast, sample_usage};
+pub use forecast::Forecast;
+pub(crate) use trend::SAMPLE_EVERY;
 
 use std::fs::{self, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use rustix::fs::statvfs;
-use tokio::time::{Instant, sleep};
-use tonic::Status;
 
-use crate::consensus::outcome::ApiError;
-use crate::node::Node;
-
-/// How often the disk is looked at: what can be written in between is far less than any reserve.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
-/// How often a leader without room looks for another one.
-const HAND_OVER_EVERY: Duration = Duration::from_secs(30);
 /// The file that holds room back has this part of the reserve.
 const HELD_PART: u64 = 4;
 const HELD_NAME: &str = "room";
@@ -33,7 +24,7 @@ const HELD_NAME: &str = "room";
 /// Room on a node's disk.
 pub struct Room {
     data_dir: PathBuf,
-    reserve_bytes: u64,
+    pub(crate) reserve_bytes: u64,
     free_bytes: AtomicU64,
     total_bytes: AtomicU64,
     /// Used bytes at regular intervals, oldest first.
@@ -71,12 +62,8 @@ impl Room {
         self.free_bytes() >= self.reserve_bytes / 2
     }
 
-    /// Whether a new command may be recorded.
-    pub fn admit(&self) -> Result<(), ApiError> {
-        if self.is_enough() { Ok(()) } else { Err(ApiError::disk_full(self.free_bytes(), self.reserve_bytes)) }
-    }
-
-    fn look(&self) -> io::Result<()> {
+    /// Measures the free space, and holds back or releases the reserved file. It blocks.
+    pub(crate) fn look(&self) -> io::Result<()> {
         let had_enough = self.is_enough();
         let disk = statvfs(&self.data_dir)?;
         self.total_bytes.store(disk.f_blocks.saturating_mul(disk.f_frsize), Ordering::Relaxed);
@@ -117,44 +104,5 @@ fn hold_back(file: &Path, bytes: u64) {
     let held = opened.and_then(|opened| assent_platform::allocate(&opened, bytes));
     if let Err(error) = held {
         tracing::debug!(%error, "cannot reserve space on this file system");
-    }
-}
-
-impl Node {
-    /// Whether that many entries of a leader are taken now. None are, which is what a heartbeat brings, always are: a node without room goes on
-    /// to follow and to vote, and gets what it lacks later.
-    pub fn takes_entries(&self, entries: usize) -> Result<(), Status> {
-        if entries > 0 && !self.room().is_enough_to_follow() {
-            return Err(Status::resource_exhausted(
-                "this node's disk is full: it rejects entries until space is freed",
-            ));
-        }
-        if entries > 0 && self.store().outdated().is_far_behind() {
-            return Err(Status::resource_exhausted(
-                "this node needs a newer release before it can accept more entries",
-            ));
-        }
-        Ok(())
-    }
-}
-
-/// Watches a node's disk until the node stops. A leader whose disk is full leaves leading to one that may have room.
-pub async fn watch(node: Arc<Node>) {
-    let mut handed_over: Option<Instant> = None;
-    loop {
-        tokio::select! {
-            () = sleep(LOOK_EVERY) => {}
-            () = node.stopped() => return,
-        }
-        // On a disk that hangs this call may hang too, and health must still answer.
-        let room = node.room().clone();
-        if let Ok(Err(error)) = tokio::task::spawn_blocking(move || room.look()).await {
-            tracing::warn!(%error, "cannot determine the free disk space");
-        }
-        let again = handed_over.is_none_or(|at| at.elapsed() >= HAND_OVER_EVERY);
-        if !node.room().is_enough() && node.is_leader() && again {
-            handed_over = Some(Instant::now());
-            node.hand_over().await;
-        }
     }
 }

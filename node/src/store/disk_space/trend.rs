@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 /// Interval between two samples.
-pub const SAMPLE_EVERY: Duration = Duration::from_secs(300);
+pub(crate) const SAMPLE_EVERY: Duration = Duration::from_secs(300);
 const HOUR: usize = 3600 / SAMPLE_EVERY.as_secs() as usize;
 const DAY: usize = 24 * HOUR;
 /// Samples that are kept: enough for blocks that are longer than a daily cycle.

@@ -11,8 +11,8 @@ use assent_kernel::codec::{CodecError, Reader, Writer};
 use openraft::EntryPayload;
 use openraft::impls::leader_id_adv::LeaderId;
 
+use super::record::LogRecord;
 use super::types::{CommandBatch, Entry, LogId, Member, Membership, Vote};
-use crate::consensus::raft_log::LogRecord;
 
 const VERSION: u8 = 1;
 const KIND_BLANK: u8 = 0;

@@ -11,7 +11,6 @@ use super::disk::{self, digest_file, read_header, remove_folder, write_header};
 use super::receiving::Receiving;
 use super::{SnapshotError, SnapshotFolder, io_error};
 use crate::store::replication::wire::{SnapshotFile, SnapshotHeader};
-use crate::support::files;
 
 /// Below `data_dir`.
 const FOLDER: &str = "snapshots";
@@ -142,8 +141,7 @@ impl SnapshotStore {
         if path.exists() {
             fs::rename(&path, &replaced).map_err(io_error(&path))?;
         }
-        fs::rename(made, &path).map_err(io_error(&path))?;
-        files::sync_folder_of(&path).map_err(io_error(&path))?;
+        assent_platform::files::rename(made, &path).map_err(io_error(&path))?;
         remove_folder(&replaced)?;
         self.stale().remove(&path);
         Ok(hold(&mut in_use, path, header, &self.damage))

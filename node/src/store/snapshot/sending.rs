@@ -10,7 +10,6 @@ use tokio::sync::mpsc;
 
 use super::disk::is_table;
 use super::{SnapshotError, SnapshotFolder, io_error};
-use crate::consensus::network::chunk;
 
 impl SnapshotFolder {
     /// Makes a database folder of the snapshot's files: table files never change and are linked, the rest is copied.
@@ -86,4 +85,9 @@ fn send_file(
         }
         offset += read as u64;
     }
+}
+
+/// One piece of a snapshot on its way.
+pub fn chunk(file: u32, offset: u64, data: Vec<u8>) -> SnapshotChunk {
+    SnapshotChunk { header: Default::default(), file, offset, data: data.into() }
 }

@@ -8,6 +8,7 @@ use assent_ledger::entry::EntryView;
 use assent_ledger::hash::{Hash, leaf_hash};
 use assent_ledger::ids::{Seq, TenantId, TreeSize};
 
+use super::Fault;
 use crate::store::Store;
 
 /// Entries that are read from the store at once: bounds what is in memory beside the objects themselves.
@@ -32,7 +33,7 @@ pub(crate) struct Share {
 
 impl Collected {
     /// The entries from `start` to `end` as the store has them.
-    pub(crate) fn read(store: &Store, start: Seq, end: TreeSize) -> Result<Collected, String> {
+    pub(crate) fn read(store: &Store, start: Seq, end: TreeSize) -> Result<Collected, Fault> {
         let (mut collected, mut next) = (Collected::default(), start);
         while next.0 < end.0 {
             next = collected.read_some(store, next, end)?;
@@ -53,32 +54,32 @@ impl Collected {
     }
 
     /// Adds the next entry as it was applied.
-    pub(crate) fn add(&mut self, entry: &AppliedEntry) -> Result<(), String> {
+    pub(crate) fn add(&mut self, entry: &AppliedEntry) -> Result<(), Fault> {
         self.add_leaf(&entry.tenant, &entry.leaf, entry.hash)?;
         entry.payloads.iter().try_for_each(|one| self.add_payload(&entry.tenant, &one.commitment, &one.ciphertext))
     }
 
     /// Adds entries from `from` on, some of those before `end`; gives the position after them.
-    fn read_some(&mut self, store: &Store, from: Seq, end: TreeSize) -> Result<Seq, String> {
+    fn read_some(&mut self, store: &Store, from: Seq, end: TreeSize) -> Result<Seq, Fault> {
         let left = usize::try_from(end.0.saturating_sub(from.0)).unwrap_or(usize::MAX);
-        let entries = store.entries(from, left.min(READ_AT_ONCE)).map_err(|e| e.to_string())?;
+        let entries = store.entries(from, left.min(READ_AT_ONCE))?;
         let mut payloads: (Vec<TenantId>, Vec<Hash>) = Default::default();
         let mut next = from;
         for (seq, leaf) in &entries {
             if *seq != next {
                 break;
             }
-            let view = EntryView::parse(leaf).map_err(|e| format!("entry {seq}: {e}"))?;
-            let tenant = TenantId::new(view.tenant).map_err(|e| e.to_string())?;
+            let view = EntryView::parse(leaf).map_err(|e| Fault::Entry(*seq, e))?;
+            let tenant = TenantId::new(view.tenant)?;
             self.add_leaf(&tenant, leaf, leaf_hash(leaf))?;
             payloads.extend(view.payloads().map(|payload| (tenant.clone(), payload.commitment)));
             next = Seq(seq.0 + 1);
         }
         if next == from {
-            return Err(format!("entry {from} is missing"));
+            return Err(Fault::Missing(from));
         }
         let (tenants, commitments) = payloads;
-        let ciphertexts = store.ciphertexts(&commitments).map_err(|e| e.to_string())?;
+        let ciphertexts = store.ciphertexts(&commitments)?;
         for ((tenant, commitment), ciphertext) in tenants.iter().zip(&commitments).zip(ciphertexts) {
             if let Some(ciphertext) = ciphertext {
                 self.add_payload(tenant, commitment, &ciphertext)?;
@@ -87,15 +88,15 @@ impl Collected {
         Ok(next)
     }
 
-    fn add_leaf(&mut self, tenant: &TenantId, leaf: &[u8], hash: Hash) -> Result<(), String> {
+    fn add_leaf(&mut self, tenant: &TenantId, leaf: &[u8], hash: Hash) -> Result<(), Fault> {
         self.hashes.push(hash);
         self.bytes += leaf.len();
-        append_leaf(&mut self.share(tenant).bundle, leaf).map_err(|e| e.to_string())
+        Ok(append_leaf(&mut self.share(tenant).bundle, leaf)?)
     }
 
-    fn add_payload(&mut self, tenant: &TenantId, commitment: &Hash, ciphertext: &[u8]) -> Result<(), String> {
+    fn add_payload(&mut self, tenant: &TenantId, commitment: &Hash, ciphertext: &[u8]) -> Result<(), Fault> {
         self.bytes += ciphertext.len();
-        append_payload(&mut self.share(tenant).payloads, commitment, ciphertext).map_err(|e| e.to_string())
+        Ok(append_payload(&mut self.share(tenant).payloads, commitment, ciphertext)?)
     }
 
     fn share(&mut self, tenant: &TenantId) -> &mut Share {

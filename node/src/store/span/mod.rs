@@ -7,22 +7,23 @@ use std::collections::BTreeMap;
 
 use assent_kernel::decide::signed_days;
 use assent_ledger::archive::{
-    Layout, MapPathFile, SpanFolder, SpanMap, SpanName, SpanObject, Unpacked, append_leaf_hash,
+    ArchiveError, Layout, MapPathFile, SpanFolder, SpanMap, SpanName, SpanObject, Unpacked, append_leaf_hash,
 };
 use assent_ledger::chain::TenantHead;
 use assent_ledger::checkpoint::Checkpoint;
-use assent_ledger::entry::EntryView;
+use assent_ledger::entry::{EntryError, EntryView};
 use assent_ledger::hash::{Hash, sha256};
-use assent_ledger::ids::{Origin, Seq, TenantId, TreeSize};
+use assent_ledger::ids::{IdError, Origin, Seq, TenantId, TreeSize};
 use assent_ledger::keys::SecretKey;
 use assent_ledger::manifest::{Manifest, ManifestError, ManifestObject};
-use assent_ledger::map::{TenantMap, TenantMapLeaf};
+use assent_ledger::map::{TenantMap, TenantMapError, TenantMapLeaf};
 use assent_ledger::note::{Note, NoteError, NoteSignature};
 use assent_ledger::seal::SpanSealed;
-use assent_ledger::tree::{SpanTree, consistency_path};
+use assent_ledger::tree::{SpanTree, SpanTreeError, TreeError, consistency_path};
 
-use crate::store::Store;
+use crate::store::db::DbError;
 use crate::store::seals::SealRow;
+use crate::store::{Store, StoreError};
 use collected::{Collected, Share};
 
 /// Everything that is written for one span.
@@ -48,6 +49,39 @@ pub struct SpanError {
     message: String,
 }
 
+/// The cause of a [`SpanError`].
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Fault {
+    #[error("its manifest is too long")]
+    ManifestTooLong,
+    #[error("the span does not end in a seal")]
+    NoSeal,
+    #[error("the tenant map has root {built}, but the seal states {sealed}")]
+    MapRoot { built: Hash, sealed: Hash },
+    #[error("tenant {0} has no record")]
+    NoRecord(TenantId),
+    #[error("entry {0} is missing")]
+    Missing(Seq),
+    #[error("entry {0}: {1}")]
+    Entry(Seq, EntryError),
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    #[error(transparent)]
+    Id(#[from] IdError),
+    #[error(transparent)]
+    Archive(#[from] ArchiveError),
+    #[error(transparent)]
+    Map(#[from] TenantMapError),
+    #[error(transparent)]
+    SpanTree(#[from] SpanTreeError),
+    #[error(transparent)]
+    Tree(#[from] TreeError<DbError>),
+    #[error(transparent)]
+    Manifest(#[from] ManifestError),
+    #[error(transparent)]
+    Note(#[from] NoteError),
+}
+
 /// Makes the objects of a sealed span.
 pub fn build(store: &Store, origin: &Origin, log_key: &SecretKey, seal: &SealRow) -> Result<SpanObjects, SpanError> {
     build_of(store, origin, log_key, seal, None)
@@ -70,8 +104,8 @@ pub(crate) fn build_of(
             made => Ok(made),
         }
     };
-    let fail = |message: String| SpanError { start: seal.start, end: seal.size, message };
-    made().map_err(fail)?.ok_or_else(|| fail("its manifest is too long".to_owned()))
+    let fail = |fault: Fault| SpanError { start: seal.start, end: seal.size, message: fault.to_string() };
+    made().map_err(fail)?.ok_or_else(|| fail(Fault::ManifestTooLong))
 }
 
 /// The span in one layout; `None` when its manifest would be longer than a note can be.
@@ -82,18 +116,18 @@ fn lay_out(
     seal: &SealRow,
     layout: Layout,
     collected: Collected,
-) -> Result<Option<SpanObjects>, String> {
+) -> Result<Option<SpanObjects>, Fault> {
     let map = tenant_map(store, seal)?;
     if map.root() != seal.tenant_map_root {
-        return Err(format!("the tenant map has root {}, but the seal states {}", map.root(), seal.tenant_map_root));
+        return Err(Fault::MapRoot { built: map.root(), sealed: seal.tenant_map_root });
     }
     let mut leaves = Vec::new();
     collected.hashes.iter().for_each(|hash| append_leaf_hash(&mut leaves, hash));
-    let span = SpanTree::build(collected.hashes).map_err(|e| e.to_string())?;
+    let span = SpanTree::build(collected.hashes)?;
     let view = store.view();
     let mut shares = Shares::new();
     for (tenant, share) in collected.tenants {
-        shares.insert(opaque_id(store, &tenant)?, (signed_days(view.as_ref(), &tenant, seal.start), share));
+        shares.insert(id_of(store, &tenant)?, (signed_days(view.as_ref(), &tenant, seal.start), share));
     }
     let objects = match layout {
         Layout::PerTenant => per_tenant(leaves, shares, &map)?,
@@ -114,30 +148,29 @@ fn lay_out(
         span_root: span.root(),
         checkpoint: checkpoint.digest(),
         prev_checkpoint: previous(store, origin, seal)?,
-        consistency: consistency_path(store.nodes().as_ref(), TreeSize(seal.start.0), seal.size)
-            .map_err(|e| e.to_string())?,
+        consistency: consistency_path(store.nodes().as_ref(), TreeSize(seal.start.0), seal.size)?,
         reason: seal.reason,
         objects: listed,
     };
     let manifest = match manifest.sign(log_key) {
         Err(ManifestError::Note(NoteError::TooLong { .. })) => return Ok(None),
-        signed => signed.map_err(|e| e.to_string())?,
+        signed => signed?,
     };
     let folder = SpanFolder { span: SpanName { start: seal.start, end: seal.size }, layout };
-    let checkpoint = checkpoint.sign(log_key).map_err(|e| e.to_string())?;
+    let checkpoint = checkpoint.sign(log_key)?;
     Ok(Some(SpanObjects { folder, manifest, checkpoint, objects, listed: count }))
 }
 
 /// The layout that goes with the seal at the end of the span that ends at `size`.
-fn layout(store: &Store, size: TreeSize) -> Result<Layout, String> {
-    let leaf = store.entry(Seq(size.0.saturating_sub(1))).map_err(|e| e.to_string())?;
+fn layout(store: &Store, size: TreeSize) -> Result<Layout, Fault> {
+    let leaf = store.entry(Seq(size.0.saturating_sub(1)))?;
     let body = leaf.as_deref().and_then(|leaf| EntryView::parse(leaf).ok()?.body_value().ok());
     let seal = body.and_then(|body| SpanSealed::from_value(&body).ok());
-    Ok(Layout::of_kernel(seal.ok_or("the span does not end in a seal")?.kernel_version))
+    Ok(Layout::of_kernel(seal.ok_or(Fault::NoSeal)?.kernel_version))
 }
 
 /// Behind a span of version 1 no map has told the tenants' places, so that this one's names every tenant.
-fn names_all(store: &Store, seal: &SealRow) -> Result<bool, String> {
+fn names_all(store: &Store, seal: &SealRow) -> Result<bool, Fault> {
     Ok(seal.start.0 > 0 && layout(store, TreeSize(seal.start.0))? == Layout::PerTenant)
 }
 
@@ -149,12 +182,12 @@ pub fn with_cosignatures(mut checkpoint: Note, lines: &[NoteSignature]) -> Resul
     Ok(checkpoint)
 }
 
-fn previous(store: &Store, origin: &Origin, seal: &SealRow) -> Result<Option<Hash>, String> {
+fn previous(store: &Store, origin: &Origin, seal: &SealRow) -> Result<Option<Hash>, Fault> {
     let size = TreeSize(seal.start.0);
     if size.0 == 0 {
         return Ok(None);
     }
-    let root = store.root_at(size).map_err(|e| e.to_string())?;
+    let root = store.root_at(size)?;
     Ok(Some(Checkpoint { origin: origin.clone(), size, root }.digest()))
 }
 
@@ -163,7 +196,7 @@ type Shares = BTreeMap<Hash, (u32, Share)>;
 type Objects = Vec<(SpanObject, Vec<u8>)>;
 
 /// The first layout's objects.
-fn per_tenant(leaves: Vec<u8>, shares: Shares, map: &TenantMap) -> Result<Objects, String> {
+fn per_tenant(leaves: Vec<u8>, shares: Shares, map: &TenantMap) -> Result<Objects, Fault> {
     let mut objects = vec![(SpanObject::Leaves, leaves)];
     for (id, (_, Share { bundle, payloads })) in shares {
         objects.push((SpanObject::TenantBundle(id), bundle));
@@ -171,7 +204,7 @@ fn per_tenant(leaves: Vec<u8>, shares: Shares, map: &TenantMap) -> Result<Object
     }
     let paths = map.paths();
     for leaf in map.leaves() {
-        let path = paths.path(&leaf.id).map_err(|e| e.to_string())?;
+        let path = paths.path(&leaf.id)?;
         let file = MapPathFile::new(&leaf, path);
         objects.push((SpanObject::TenantMap(leaf.id), file.to_string().into_bytes()));
     }
@@ -180,7 +213,7 @@ fn per_tenant(leaves: Vec<u8>, shares: Shares, map: &TenantMap) -> Result<Object
 }
 
 /// The second layout's objects: what grows with the tenants is one map, and one pack for each retention class.
-fn packed(leaves: Vec<u8>, mut shares: Shares, map: &TenantMap, names_all: bool) -> Result<Objects, String> {
+fn packed(leaves: Vec<u8>, mut shares: Shares, map: &TenantMap, names_all: bool) -> Result<Objects, Fault> {
     for leaf in map.leaves().filter(|_| names_all) {
         shares.entry(leaf.id).or_default();
     }
@@ -188,7 +221,7 @@ fn packed(leaves: Vec<u8>, mut shares: Shares, map: &TenantMap, names_all: bool)
         let head = map.get(&id).map(|leaf| TenantHead { count: leaf.count, last: leaf.last });
         Unpacked { id, head, days, bundle, payloads }
     };
-    let (map, packs) = SpanMap::pack(shares.into_iter().map(unpacked).collect()).map_err(|e| e.to_string())?;
+    let (map, packs) = SpanMap::pack(shares.into_iter().map(unpacked).collect())?;
     let mut objects = vec![(SpanObject::Leaves, leaves), (SpanObject::Map, map.to_string().into_bytes())];
     objects.extend(packs.into_iter().map(|(days, bytes)| (SpanObject::Pack(days), bytes)));
     Ok(objects)
@@ -196,16 +229,20 @@ fn packed(leaves: Vec<u8>, mut shares: Shares, map: &TenantMap, names_all: bool)
 
 /// A tenant's opaque id, from its record.
 pub fn opaque_id(store: &Store, tenant: &TenantId) -> Result<Hash, String> {
-    store.view().opaque_id(tenant).ok_or_else(|| format!("tenant {tenant} has no record"))
+    id_of(store, tenant).map_err(|fault| fault.to_string())
+}
+
+fn id_of(store: &Store, tenant: &TenantId) -> Result<Hash, Fault> {
+    store.view().opaque_id(tenant).ok_or_else(|| Fault::NoRecord(tenant.clone()))
 }
 
 /// Every tenant's chain as it ended just before the seal leaf.
-fn tenant_map(store: &Store, seal: &SealRow) -> Result<TenantMap, String> {
+fn tenant_map(store: &Store, seal: &SealRow) -> Result<TenantMap, Fault> {
     let before = Seq(seal.size.0.saturating_sub(1));
     let mut map = TenantMap::default();
-    for (tenant, head) in store.tenant_heads_before(before).map_err(|e| e.to_string())? {
-        let id = opaque_id(store, &tenant)?;
-        map.insert(TenantMapLeaf { id, count: head.count, last: head.last }).map_err(|e| e.to_string())?;
+    for (tenant, head) in store.tenant_heads_before(before)? {
+        let id = id_of(store, &tenant)?;
+        map.insert(TenantMapLeaf { id, count: head.count, last: head.last })?;
     }
     Ok(map)
 }

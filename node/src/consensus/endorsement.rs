@@ -12,12 +12,11 @@ use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::{NodeId, TreeSize};
 use assent_ledger::keys::Role;
 
-use crate::api::errors::with_message;
-use crate::consensus::outcome::ApiError;
-use crate::node::Node;
+use super::leadership::Leadership;
+use crate::consensus::outcome::{ApiError, with_message};
 
 /// How often a node checks whether it leads without being endorsed.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+pub(crate) const LOOK_EVERY: Duration = Duration::from_millis(500);
 
 /// The nodes whose receipt and cosigner keys hold at a size. The record has only what the root key signed: it was checked when it was applied.
 fn endorsed(events: &[KeyEvent], size: TreeSize) -> BTreeSet<NodeId> {
@@ -48,17 +47,17 @@ fn endorsed(events: &[KeyEvent], size: TreeSize) -> BTreeSet<NodeId> {
     holding(Role::Receipt).intersection(&holding(Role::Cosigner)).copied().collect()
 }
 
-impl Node {
+impl Leadership {
     /// The nodes whose keys are endorsed; `None` before there is a ledger.
     pub fn endorsed_nodes(&self) -> Option<BTreeSet<NodeId>> {
-        let view = self.store().view();
+        let view = self.store.view();
         view.ledger()?;
         let record = view.get(&StateKey::Keyring);
         let events = match record.as_deref() {
             Some(Record::Keyring(record)) => record.events.as_slice(),
             _ => &[],
         };
-        Some(endorsed(events, self.store().progress().borrow().size))
+        Some(endorsed(events, self.store.progress().borrow().size))
     }
 
     /// The nodes that had a key endorsed at any time, including those whose keys are retired.
@@ -67,7 +66,7 @@ impl Node {
             KeyEvent::Endorsed(key) => key.node,
             KeyEvent::Retired(_) => None,
         };
-        match self.store().view().get(&StateKey::Keyring).as_deref() {
+        match self.store.view().get(&StateKey::Keyring).as_deref() {
             Some(Record::Keyring(record)) => record.events.iter().filter_map(node).collect(),
             _ => BTreeSet::new(),
         }
@@ -76,11 +75,11 @@ impl Node {
     /// Whether clients believe what this node signs. Before there is a ledger there is nothing to sign.
     pub fn is_endorsed(&self) -> bool {
         // Asked for each command: a positive answer is cached for `LOOK_EVERY`.
-        let known = self.formation().endorsed.load(Ordering::Acquire);
+        let known = self.endorsed.load(Ordering::Acquire);
         known
             || self.endorsed_nodes().is_none_or(|nodes| {
-                let found = nodes.contains(&self.id());
-                self.formation().endorsed.store(found, Ordering::Release);
+                let found = nodes.contains(&self.id);
+                self.endorsed.store(found, Ordering::Release);
                 found
             })
     }
@@ -98,16 +97,16 @@ impl Node {
 
     /// The warning for health while fewer voters can co-sign than the genesis requires.
     pub fn too_few_signers(&self) -> Option<String> {
-        let (signers, quorum) = (self.signers(), self.store().view().ledger()?.quorum);
-        let voters = Some(self.voters()).filter(|voters| voters.contains_key(&self.id().0))?;
+        let (signers, quorum) = (self.signers(), self.store.view().ledger()?.quorum);
+        let voters = Some(self.voters()).filter(|voters| voters.contains_key(&self.id.0))?;
         if signers < quorum as usize {
             return Some(format!(
                 "nothing is sealed or anchored: a seal needs {quorum} cosignatures, but the endorsed voters can provide {signers}; add or endorse nodes"
             ));
         }
-        let progress = self.store().progress().borrow().clone();
+        let progress = self.store.progress().borrow().clone();
         let sealed = Some(progress.sealed).filter(|sealed| progress.cosigned < *sealed)?;
-        let keyring = self.keyring()?.ok()?;
+        let keyring = self.store.keyring()?.ok()?;
         let cosigners = keyring.keys().filter(|key| key.role == Role::Cosigner && key.valid_at(sealed));
         let signers = cosigners.filter(|key| key.node.is_some_and(|node| voters.contains_key(&node.0))).count();
         (signers < quorum as usize).then(|| {
@@ -126,37 +125,23 @@ impl Node {
         if recovers || matches!(command, CommandBody::EndorseKey(_) | CommandBody::RetireKey(_)) || self.is_endorsed() {
             return Ok(());
         }
-        let why = format!("the keys of the leader, node {}, are not endorsed: assent cluster endorse", self.id());
+        let why = format!("the keys of the leader, node {}, are not endorsed: assent cluster endorse", self.id);
         Err(if self.signers() > 0 { with_message(ApiError::no_leader(), why) } else { ApiError::held(&why) })
     }
 }
 
 /// Hands leadership on whenever this node's keys are not endorsed. It may have to lead for a moment: when it alone has the newest
 /// entries, the others get them from it.
-pub async fn hand_over_while_unendorsed(node: Arc<Node>) {
+pub(crate) async fn hand_over_while_unendorsed(leadership: Arc<Leadership>) {
     loop {
         // The keys may have been retired since.
-        node.formation().endorsed.store(false, Ordering::Release);
-        if !node.is_endorsed() && node.is_leader() && node.signers() > 0 {
-            node.hand_over().await;
+        leadership.endorsed.store(false, Ordering::Release);
+        if !leadership.is_endorsed() && leadership.is_leader() && leadership.signers() > 0 {
+            leadership.hand_over().await;
         }
-        tokio::select! {
-            () = tokio::time::sleep(LOOK_EVERY) => {}
-            () = node.stopped() => return,
+        if !leadership.shutdown.sleep(LOOK_EVERY).await {
+            return;
         }
-    }
-}
-
-/// [`hand_over_while_unendorsed`], but returns once this node's keys are endorsed, and so misses their later retirement.
-pub async fn hand_over_until_endorsed(node: Arc<Node>) {
-    let endorsed = async {
-        while !node.endorsed_nodes().is_some_and(|nodes| nodes.contains(&node.id())) {
-            tokio::time::sleep(LOOK_EVERY).await;
-        }
-    };
-    tokio::select! {
-        () = endorsed => {}
-        () = hand_over_while_unendorsed(node.clone()) => {}
     }
 }
 
