@@ -103,6 +103,23 @@ def rustdoc(tree: Path, destination: Path) -> None:
     output("mv", partial, destination)
 
 
+def reveal_released_paths(file: Path) -> None:
+    """Removes `#[doc(hidden)]` from re-exports and from a crate's `compat` module.
+
+    cargo-semver-checks takes a hidden path for a removed one. These are only kept out of the documentation.
+    """
+    crate = json.loads(file.read_bytes())
+    changed = False
+    for item in crate["index"].values():
+        source = Path((item["span"] or {}).get("filename", ""))
+        if "use" in item["inner"] or source.stem == "compat" or source.parent.name == "compat":
+            shown = [attribute for attribute in item["attrs"] if "doc(hidden)" not in json.dumps(attribute)]
+            changed |= shown != item["attrs"]
+            item["attrs"] = shown
+    if changed:
+        file.write_text(json.dumps(crate))
+
+
 def rust(old: Path, new: Path) -> set[str]:
     # The JSON format depends on the toolchain.
     before = old.with_name(f"{old.name}-rustdoc-{output('rustc', '--version').split()[1].replace('.', '-')}")
@@ -119,6 +136,7 @@ def rust(old: Path, new: Path) -> set[str]:
         if not current.exists():
             changes.add(f"{crate} was removed")
         elif baseline.read_bytes() != current.read_bytes():
+            reveal_released_paths(current)
             files = [f"--baseline-rustdoc={baseline}", f"--current-rustdoc={current}"]
             report = output("cargo-semver-checks", "semver-checks", "--release-type=minor", "--color=never", *files)
             changes |= {f"{crate}: {change}" for change in semver_failures(report)}
