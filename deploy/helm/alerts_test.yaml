@@ -71,6 +71,7 @@ tests:
       - {series: 'assent_held{job="fleet", instance="a"}', values: 1x60}
       - {series: 'assent_fenced{job="fleet", instance="a"}', values: 1x60}
       - {series: 'assent_outdated{job="fleet", instance="a"}', values: 1x60}
+      - {series: 'assent_task_failed{job="fleet", instance="a", task="sealer"}', values: 1x60}
       - {series: 'assent_disk_full{job="fleet", instance="a"}', values: 1x60}
       - {series: 'assent_sealed_size{job="fleet", instance="a"}', values: 9x60}
       - {series: 'assent_cosigned_size{job="fleet", instance="a"}', values: 5x60}
@@ -87,6 +88,7 @@ tests:
           - {labels: '{alertname="AssentHeld"}', value: 1}
           - {labels: '{alertname="AssentFenced"}', value: 1}
           - {labels: '{alertname="AssentOutdated"}', value: 1}
+          - {labels: '{alertname="AssentTaskFailed"}', value: 1}
           - {labels: '{alertname="AssentDiskFull"}', value: 1}
           - {labels: '{alertname="AssentSealLate"}', value: 1}
           - {labels: '{alertname="AssentAnchorLate"}', value: 1}

@@ -76,6 +76,15 @@ groups:
           description: >-
             This node cannot apply entries that a newer release committed. Upgrade it to the release that the other nodes run.
 
+      - alert: AssentTaskFailed
+        expr: assent_task_failed == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: The background task {{ $labels.task }} of {{ $labels.instance }} has failed.
+          description: >-
+            The node still serves requests, but this task's work is not being done. Restart the node, and report the error in its log.
+
       - alert: AssentDiskFilling
         expr: assent_disk_time_left_seconds < 4 * 86400
         for: 15m
