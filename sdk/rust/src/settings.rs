@@ -1,12 +1,14 @@
 //! `client.toml`: where a ledger is and who asks. The command line and the gateway read the same file.
 
 use std::fs;
+use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use assent_ledger::ids::Origin;
 use assent_ledger::keys::PublicKey;
+use assent_platform::files;
 use rustix::process;
 use serde::Deserialize;
 use zeroize::Zeroizing;
@@ -236,7 +238,7 @@ fn wrong_because(path: &Path, error: &dyn core::fmt::Display) -> SettingsError {
     SettingsError::Wrong(format!("{}: {error}", path.display()))
 }
 
-fn unreadable(path: &Path, error: &std::io::Error) -> SettingsError {
+fn unreadable(path: &Path, error: &io::Error) -> SettingsError {
     SettingsError::Wrong(format!("cannot read {}: {error}", path.display()))
 }
 
@@ -254,6 +256,18 @@ pub fn read_secret(path: &Path) -> Result<Zeroizing<Vec<u8>>, SettingsError> {
         return Err(wrong(path, &format!("is readable by others (mode {mode:o}); run: chmod 600 {}", path.display())));
     }
     fs::read(path).map(Zeroizing::new).map_err(|error| unreadable(path, &error))
+}
+
+/// Creates a file that only its owner may read, with a new token or key: 32 random bytes as one line of hexadecimal digits.
+///
+/// # Errors
+/// The file exists or cannot be written, or the system has no random bytes.
+pub fn create_secret(path: &Path) -> io::Result<()> {
+    let (mut bytes, mut line) = (Zeroizing::new([0u8; 32]), Zeroizing::new(Vec::with_capacity(65)));
+    getrandom::fill(bytes.as_mut_slice()).map_err(|error| io::Error::other(error.to_string()))?;
+    bytes.iter().try_for_each(|byte| write!(line, "{byte:02x}"))?;
+    line.push(b'\n');
+    files::create(path, &line, files::PRIVATE)
 }
 
 /// Whether this process belongs to a group.

@@ -8,8 +8,11 @@ use crate::client::{Client, ledger};
 use crate::deadline::Deadline;
 use crate::error::{ClientError, Kind};
 
+/// Records that are requested per page when a whole list is read.
+const PAGE_RECORDS: u32 = 500;
+
 macro_rules! lists {
-    ($($(#[$doc:meta])* $name:ident: $method:ident -> $response:ident;)*) => {
+    ($($(#[$doc:meta])* $name:ident, $all:ident -> $response:ident.$field:ident: $record:ident;)*) => {
         impl Client {
             $(
                 $(#[$doc])*
@@ -22,9 +25,29 @@ macro_rules! lists {
                 ) -> Result<v1::$response, ClientError> {
                     call(&self.endpoints, Kind::Read, deadline, request, |channel, message| async move {
                         let client = StateClient::new(channel);
-                        client.max_decoding_message_size(crate::call::ANSWER_BYTES_MAX).$method(message).await
+                        client.max_decoding_message_size(crate::call::ANSWER_BYTES_MAX).$name(message).await
                     })
                     .await
+                }
+
+                $(#[$doc])*
+                ///
+                /// Every page after `request.after`. `deadline` is called for each page.
+                pub async fn $all(
+                    &self,
+                    mut request: v1::ListRequest,
+                    deadline: impl Fn() -> Deadline,
+                ) -> Result<Vec<v1::$record>, ClientError> {
+                    request.limit = PAGE_RECORDS;
+                    let mut records = Vec::new();
+                    loop {
+                        let page = self.$name(request.clone(), deadline()).await?;
+                        records.extend(page.$field);
+                        if page.next_after.is_empty() {
+                            return Ok(records);
+                        }
+                        request.after = page.next_after;
+                    }
                 }
             )*
         }
@@ -33,27 +56,27 @@ macro_rules! lists {
 
 lists! {
     /// Runs with their modes, counters and taint.
-    runs: runs -> RunsResponse;
+    runs, all_runs -> RunsResponse.runs: RunInfo;
     /// Which bundle decides in which environment.
-    active_bundles: active_bundles -> ActiveBundlesResponse;
+    active_bundles, all_active_bundles -> ActiveBundlesResponse.bundles: ActiveBundleInfo;
     /// Approvals that were asked for.
-    approvals: approvals -> ApprovalsResponse;
+    approvals, all_approvals -> ApprovalsResponse.approvals: ApprovalInfo;
     /// Capabilities that were granted or passed on for a time.
-    leases: leases -> LeasesResponse;
+    leases, all_leases -> LeasesResponse.leases: LeaseInfo;
     /// Decisions that wait to be redeemed, and executions without an outcome.
-    intents: intents -> IntentsResponse;
+    intents, all_intents -> IntentsResponse.intents: IntentInfo;
     /// Principals.
-    principals: principals -> PrincipalsResponse;
+    principals, all_principals -> PrincipalsResponse.principals: PrincipalInfo;
     /// Kill switches that were ever set.
-    kill_switches: kill_switches -> KillSwitchesResponse;
+    kill_switches, all_kill_switches -> KillSwitchesResponse.switches: KillSwitchInfo;
     /// Signals that were reported and still hold.
-    signals: signals -> SignalsResponse;
+    signals, all_signals -> SignalsResponse.signals: SignalInfo;
     /// Tenants and their settings.
-    tenants: tenants -> TenantsResponse;
+    tenants, all_tenants -> TenantsResponse.tenants: TenantInfo;
     /// A tenant's credentials, without tokens or their hashes.
-    credentials: credentials -> CredentialsResponse;
+    credentials, all_credentials -> CredentialsResponse.credentials: CredentialInfo;
     /// A tenant's trusted issuers.
-    issuers: issuers -> IssuersResponse;
+    issuers, all_issuers -> IssuersResponse.issuers: Issuer;
 }
 
 impl Client {
