@@ -1,9 +1,12 @@
-//! Policy bundles as files: reading them the way editors and shells save them, their history and diffs, and generating starter policies.
+//! Policy bundles as files: reading them the way editors and shells save them, their history and diffs, generating starter policies, and
+//! applying files of declared tenants and their policies to a ledger.
 //!
 //! Compiling a bundle is the kernel's job; this crate does not depend on it.
 
+pub mod apply;
 pub mod diff;
 pub mod history;
+pub mod offer;
 mod source;
 pub mod starter;
 pub mod text;

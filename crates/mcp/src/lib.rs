@@ -12,6 +12,7 @@ mod questions;
 mod redactions;
 mod repair;
 mod request;
+pub mod stdio;
 
 pub use content::{
     SALVAGED_BYTES, cancelled, client_info, inner_requests, is_done, is_not_begun, is_task, protocol_error, refusal,

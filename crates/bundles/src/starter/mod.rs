@@ -3,11 +3,17 @@
 mod examples;
 
 use std::collections::BTreeMap;
+use std::path::Path;
+use std::{fs, io};
 
+use assent_ledger::hash::Hash;
 use assent_mcp::{Guess, ToolDeclaration};
+use assent_platform::files;
 use assent_sdk::guard::{is_name, policy_name};
 use assent_sdk::json::quoted;
 pub use examples::{PYTHON_AGENT, agent_tools, preset_cases, preset_policy};
+
+use crate::offer::hashes_of;
 
 /// The JSON Schema of a policy file.
 pub const SCHEMA: &str = include_str!("../../../../docs/schemas/policy.json");
@@ -156,6 +162,26 @@ pub fn observing_policy(name: &str, version: &str, tools: &[Tool], has_limits: b
     // Invalid arguments are denied in observe mode too.
     let tools: Vec<Tool> = tools.iter().map(Tool::without_arguments).collect();
     text(name, &format!("version: {}\n{mode}{limits}", quoted(version)), "", &tools)
+}
+
+/// The [`observing_policy`] of a wrapped server, from its declarations by the server's own tool names.
+pub fn first_policy(name: &str, declared: &BTreeMap<String, ToolDeclaration>, has_limits: bool) -> String {
+    // A source can be offered only once, so each has its own version.
+    let version = (assent_time::now().0 / 1_000).to_string();
+    let declared = declared.iter().map(|(tool, declared)| (policy_name(tool).into_owned(), declared.clone()));
+    observing_policy(name, &version, &tools(&declared.collect()), has_limits)
+}
+
+/// Replaces a generated policy file, writes [`SCHEMA`] into its directory, and returns the policy's first hash.
+///
+/// # Errors
+/// The policy file cannot be written.
+pub fn write(file: &Path, source: &str) -> io::Result<Hash> {
+    files::replace(file, source.as_bytes(), files::ORDINARY)?;
+    // Only editors read it, and another server may be writing it too.
+    let _ = fs::write(file.with_file_name(SCHEMA_FILE), SCHEMA);
+    let [hash, ..] = hashes_of(source.as_bytes());
+    Ok(hash)
 }
 
 fn text(name: &str, settings: &str, rules: &str, tools: &[Tool]) -> String {

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use assent_bundles::apply::mapping_text;
 use assent_sdk::settings::Settings;
 use assent_sdk::{IdentityToken, v1};
 use clap::{Args, Subcommand};
@@ -124,11 +125,6 @@ fn mapping(text: &str) -> Result<v1::RoleMapping, &'static str> {
         None => (text, v1::ClaimCondition::default()),
     };
     Ok(v1::RoleMapping { role: role.to_ascii_lowercase(), claim, value })
-}
-
-/// A role mapping as `--role` takes it.
-pub fn mapping_text(v1::RoleMapping { role, claim, value }: &v1::RoleMapping) -> String {
-    if claim.is_empty() { role.clone() } else { format!("{role}:{claim}={value}") }
 }
 
 pub async fn run(context: &Context, command: Issuer) -> Result<(), CliError> {

@@ -4,16 +4,12 @@ use assent_sdk::signing::SignerList;
 use assent_sdk::{Client, v1};
 
 use crate::connection::context::Context;
-use crate::terminal::lists;
 use crate::terminal::output::warn;
 
 /// Warns of each. The principal is disabled already, so a failed read is not an error.
 pub async fn report(context: &Context, client: &Client, tenant: &str, subject: &str) {
     let request = v1::ListRequest { tenant: tenant.to_owned(), subject: subject.to_owned(), ..Default::default() };
-    let listed = lists::all(request, async |request| {
-        client.credentials(request, context.deadline()).await.map(|page| (page.credentials, page.next_after))
-    });
-    let Ok(credentials) = listed.await else { return };
+    let Ok(credentials) = client.all_credentials(request, || context.deadline()).await else { return };
     if credentials.is_empty() && subject.contains('@') {
         warn(
             "warning: no credential has this subject. To stop a person who signs in, disable the issuer's prefix followed by their `sub`",

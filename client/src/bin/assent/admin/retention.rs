@@ -1,14 +1,15 @@
 //! `assent tenant retention`: a tenant's opt-ins, classes, holds and expired ranges.
 
+use assent_bundles::apply::IdleTime;
 use assent_sdk::v1;
 use clap::Args;
 use serde_json::json;
 
 use crate::connection::context::Context;
 use crate::operators::hold;
+use crate::terminal::confirm;
 use crate::terminal::output::{CliError, counted, fields};
 use crate::terminal::response::recorded;
-use crate::terminal::{clock, confirm};
 
 /// The opt-ins to change; without any, the status is shown.
 #[derive(Debug, Args)]
@@ -23,32 +24,11 @@ pub struct RetentionArgs {
     #[arg(long, conflicts_with = "destroy_expired")]
     keep_expired: bool,
     /// Close named runs after this idle time, at least 10m; never turns it off
-    #[arg(long, value_name = "DURATION", value_parser = idle_seconds)]
-    close_idle_runs: Option<u32>,
+    #[arg(long, value_name = "DURATION")]
+    close_idle_runs: Option<IdleTime>,
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
-}
-
-/// The kernel's bounds of an idle time, in seconds.
-pub const IDLE_SECONDS: std::ops::RangeInclusive<u32> = 600..=3_650 * 86_400;
-
-/// Parses an idle time; `never` is 0.
-pub fn idle_seconds(text: &str) -> Result<u32, String> {
-    if text.eq_ignore_ascii_case("never") {
-        return Ok(0);
-    }
-    let seconds = clock::seconds_u32::<0>(text).ok().filter(|seconds| IDLE_SECONDS.contains(seconds));
-    seconds.ok_or_else(|| "expected a duration from 10m to 3650d, or never".to_owned())
-}
-
-/// An idle time in the form that [`idle_seconds`] parses.
-pub fn idle_text(seconds: u32) -> String {
-    match [(86_400, 'd'), (3_600, 'h'), (60, 'm')].into_iter().find(|(unit, _)| seconds.is_multiple_of(*unit)) {
-        _ if seconds == 0 => "never".to_owned(),
-        Some((unit, name)) => format!("{}{name}", seconds / unit),
-        None => format!("{seconds}s"),
-    }
 }
 
 pub async fn run(context: &Context, args: RetentionArgs) -> Result<(), CliError> {
@@ -69,7 +49,7 @@ pub async fn run(context: &Context, args: RetentionArgs) -> Result<(), CliError>
         )?;
     }
     let text = format!("retention of tenant {tenant} configured");
-    let (request_id, close_idle_seconds) = (context.request_id(), args.close_idle_runs);
+    let (request_id, close_idle_seconds) = (context.request_id(), args.close_idle_runs.map(|idle| idle.0));
     let request = v1::ConfigureRetentionRequest { request_id, tenant, destroy_expired, close_idle_seconds };
     recorded(context, &client.configure_retention(request, context.deadline()).await?, &text)
 }
@@ -78,7 +58,7 @@ fn to_text(status: &v1::RetentionResponse) -> String {
     let mut shown = vec![("tenant", status.tenant.clone())];
     if status.offboarded.is_empty() {
         shown.push(("expired payloads", if status.destroy_expired { "destroyed" } else { "kept" }.to_owned()));
-        shown.push(("close idle runs", idle_text(status.close_idle_seconds)));
+        shown.push(("close idle runs", IdleTime(status.close_idle_seconds).to_string()));
     } else {
         let state = if status.swept { "was removed" } else { "is being removed" };
         shown.push(("off-boarded", format!("{}; its state {state}", status.offboarded)));

@@ -202,7 +202,7 @@ pub async fn run(context: &Context, command: Run) -> Result<(), CliError> {
 async fn lifter(context: &Context, tenant: &str, run: &str, question: &str) -> Result<Client, CliError> {
     let facts = async {
         let client = context.reader(tenant)?;
-        let runs = lists::all_runs(context, &client, v1::ListRequest::default()).await?;
+        let runs = client.all_runs(v1::ListRequest::default(), || context.deadline()).await?;
         let found = runs.into_iter().find(|found| found.run_id == run);
         let found =
             found.ok_or_else(|| CliError::Failed(format!("there is no run {run}; `assent run list` lists them")))?;

@@ -200,7 +200,7 @@ fn explained(answer: &mut v1::RulingResponse, action: Action, is_signed: bool) -
 async fn restriction(context: &Context, approval: &v1::ApprovalInfo) -> Result<Option<String>, CliError> {
     let request =
         v1::ListRequest { subject: approval.subject.clone(), status: "restricted".to_owned(), ..Default::default() };
-    let runs = lists::all_runs(context, &context.reader("")?, request).await?;
+    let runs = context.reader("")?.all_runs(request, || context.deadline()).await?;
     Ok(runs.iter().any(|run| run.run_id == approval.run_id).then(|| {
         let run = operand(&approval.run_id);
         format!("its run is restricted to reading, and approving does not lift that; `assent run set-mode {run} normal` does")

@@ -12,7 +12,6 @@ use crate::connection::context::Context;
 use crate::connection::credentials::LocalRole;
 use crate::getting_started::calls::{CallRecord, CallState, History, Selection, with_results};
 use crate::terminal::clock;
-use crate::terminal::lists;
 use crate::terminal::output::{CliError, NOT_ALLOWED, warn};
 use crate::terminal::response::outcome;
 
@@ -141,9 +140,6 @@ async fn unsettled(history: &History<'_>, args: &SettleArgs) -> Result<Vec<CallR
 
 /// The executions of the credential's tenant that started and have no known outcome, including suspended ones.
 pub async fn started_intents(context: &Context, client: &Client) -> Result<Vec<v1::IntentInfo>, CliError> {
-    lists::all(v1::ListRequest::default(), async |request| {
-        let page = client.intents(request, context.deadline()).await?;
-        Ok((page.intents.into_iter().filter(|intent| !intent.redeemer.is_empty()).collect(), page.next_after))
-    })
-    .await
+    let intents = client.all_intents(v1::ListRequest::default(), || context.deadline()).await?;
+    Ok(intents.into_iter().filter(|intent| !intent.redeemer.is_empty()).collect())
 }

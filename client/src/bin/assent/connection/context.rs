@@ -98,8 +98,7 @@ impl Context {
 
     /// The place of this configuration's sign-in. The local node has none.
     pub fn login_store(&self, settings: &Settings) -> Option<Store> {
-        let named = self.global.config.clone().or_else(|| std::env::var_os("ASSENT_CONFIG").map(PathBuf::from));
-        let config = named.or_else(|| Some(PathBuf::from(IN_FOLDER)).filter(|file| file.exists()));
+        let config = self.named_config().or_else(|| Some(PathBuf::from(IN_FOLDER)).filter(|file| file.exists()));
         (!self.is_local()).then(|| Store::of(config.as_deref(), settings)).flatten()
     }
 
@@ -110,14 +109,16 @@ impl Context {
 
     /// Whether the command line or the environment says where the ledger is.
     pub fn names_a_node(&self) -> bool {
-        let Global { config, endpoints, .. } = &self.global;
-        config.is_some() || !endpoints.is_empty() || std::env::var_os("ASSENT_CONFIG").is_some()
+        self.named_config().is_some() || !self.global.endpoints.is_empty()
+    }
+
+    fn named_config(&self) -> Option<PathBuf> {
+        self.global.config.clone().or_else(|| std::env::var_os("ASSENT_CONFIG").map(PathBuf::from))
     }
 
     /// The configuration file and the token file that the user has named, each with its flag.
     pub fn named_files(&self) -> impl Iterator<Item = (&'static str, PathBuf)> {
-        let config = self.global.config.clone().or_else(|| std::env::var_os("ASSENT_CONFIG").map(PathBuf::from));
-        let files = [("--config", config), ("--token-file", self.global.token_file.clone())];
+        let files = [("--config", self.named_config()), ("--token-file", self.global.token_file.clone())];
         files.into_iter().filter_map(|(flag, path)| Some((flag, path?)))
     }
 
@@ -249,9 +250,7 @@ impl Context {
 
     /// What the configuration file says, and the flags that win over it.
     pub fn settings(&self) -> Result<Settings, CliError> {
-        let global = &self.global;
-        let named = global.config.clone().or_else(|| std::env::var_os("ASSENT_CONFIG").map(PathBuf::from));
-        let mut settings = match (named, self.own_node()) {
+        let mut settings = match (self.named_config(), self.own_node()) {
             (Some(path), _) => Settings::read(&path)?,
             (None, Some(node)) => Settings::read(&node.client_config())?,
             (None, None) if Path::new(IN_FOLDER).exists() => Settings::read(Path::new(IN_FOLDER))?,

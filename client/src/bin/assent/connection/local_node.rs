@@ -1,6 +1,6 @@
 //! The local node: one per user, started on demand, stored in the user's data directory.
 
-use std::fs::{self, File, Permissions};
+use std::fs::{self, File, Permissions, TryLockError};
 use std::io::ErrorKind;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -8,20 +8,15 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use assent_ledger::hash::sha256;
+use assent_mcp::stdio::{ProxyError, State};
 use assent_sdk::settings::{self, Settings};
 use assent_sdk::{Client, ClientError, Deadline, v1};
-use rustix::fs::{FlockOperation, flock};
-use rustix::io::Errno;
 
-use crate::terminal::output::CliError;
+use crate::terminal::output::{CliError, cannot};
 use crate::{connection, files};
 
 /// The tenant of everything on the local node.
 pub const TENANT: &str = "local";
-/// Directory for the state of wrapped MCP servers.
-pub const SERVERS: &str = "mcp";
-/// The same for servers whose calls another ledger decides.
-pub const SERVERS_ELSEWHERE: &str = "mcp/elsewhere";
 /// The principal of the user's agents and MCP clients.
 const AGENT: &str = "agent";
 /// The principal of the user, who approves calls.
@@ -41,21 +36,16 @@ pub struct LocalNode {
     directory: PathBuf,
 }
 
-/// A file lock, held until it is dropped.
-pub struct FileLock(#[expect(dead_code, reason = "the lock lasts as long as the file is open")] File);
-
 impl LocalNode {
     /// The tenant of everything on the node.
     pub const TENANT: &str = TENANT;
 
     /// The node in the user's data directory, which is created if necessary.
     pub fn of_user() -> Result<LocalNode, CliError> {
-        let directory = files::data_folder().ok_or_else(|| {
-            CliError::Usage("there is no home directory; set XDG_DATA_HOME, or select a node with --config".to_owned())
-        })?;
-        let made = fs::create_dir_all(directory.join(SERVERS_ELSEWHERE))
+        let directory = files::data_folder().ok_or(ProxyError::NoHome)?;
+        let made = fs::create_dir_all(&directory)
             .and_then(|()| fs::set_permissions(&directory, Permissions::from_mode(0o700)));
-        made.map_err(|e| CliError::Failed(format!("cannot use the directory {}: {e}", directory.display())))?;
+        made.map_err(cannot("use the directory", &directory))?;
         Ok(LocalNode { directory })
     }
 
@@ -75,23 +65,27 @@ impl LocalNode {
         self.directory.join(name)
     }
 
-    /// Waits for a lock, by the name of its file; the system releases it when its holder exits.
-    pub async fn lock(&self, name: &str) -> Result<FileLock, CliError> {
-        let path = self.path(name);
-        let wrap = |e: std::io::Error| CliError::Failed(format!("cannot lock {}: {e}", path.display()));
-        let file = File::options().create(true).truncate(false).write(true).open(&path).map_err(wrap)?;
+    /// The state of the MCP servers whose calls the node decides.
+    pub fn servers(&self) -> State {
+        State::new(Some(self.directory.clone()), true)
+    }
+
+    /// Waits for the node's lock, which lasts as long as the file is open.
+    async fn lock(&self) -> Result<File, CliError> {
+        let path = self.path("node.lock");
+        let file = File::create(&path).map_err(cannot("lock", &path))?;
         loop {
-            match flock(&file, FlockOperation::NonBlockingLockExclusive) {
-                Ok(()) => return Ok(FileLock(file)),
-                Err(Errno::WOULDBLOCK) => tokio::time::sleep(POLL_INTERVAL).await,
-                Err(error) => return Err(wrap(error.into())),
+            match file.try_lock() {
+                Ok(()) => return Ok(file),
+                Err(TryLockError::WouldBlock) => tokio::time::sleep(POLL_INTERVAL).await,
+                Err(TryLockError::Error(error)) => return Err(cannot("lock", &path)(error)),
             }
         }
     }
 
-    /// Starts the node if it does not run.
-    pub async fn wake(&self) -> Result<FileLock, CliError> {
-        let locked = self.lock("node.lock").await?;
+    /// Starts the node if it does not run, and returns its lock.
+    pub async fn wake(&self) -> Result<File, CliError> {
+        let locked = self.lock().await?;
         if !self.responds().await {
             self.start().await?;
         }
@@ -138,7 +132,7 @@ impl LocalNode {
         }
         let mut node = self.spawn()?;
         let (pid, said) = (self.path("node.pid"), format!("{}\n", node.id()));
-        fs::write(&pid, said).map_err(|e| CliError::Failed(format!("cannot write {}: {e}", pid.display())))?;
+        fs::write(&pid, said).map_err(cannot("write", &pid))?;
         let until = Instant::now() + START_TIMEOUT;
         while !self.responds().await {
             let ended = node.try_wait().ok().flatten();
@@ -166,7 +160,7 @@ impl LocalNode {
 
     fn spawn(&self) -> Result<Child, CliError> {
         let log = self.path("node.log");
-        let wrap = |e: std::io::Error| CliError::Failed(format!("cannot write {}: {e}", log.display()));
+        let wrap = &cannot("write", &log);
         let out = File::create(&log).map_err(wrap)?;
         let err = out.try_clone().map_err(wrap)?;
         let beside = std::env::current_exe()
@@ -203,7 +197,7 @@ impl LocalNode {
             // An existing token may be registered already, and is never replaced.
             let draft = if token.exists() { token.clone() } else { draft };
             if !draft.exists() {
-                files::write_secret(&draft, &files::hex_line(&*files::random()?))?;
+                files::create_secret(&draft)?;
             }
             let line = settings::read_secret(&draft)?;
             let request = v1::RegisterCredentialRequest {
@@ -215,15 +209,14 @@ impl LocalNode {
                 ..Default::default()
             };
             unless_exists(client.register_credential(request, deadline()).await)?;
-            fs::rename(&draft, &token)
-                .map_err(|e| CliError::Failed(format!("cannot write {}: {e}", token.display())))?;
+            assent_platform::files::rename(&draft, &token).map_err(cannot("write", &token))?;
         }
         Ok(())
     }
 }
 
 /// The deadline of calls to the local node.
-pub fn deadline() -> Deadline {
+fn deadline() -> Deadline {
     Deadline::after(START_TIMEOUT)
 }
 

@@ -3,40 +3,38 @@
 pub mod key_files;
 pub mod staged;
 
-use std::fs::OpenOptions;
-use std::io::{ErrorKind, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use assent_bundles::text::decode;
 use assent_ledger::keys::SecretKey;
+use assent_platform::files;
 use assent_sdk::settings;
 use zeroize::Zeroizing;
 
-use crate::terminal::output::CliError;
+use crate::terminal::output::{CliError, cannot};
 
 /// Writes a new file that only its owner may read, and syncs it. An existing file is an error.
 pub fn write_secret(path: &Path, bytes: &[u8]) -> Result<(), CliError> {
-    create(path, bytes, 0o600)
+    created(path, files::create(path, bytes, files::PRIVATE))
 }
 
 /// Writes a new file that everybody may read, and syncs it. An existing file is an error.
 pub fn write_public(path: &Path, bytes: &[u8]) -> Result<(), CliError> {
-    create(path, bytes, 0o644)
+    created(path, files::create(path, bytes, 0o644))
 }
 
-fn create(path: &Path, bytes: &[u8], mode: u32) -> Result<(), CliError> {
-    let open = OpenOptions::new().write(true).create_new(true).mode(mode).open(path);
-    let mut file = match open {
-        Ok(file) => file,
-        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-            return Err(CliError::Failed(format!("{} already exists and is not overwritten", path.display())));
-        }
-        Err(error) => return Err(CliError::Failed(format!("cannot create {}: {error}", path.display()))),
-    };
-    let written = file.write_all(bytes).and_then(|()| file.sync_all());
-    written.map_err(|e| CliError::Failed(format!("cannot write {}: {e}", path.display())))
+/// Like [`write_secret`], with a new token or key.
+pub fn create_secret(path: &Path) -> Result<(), CliError> {
+    created(path, settings::create_secret(path))
+}
+
+fn created(path: &Path, result: io::Result<()>) -> Result<(), CliError> {
+    result.map_err(|error| match error.kind() {
+        ErrorKind::AlreadyExists => CliError::Failed(error.to_string()),
+        _ => cannot("create", path)(error),
+    })
 }
 
 /// Refuses when any of the files exists, before the first of them is written.

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::files;
-use crate::terminal::output::CliError;
+use crate::terminal::output::{CliError, cannot};
 
 /// A directory under a temporary name. It is deleted unless it is published.
 pub struct StagedDirectory {
@@ -19,9 +19,9 @@ impl StagedDirectory {
         name.push(".unfinished");
         let unfinished = out.with_file_name(name);
         if unfinished.exists() {
-            fs::remove_dir_all(&unfinished).map_err(|e| failed(&unfinished, &e))?;
+            fs::remove_dir_all(&unfinished).map_err(cannot("write", &unfinished))?;
         }
-        fs::create_dir_all(&unfinished).map_err(|e| failed(&unfinished, &e))?;
+        fs::create_dir_all(&unfinished).map_err(cannot("write", &unfinished))?;
         Ok(StagedDirectory { out: out.to_owned(), unfinished })
     }
 
@@ -29,12 +29,12 @@ impl StagedDirectory {
     pub fn write(&self, path: &str, bytes: &[u8]) -> Result<(), CliError> {
         let path = self.unfinished.join(path);
         let parent = path.parent().unwrap_or(&self.unfinished);
-        fs::create_dir_all(parent).map_err(|e| failed(parent, &e))?;
+        fs::create_dir_all(parent).map_err(cannot("write", parent))?;
         files::write_secret(&path, bytes)
     }
 
     pub fn publish(self) -> Result<(), CliError> {
-        fs::rename(&self.unfinished, &self.out).map_err(|e| failed(&self.out, &e))
+        assent_platform::files::rename(&self.unfinished, &self.out).map_err(cannot("write", &self.out))
     }
 }
 
@@ -42,8 +42,4 @@ impl Drop for StagedDirectory {
     fn drop(&mut self) {
         let _ = fs::remove_dir_all(&self.unfinished);
     }
-}
-
-fn failed(path: &Path, error: &std::io::Error) -> CliError {
-    CliError::Failed(format!("{}: {error}", path.display()))
 }

@@ -19,7 +19,7 @@ use crate::connection::context::Context;
 use crate::connection::credentials::LocalRole;
 use crate::connection::local_node::LocalNode;
 use crate::files;
-use crate::terminal::output::{CliError, warn};
+use crate::terminal::output::{CliError, cannot, warn};
 
 const PROGRAM: &str = "assent-console";
 
@@ -102,12 +102,8 @@ fn state_directory(context: &Context, has_all_local_roles: bool) -> Result<PathB
     let id =
         sha256(&[b"assent console/1\n", context.token()?.as_bytes(), &[u8::from(has_all_local_roles)]]).to_string();
     let directory = data.join("console").join(id.get(..16).unwrap_or_default());
-    DirBuilder::new().recursive(true).mode(0o700).create(&directory).map_err(|error| failed(&directory, &error))?;
+    DirBuilder::new().recursive(true).mode(0o700).create(&directory).map_err(cannot("write", &directory))?;
     Ok(directory)
-}
-
-fn failed(path: &Path, error: &std::io::Error) -> CliError {
-    CliError::Failed(format!("cannot write {}: {error}", path.display()))
 }
 
 /// Writes the settings after the flags were applied. JSON's strings and arrays of strings are valid TOML.
@@ -128,7 +124,7 @@ fn write_config(settings: &Settings, directory: &Path) -> Result<PathBuf, CliErr
         values.iter().filter(|(_, value)| !value.is_null()).map(|(key, value)| format!("{key} = {value}\n")).collect();
     let file = directory.join("client.toml");
     if fs::read_to_string(&file).ok().as_ref() != Some(&text) {
-        fs::write(&file, text).map_err(|error| failed(&file, &error))?;
+        fs::write(&file, text).map_err(cannot("write", &file))?;
     }
     Ok(file)
 }
@@ -152,8 +148,9 @@ async fn monitor_token(
     }
     // Written before it is registered, so that a crash leaves no credential whose token is lost.
     let line = files::hex_line(&*files::random()?);
-    fs::remove_file(&file)
-        .or_else(|error| if error.kind() == ErrorKind::NotFound { Ok(()) } else { Err(failed(&file, &error)) })?;
+    fs::remove_file(&file).or_else(|error| {
+        if error.kind() == ErrorKind::NotFound { Ok(()) } else { Err(cannot("write", &file)(error)) }
+    })?;
     files::write_secret(&file, &line)?;
     let name = format!("console-{}", hex::encode(files::random()?.get(..4).unwrap_or_default()));
     let request = v1::RegisterCredentialRequest {

@@ -8,4 +8,3 @@ pub mod init;
 pub mod local;
 pub mod login;
 pub mod mcp;
-pub mod mcp_state;

@@ -95,9 +95,7 @@ async fn warn_if_new(context: &Context, environment: &str) -> Result<(), CliErro
 /// Names the tools that a wrapped server has listed and that an enforced policy for it does not declare.
 #[cfg(feature = "policy")]
 pub fn warn_of_undeclared(context: &Context, environment: &str, source: &[u8]) {
-    let Some(known) =
-        context.own_node().and_then(|_| crate::getting_started::mcp_state::known_tools(true, environment).ok())
-    else {
+    let Some(known) = context.own_node().and_then(|node| node.servers().known_tools(environment).ok()) else {
         return;
     };
     let Some(bundle) = assent_kernel::bundle::compile(source).ok().filter(|bundle| !bundle.observes()) else { return };

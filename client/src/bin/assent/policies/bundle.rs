@@ -192,11 +192,3 @@ pub fn read(source: &Path) -> Result<Vec<u8>, CliError> {
     }
     Ok(read.bytes)
 }
-
-/// Like [`read`], and compiles the policy. In a build without the policy compiler, only the node checks it.
-pub fn read_checked(source: &Path) -> Result<Vec<u8>, CliError> {
-    #[cfg(feature = "policy")]
-    return Ok(crate::policies::policy::compiled(source)?.0);
-    #[cfg(not(feature = "policy"))]
-    read(source)
-}

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use assent_sdk::{Client, ClientError, v1};
+use assent_sdk::{Client, ClientError, Deadline, v1};
 use clap::Args;
 use serde_json::{Value, json};
 
@@ -58,16 +58,13 @@ struct Row {
 }
 
 /// Prints the list that the flags select.
-async fn show<A, F>(
+async fn show<A>(
     context: &Context,
     args: ListArgs,
     heading: &[&str],
-    page: impl Fn(Client, v1::ListRequest) -> F,
+    page: impl AsyncFn(&Client, v1::ListRequest, Deadline) -> Result<A, ClientError>,
     rows: impl Fn(A) -> (Vec<Row>, String),
-) -> Result<(), CliError>
-where
-    F: Future<Output = Result<A, ClientError>>,
-{
+) -> Result<(), CliError> {
     let ListArgs { tenant, subject, status } = args;
     let (client, is_implicit) = (context.reader(&tenant)?, tenant.is_empty() && context.picking_node("").is_none());
     let request = v1::ListRequest { tenant, subject, status, ..Default::default() };
@@ -78,20 +75,17 @@ where
 }
 
 /// Fetches and prints every page. Returns whether the table for people is empty.
-async fn print<A, F>(
+async fn print<A>(
     context: &Context,
     (client, mut request): (Client, v1::ListRequest),
     heading: &[&str],
-    page: impl Fn(Client, v1::ListRequest) -> F,
+    page: impl AsyncFn(&Client, v1::ListRequest, Deadline) -> Result<A, ClientError>,
     rows: impl Fn(A) -> (Vec<Row>, String),
-) -> Result<bool, CliError>
-where
-    F: Future<Output = Result<A, ClientError>>,
-{
+) -> Result<bool, CliError> {
     request.limit = PAGE;
     let mut cells = Vec::new();
     loop {
-        let (more, next) = rows(page(client.clone(), request.clone()).await?);
+        let (more, next) = rows(page(&client, request.clone(), context.deadline()).await?);
         for row in more {
             if context.out().is_json() {
                 context.out().line(&row.value.to_string())?;
@@ -111,51 +105,19 @@ where
     }
 }
 
-/// Every record of a list, from the page after `request.after` on. `page` fetches one page's records and its `next_after`.
-pub async fn all<T>(
-    mut request: v1::ListRequest,
-    page: impl AsyncFn(v1::ListRequest) -> Result<(Vec<T>, String), ClientError>,
-) -> Result<Vec<T>, CliError> {
-    request.limit = PAGE;
-    let mut records = Vec::new();
-    loop {
-        let (more, next) = page(request.clone()).await?;
-        records.extend(more);
-        if next.is_empty() {
-            return Ok(records);
-        }
-        request.after = next;
-    }
-}
-
-/// The runs that match a request.
-pub async fn all_runs(
-    context: &Context,
-    client: &Client,
-    request: v1::ListRequest,
-) -> Result<Vec<v1::RunInfo>, CliError> {
-    all(request, async |request| {
-        client.runs(request, context.deadline()).await.map(|page| (page.runs, page.next_after))
-    })
-    .await
-}
-
 /// The active bundles of a tenant.
 pub async fn all_bundles(
     context: &Context,
     client: &Client,
     tenant: &str,
 ) -> Result<Vec<v1::ActiveBundleInfo>, CliError> {
-    let page = async |request| client.active_bundles(request, context.deadline()).await;
     let request = v1::ListRequest { tenant: tenant.to_owned(), ..Default::default() };
-    all(request, async |request| page(request).await.map(|page| (page.bundles, page.next_after))).await
+    Ok(client.all_active_bundles(request, || context.deadline()).await?)
 }
 
 /// Runs.
 pub async fn runs(context: &Context, args: ListArgs) -> Result<(), CliError> {
     let args = args.among(&["normal", "restricted", "quarantined", "closed"])?;
-    let deadline = context.deadline();
-    let page = |client: Client, request| async move { client.runs(request, deadline).await };
     let row = |run: v1::RunInfo| {
         let counters = run.counters.iter().map(|c| format!("{}={}", c.name, c.value)).collect::<Vec<_>>().join(" ");
         let taint = run.taint.iter().map(|t| format!("{}:{}", t.source, t.origin)).collect::<Vec<_>>().join(" ");
@@ -170,7 +132,7 @@ pub async fn runs(context: &Context, args: ListArgs) -> Result<(), CliError> {
     };
     let heading = ["RUN", "SUBJECT", "MODE", "OPEN", "COUNTERS", "TAINT"];
     let rows = |page: v1::RunsResponse| (page.runs.into_iter().map(row).collect(), page.next_after);
-    show(context, args, &heading, page, rows).await
+    show(context, args, &heading, Client::runs, rows).await
 }
 
 /// Approvals.
@@ -181,8 +143,6 @@ pub async fn approvals(context: &Context, args: ListArgs) -> Result<(), CliError
     if only_unstarted {
         "used".clone_into(&mut args.status);
     }
-    let deadline = context.deadline();
-    let page = |client: Client, request| async move { client.approvals(request, deadline).await };
     let row = |approval: v1::ApprovalInfo| {
         let (value, status) = (approval_json(&approval), status_text(&approval));
         let signed = if approval.signatures_required { " signed" } else { "" };
@@ -210,7 +170,7 @@ pub async fn approvals(context: &Context, args: ListArgs) -> Result<(), CliError
         let wanted = page.approvals.into_iter().filter(|approval| !only_unstarted || !approval.start_by.is_empty());
         (wanted.map(row).collect(), page.next_after)
     };
-    show(context, args, &heading, page, rows).await
+    show(context, args, &heading, Client::approvals, rows).await
 }
 
 /// An approval's status for people.
@@ -332,8 +292,6 @@ pub fn approval_text(found: &v1::ApprovalInfo) -> String {
 /// Leases.
 pub async fn leases(context: &Context, args: ListArgs) -> Result<(), CliError> {
     let (args, wanted) = args.by_flag(["active", "revoked"])?;
-    let deadline = context.deadline();
-    let page = |client: Client, request| async move { client.leases(request, deadline).await };
     let row = |lease: v1::LeaseInfo| {
         let value = json!({
             "lease_id": lease.lease_id, "holder": lease.holder, "run_id": lease.run_id, "environment": lease.environment,
@@ -346,19 +304,15 @@ pub async fn leases(context: &Context, args: ListArgs) -> Result<(), CliError> {
     };
     let heading = ["LEASE", "HOLDER", "CAPABILITY", "CALLS LEFT", "EXPIRES"];
     let rows = |page: v1::LeasesResponse| {
-        (
-            page.leases.into_iter().filter(|one| wanted.is_none_or(|flag| one.revoked == flag)).map(row).collect(),
-            page.next_after,
-        )
+        let selected = page.leases.into_iter().filter(|one| wanted.is_none_or(|flag| one.revoked == flag));
+        (selected.map(row).collect(), page.next_after)
     };
-    show(context, args, &heading, page, rows).await
+    show(context, args, &heading, Client::leases, rows).await
 }
 
 /// Outstanding decisions.
 pub async fn intents(context: &Context, args: ListArgs) -> Result<(), CliError> {
     let args = args.among(&["waiting", "redeemed", "suspended", "void"])?;
-    let deadline = context.deadline();
-    let page = |client: Client, request| async move { client.intents(request, deadline).await };
     let row = |one: v1::IntentInfo| {
         let value = json!({
             "seq": one.seq.to_string(), "decision_id": one.decision_id, "run_id": one.run_id, "subject": one.subject,
@@ -370,31 +324,26 @@ pub async fn intents(context: &Context, args: ListArgs) -> Result<(), CliError> 
     };
     let heading = ["SEQ", "DECISION", "STATUS", "TOOL", "SUBJECT", "REDEEMED BY"];
     let rows = |page: v1::IntentsResponse| (page.intents.into_iter().map(row).collect(), page.next_after);
-    show(context, args, &heading, page, rows).await
+    show(context, args, &heading, Client::intents, rows).await
 }
 
 /// Principals.
 pub async fn principals(context: &Context, args: ListArgs) -> Result<(), CliError> {
     let (args, wanted) = args.by_flag(["enabled", "disabled"])?;
-    let deadline = context.deadline();
-    let page = |client: Client, request| async move { client.principals(request, deadline).await };
     let row = |one: v1::PrincipalInfo| {
         let value = json!({"subject": one.subject, "owner": one.owner, "disabled": one.disabled});
         let state = if one.disabled { "disabled" } else { "enabled" };
         Row { cells: vec![one.subject, state.to_owned(), one.owner], value }
     };
     let rows = |page: v1::PrincipalsResponse| {
-        (
-            page.principals.into_iter().filter(|one| wanted.is_none_or(|flag| one.disabled == flag)).map(row).collect(),
-            page.next_after,
-        )
+        let selected = page.principals.into_iter().filter(|one| wanted.is_none_or(|flag| one.disabled == flag));
+        (selected.map(row).collect(), page.next_after)
     };
-    show(context, args, &["PRINCIPAL", "STATE", "OWNER"], page, rows).await
+    show(context, args, &["PRINCIPAL", "STATE", "OWNER"], Client::principals, rows).await
 }
 
 /// Tenants.
 pub async fn tenants(context: &Context, status: String) -> Result<(), CliError> {
-    let page = |client: Client, request| async move { client.tenants(request, context.deadline()).await };
     let row = |one: v1::TenantInfo| {
         let value = json!({
             "tenant": one.tenant, "disabled": one.disabled, "created": one.created, "observe": one.observe,
@@ -410,13 +359,12 @@ pub async fn tenants(context: &Context, status: String) -> Result<(), CliError> 
     let (request, heading) =
         (v1::ListRequest { status, ..Default::default() }, ["TENANT", "STATE", "CREATED", "SETTINGS"]);
     // Not the local tenant's admin, who would see only that tenant.
-    print(context, (context.client()?, request), &heading, page, rows).await.map(drop)
+    print(context, (context.client()?, request), &heading, Client::tenants, rows).await.map(drop)
 }
 
 /// Credentials.
 pub async fn credentials(context: &Context, args: ListArgs) -> Result<(), CliError> {
     let args = args.among(&["active", "expired", "revoked"])?;
-    let page = |client: Client, request| async move { client.credentials(request, context.deadline()).await };
     let (is_implicit, is_system) = (args.tenant.is_empty(), AtomicBool::new(false));
     let row = |one: v1::CredentialInfo| {
         is_system.store(one.tenant == "-", Ordering::Relaxed);
@@ -442,7 +390,8 @@ pub async fn credentials(context: &Context, args: ListArgs) -> Result<(), CliErr
         Row { cells: vec![one.tenant, one.name, one.role, state, subject, used], value }
     };
     let rows = |page: v1::CredentialsResponse| (page.credentials.into_iter().map(row).collect(), page.next_after);
-    show(context, args, &["TENANT", "NAME", "ROLE", "STATE", "SUBJECT", "LAST USED"], page, rows).await?;
+    show(context, args, &["TENANT", "NAME", "ROLE", "STATE", "SUBJECT", "LAST USED"], Client::credentials, rows)
+        .await?;
     // An operator's list is not empty, because it contains the operator.
     if is_implicit && is_system.load(Ordering::Relaxed) && !context.out().is_json() {
         warn(OWN_TENANT);
@@ -453,40 +402,32 @@ pub async fn credentials(context: &Context, args: ListArgs) -> Result<(), CliErr
 /// Kill switches.
 pub async fn kill_switches(context: &Context, args: ListArgs) -> Result<(), CliError> {
     let (args, wanted) = args.by_flag(["released", "engaged"])?;
-    let deadline = context.deadline();
-    let page = |client: Client, request| async move { client.kill_switches(request, deadline).await };
     let row = |one: v1::KillSwitchInfo| {
         let value = json!({"target": one.target, "name": one.name, "engaged": one.engaged, "changed": one.changed});
         let state = if one.engaged { "engaged" } else { "released" };
         Row { cells: vec![one.target, one.name, state.to_owned(), one.changed], value }
     };
     let rows = |page: v1::KillSwitchesResponse| {
-        (
-            page.switches.into_iter().filter(|one| wanted.is_none_or(|flag| one.engaged == flag)).map(row).collect(),
-            page.next_after,
-        )
+        let selected = page.switches.into_iter().filter(|one| wanted.is_none_or(|flag| one.engaged == flag));
+        (selected.map(row).collect(), page.next_after)
     };
-    show(context, args, &["TARGET", "NAME", "STATE", "SINCE"], page, rows).await
+    show(context, args, &["TARGET", "NAME", "STATE", "SINCE"], Client::kill_switches, rows).await
 }
 
 /// Active bundles.
 pub async fn active_bundles(context: &Context, args: ListArgs) -> Result<(), CliError> {
     let args = args.among(&[])?;
-    let deadline = context.deadline();
-    let page = |client: Client, request| async move { client.active_bundles(request, deadline).await };
     let row = |one: v1::ActiveBundleInfo| {
         let hash = hex::encode(&one.bundle_hash);
         Row { value: json!({"environment": one.environment, "bundle": hash}), cells: vec![one.environment, hash] }
     };
     let rows = |page: v1::ActiveBundlesResponse| (page.bundles.into_iter().map(row).collect(), page.next_after);
-    show(context, args, &["ENVIRONMENT", "BUNDLE"], page, rows).await
+    show(context, args, &["ENVIRONMENT", "BUNDLE"], Client::active_bundles, rows).await
 }
 
 /// Signals that still hold.
 pub async fn signals(context: &Context, args: ListArgs) -> Result<(), CliError> {
     let args = args.among(&[])?;
-    let deadline = context.deadline();
-    let page = |client: Client, request| async move { client.signals(request, deadline).await };
     let row = |one: v1::SignalInfo| {
         let value = |v: &v1::SignalValue| json!({"signal": v.signal, "value": v.number, "expires": v.expires});
         let values: Vec<Value> = one.values.iter().map(value).collect();
@@ -496,5 +437,5 @@ pub async fn signals(context: &Context, args: ListArgs) -> Result<(), CliError> 
         Row { cells: vec![one.scope, one.name, shown.join(" "), until], value }
     };
     let rows = |page: v1::SignalsResponse| (page.signals.into_iter().map(row).collect(), page.next_after);
-    show(context, args, &["ABOUT", "NAME", "SIGNALS", "UNTIL"], page, rows).await
+    show(context, args, &["ABOUT", "NAME", "SIGNALS", "UNTIL"], Client::signals, rows).await
 }

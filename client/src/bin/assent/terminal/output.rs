@@ -2,8 +2,12 @@
 
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
+use std::path::Path;
 use std::process::ExitCode;
 
+use assent_bundles::apply::ApplyError;
+use assent_mcp::stdio::ProxyError;
+use assent_mcp::stdio::install::InstallError;
 use assent_sdk::ClientError;
 use assent_sdk::settings::SettingsError;
 use serde_json::{Value, json};
@@ -23,6 +27,41 @@ pub enum CliError {
     /// Whoever read the output has gone, as in `| head`: nothing is left to say.
     #[error("the output was closed")]
     OutputClosed,
+}
+
+impl CliError {
+    fn of(is_usage: bool, error: &dyn std::error::Error) -> CliError {
+        if is_usage { CliError::Usage(error.to_string()) } else { CliError::Failed(error.to_string()) }
+    }
+}
+
+/// Converts the error of an operation on a file.
+pub fn cannot(operation: &'static str, path: &Path) -> impl Fn(io::Error) -> CliError {
+    move |error| CliError::Failed(format!("cannot {operation} {}: {error}", path.display()))
+}
+
+impl From<ProxyError> for CliError {
+    fn from(error: ProxyError) -> CliError {
+        match error {
+            ProxyError::Client(error) => CliError::Client(error),
+            other => CliError::of(other.is_usage(), &other),
+        }
+    }
+}
+
+impl From<InstallError> for CliError {
+    fn from(error: InstallError) -> CliError {
+        CliError::of(error.is_usage(), &error)
+    }
+}
+
+impl From<ApplyError> for CliError {
+    fn from(error: ApplyError) -> CliError {
+        match error {
+            ApplyError::Client(error) => CliError::Client(error),
+            other => CliError::of(other.is_usage(), &other),
+        }
+    }
 }
 
 impl From<SettingsError> for CliError {

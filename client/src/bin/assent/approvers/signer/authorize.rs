@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use assent_bundles::offer::hashes_of;
 use assent_bundles::text::{decode, without_utf16};
 use assent_ledger::hash::sha256;
 use assent_ledger::ids::Time;
@@ -15,7 +16,6 @@ use serde::de::IgnoredAny;
 use super::key::Target;
 use crate::connection::context::Context;
 use crate::files;
-use crate::policies::bundle;
 use crate::terminal::clock;
 use crate::terminal::output::CliError;
 
@@ -54,7 +54,7 @@ pub async fn run(context: &Context, args: AuthorizeArgs) -> Result<(), CliError>
     let environment = args.environment.unwrap_or_default();
     let policy = match (args.policy, args.runtime_rules) {
         (Some(given), _) => {
-            let hash = |source: Vec<u8>| bundle::names_of(&source);
+            let hash = |source: Vec<u8>| hashes_of(&source);
             let of_file = |_| read_policy(Path::new(&given), args.end_demand).map(hash).map(|[.., newest]| newest);
             PolicyChange::Bundle(environment, parse_fingerprint(&given).or_else(of_file)?)
         }
@@ -84,7 +84,7 @@ fn read_policy(path: &Path, may_end_demand: bool) -> Result<Vec<u8>, CliError> {
 /// This build has no policy compiler.
 #[cfg(not(feature = "policy"))]
 fn read_policy(path: &Path, _may_end_demand: bool) -> Result<Vec<u8>, CliError> {
-    bundle::read(path)
+    crate::policies::bundle::read(path)
 }
 
 /// Checks only the kind of file: compiling the rules needs the active bundle, which an approver cannot read.

@@ -94,7 +94,7 @@ async fn request(context: &Context, file: &Path) -> Result<(), CliError> {
     let is_reused = file.exists();
     if !is_reused {
         crate::files::key_files::refuse_public(file)?;
-        files::write_secret(file, &files::hex_line(&*files::random()?))?;
+        files::create_secret(file)?;
     }
     let key = ApproverKey::ed25519(&caller.subject, &files::read_signing_key(file)?.public());
     let fingerprint = key.fingerprint();

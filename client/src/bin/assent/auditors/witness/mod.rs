@@ -23,7 +23,7 @@ use serde_json::json;
 use crate::connection::context::Context;
 use crate::files;
 use crate::terminal::output::{CliError, warn};
-use state::{Memory, NotCosigned};
+use state::{NotCosigned, WitnessState};
 
 /// Connections at once; more wait.
 const CONNECTIONS_MAX: usize = 512;
@@ -60,7 +60,7 @@ pub async fn run(context: &Context, command: Witness) -> Result<(), CliError> {
     match command {
         Witness::LogKey { file } => log_key(context, &file),
         Witness::Run { name, logs, listen, folder } => {
-            serve(context, Memory::open(folder, &name, logs)?, &listen).await
+            serve(context, WitnessState::open(folder, &name, logs)?, &listen).await
         }
     }
 }
@@ -77,15 +77,15 @@ fn log_key(context: &Context, file: &Path) -> Result<(), CliError> {
     context.out().emit(&json!({"key": key}), || key.clone())
 }
 
-async fn serve(context: &Context, memory: Memory, listen: &str) -> Result<(), CliError> {
+async fn serve(context: &Context, state: WitnessState, listen: &str) -> Result<(), CliError> {
     let failed = |error| CliError::Failed(format!("cannot listen on {listen}: {error}"));
     let listener = tokio::net::TcpListener::bind(listen).await.map_err(failed)?;
-    let (url, key) = (format!("http://{}", listener.local_addr().map_err(failed)?), memory.public.to_string());
+    let (url, key) = (format!("http://{}", listener.local_addr().map_err(failed)?), state.public.to_string());
     context
         .out()
         .emit(&json!({"url": url, "key": key}), || format!("[[anchor.witness]]\nurl = {url:?}\nkey = {key:?}"))?;
     let routes = axum::Router::new().route("/add-checkpoint", axum::routing::post(add_checkpoint));
-    let routes = routes.layer(DefaultBodyLimit::max(ATTESTATION_BYTES_MAX)).with_state(Arc::new(Mutex::new(memory)));
+    let routes = routes.layer(DefaultBodyLimit::max(ATTESTATION_BYTES_MAX)).with_state(Arc::new(Mutex::new(state)));
     let room = Arc::new(tokio::sync::Semaphore::new(CONNECTIONS_MAX));
     while let Ok(place) = room.clone().acquire_owned().await {
         let Ok((stream, _)) = listener.accept().await else {
@@ -103,9 +103,9 @@ async fn serve(context: &Context, memory: Memory, listen: &str) -> Result<(), Cl
     Ok(())
 }
 
-async fn add_checkpoint(State(memory): State<Arc<Mutex<Memory>>>, body: Bytes) -> Response {
+async fn add_checkpoint(State(state): State<Arc<Mutex<WitnessState>>>, body: Bytes) -> Response {
     // One at a time: of two requests that both fit the last checkpoint, only one may pass.
-    let added = tokio::task::spawn_blocking(move || Some(memory.lock().ok()?.add(&body))).await;
+    let added = tokio::task::spawn_blocking(move || Some(state.lock().ok()?.add(&body))).await;
     let refusal = match added.ok().flatten() {
         Some(Ok(line)) => return line.into_response(),
         Some(Err(NotCosigned::Refused(refusal))) => refusal,

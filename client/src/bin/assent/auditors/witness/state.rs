@@ -1,7 +1,7 @@
 //! What a witness keeps: its key, and the last checkpoint that it cosigned of each ledger.
 
 use std::fs::{self, File};
-use std::io::{self, Write as _};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use assent_ledger::checkpoint::Checkpoint;
@@ -10,17 +10,18 @@ use assent_ledger::hash::sha256;
 use assent_ledger::keys::{Algorithm, SecretKey};
 use assent_ledger::note::{Note, NoteKey};
 use assent_ledger::witness::{AddCheckpoint, WitnessRefusal};
+use assent_platform::files::{ORDINARY, replace};
 
 use crate::files;
 use crate::terminal::output::{CliError, warn};
 
-pub struct Memory {
+pub struct WitnessState {
     pub public: NoteKey,
     key: SecretKey,
     logs: Vec<NoteKey>,
     path: PathBuf,
     /// Locked: two processes with one key could cosign two histories.
-    folder: File,
+    _directory: File,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -31,23 +32,23 @@ pub enum NotCosigned {
     Disk(#[from] io::Error),
 }
 
-impl Memory {
-    pub fn open(path: PathBuf, name: &str, logs: Vec<NoteKey>) -> Result<Memory, CliError> {
+impl WitnessState {
+    pub fn open(path: PathBuf, name: &str, logs: Vec<NoteKey>) -> Result<WitnessState, CliError> {
         let failed = |error: &dyn core::fmt::Display| CliError::Failed(format!("{}: {error}", path.display()));
-        let folder = fs::create_dir_all(&path).and_then(|()| File::open(&path)).map_err(|error| failed(&error))?;
-        folder.try_lock().map_err(|_| failed(&"another witness is using this directory"))?;
+        let directory = fs::create_dir_all(&path).and_then(|()| File::open(&path)).map_err(|error| failed(&error))?;
+        directory.try_lock().map_err(|_| failed(&"another witness is using this directory"))?;
         let file = path.join("witness.key");
         if !file.exists() {
-            files::write_secret(&file, &files::hex_line(&*files::random()?))?;
+            files::create_secret(&file)?;
         }
         let key = files::read_signing_key(&file)?;
         let public = NoteKey::new(name, Algorithm::CosignatureV1, key.public());
-        Ok(Memory {
+        Ok(WitnessState {
             public: public.map_err(|error| CliError::Usage(format!("--name: {error}")))?,
             key,
             logs,
             path,
-            folder,
+            _directory: directory,
         })
     }
 
@@ -61,12 +62,7 @@ impl Memory {
             warn(&format!("{why}; this may be evidence of a fork: {:?}", String::from_utf8_lossy(body)));
         }
         checked?;
-        let unfinished = file.with_extension("unfinished");
-        let mut kept = File::create(&unfinished)?;
-        kept.write_all(&request.note.to_bytes())?;
-        kept.sync_all()?;
-        fs::rename(&unfinished, &file)?;
-        self.folder.sync_all()?;
+        replace(&file, &request.note.to_bytes(), ORDINARY)?;
         let line = cosign(request.note.text(), self.public.name(), &self.key, assent_storage::now().unix_seconds());
         Ok(format!("{}\n", line.map_err(io::Error::other)?))
     }

@@ -27,7 +27,7 @@ pub use detail::with_results;
 pub use display::code_name;
 use filter::Filter;
 pub use filter::Selection;
-pub use history::{CallId, History, parse};
+pub use history::{CallId, History};
 use limits::LISTED;
 use listing::{Layout, Listing};
 use query::Query;

@@ -26,7 +26,7 @@ pub async fn run(context: Context, args: LocalArgs) -> Result<(), CliError> {
     let (out, node) = (context.out(), LocalNode::of_user()?);
     node.client().await?;
     if let Some(environment) = args.environment {
-        mcp::prepare_environment(context, node.clone(), mcp::checked(environment, "--environment")?).await;
+        mcp::host::proxy(context, Some(node.clone())).prepare(mcp::checked(environment, "--environment")?).await;
     }
     let [config, token] = [node.client_config(), node.path("agent.token")].map(|path| path.display().to_string());
     let report = match (args.report, out.is_json()) {

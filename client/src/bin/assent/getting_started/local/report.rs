@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use assent_bundles::offer;
 use assent_ledger::hash::Hash;
 use assent_sdk::{Client, v1};
 use serde::Serialize;
@@ -10,9 +11,7 @@ use crate::connection::context::Context;
 use crate::connection::credentials::LocalRole;
 use crate::connection::local_node::LocalNode;
 use crate::getting_started::calls::History;
-use crate::getting_started::mcp_state::known_tools;
 use crate::policies::activation::Summary;
-use crate::policies::bundle;
 use crate::terminal::lists;
 use crate::terminal::output::{CliError, table};
 use crate::terminal::shell::{operand, word};
@@ -63,10 +62,7 @@ impl Report {
     pub async fn of(node: &LocalNode) -> Result<Report, CliError> {
         let context = Context::at(node.client_config(), None);
         let client = context.client_with(node.path(LocalRole::Admin.file()))?;
-        let page = async |request| client.approvals(request, context.deadline()).await;
-        let pending = lists::all(with_status("pending"), async |request| {
-            page(request).await.map(|page| (page.approvals, page.next_after))
-        });
+        let pending = client.all_approvals(with_status("pending"), || context.deadline());
         let admin = Context::at(node.client_config(), Some(node.path(LocalRole::Admin.file())));
         let (history, active) =
             (History::new(&admin, String::new())?, lists::all_bundles(&context, &client, LocalNode::TENANT).await?);
@@ -145,7 +141,9 @@ fn with_status(status: &str) -> v1::ListRequest {
 async fn environments(context: &Context, client: &Client, node: &LocalNode) -> Result<Vec<Environment>, CliError> {
     let active = lists::all_bundles(context, client, LocalNode::TENANT).await?;
     let hash = |bundle: &v1::ActiveBundleInfo| bundle.bundle_hash.as_ref().try_into().ok().map(Hash);
-    let sources = bundle::sources(context, client, LocalNode::TENANT, active.iter().filter_map(hash).collect()).await?;
+    let sources =
+        offer::sources(&client.reader(LocalNode::TENANT, context.deadline()), active.iter().filter_map(hash).collect())
+            .await?;
     let (started, agent) =
         (crate::approvers::settlement::started_intents(context, client).await?, node.client().await?);
     let mut environments = Vec::new();
@@ -153,7 +151,7 @@ async fn environments(context: &Context, client: &Client, node: &LocalNode) -> R
         let summary = hash(&bundle).and_then(|hash| Summary::of(sources.get(&hash)?));
         let name = bundle.environment;
         let envelope = v1::EvaluateRequest { environment: name.clone(), ..v1::EvaluateRequest::default() };
-        let hidden = assent_mcp::closed(&agent, known_tools(true, &name)?, &envelope, context.deadline());
+        let hidden = assent_mcp::closed(&agent, node.servers().known_tools(&name)?, &envelope, context.deadline());
         environments.push(Environment {
             mode: summary.map_or("unknown", |summary| summary.mode),
             hidden_tools: hidden.await?,
@@ -170,7 +168,7 @@ async fn environments(context: &Context, client: &Client, node: &LocalNode) -> R
 async fn restrictions(context: &Context, client: &Client) -> Result<Vec<Restriction>, CliError> {
     let mut restrictions = Vec::new();
     for (state, command, mode) in [("restricted", "set-mode", " normal"), ("quarantined", "release", "")] {
-        for run in lists::all_runs(context, client, with_status(state)).await? {
+        for run in client.all_runs(with_status(state), || context.deadline()).await? {
             restrictions.push(Restriction {
                 target: format!("run {}", run.run_id),
                 state: state.to_owned(),
@@ -178,9 +176,7 @@ async fn restrictions(context: &Context, client: &Client) -> Result<Vec<Restrict
             });
         }
     }
-    let switches = lists::all(v1::ListRequest::default(), async |request| {
-        client.kill_switches(request, context.deadline()).await.map(|page| (page.switches, page.next_after))
-    });
+    let switches = client.all_kill_switches(v1::ListRequest::default(), || context.deadline());
     for v1::KillSwitchInfo { target, name, .. } in switches.await?.into_iter().filter(|switch| switch.engaged) {
         let flag = if target == "tenant" { String::new() } else { format!(" --{target}={}", word(&name)) };
         restrictions.push(Restriction {

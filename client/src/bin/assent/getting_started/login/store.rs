@@ -1,13 +1,14 @@
 //! The stored sign-in of one configuration, and its renewal.
 
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use assent_ledger::hash::sha256;
 use assent_login::{Login, Registration};
+use assent_platform::files::{AtomicFile, PRIVATE};
 use assent_sdk::settings::{Settings, read_secret};
 use assent_sdk::{Client, ClientError};
 use serde::{Deserialize, Serialize};
@@ -110,10 +111,11 @@ impl Store {
         }
     }
 
+    /// The temporary name is fixed, so that no refresh token that a crash has left outlasts the next write.
     fn replace(&self, name: &str, bytes: &[u8]) -> Result<(), CliError> {
-        self.remove("new")?;
-        files::write_secret(&self.0.join("new"), bytes)?;
-        fs::rename(self.0.join("new"), self.0.join(name)).map_err(|error| self.failed(&error))
+        let file = AtomicFile::with_temporary(&self.0.join(name), self.0.join("new"), PRIVATE);
+        file.and_then(|mut file| file.write_all(bytes).and_then(|()| file.commit()))
+            .map_err(|error| self.failed(&error))
     }
 
     /// Renews the credential if that is due. An expired sign-in is an error, and never falls back to the configured token.

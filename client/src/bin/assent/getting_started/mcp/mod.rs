@@ -1,47 +1,22 @@
 //! `assent mcp`: stands between an MCP client and a server that it starts, and has every call decided and recorded.
 
-mod catalogue;
-mod down;
+pub mod host;
 mod install;
-mod ledger;
-mod lines;
-#[cfg(feature = "policy")]
-mod listing;
-mod log;
-mod name;
-mod policy;
-mod program;
-mod relay;
-mod server;
-mod up;
-mod visibility;
 
 use std::env::VarError;
+use std::io;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::Arc;
-use std::time::Duration;
 
 use assent_mcp::Mediator;
+use assent_mcp::stdio::Proxy;
 use assent_sdk::Client;
-use assent_sdk::guard::{Guard, Scope, is_name};
+use assent_sdk::guard::{Scope, is_name};
 use clap::{Args, ValueEnum};
-use tokio::task::JoinHandle;
-use tokio::time::timeout;
 
 use crate::connection::context::Context;
 use crate::connection::local_node::LocalNode;
 use crate::terminal::output::CliError;
-use catalogue::Catalogue;
-use ledger::Ledger;
-use log::say;
-use relay::{RECORDS_WITHIN, Relay};
-use server::Server;
-#[cfg(feature = "policy")]
-pub use {listing::list_tools, name::SDK_ENVIRONMENT, name::derived_name};
-
-/// How long to read on when the server has ended: a process that it has left behind may hold its output open.
-const REST_WITHIN: Duration = Duration::from_secs(1);
 
 /// A server and how its calls are decided.
 #[derive(Debug, Args)]
@@ -88,20 +63,9 @@ enum Runs {
     Session,
 }
 
-/// Gives an environment of the local node a first policy, which only observes, unless it has one.
-pub async fn prepare_environment(context: Context, node: LocalNode, environment: String) {
-    let scope = Scope { environment, ..Scope::default() };
-    Catalogue::new(true).prepare(&mediator(Arc::new(Ledger::new(context, Some(node))), scope)).await;
-}
-
-fn mediator(ledger: Arc<Ledger>, scope: Scope) -> Mediator {
-    let server = scope.environment.clone();
-    Mediator::new(Guard::new(ledger, String::new()).with_new_process(), scope, server, say).observing_responses()
-}
-
 /// The mediator of this session, with the runs and the end user that the flags select.
 fn session_mediator(
-    ledger: Arc<Ledger>,
+    proxy: &Proxy,
     mut scope: Scope,
     runs: Runs,
     end_user: Option<String>,
@@ -109,7 +73,7 @@ fn session_mediator(
     if runs == Runs::Session && scope.run.is_empty() {
         scope.run = format!("mcp-{}", Client::request_id()?);
     }
-    let mediator = mediator(ledger, scope);
+    let mediator = proxy.mediator(scope);
     let mut mediator = if runs == Runs::Shared { mediator } else { mediator.with_named_runs() };
     let variable = match std::env::var("ASSENT_END_USER") {
         Err(VarError::NotUnicode(_)) => return Err(CliError::Usage("$ASSENT_END_USER is not UTF-8".to_owned())),
@@ -141,37 +105,9 @@ pub async fn run(context: Context, args: McpArgs) -> Result<ExitCode, CliError> 
     }
     // A configuration in the present folder does not count: clients start servers wherever their user works, among files of others.
     let local = if context.names_a_node() { None } else { Some(LocalNode::of_user()?) };
-    let (catalogue, ledger) = (Catalogue::new(local.is_some()), Arc::new(Ledger::new(context, local)));
-    let environment = match args.name {
-        Some(name) => name::chosen(catalogue.is_local, checked(name, "--name")?, &args.command).await,
-        None => name::derived(&Guard::new(ledger.clone(), String::new()), catalogue.is_local, &args.command).await?,
-    };
+    let (proxy, chosen) = (host::proxy(context, local), args.name.map(|name| checked(name, "--name")).transpose()?);
+    let environment = proxy.name(chosen, &args.command).await?;
     let scope = Scope { environment, subject: args.subject, run: args.run, agent: None };
-    let mediator = session_mediator(ledger.clone(), scope, args.runs, args.end_user)?;
-
-    let (server, from_server, to_server) = Server::start(&args.command)?;
-    let (to_client, mut written) = lines::sink(std::io::stdout());
-    let relay = Relay::new(mediator, catalogue, to_client, &to_server);
-    let connecting = tokio::spawn(async move {
-        if let Err(error) = ledger.client().await {
-            say(&format!("{error}; every call is refused until this is fixed"));
-        }
-    });
-    let mut up = tokio::spawn(relay.clone().up(lines::lines(std::io::stdin(), "client"), to_server));
-    let mut down = tokio::spawn(relay.clone().down(from_server));
-    let watching = tokio::spawn(relay.clone().watch());
-    let code = server.end(relay.left_alone(&mut up)).await;
-    watching.abort();
-
-    relay.over.notify_one();
-    let _ = timeout(REST_WITHIN, &mut down).await;
-    // A task that was awaited to its end must not be awaited again.
-    if !up.is_finished() {
-        let _ = timeout(RECORDS_WITHIN, &mut up).await;
-    }
-    [&connecting, &up, &down].into_iter().for_each(JoinHandle::abort);
-    relay.close().await;
-    drop(relay);
-    let _ = timeout(REST_WITHIN, &mut written).await;
-    code.map(ExitCode::from)
+    let mediator = session_mediator(&proxy, scope, args.runs, args.end_user)?;
+    Ok(proxy.run(mediator, &args.command, io::stdin(), io::stdout()).await?.into())
 }

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use assent_ledger::archive::ledger_prefix;
 use assent_ledger::ids::Origin;
 use assent_ledger::witness::AttestationName;
+use assent_platform::files::{self, AtomicFile};
 use assent_storage::{Location, Storage, StoredObject};
 use clap::Args;
 use futures::{StreamExt, TryStreamExt};
@@ -15,7 +16,7 @@ use serde_json::json;
 
 use super::{AT_ONCE, links, span_of};
 use crate::connection::context::Context;
-use crate::terminal::output::{CliError, warn};
+use crate::terminal::output::{CliError, cannot, warn};
 
 /// Bytes of one request.
 const READ_BYTES: usize = 16 << 20;
@@ -145,8 +146,7 @@ async fn copy(storage: &Storage, object: &StoredObject, out: &Path) -> Result<u6
 
 /// A file that gets its name when it is whole. The verifier passes over one that was left unfinished.
 pub struct Download {
-    file: File,
-    unfinished: PathBuf,
+    file: AtomicFile,
     path: PathBuf,
 }
 
@@ -156,19 +156,17 @@ impl Download {
             return Err(CliError::Failed(format!("{object:?} is not a valid archive path")));
         }
         let (path, unfinished) = (out.join(object), out.join(format!("{object}#0")));
-        let file = fs::create_dir_all(path.parent().unwrap_or(out)).and_then(|()| File::create(&unfinished));
-        Ok(Download { file: file.map_err(|error| failed(&path, &error))?, unfinished, path })
+        let file = fs::create_dir_all(path.parent().unwrap_or(out))
+            .and_then(|()| AtomicFile::with_temporary(&path, unfinished, files::ORDINARY));
+        let file = file.map_err(cannot("write", &path))?;
+        Ok(Download { file, path })
     }
 
     pub fn with<T>(&mut self, work: impl FnOnce(&mut File) -> std::io::Result<T>) -> Result<T, CliError> {
-        work(&mut self.file).map_err(|error| failed(&self.path, &error))
+        work(self.file.file()).map_err(cannot("write", &self.path))
     }
 
     pub fn finish(self) -> Result<(), CliError> {
-        fs::rename(&self.unfinished, &self.path).map_err(|error| failed(&self.path, &error))
+        self.file.commit_unsynced().map_err(cannot("write", &self.path))
     }
-}
-
-pub fn failed(path: &Path, error: &std::io::Error) -> CliError {
-    CliError::Failed(format!("{}: {error}", path.display()))
 }

@@ -7,20 +7,22 @@ use std::path::Path;
 use std::time::Duration;
 
 use assent_ledger::archive::Layout;
+use assent_platform::http::ClientBuilder;
 use assent_sdk::v1;
 use futures::{StreamExt, TryStreamExt};
 
 use super::AT_ONCE;
-use super::fetch::{Download, Fetched, failed};
+use super::fetch::{Download, Fetched};
 use crate::connection::context::Context;
-use crate::terminal::output::CliError;
+use crate::terminal::output::{CliError, cannot};
 
 /// How long storage may be silent.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 
 pub async fn fetch(context: &Context, tenant: String, out: &Path) -> Result<Fetched, CliError> {
     let client = context.client()?;
-    let web = reqwest::Client::builder().read_timeout(SILENCE_MAX).build().map_err(unreadable)?;
+    let web = ClientBuilder::without_timeout().build_with(|builder| builder.read_timeout(SILENCE_MAX));
+    let web = web.map_err(|error| CliError::Failed(error.to_string()))?;
     let mut fetched = Fetched::default();
     loop {
         let request = v1::LinksRequest { tenant: tenant.clone(), after_size: fetched.size };
@@ -38,7 +40,7 @@ pub async fn fetch(context: &Context, tenant: String, out: &Path) -> Result<Fetc
         copies.buffer_unordered(AT_ONCE).try_collect::<()>().await?;
         // The verifier knows a ledger by this folder, also when a later lineage has its spans.
         if let Some((ledger, _)) = objects.keys().next().and_then(|object| object.split_once('/')) {
-            fs::create_dir_all(out.join(ledger).join(Layout::Packed.folder())).map_err(|error| failed(out, &error))?;
+            fs::create_dir_all(out.join(ledger).join(Layout::Packed.folder())).map_err(cannot("write", out))?;
         }
         fetched.objects += objects.len() as u64;
         (fetched.size, fetched.tenant_id) = (page.size, Some(page.tenant_id));
@@ -53,9 +55,9 @@ pub fn keep_for(out: &Path, whom: &str) -> Result<(), CliError> {
         Ok(other) => {
             Err(CliError::Failed(format!("{} was fetched for {}; use another directory", out.display(), other.trim())))
         }
-        Err(_) => fs::create_dir_all(out)
-            .and_then(|()| fs::write(&mark, format!("{whom}\n")))
-            .map_err(|error| failed(out, &error)),
+        Err(_) => {
+            fs::create_dir_all(out).and_then(|()| fs::write(&mark, format!("{whom}\n"))).map_err(cannot("write", out))
+        }
     }
 }
 
@@ -65,7 +67,7 @@ async fn copy(web: &reqwest::Client, object: &str, links: &[&v1::Link], out: &Pa
         let request = web.get(&link.url);
         let request = if link.range.is_empty() { request } else { request.header("range", &link.range) };
         let mut answer = request.send().await.and_then(reqwest::Response::error_for_status).map_err(unreadable)?;
-        if answer.content_length() != Some(link.length) {
+        if !answer.status().is_success() || answer.content_length() != Some(link.length) {
             return Err(CliError::Failed(format!(
                 "the storage did not return the {} requested bytes of {object}",
                 link.length

@@ -13,7 +13,7 @@ use crate::connection::context::Context;
 use crate::files;
 use crate::operators::identity::NodeIdentity;
 use crate::operators::keys;
-use crate::terminal::output::{CliError, table, warn};
+use crate::terminal::output::{CliError, cannot, table, warn};
 
 /// Where identities go.
 #[derive(Debug, Args)]
@@ -44,8 +44,7 @@ pub async fn write(context: &Context, args: &IdentitiesArgs) -> Result<(), CliEr
     }
     let paths: Vec<PathBuf> = identities.iter().map(|identity| args.out.join(file_name(identity))).collect();
     files::refuse_existing(paths.iter().map(PathBuf::as_path))?;
-    fs::create_dir_all(&args.out)
-        .map_err(|e| CliError::Failed(format!("cannot create {}: {e}", args.out.display())))?;
+    fs::create_dir_all(&args.out).map_err(cannot("create", &args.out))?;
     for (path, identity) in paths.iter().zip(&identities) {
         files::write_public(path, &identity.document()?)?;
     }

@@ -1,23 +1,12 @@
 //! The deployment's gateway, as an agent reaches it, and as somebody does who would rather not be asked.
 
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::Bytes;
-use hyper::client::conn::http1;
-use hyper::{Request, Uri};
-use hyper_util::rt::TokioIo;
+use assent_platform::http::{ClientBuilder, Proxy, read_body};
+use hyper::Uri;
 use serde_json::Value;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio::time::timeout;
-use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::crypto::aws_lc_rs;
-use tokio_rustls::rustls::pki_types::pem::PemObject;
-use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
-use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use super::report::Found;
 use crate::terminal::output::CliError;
@@ -27,16 +16,11 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 /// Longest answer that is read.
 const ANSWER_BYTES_MAX: usize = 16 << 20;
 
-trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
-
 /// A gateway at an address.
 pub struct Gateway {
-    host: String,
-    port: u16,
-    /// The value of the `Host` header.
-    authority: String,
-    tls: Option<TlsConnector>,
+    /// The scheme, host and port.
+    origin: String,
+    client: reqwest::Client,
     /// The agent's, where the gateway wants one.
     token: Option<String>,
 }
@@ -46,24 +30,25 @@ impl Gateway {
     pub fn new(target: &str, ca: Option<&Path>, token: Option<String>) -> Result<Gateway, CliError> {
         let usage = |why: &str| CliError::Usage(format!("--target {target}: {why}"));
         let uri: Uri = target.parse().map_err(|_| usage("expected a URL such as http://127.0.0.1:8787"))?;
-        let is_https = match uri.scheme_str() {
-            Some("http") => false,
-            Some("https") => true,
-            _ => return Err(usage("it must begin with http:// or https://")),
-        };
-        let host = uri.host().ok_or_else(|| usage("it has no host"))?.trim_matches(['[', ']']).to_owned();
-        let port = uri.port_u16().unwrap_or(if is_https { 443 } else { 80 });
-        let authority = uri.authority().map(ToString::to_string).unwrap_or_default();
+        let scheme = uri.scheme_str().filter(|scheme| ["http", "https"].contains(scheme));
+        let scheme = scheme.ok_or_else(|| usage("it must begin with http:// or https://"))?;
+        let authority = uri.authority().ok_or_else(|| usage("it has no host"))?.as_str();
         if uri.path_and_query().is_some_and(|path| path != "/") || authority.contains('@') {
             return Err(usage("give only the scheme, the host and the port"));
         }
-        let tls = match (is_https, ca) {
-            (false, None) => None,
+        // A proxy's refusal must not pass for the gateway's, and each probe has its own connection.
+        let direct = ClientBuilder::without_timeout().proxy(Proxy::none());
+        let build = |builder: ClientBuilder| builder.build_with(|builder| builder.pool_max_idle_per_host(0));
+        let client = match (scheme == "https", ca) {
+            (false, None) => build(direct).map_err(|e| CliError::Failed(e.to_string()))?,
             (false, Some(_)) => return Err(usage("--gateway-ca needs an https:// target")),
-            (true, Some(ca)) => Some(connector(ca)?),
+            (true, Some(ca)) => direct
+                .ca_file(ca)
+                .and_then(build)
+                .map_err(|e| CliError::Usage(format!("--gateway-ca {}: {e}", ca.display())))?,
             (true, None) => return Err(usage("give --gateway-ca, the CA that signed the gateway's certificate")),
         };
-        Ok(Gateway { host, port, authority, tls, token })
+        Ok(Gateway { origin: format!("{scheme}://{authority}"), client, token })
     }
 
     /// Whether it knows its callers by their tokens.
@@ -84,51 +69,19 @@ impl Gateway {
     /// The same on any route.
     pub async fn post(&self, path: &str, body: &str, others: &[(&str, &str)]) -> Result<(String, Value), String> {
         let authorization = self.token.as_ref().map(|token| format!("Bearer {token}")).unwrap_or_default();
-        let usual = [
-            ("host", self.authority.as_str()),
-            ("content-type", "application/json"),
-            ("authorization", &authorization),
-        ];
+        let usual = [("content-type", "application/json"), ("authorization", authorization.as_str())];
         let usual = usual.iter().filter(|(name, _)| !others.iter().any(|(other, _)| other == name));
-        let mut request = Request::post(path);
+        let mut request = self.client.post(format!("{}{path}", self.origin)).body(body.to_owned());
         for (name, value) in usual.chain(others).filter(|(_, value)| !value.is_empty()) {
             request = request.header(*name, *value);
         }
-        let request = request.body(Full::new(Bytes::from(body.to_owned()))).map_err(|e| e.to_string())?;
-        let answer = timeout(ANSWERS_WITHIN, self.send(request)).await;
+        let exchange = async { read_body(&mut request.send().await?, ANSWER_BYTES_MAX).await };
+        let answer = timeout(ANSWERS_WITHIN, exchange).await;
         let answer =
-            answer.map_err(|_| format!("the gateway did not respond within {} s", ANSWERS_WITHIN.as_secs()))??;
+            answer.map_err(|_| format!("the gateway did not respond within {} s", ANSWERS_WITHIN.as_secs()))?;
+        let answer = answer.map_err(|e| format!("cannot reach the gateway: {e}"))?;
         let answer: Value = serde_json::from_slice(&answer).map_err(|e| format!("the response is not JSON: {e}"))?;
         let status = answer.get("status").and_then(Value::as_str).unwrap_or_default().to_owned();
         Ok((status, answer))
     }
-
-    async fn send(&self, request: Request<Full<Bytes>>) -> Result<Bytes, String> {
-        let wrap = |e: &dyn std::fmt::Display| format!("cannot reach the gateway: {e}");
-        let stream = TcpStream::connect((self.host.as_str(), self.port)).await.map_err(|e| wrap(&e))?;
-        let stream: Box<dyn Connection> = match &self.tls {
-            Some(tls) => {
-                let name = ServerName::try_from(self.host.clone()).map_err(|e| wrap(&e))?;
-                Box::new(tls.connect(name, stream).await.map_err(|e| wrap(&e))?)
-            }
-            None => Box::new(stream),
-        };
-        let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(|e| wrap(&e))?;
-        let connection = tokio::spawn(connection);
-        let response = sender.send_request(request).await.map_err(|e| wrap(&e))?;
-        let body = Limited::new(response.into_body(), ANSWER_BYTES_MAX).collect().await.map_err(|e| wrap(&e))?;
-        connection.abort();
-        Ok(body.to_bytes())
-    }
-}
-
-fn connector(ca: &Path) -> Result<TlsConnector, CliError> {
-    let wrong = |e: &dyn std::fmt::Display| CliError::Usage(format!("--gateway-ca {}: {e}", ca.display()));
-    let mut roots = RootCertStore::empty();
-    for certificate in CertificateDer::pem_file_iter(ca).map_err(|e| wrong(&e))? {
-        roots.add(certificate.map_err(|e| wrong(&e))?).map_err(|e| wrong(&e))?;
-    }
-    let config = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
-    let config = config.with_safe_default_protocol_versions().map_err(|e| wrong(&e))?;
-    Ok(TlsConnector::from(Arc::new(config.with_root_certificates(roots).with_no_client_auth())))
 }

@@ -13,7 +13,7 @@ use super::pair::write_pair;
 use super::root::warn_root;
 use crate::connection::context::Context;
 use crate::files;
-use crate::terminal::output::{CliError, table};
+use crate::terminal::output::{CliError, cannot, table};
 
 /// A development set.
 #[derive(Debug, Args)]
@@ -38,15 +38,11 @@ pub fn run(context: &Context, args: &DevArgs) -> Result<(), CliError> {
     let plan = plan(&args.nodes);
     let paths: Vec<PathBuf> = plan.iter().map(|(name, _)| args.out.join(name)).collect();
     files::refuse_existing(paths.iter().map(PathBuf::as_path))?;
-    fs::DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(&args.out)
-        .map_err(|e| CliError::Failed(format!("cannot create {}: {e}", args.out.display())))?;
+    fs::DirBuilder::new().recursive(true).mode(0o700).create(&args.out).map_err(cannot("create", &args.out))?;
     let root = write_pair(&args.out.join("root.key"), &args.out.join("root.pub"))?;
     let log = write_pair(&args.out.join("log.key"), &args.out.join("log.pub"))?;
-    files::write_secret(&args.out.join("storage.key"), &files::hex_line(&*files::random()?))?;
-    files::write_secret(&args.out.join("operator.token"), &files::hex_line(&*files::random()?))?;
+    files::create_secret(&args.out.join("storage.key"))?;
+    files::create_secret(&args.out.join("operator.token"))?;
     certificates(&args.out, &origin, &args.nodes, &args.hosts)?;
     warn_root(&args.out.join("root.key"));
     let rows: Vec<Vec<String>> =

@@ -1,17 +1,17 @@
 //! `assent keys rotate`: the three edits of the storage key's file that replace the key. Each takes effect with a rolling restart.
 
-use std::fs::{self, File};
-use std::io;
-use std::os::unix::fs::{MetadataExt, chown};
+use std::fs;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use assent_kms::{KeyFile, Kms, Purpose, StoredKey};
+use assent_platform::files::{AtomicFile, PRIVATE};
 use clap::Subcommand;
 
 use super::wrap;
 use crate::connection::context::Context;
 use crate::files;
-use crate::terminal::output::{CliError, warn};
+use crate::terminal::output::{CliError, cannot, warn};
 
 /// The steps of a rotation, in order.
 #[derive(Debug, Subcommand)]
@@ -57,8 +57,6 @@ pub fn run(context: &Context, step: &Rotate) -> Result<(), CliError> {
         }
         (Rotate::Finish { save, .. }, None, false) => {
             files::write_secret(save, file.to_text().as_bytes())?;
-            sync_directory_of(save)
-                .map_err(|error| CliError::Failed(format!("cannot write {}: {error}", save.display())))?;
             file.previous.clear();
             "keep the saved file away from the nodes, for as long as you keep older backups"
         }
@@ -71,27 +69,18 @@ pub fn run(context: &Context, step: &Rotate) -> Result<(), CliError> {
             return Err(CliError::Usage(format!("{} {state}, so the next step is `{step}`", path.display())));
         }
     };
-    replace(path, &file)?;
+    replace(path, &file).map_err(cannot("replace", path))?;
     wrap::print(context, &file)?;
     warn(&format!("copy {} to every node and do a rolling restart; {advice}", path.display()));
     Ok(())
 }
 
 /// Replaces the file, or the target of a link, and keeps its owner and mode. A crash leaves the old content or the new.
-fn replace(path: &Path, file: &KeyFile) -> Result<(), CliError> {
-    let failed = |error: io::Error| CliError::Failed(format!("cannot replace {}: {error}", path.display()));
-    let target = path.canonicalize().map_err(failed)?;
-    let old = fs::metadata(&target).map_err(failed)?;
-    let staged = target.with_extension(format!("{}.tmp", std::process::id()));
-    files::write_secret(&staged, file.to_text().as_bytes())?;
-    chown(&staged, Some(old.uid()), Some(old.gid()))
-        .and_then(|()| fs::set_permissions(&staged, old.permissions()))
-        .and_then(|()| fs::rename(&staged, &target))
-        .inspect_err(|_| drop(fs::remove_file(&staged)))
-        .and_then(|()| sync_directory_of(&target))
-        .map_err(failed)
-}
-
-fn sync_directory_of(path: &Path) -> io::Result<()> {
-    File::open(path.canonicalize()?.parent().unwrap_or(Path::new("/")))?.sync_all()
+fn replace(path: &Path, file: &KeyFile) -> io::Result<()> {
+    let target = path.canonicalize()?;
+    let (old, mut new) = (fs::metadata(&target)?, AtomicFile::new(&target, PRIVATE)?);
+    new.write_all(file.to_text().as_bytes())?;
+    new.copy_owner(&old)?;
+    new.file().set_permissions(old.permissions())?;
+    new.commit()
 }

@@ -14,8 +14,8 @@ use serde_json::json;
 
 use super::suggest;
 use crate::connection::context::Context;
+use crate::connection::local_node::LocalNode;
 use crate::files::json_of;
-use crate::getting_started::mcp_state::activations::note_source;
 use crate::policies::bundle::{ActivateArgs, activate_source, offer_and_activate, read};
 use crate::terminal::output::{CliError, warn};
 
@@ -125,7 +125,9 @@ pub async fn activate(context: &Context, args: ActivateArgs) -> Result<(), CliEr
         explain_upgrade(context, error);
     }
     activated?;
-    note_source(&bundle.hash(), path);
+    if let Some(node) = LocalNode::existing() {
+        node.servers().note_source(&bundle.hash(), path);
+    }
     Ok(())
 }
 

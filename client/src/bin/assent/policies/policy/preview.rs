@@ -1,10 +1,10 @@
 //! `assent policy activate --preview`: the recorded calls that a policy would have decided differently.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
 use assent_authoring::Reader;
 use assent_authoring::preview::{Group, Preview, PreviewRequest, preview};
+use assent_bundles::offer::sources;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
 use clap::Args;
@@ -13,7 +13,7 @@ use serde_json::json;
 use super::authoring::compiled;
 use crate::connection::context::Context;
 use crate::policies::activation::Summary;
-use crate::policies::bundle::{ActivateArgs, sources};
+use crate::policies::bundle::ActivateArgs;
 use crate::terminal::clock;
 use crate::terminal::output::{CliError, plain, table};
 
@@ -52,13 +52,14 @@ pub async fn run(context: &Context, args: ActivateArgs, period: PreviewArgs) -> 
         }
     };
     let source = match source.parse::<Hash>() {
-        Ok(hash) => {
-            sources(context, &reader.client, &tenant, BTreeSet::from([hash])).await?.remove(&hash).ok_or_else(|| {
+        Ok(hash) => sources(&reader.client.reader(&tenant, context.deadline()), [hash].into())
+            .await?
+            .remove(&hash)
+            .ok_or_else(|| {
                 CliError::Failed(format!(
                     "bundle {hash} was not uploaded to {tenant}, was erased, or this credential may not read it"
                 ))
-            })?
-        }
+            })?,
         Err(_) => compiled(Path::new(&source))?.0,
     };
     let environment = match environment.is_empty() {

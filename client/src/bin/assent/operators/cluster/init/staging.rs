@@ -1,14 +1,14 @@
 //! Writes a set of files so that an interruption leaves either none of them or a set that the next run completes.
 
 use std::fs::{self, File};
-use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
+use assent_platform::files::{rename, sync_parent};
 use zeroize::Zeroizing;
 
 use crate::files;
-use crate::terminal::output::CliError;
+use crate::terminal::output::{CliError, cannot};
 
 /// An incomplete set. No key in it was ever used, so it is discarded.
 const UNFINISHED: &str = ".assent-init.unfinished";
@@ -35,25 +35,25 @@ impl OutputFile {
 /// The cluster's directory, locked against a concurrent run.
 pub struct Workspace {
     root: PathBuf,
-    handle: File,
+    _lock: File,
 }
 
 impl Workspace {
     /// Locks the directory, and finishes or discards what an interrupted run left.
     pub fn open(root: &Path) -> Result<Workspace, CliError> {
-        let handle = File::open(root).map_err(|error| failed(root, &error))?;
+        let handle = File::open(root).map_err(cannot("open", root))?;
         // Some network file systems cannot lock a directory; that must not stop the only run.
         if matches!(handle.try_lock(), Err(fs::TryLockError::WouldBlock)) {
             return Err(CliError::Failed("another `assent cluster init` is running in this directory".to_owned()));
         }
         let (unfinished, complete) = (root.join(UNFINISHED), root.join(COMPLETE));
         if unfinished.exists() {
-            fs::remove_dir_all(&unfinished).map_err(|error| failed(&unfinished, &error))?;
+            fs::remove_dir_all(&unfinished).map_err(cannot("write", &unfinished))?;
         }
         if complete.exists() {
             move_into(&complete, root)?;
         }
-        Ok(Workspace { root: root.to_owned(), handle })
+        Ok(Workspace { root: root.to_owned(), _lock: handle })
     }
 
     /// Writes all files, or none if one of them exists.
@@ -65,13 +65,13 @@ impl Workspace {
             let path = unfinished.join(&file.path);
             let directory = path.parent().unwrap_or(&unfinished);
             let created = fs::DirBuilder::new().recursive(true).mode(0o700).create(directory);
-            created.map_err(|error| failed(directory, &error))?;
+            created.map_err(cannot("write", directory))?;
             let write = if file.is_secret { files::write_secret } else { files::write_public };
             write(&path, &file.content)?;
-            directory.ancestors().take_while(|parent| parent.starts_with(&unfinished)).try_for_each(sync)?;
+            let mut created = directory.ancestors().take_while(|parent| parent.starts_with(&unfinished));
+            created.try_for_each(sync_parent).map_err(cannot("write", directory))?;
         }
-        let committed = fs::rename(&unfinished, &complete).and_then(|()| self.handle.sync_all());
-        committed.map_err(|error| failed(&complete, &error))?;
+        rename(&unfinished, &complete).map_err(cannot("write", &complete))?;
         move_into(&complete, &self.root)
     }
 }
@@ -79,7 +79,7 @@ impl Workspace {
 /// Moves a directory's content into another, merging directories and replacing no file.
 fn move_into(from: &Path, to: &Path) -> Result<(), CliError> {
     let names = fs::read_dir(from).and_then(|entries| entries.map(|entry| Ok(entry?.file_name())).collect());
-    let names: Vec<_> = names.map_err(|error| failed(from, &error))?;
+    let names: Vec<_> = names.map_err(cannot("read", from))?;
     for name in names {
         let (source, target) = (from.join(&name), to.join(&name));
         if source.is_dir() && target.is_dir() {
@@ -90,17 +90,8 @@ fn move_into(from: &Path, to: &Path) -> Result<(), CliError> {
                 target.display()
             )));
         } else {
-            fs::rename(&source, &target).map_err(|error| failed(&target, &error))?;
+            rename(&source, &target).map_err(cannot("write", &target))?;
         }
     }
-    sync(to)?;
-    fs::remove_dir(from).map_err(|error| failed(from, &error))
-}
-
-fn sync(directory: &Path) -> Result<(), CliError> {
-    File::open(directory).and_then(|handle| handle.sync_all()).map_err(|error| failed(directory, &error))
-}
-
-fn failed(path: &Path, error: &io::Error) -> CliError {
-    CliError::Failed(format!("{}: {error}", path.display()))
+    fs::remove_dir(from).map_err(cannot("write", from))
 }

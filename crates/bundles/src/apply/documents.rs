@@ -1,0 +1,157 @@
+//! Reads and checks the files, without a ledger.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+use assent_ledger::ids::TenantId;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+
+use super::error::{ApplyError, Invalid};
+use super::policies::ReadPolicy;
+use super::tenants::Tenant;
+use crate::text::{decode, paste_hint};
+
+const FILE_BYTES_MAX: u64 = 4 << 20;
+/// YAML nodes in a file; more than a file of principals within [`FILE_BYTES_MAX`] has.
+const NODES_MAX: usize = 1_000_000;
+const EXTENSIONS: [&str; 3] = ["yaml", "yml", "json"];
+
+/// One YAML document.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Document<T> {
+    /// The only ledger to which the file applies. A blank value must not count as absent.
+    #[serde(default, deserialize_with = "present")]
+    origin: Option<String>,
+    tenants: BTreeMap<String, Option<T>>,
+}
+
+fn present<'de, D: Deserializer<'de>>(value: D) -> Result<Option<String>, D::Error> {
+    Ok(Some(Option::deserialize(value)?.unwrap_or_default()))
+}
+
+/// The content of all files.
+#[derive(Debug)]
+pub struct Declaration {
+    pub(super) tenants: BTreeMap<String, Tenant>,
+    /// The origins that files require, each with one such file.
+    pub(super) origins: BTreeMap<String, PathBuf>,
+    pub(super) is_complete: bool,
+}
+
+impl Declaration {
+    /// Reads these files and directories. `is_complete`: every tenant that they omit will be disabled.
+    ///
+    /// # Errors
+    /// A file is unreadable or invalid.
+    pub fn read(paths: &[PathBuf], is_complete: bool, read_policy: ReadPolicy) -> Result<Declaration, ApplyError> {
+        read(paths, is_complete, read_policy).map_err(|error| ApplyError::Invalid(error.into()))
+    }
+}
+
+fn read(paths: &[PathBuf], is_complete: bool, read_policy: ReadPolicy) -> Result<Declaration, Invalid> {
+    let (mut tenants, mut origins) = (BTreeMap::new(), BTreeMap::new());
+    let mut sources: BTreeMap<String, PathBuf> = BTreeMap::new();
+    for path in paths {
+        for file in files_of(path)? {
+            let invalid = |cause: Invalid| Invalid::within(file.display().to_string(), cause);
+            let documents = parse(&file).map_err(invalid)?;
+            if is_complete && documents.iter().all(|document| document.tenants.is_empty()) {
+                return Err(invalid(Invalid::EmptyFile));
+            }
+            origins.extend(documents.iter().filter_map(|document| Some((document.origin.clone()?, file.clone()))));
+            for (name, tenant) in documents.into_iter().flat_map(|document| document.tenants) {
+                check_name(&name).map_err(invalid)?;
+                if let Some(first) = sources.insert(name.clone(), file.clone()) {
+                    return Err(invalid(Invalid::RepeatedTenant(name, first)));
+                }
+                let mut tenant = tenant.unwrap_or_default();
+                let resolved = tenant.resolve(file.parent().unwrap_or(Path::new(".")), read_policy);
+                resolved.map_err(|cause| invalid(Invalid::within(format!("tenant {name}"), cause)))?;
+                tenants.insert(name, tenant);
+            }
+        }
+    }
+    // With --prune, a wrong path or an empty checkout must not read as "remove everything".
+    if tenants.is_empty() {
+        return Err(Invalid::NoTenant);
+    }
+    super::credentials::check_token_files(tenants.values().flat_map(Tenant::credentials))?;
+    Ok(Declaration { tenants, origins, is_complete })
+}
+
+fn check_name(name: &str) -> Result<(), Invalid> {
+    match TenantId::new(name) {
+        Ok(tenant) if tenant.is_system() => Err(Invalid::SystemTenant),
+        Ok(_) => Ok(()),
+        Err(_) => Err(Invalid::TenantName(name.to_owned())),
+    }
+}
+
+/// The file itself, or the visible YAML and JSON files of a directory. Subdirectories are left for policies.
+fn files_of(path: &Path) -> Result<Vec<PathBuf>, Invalid> {
+    if !path.is_dir() {
+        return Ok(vec![path.to_owned()]);
+    }
+    let entries = fs::read_dir(path).and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
+    let mut files: Vec<PathBuf> = entries.map_err(|error| Invalid::Unreadable(path.display().to_string(), error))?;
+    files.retain(|file| {
+        let is_hidden = file.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
+        let extension = file.extension().unwrap_or_default();
+        !is_hidden && !file.is_dir() && EXTENSIONS.iter().any(|known| extension.eq_ignore_ascii_case(known))
+    });
+    if files.is_empty() {
+        return Err(Invalid::EmptyDirectory(path.to_owned()));
+    }
+    files.sort();
+    Ok(files)
+}
+
+fn parse(file: &Path) -> Result<Vec<Document<Tenant>>, Invalid> {
+    let mut bytes = Vec::new();
+    let read = File::open(file).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes));
+    if read.map_err(|error| Invalid::Unreadable("the file".to_owned(), error))? as u64 > FILE_BYTES_MAX {
+        return Err(Invalid::TooLarge { mebibytes: FILE_BYTES_MAX >> 20 });
+    }
+    let (text, _) = decode(&bytes)?;
+    let documents = deserialize(&text)?;
+    for Document::<Value> { origin, tenants } in deserialize(&text)? {
+        if origin.as_deref() == Some("") {
+            return Err(Invalid::BlankOrigin);
+        }
+        if let Some(path) =
+            tenants.iter().find_map(|(name, tenant)| Some(format!("{name}{}", blank(tenant.as_ref()?)?)))
+        {
+            return Err(Invalid::Blank(path));
+        }
+    }
+    Ok(documents)
+}
+
+/// The path to a key without a value, as an unset template variable leaves it. Read as omitted, it would drop a restriction.
+fn blank(value: &Value) -> Option<String> {
+    match value {
+        Value::Null => Some(String::new()),
+        Value::Array(items) => items.iter().enumerate().find_map(|(i, item)| Some(format!("[{i}]{}", blank(item)?))),
+        Value::Object(members) => members.iter().find_map(|(key, item)| Some(format!(".{key}{}", blank(item)?))),
+        _ => None,
+    }
+}
+
+fn deserialize<T: DeserializeOwned>(text: &str) -> Result<Vec<Document<T>>, Invalid> {
+    let options = serde_saphyr::options! {
+        strict_booleans: true,
+        with_snippet: false,
+        budget: serde_saphyr::budget! { max_nodes: NODES_MAX },
+    };
+    serde_saphyr::from_multiple_with_options(text, options).map_err(|error| {
+        let is_policy =
+            ["tools:", "rules:", "preset:"].iter().any(|key| text.lines().any(|line| line.starts_with(key)));
+        let hint = if is_policy { "\nnote: this looks like a policy; keep policies in a subdirectory" } else { "" };
+        Invalid::Syntax(format!("{error}{hint}{}", paste_hint(text)))
+    })
+}

@@ -1,0 +1,43 @@
+//! The logic of `assent apply`: reads declared tenants from files, and plans the requests that make a ledger match them.
+//!
+//! Each kind of resource has one file, with its declaration, its offline check and its `plan`. To add a kind, give it a field in
+//! `tenants::Tenant` and call it from `Tenant::resolve` and `tenants::plan`.
+
+mod authorizations;
+mod credentials;
+mod documents;
+mod error;
+mod issuers;
+mod names;
+mod plan;
+mod policies;
+mod principals;
+mod retention;
+mod tenants;
+
+pub use documents::Declaration;
+pub use error::ApplyError;
+pub use issuers::mapping_text;
+pub use plan::{Action, Change, Item, Ledger, Plan};
+pub use policies::ReadPolicy;
+pub use retention::{IdleTime, IdleTimeError};
+
+/// Compares the declaration with the ledger, and changes nothing. With `prunes`, the plan removes what a tenant's lists omit.
+///
+/// # Errors
+/// A file is for another ledger, or the ledger cannot be read.
+pub async fn plan<'a>(ledger: Ledger<'a>, declared: &'a Declaration, prunes: bool) -> Result<Plan<'a>, ApplyError> {
+    for (required, file) in &declared.origins {
+        let origin = ledger.client.cluster_info(ledger.deadline()).await?.origin;
+        if origin != *required {
+            return Err(ApplyError::OtherLedger { file: file.clone(), required: required.clone(), origin });
+        }
+    }
+    let mut plan = Plan::new(ledger, prunes);
+    tenants::plan(&mut plan, &declared.tenants, declared.is_complete).await?;
+    // Removals come last, so that a replacement exists before its predecessor stops working.
+    // After the caller's own credential, nothing else could be revoked.
+    let caller = ledger.client.whoami(ledger.deadline()).await.unwrap_or_default();
+    plan.changes.sort_by_key(|change| (change.item.action == Action::Remove, change.item.is_credential_of(&caller)));
+    Ok(plan)
+}
