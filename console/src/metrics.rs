@@ -32,10 +32,10 @@ pub(crate) async fn serve(State(app): State<App>) -> Result<Scrape, ApiError> {
         for endpoint in notifier.status(None).await.map_err(|error| ApiError::internal(error.to_string()))? {
             // An endpoint's name has no character that needs escaping.
             let labels = [("endpoint", endpoint.name)];
-            pending.get_or_create(&labels).set(endpoint.pending);
+            pending.get_or_create(&labels).set(endpoint.totals.pending);
             failing.get_or_create(&labels).set(endpoint.failing.into());
-            delivered.get_or_create(&labels).inc_by(endpoint.delivered);
-            dropped.get_or_create(&labels).inc_by(endpoint.dropped);
+            delivered.get_or_create(&labels).inc_by(endpoint.totals.delivered);
+            dropped.get_or_create(&labels).inc_by(endpoint.totals.dropped);
         }
         registry.register("notifications_pending", "Queued messages", pending);
         registry.register("notifications_failing", "Whether the last attempt failed", failing);

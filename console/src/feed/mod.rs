@@ -37,7 +37,7 @@ impl Mark {
     }
 }
 
-/// The reason why a feed ended.
+/// The reason why a consumer stopped following the ledger.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FeedError {
     /// The marked entry is not in the ledger.
@@ -49,6 +49,9 @@ pub(crate) enum FeedError {
     /// The ledger is unreachable or refuses the request.
     #[error("cannot read the ledger's entries: {0}")]
     Client(ClientError),
+    /// The consumer cannot store its progress.
+    #[error("cannot use the database file: {0}")]
+    Database(#[from] database::DatabaseError),
 }
 
 impl From<ClientError> for FeedError {

@@ -9,24 +9,11 @@ use assent_sdk::Client;
 use super::changes::Update;
 use super::writer::{Coverage, Writer};
 use super::{Index, Phase};
-use crate::feed::database::{self, DatabaseError, blocking};
+use crate::feed::database::{self, blocking};
 use crate::feed::{self, Feed, FeedError, RECONNECT_DELAY, SECOND};
 
-#[derive(Debug, thiserror::Error)]
-enum Interruption {
-    #[error(transparent)]
-    Feed(#[from] FeedError),
-    #[error("cannot use the index file: {0}")]
-    Database(#[from] DatabaseError),
-}
-
-impl Interruption {
-    fn needs_rebuild(&self) -> bool {
-        match self {
-            Interruption::Feed(error) => matches!(error, FeedError::HistoryChanged),
-            Interruption::Database(error) => error.is_damage(),
-        }
-    }
+fn needs_rebuild(error: &FeedError) -> bool {
+    matches!(error, FeedError::HistoryChanged) || matches!(error, FeedError::Database(error) if error.is_damage())
 }
 
 impl Index {
@@ -35,7 +22,7 @@ impl Index {
         let mut has_warned = false;
         while let Some(client) = monitor() {
             let Err(error) = self.follow(client, &mut has_warned).await;
-            if error.needs_rebuild() {
+            if needs_rebuild(&error) {
                 tracing::warn!(reason = %error, "rebuilding the index from the ledger");
                 self.store.send_replace(None);
                 self.progress.send_modify(|progress| {
@@ -62,8 +49,8 @@ impl Index {
         });
     }
 
-    async fn follow(&self, client: Client, has_warned: &mut bool) -> Result<Infallible, Interruption> {
-        let identity = client.whoami(feed::deadline()).await.map_err(FeedError::from)?;
+    async fn follow(&self, client: Client, has_warned: &mut bool) -> Result<Infallible, FeedError> {
+        let identity = client.whoami(feed::deadline()).await?;
         if identity.role != "monitor" && !std::mem::replace(has_warned, true) {
             tracing::warn!(
                 credential = %identity.name,

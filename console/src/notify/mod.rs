@@ -18,7 +18,6 @@ use std::time::Instant;
 
 use assent_calls::CallTracker;
 use assent_ledger::entry::EntryView;
-use assent_ledger::ids::Time;
 use assent_sdk::v1::EntriesRequest;
 use assent_sdk::{Client, ClientError};
 use serde::Serialize;
@@ -26,9 +25,9 @@ use tokio::sync::Notify;
 
 use self::config::{Endpoint, Format};
 use self::limits::TEST_INTERVAL;
-use self::outbox::{Outbox, Position};
+use self::outbox::{Outbox, Position, Totals};
 use self::sender::Sender;
-use crate::feed::database::{self, DatabaseError};
+use crate::feed::database;
 use crate::feed::notice::{Notice, NoticeReader, NoticeType};
 use crate::feed::{Feed, FeedError, RECONNECT_DELAY, deadline, now};
 
@@ -41,10 +40,8 @@ pub(crate) struct EndpointStatus {
     kind: Format,
     tenants: Vec<String>,
     events: Vec<NoticeType>,
-    pub(crate) pending: u64,
-    pub(crate) delivered: u64,
-    pub(crate) dropped: u64,
-    last_success: Option<String>,
+    #[serde(flatten)]
+    pub(crate) totals: Totals,
     last_failure: Option<LastFailure>,
     pub(crate) failing: bool,
 }
@@ -66,14 +63,6 @@ pub(crate) enum TestError {
     TooSoon,
     /// The attempt failed.
     Failed(String),
-}
-
-#[derive(Debug, thiserror::Error)]
-enum IntakeError {
-    #[error(transparent)]
-    Feed(#[from] FeedError),
-    #[error("cannot write {FILE_NAME}: {0}")]
-    Database(#[from] DatabaseError),
 }
 
 struct Route {
@@ -158,7 +147,7 @@ impl Notifier {
                 tracing::warn!(%error, "notifications are interrupted; retrying");
             }
             last_error = error.to_string();
-            if matches!(error, IntakeError::Feed(FeedError::HistoryChanged)) {
+            if matches!(error, FeedError::HistoryChanged) {
                 // If this fails, the next attempt detects the change again.
                 let _ = self.outbox.with(|queue| queue.forget_mark()).await;
             }
@@ -166,10 +155,10 @@ impl Notifier {
         }
     }
 
-    async fn intake(self: &Arc<Self>, client: Client) -> Result<Infallible, IntakeError> {
+    async fn intake(self: &Arc<Self>, client: Client) -> Result<Infallible, FeedError> {
         let (position, oldest) = self.outbox.with(|queue| Ok((queue.position()?, queue.oldest_request()?))).await?;
         let mut feed = Feed::open(client.clone(), position.mark.as_ref(), position.since).await?;
-        let tracker = queued_calls(&client, oldest, &position).await.map_err(FeedError::from)?;
+        let tracker = queued_calls(&client, oldest, &position).await?;
         let mut reader = (NoticeReader::default(), tracker);
         loop {
             let batch = feed.next().await?;
@@ -203,10 +192,7 @@ impl Notifier {
                 kind: endpoint.format,
                 tenants: tenant.map_or_else(|| endpoint.tenants.clone(), |tenant| vec![tenant.to_owned()]),
                 events: endpoint.events.clone(),
-                pending: totals.pending,
-                delivered: totals.delivered,
-                dropped: totals.dropped,
-                last_success: totals.last_success.as_ref().map(Time::to_string),
+                totals,
                 last_failure: health.last_failure.map(|(time, error)| LastFailure { time: time.to_string(), error }),
                 failing: health.failures > 0,
             });

@@ -8,7 +8,7 @@ use assent_calls::{CallState, CallTracker};
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::Time;
 use assent_sdk::v1::EntryRecord;
-use rusqlite::{Connection, OptionalExtension};
+use rusqlite::{Connection, OptionalExtension, Params};
 use serde::{Deserialize, Serialize};
 
 use super::config::Endpoint;
@@ -50,12 +50,12 @@ pub(super) struct Health {
 }
 
 /// The messages of an endpoint, counted.
-#[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Totals {
-    pub(super) pending: u64,
-    pub(super) delivered: u64,
-    pub(super) dropped: u64,
-    pub(super) last_success: Option<Time>,
+#[derive(Debug, Serialize)]
+pub(crate) struct Totals {
+    pub(crate) pending: u64,
+    pub(crate) delivered: u64,
+    pub(crate) dropped: u64,
+    last_success: Option<String>,
 }
 
 /// A shared handle to the queue.
@@ -122,8 +122,11 @@ impl Queue<'_> {
 
     /// The oldest approval request that is queued.
     pub(super) fn oldest_request(&self) -> Result<Option<Notice>> {
-        let sql = "SELECT notice FROM messages WHERE approval IS NOT NULL ORDER BY rowid LIMIT 1";
-        let text: Option<String> = self.0.query_row(sql, [], |row| row.get(0)).optional()?;
+        self.notice("SELECT notice FROM messages WHERE approval IS NOT NULL ORDER BY rowid LIMIT 1", [])
+    }
+
+    fn notice(&self, sql: &str, parameters: impl Params) -> Result<Option<Notice>> {
+        let text: Option<String> = self.0.query_row(sql, parameters, |row| row.get(0)).optional()?;
         Ok(text.as_deref().map(serde_json::from_str).transpose()?)
     }
 
@@ -213,9 +216,7 @@ impl Queue<'_> {
     pub(super) fn next(&self, endpoint: &str, last_tenant: &str, is_live: bool, now: Time) -> Result<Option<Notice>> {
         let sql = "SELECT notice FROM messages WHERE endpoint = ? AND due <= ? AND (? OR approval IS NULL)
                    ORDER BY priority, tenant <= ?, tenant, rowid LIMIT 1";
-        let parameters = (endpoint, signed(now.0), is_live, last_tenant);
-        let text: Option<String> = self.0.query_row(sql, parameters, |row| row.get(0)).optional()?;
-        Ok(text.as_deref().map(serde_json::from_str).transpose()?)
+        self.notice(sql, (endpoint, signed(now.0), is_live, last_tenant))
     }
 
     /// Records a successful attempt.
@@ -230,7 +231,7 @@ impl Queue<'_> {
     }
 
     /// Ends an endpoint's pause, after it has accepted a message.
-    pub(super) fn resume(&self, endpoint: &str) -> Result<()> {
+    fn resume(&self, endpoint: &str) -> Result<()> {
         let health = Health { failures: 0, paused_until: Time(0), ..self.health(endpoint)? };
         set_meta(self.0, &health_key(endpoint), &health)
     }
@@ -271,7 +272,7 @@ impl Queue<'_> {
                    coalesce(sum(delivered), 0), coalesce(sum(dropped), 0), max(last_success)
                    FROM totals WHERE endpoint = ?1 AND coalesce(tenant = ?2, 1)";
         Ok(self.0.query_row(sql, (endpoint, tenant), |row| {
-            let last_success = row.get::<_, Option<i64>>(3)?.map(|time| Time(time.unsigned_abs()));
+            let last_success = row.get::<_, Option<i64>>(3)?.map(|time| Time(time.unsigned_abs()).to_string());
             Ok(Totals {
                 pending: unsigned(row, 0)?,
                 delivered: unsigned(row, 1)?,

@@ -188,8 +188,8 @@ impl Follower<'_> {
             };
             self.metrics.delivered.inc_by((count as u64).saturating_sub(rejected));
             self.metrics.truncated.inc_by(part.iter().filter(|event| event.is_truncated()).count() as u64);
-            if let Some(last) = events.drain(..count).next_back() {
-                self.commit(position, Cursor::after_event(&last.mark))?;
+            if let Some(Event { mark, .. }) = events.drain(..count).next_back() {
+                self.commit(position, Cursor { last_event_seq: Some(mark.seq), last_entry: Some(mark) })?;
             }
             count = (count * 2).min(events.len());
         }

@@ -11,8 +11,8 @@ use assent_sdk::Mark;
 use serde_json::{Value, json};
 
 use assessment::Assessment;
+use kinds::Kind;
 pub use kinds::Severity;
-use kinds::{Activity, Kind};
 
 const SCHEMA_VERSION: &str = "1.8.0";
 const API_ACTIVITY: u32 = 6003;
@@ -116,12 +116,11 @@ impl Event {
 
 /// The class, the activity and a summary.
 fn classification(entry: &EntryView<'_>, kind: &Kind, typed: &Body, body: &Value) -> Value {
-    let activity = match (entry.kind, text(body, "/op")) {
-        (kind::MEMORY_ACCESS, Some("read" | "query" | "release")) => Activity::Read,
-        (kind::MEMORY_ACCESS, Some("forget")) => Activity::Delete,
+    let (id, name) = match (entry.kind, text(body, "/op")) {
+        (kind::MEMORY_ACCESS, Some("read" | "query" | "release")) => kinds::READ,
+        (kind::MEMORY_ACCESS, Some("forget")) => kinds::DELETE,
         _ => kind.activity,
     };
-    let (id, name) = activity.id_and_name();
     let summary = match typed {
         Body::Outcome(outcome) if outcome.status == "suspended" && outcome.verdict == "allow" => "Tool call suspended",
         Body::Decision(_, continuation) if continuation.resumes.is_some() => "Tool call resumed",
@@ -157,7 +156,7 @@ fn control(assessment: &Assessment, body: &Value, code_name: &dyn Fn(u16) -> Str
     let codes: Vec<String> = codes.map(code_name).collect();
     let policy = text(body, "/bundle").or(text(body, "/policy"));
     let rules: Vec<&str> = list(body, "/rules/shown").filter_map(Value::as_str).chain(text(body, "/rule")).collect();
-    let (action, disposition) = assessment.control.action_and_disposition();
+    let (action, disposition) = assessment.control;
     let (status, severity) = (assessment.status, assessment.severity);
     json!({
         "action_id": action.0, "action": action.1, "disposition_id": disposition.0, "disposition": disposition.1,

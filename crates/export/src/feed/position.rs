@@ -53,13 +53,6 @@ pub struct Cursor {
     pub last_event_seq: Option<u64>,
 }
 
-impl Cursor {
-    /// The cursor after the delivery of this entry.
-    pub fn after_event(mark: &Mark) -> Cursor {
-        Cursor { last_entry: Some(mark.clone()), last_event_seq: Some(mark.seq) }
-    }
-}
-
 /// Whether a type matches a pattern: the type itself, or a prefix followed by `*`.
 pub fn matches(pattern: &str, kind: &str) -> bool {
     pattern.strip_suffix('*').map_or(pattern == kind, |prefix| kind.starts_with(prefix))

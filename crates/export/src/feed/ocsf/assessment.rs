@@ -5,48 +5,30 @@ use serde_json::Value;
 
 use super::kinds::Severity;
 
-/// Assent's action as a security control.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Control {
-    Logged,
-    Allowed,
-    Approved,
-    Replaced,
-    Held,
-    Blocked,
-    Rejected,
-    /// Policy objected, but observe mode or a shadow rule let the activity proceed.
-    Detected,
-    /// A vote that did not count.
-    Ignored,
-    Quarantined,
-    Restricted,
-    Released,
-}
-
 /// A value of an OCSF enumeration, and its caption.
 type Caption = (u8, &'static str);
 
-impl Control {
-    /// OCSF's `action_id` and `disposition_id`.
-    pub const fn action_and_disposition(self) -> (Caption, Caption) {
-        let (allowed, denied, observed) = ((1, "Allowed"), (2, "Denied"), (3, "Observed"));
-        match self {
-            Control::Logged => (observed, (17, "Logged")),
-            Control::Allowed => (allowed, (1, "Allowed")),
-            Control::Approved => (allowed, (8, "Approved")),
-            Control::Replaced => ((4, "Modified"), (11, "Corrected")),
-            Control::Held => ((99, "Held for approval"), (14, "Delayed")),
-            Control::Blocked => (denied, (2, "Blocked")),
-            Control::Rejected => (denied, (25, "Rejected")),
-            Control::Detected => (observed, (15, "Detected")),
-            Control::Ignored => (observed, (16, "No Action")),
-            Control::Quarantined => (denied, (3, "Quarantined")),
-            Control::Restricted => (denied, (24, "Access Revoked")),
-            Control::Released => (allowed, (9, "Restored")),
-        }
-    }
-}
+/// Assent's action as a security control: OCSF's `action_id` and `disposition_id`.
+type Control = (Caption, Caption);
+
+const ALLOW: Caption = (1, "Allowed");
+const DENY: Caption = (2, "Denied");
+const OBSERVE: Caption = (3, "Observed");
+
+const LOGGED: Control = (OBSERVE, (17, "Logged"));
+const ALLOWED: Control = (ALLOW, (1, "Allowed"));
+const APPROVED: Control = (ALLOW, (8, "Approved"));
+const REPLACED: Control = ((4, "Modified"), (11, "Corrected"));
+const HELD: Control = ((99, "Held for approval"), (14, "Delayed"));
+const BLOCKED: Control = (DENY, (2, "Blocked"));
+const REJECTED: Control = (DENY, (25, "Rejected"));
+/// Policy objected, but observe mode or a shadow rule let the activity proceed.
+const DETECTED: Control = (OBSERVE, (15, "Detected"));
+/// A vote that did not count.
+const IGNORED: Control = (OBSERVE, (16, "No Action"));
+const QUARANTINED: Control = (DENY, (3, "Quarantined"));
+const RESTRICTED: Control = (DENY, (24, "Access Revoked"));
+const RELEASED: Control = (ALLOW, (9, "Restored"));
 
 /// OCSF's `status_id`; the variants' names are its captions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -71,17 +53,17 @@ impl Assessment {
         let control = control(kind, typed, body);
         let has_failed_locks = kind == kind::STORAGE_CHECKED && text("write_once") == "failed";
         let status = match (typed, control) {
-            (_, Control::Blocked | Control::Ignored) => Status::Failure,
+            (_, BLOCKED | IGNORED) => Status::Failure,
             (Body::Outcome(outcome), _) if outcome.status == "failure" => Status::Failure,
             (Body::Outcome(outcome), _) if outcome.status == "success" => Status::Success,
-            (Body::Outcome(_), _) | (Body::Decision(..), Control::Held) => Status::Unknown,
+            (Body::Outcome(_), _) | (Body::Decision(..), HELD) => Status::Unknown,
             _ if has_failed_locks => Status::Failure,
             _ => Status::Success,
         };
         let severity = match (kind, control) {
-            (_, Control::Quarantined) | (kind::KILL_SWITCH_SET, Control::Restricted) => Severity::High,
-            (_, Control::Blocked | Control::Detected | Control::Restricted) => Severity::Medium,
-            (_, Control::Rejected | Control::Ignored | Control::Replaced) => Severity::Low,
+            (_, QUARANTINED) | (kind::KILL_SWITCH_SET, RESTRICTED) => Severity::High,
+            (_, BLOCKED | DETECTED | RESTRICTED) => Severity::Medium,
+            (_, REJECTED | IGNORED | REPLACED) => Severity::Low,
             _ if has_failed_locks => Severity::High,
             (kind::SIGNERS_CHANGED, _) if text("action") == "recover" => Severity::High,
             _ => usual,
@@ -96,28 +78,28 @@ fn control(kind: &str, typed: &Body, body: &Value) -> Control {
     let quarantines = body.get("quarantined") == Some(&Value::Bool(true)) || text("op") == Some("quarantine");
     match (typed, text("effective").unwrap_or(verdict)) {
         (Body::Vote(vote), _) => match (vote.counted, vote.status.as_str()) {
-            (false, _) => Control::Ignored,
-            (true, "used") => Control::Approved,
-            (true, "pending") => Control::Held,
-            (true, _) => Control::Rejected,
+            (false, _) => IGNORED,
+            (true, "used") => APPROVED,
+            (true, "pending") => HELD,
+            (true, _) => REJECTED,
         },
-        (Body::ApprovalRequested(_), _) | (_, "escalate") => Control::Held,
-        (Body::ApprovalExpired(_) | Body::ApprovalVoid(_), _) => Control::Rejected,
-        (Body::Control(switch), _) if kind == kind::KILL_SWITCH_SET && switch.engaged => Control::Restricted,
-        (Body::Control(_), _) if kind == kind::KILL_SWITCH_SET => Control::Released,
+        (Body::ApprovalRequested(_), _) | (_, "escalate") => HELD,
+        (Body::ApprovalExpired(_) | Body::ApprovalVoid(_), _) => REJECTED,
+        (Body::Control(switch), _) if kind == kind::KILL_SWITCH_SET && switch.engaged => RESTRICTED,
+        (Body::Control(_), _) if kind == kind::KILL_SWITCH_SET => RELEASED,
         (Body::Control(mode), _) if kind == kind::RUN_MODE => match mode.to.as_str() {
-            _ if mode.shadow => Control::Detected,
-            "quarantined" => Control::Quarantined,
-            "normal" => Control::Released,
-            _ => Control::Restricted,
+            _ if mode.shadow => DETECTED,
+            "quarantined" => QUARANTINED,
+            "normal" => RELEASED,
+            _ => RESTRICTED,
         },
-        (_, "deny") => Control::Blocked,
-        (_, "compute") => Control::Replaced,
-        (Body::Outcome(_), _) => Control::Logged,
-        (_, "allow") if kind == kind::MEMORY_ACCESS && quarantines => Control::Quarantined,
-        (_, "allow") if verdict != "allow" => Control::Detected,
-        (Body::Decision(decision, _), "allow") if decision.effects.approved_by.is_some() => Control::Approved,
-        (_, "allow") => Control::Allowed,
-        _ => Control::Logged,
+        (_, "deny") => BLOCKED,
+        (_, "compute") => REPLACED,
+        (Body::Outcome(_), _) => LOGGED,
+        (_, "allow") if kind == kind::MEMORY_ACCESS && quarantines => QUARANTINED,
+        (_, "allow") if verdict != "allow" => DETECTED,
+        (Body::Decision(decision, _), "allow") if decision.effects.approved_by.is_some() => APPROVED,
+        (_, "allow") => ALLOWED,
+        _ => LOGGED,
     }
 }
