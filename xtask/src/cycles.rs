@@ -40,7 +40,7 @@ fn graph<'a>(files: &'a Files, root: &str) -> Graph<'a> {
 }
 
 /// The paths that a file mentions outside its comments and tests, with `a::{b, c}` expanded.
-fn paths(text: &str) -> Vec<Vec<&str>> {
+pub fn paths(text: &str) -> Vec<Vec<&str>> {
     let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
     let pieces = code.lines().flat_map(|line| {
         line.split("//").next().unwrap_or_default().split_inclusive(|c: char| !c.is_alphanumeric() && !"_:".contains(c))
