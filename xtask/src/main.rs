@@ -1,10 +1,12 @@
-//! `cargo xtask tidy | walls`: what clippy cannot say about this repository. Exit code 1 on findings, 2 when it cannot run.
+//! `cargo xtask tidy | deps`: what clippy cannot say about this repository. Exit code 1 on findings, 2 when it cannot run.
 
 mod cargo;
 mod cycles;
 mod dead;
 mod files;
+mod http_clients;
 mod kinds;
+mod layers;
 mod links;
 mod text;
 mod walls;
@@ -14,8 +16,9 @@ use std::process::ExitCode;
 
 const USAGE: &str = "usage: cargo xtask <command>
 
-  tidy    headers, long files, dead files, markers, white space, links, JSON, entry types as strings
-  walls   dependency rules between crates, forbidden dependencies of the pure crates, import cycles";
+  tidy    headers, long files, dead files, markers, white space, links, JSON, entry types as strings, HTTP client builders
+  deps    dependency rules between crates, forbidden dependencies of the pure crates, import cycles, the node's layers
+          (also spelled walls)";
 
 /// Findings, each with its place and what is wrong there.
 type Findings = Result<Vec<String>, Box<dyn Error>>;
@@ -23,7 +26,7 @@ type Findings = Result<Vec<String>, Box<dyn Error>>;
 fn main() -> ExitCode {
     let findings = match std::env::args().nth(1).as_deref() {
         Some("tidy") => tidy(),
-        Some("walls") => walls(),
+        Some("deps" | "walls") => deps(),
         _ => Err(USAGE.into()),
     };
     match findings {
@@ -43,10 +46,17 @@ fn tidy() -> Findings {
     let root = files::root()?;
     let files = files::read(&root)?;
     let targets = cargo::targets(&root, &files)?;
-    Ok([text::check(&files), links::check(&files), kinds::check(&files), dead::check(&files, &targets)].concat())
+    Ok([
+        text::check(&files),
+        links::check(&files),
+        kinds::check(&files),
+        http_clients::check(&files),
+        dead::check(&files, &targets),
+    ]
+    .concat())
 }
 
-fn walls() -> Findings {
+fn deps() -> Findings {
     let root = files::root()?;
     let mut findings = walls::declared(&cargo::packages(&root, "Cargo.toml")?);
     for (package, families) in walls::GUARDED {
@@ -55,6 +65,7 @@ fn walls() -> Findings {
     let files = files::read(&root)?;
     findings.extend(walls::waiting(&files));
     findings.extend(cycles::check(&files));
+    findings.extend(layers::check(&files));
     Ok(findings)
 }
 
@@ -63,8 +74,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_repository_is_tidy_and_its_walls_stand() {
+    fn the_repository_is_tidy_and_follows_its_dependency_rules() {
         assert_eq!(tidy().unwrap(), [""; 0]);
-        assert_eq!(walls().unwrap(), [""; 0]);
+        assert_eq!(deps().unwrap(), [""; 0]);
     }
 }
