@@ -106,7 +106,7 @@ style:
 	@scripts/setup.sh --lint
 	@$(STEP) "formatting" cargo fmt --all -- --check
 	@$(STEP) "style" cargo xtask tidy
-	@$(STEP) "dependency rules" cargo xtask walls
+	@$(STEP) "dependency rules" cargo xtask deps
 	@$(STEP) "ruff, shellcheck and cargo-deny" scripts/lint.sh "$(CARGO_TARGET_DIR)/lint"
 
 clippy:
