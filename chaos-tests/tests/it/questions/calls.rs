@@ -162,7 +162,7 @@ async fn every_command_tells_the_same_story_of_one_call() {
     let responses = records.filter(|record| record["tool"]["status"].is_string());
     let statuses: Value =
         responses.map(|record| json!([record["tool"]["status"], record["assent"]["status"]])).collect();
-    assert_eq!(statuses, json!([["unknown", "suspended"], ["success", "success"]]));
+    assert_eq!(statuses, json!([["unknown", "suspended"], ["success", null]]));
 
     desk.approve(&other).await;
     let unstarted = desk.json("ann", "approval list --status approved").await;

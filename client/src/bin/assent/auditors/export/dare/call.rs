@@ -1,5 +1,6 @@
-//! The members of the `assent` extension that describe a call: the id, whom it is for, what runs in place of the request, and its status.
+//! The members of the `assent` extension that describe a call: the id, whom it is for, what runs in place of the request, and a suspension.
 
+use assent_kernel::command::Completion;
 use assent_kernel::dare::Json;
 use assent_kernel::event::{END_USER_ROLE, EventBody, REPLACEMENT_ROLE};
 use assent_kernel::replay::{Held, Payloads, Recorded};
@@ -41,10 +42,11 @@ pub fn extend(mut envelope: Json, recorded: &Recorded, payloads: &impl Payloads)
     envelope
 }
 
-/// Adds the recorded status to a `ToolResponseEnvelope`. DARE's own field has `unknown` for `suspended` and `not-observed`.
-pub fn add_status(mut envelope: Json, recorded: &Recorded) -> Json {
-    if let (Some(EventBody::ToolResponse(response)), Some(Json::Object(extension))) =
-        (&recorded.body, member(&mut envelope, "assent"))
+/// Marks the `ToolResponseEnvelope` of a suspension, for which DARE has only the status `unknown`.
+pub fn mark_suspension(mut envelope: Json, recorded: &Recorded) -> Json {
+    if let Some(EventBody::ToolResponse(response)) = &recorded.body
+        && response.status == Completion::Suspended
+        && let Some(Json::Object(extension)) = member(&mut envelope, "assent")
     {
         extension.push(("status".to_owned(), Json::Text(response.status.name().to_owned())));
     }

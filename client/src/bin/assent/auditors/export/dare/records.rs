@@ -65,7 +65,7 @@ impl Records {
                 (
                     "ToolResponseEnvelope",
                     dare::tool_response_envelope(recorded, evidence)
-                        .map(|envelope| call::add_status(envelope, recorded)),
+                        .map(|envelope| call::mark_suspension(envelope, recorded)),
                 ),
                 ("HITLDecisionRecord", dare::hitl_decision_record(recorded, evidence)),
                 ("AgentMessageEnvelope", dare::agent_message_envelope(recorded, evidence)),
