@@ -3,13 +3,13 @@
 mod cargo;
 mod cycles;
 mod dead;
+mod deps;
 mod files;
 mod http_clients;
 mod kinds;
 mod layers;
 mod links;
 mod text;
-mod walls;
 
 use std::error::Error;
 use std::process::ExitCode;
@@ -58,12 +58,12 @@ fn tidy() -> Findings {
 
 fn deps() -> Findings {
     let root = files::root()?;
-    let mut findings = walls::declared(&cargo::packages(&root, "Cargo.toml")?);
-    for (package, families) in walls::GUARDED {
-        findings.extend(walls::linked(package, families, &cargo::tree(&root, package)?));
+    let mut findings = deps::declared(&cargo::packages(&root, "Cargo.toml")?);
+    for (package, families) in deps::GUARDED {
+        findings.extend(deps::linked(package, families, &cargo::tree(&root, package)?));
     }
     let files = files::read(&root)?;
-    findings.extend(walls::waiting(&files));
+    findings.extend(deps::waiting(&files));
     findings.extend(cycles::check(&files));
     findings.extend(layers::check(&files));
     Ok(findings)

@@ -1,4 +1,4 @@
-//! The walls between the crates, as ARCHITECTURE.md draws them. What their code must not name, clippy.toml in their folders says.
+//! The dependency rules between the crates, as ARCHITECTURE.md lists them. The clippy.toml of each crate lists what its code must not use.
 
 use std::collections::BTreeSet;
 
