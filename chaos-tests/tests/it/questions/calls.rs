@@ -129,14 +129,6 @@ async fn every_command_tells_the_same_story_of_one_call() {
         let fields = ["end_user", "binding", "question", "answer"].map(|field| text(&shown[field]));
         assert_eq!(fields, ["4711", "end-user", "why?", "a refund"], "{line}");
     }
-    desk.ok("ann", &format!("approval resolve {approval} request-more-info --because which?")).await;
-    let shown = desk.json("auditor", &format!("calls show {approval}")).await.remove(0);
-    let messages = [("question", "why?"), ("answer", "a refund"), ("question", "which?")];
-    assert_eq!(shown["messages"], json!(messages.map(|(role, text)| json!({"role": role, "text": text}))));
-    assert_eq!([&shown["question"], &shown["answer"]], [&json!("which?"), &Value::Null]);
-    let shown = desk.ok("auditor", &format!("calls show {approval}")).await.out;
-    let lines = shown.lines().filter_map(|line| line.split_once("  ")).map(|(label, text)| (label, text.trim()));
-    assert_eq!(lines.filter(|(label, _)| ["question", "answer"].contains(label)).collect::<Vec<_>>(), messages);
     expect(&first, "4711", ["waiting"; 3]).await;
 
     desk.ok("ann", &format!(r#"approval resolve {approval} modify --inputs '{{"amount": 600}}'"#)).await;
@@ -157,12 +149,6 @@ async fn every_command_tells_the_same_story_of_one_call() {
         records.contains(r#""end_user":"4711","replacement":{"tool":"pay","payload":{"amount": 600}}"#),
         "{records}"
     );
-
-    let records = records.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
-    let responses = records.filter(|record| record["tool"]["status"].is_string());
-    let statuses: Value =
-        responses.map(|record| json!([record["tool"]["status"], record["assent"]["status"]])).collect();
-    assert_eq!(statuses, json!([["unknown", "suspended"], ["success", null]]));
 
     desk.approve(&other).await;
     let unstarted = desk.json("ann", "approval list --status approved").await;
@@ -223,4 +209,36 @@ async fn a_vote_that_granted_nothing_names_no_approver_of_an_allowed_call() {
     assert!(row().await.ends_with(" - running -"), "{}", row().await);
     let calls = desk.json("auditor", "calls").await;
     assert!(calls.len() == 1 && calls[0]["votes"][0]["approver"] == "ann", "{calls:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_call_shows_every_question_and_answer() {
+    let desk = Desk::start("question-messages").await;
+    let call = desk.call("a", "pay", r#"{"amount": 900}"#).await;
+    let approval = text(&call["terms"]["approval_id"]);
+    desk.ok("ann", &format!("approval resolve {approval} request-more-info --because why?")).await;
+    desk.ok("agent", &format!("approval answer {approval} 'a refund' --subject {SUBJECT}")).await;
+    desk.ok("ann", &format!("approval resolve {approval} request-more-info --because which?")).await;
+    let shown = desk.json("auditor", &format!("calls show {approval}")).await.remove(0);
+    let messages = [("question", "why?"), ("answer", "a refund"), ("question", "which?")];
+    assert_eq!(shown["messages"], json!(messages.map(|(role, text)| json!({"role": role, "text": text}))));
+    assert_eq!([&shown["question"], &shown["answer"]], [&json!("which?"), &Value::Null]);
+    let shown = desk.ok("auditor", &format!("calls show {approval}")).await.out;
+    let lines = shown.lines().filter_map(|line| line.split_once("  ")).map(|(label, text)| (label, text.trim()));
+    assert_eq!(lines.filter(|(label, _)| ["question", "answer"].contains(label)).collect::<Vec<_>>(), messages);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_dare_export_marks_a_suspension() {
+    let desk = Desk::start("question-dare-suspension").await;
+    let call = desk.call("r", "note", "{}").await;
+    let (id, seq) = (text(&call["decision_id"]), text(&call["seq"]));
+    desk.ok("agent", &format!("complete {id} --seq {seq} --status suspended")).await;
+    desk.complete(&desk.call("r", "note", "{}").await, "{}").await;
+    let records = desk.ok("auditor", "export --format dare --run r -").await.out;
+    let records = records.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let responses = records.filter(|record| record["tool"]["status"].is_string());
+    let statuses: Value =
+        responses.map(|record| json!([record["tool"]["status"], record["assent"]["status"]])).collect();
+    assert_eq!(statuses, json!([["unknown", "suspended"], ["success", null]]));
 }
