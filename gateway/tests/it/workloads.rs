@@ -279,3 +279,26 @@ async fn a_caller_cannot_report_the_outcome_of_a_call_that_the_gateway_has_redee
         assert_eq!(caller.complete(report, until()).await.unwrap().verdict(), verdict, "{setting}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failure_frees_its_key_although_the_executors_credential_was_renewed_meanwhile() {
+    use assent_sdk::guard::{CallRequest, Guard, Outcome, Scope};
+    let it = Deployment::start().await;
+    it.assent(&format!("{TRUST} --lifetime 30s"));
+    let token = assent_sdk::ForwardedToken::new(&it.token("pod", "good-1"), TENANT);
+    let guard = Guard::new(Arc::new(it.cluster.client().unwrap().with_forwarded(&token)), "gateway".to_owned());
+    let scope = Scope { environment: "prod".to_owned(), ..Scope::default() };
+    let call = |key: &str| CallRequest {
+        tool: "web".to_owned(),
+        arguments: "{}".to_owned(),
+        idempotency_key: key.to_owned(),
+        ..CallRequest::default()
+    };
+    // The first request after half of the lifetime redeems with the old credential, and starts its renewal.
+    guard.permit(&scope, &call("first")).await.unwrap();
+    tokio::time::sleep(Duration::from_secs(15)).await;
+    let permit = guard.permit(&scope, &call("once")).await.unwrap();
+    assert!((0..100).any(|_| it.exchanges() == 2));
+    guard.complete(&permit, Outcome::not_started("refused")).await.unwrap();
+    guard.permit(&scope, &call("once")).await.unwrap();
+}

@@ -1,6 +1,8 @@
 //! Redeem and Complete. Redeem decides again, on what may have changed since: of all that ask to run what was allowed, at most one
 //! may. What an executor asks and does not get is a recorded deny.
 
+use std::borrow::Cow;
+
 use assent_ledger::hash::{Hash, sha256};
 use assent_ledger::ids::{Seq, TenantId};
 
@@ -222,10 +224,9 @@ fn completed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, complete: &C
         Some(Some(redeemed)) if !may_report(ctx, tenant, &redeemed.redeemer) => Some(ReasonCode::SubjectMismatch),
         Some(Some(_)) => found.as_ref().and_then(|found| not_suspendable(ctx, found, complete.status)),
     };
-    let missing = match &found {
-        Some(found) if refused.is_none() => missing_obligations(found, complete),
-        _ => Vec::new(),
-    };
+    let accepted = found.as_ref().filter(|_| refused.is_none());
+    let complete = &*accepted.map_or(Cow::Borrowed(complete), |found| credible(ctx, found, complete));
+    let missing = accepted.map(|found| missing_obligations(found, complete)).unwrap_or_default();
     let mut codes = vec![refused.unwrap_or(ReasonCode::Redeemed)];
     if !missing.is_empty() {
         codes.insert(0, ReasonCode::ObligationUnsupported);
@@ -239,10 +240,7 @@ fn completed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, complete: &C
         fulfilled: complete.fulfilled.clone(),
         missing,
         redeemer: ctx.command.caller.credential.clone(),
-        status: match &found {
-            Some(found) if refused.is_none() => credible_status(ctx, found, complete.status),
-            _ => complete.status,
-        },
+        status: complete.status,
         taint: complete.taint.clone(),
         tool: found.as_ref().map(|found| found.tool.clone()),
         usage: complete.usage,
@@ -252,21 +250,28 @@ fn completed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, complete: &C
     Event { run_id: found.map(|found| found.run_id), payloads, ..ctx.event(tenant, body) }
 }
 
-/// Whether the caller reports with another credential of the subject than the one that redeemed. That may be a renewed one, but also the agent's
-/// own while a gateway runs the call, so its report must not make the call runnable again.
-fn is_other_credential<S: StateRead>(ctx: &Context<'_, S>, found: &OutstandingRecord) -> bool {
-    let caller = &ctx.command.caller;
-    let has_redeemed = found.redeemed.as_ref().is_some_and(|redeemed| redeemed.redeemer == caller.credential);
-    Version::in_force(ctx.state).has_safe_sums() && caller.subject.is_some() && !has_redeemed
+/// Whether the caller may be the agent, while a named executor such as a gateway runs its call with a credential of the same subject.
+fn may_be_agent<S: StateRead>(ctx: &Context<'_, S>, found: &OutstandingRecord) -> bool {
+    Version::in_force(ctx.state).has_safe_sums() && found.audience.is_some() && ctx.command.caller.subject.is_some()
 }
 
-/// The outcome to record. A `failure` that would return an amount or free an idempotency key needs the credential that redeemed.
-fn credible_status<S: StateRead>(ctx: &Context<'_, S>, found: &OutstandingRecord, reported: Completion) -> Completion {
-    let frees = found.effect.is_some() || found.progress.payload(ACCUMULATE_ROLE).is_some();
-    match reported {
-        Completion::Failure if frees && is_other_credential(ctx, found) => Completion::Unknown,
-        _ => reported,
+fn has_redeemed<S: StateRead>(ctx: &Context<'_, S>, found: &OutstandingRecord) -> bool {
+    found.redeemed.as_ref().is_some_and(|redeemed| redeemed.redeemer == ctx.command.caller.credential)
+}
+
+/// A report as it is recorded. Only the credential that ran the whole call can return its amount, idempotency key or reservation. The result is
+/// its own fixed point, because a replay rebuilds the command from the entry.
+fn credible<'a, S: StateRead>(
+    ctx: &Context<'_, S>,
+    found: &OutstandingRecord,
+    report: &'a Complete,
+) -> Cow<'a, Complete> {
+    if !may_be_agent(ctx, found) || (has_redeemed(ctx, found) && found.progress.executor.is_none()) {
+        return Cow::Borrowed(report);
     }
+    let frees = found.effect.is_some() || found.progress.payload(ACCUMULATE_ROLE).is_some();
+    let status = if frees && report.status == Completion::Failure { Completion::Unknown } else { report.status };
+    Cow::Owned(Complete { status, usage: None, ..report.clone() })
 }
 
 /// Why a running call cannot be suspended. It then stays open, and its executor reports another outcome.
@@ -282,7 +287,7 @@ fn not_suspendable<S: StateRead>(
     if found.progress.id.is_empty() || found.is_suspended() {
         return Some(ReasonCode::DecisionUnknown);
     }
-    if is_other_credential(ctx, found) {
+    if may_be_agent(ctx, found) && !has_redeemed(ctx, found) {
         return Some(ReasonCode::SubjectMismatch);
     }
     let is_full = found.progress.suspensions >= SUSPENSIONS_MAX

@@ -32,7 +32,7 @@ rules:
   - {id: rest, match: {}, decision: allow}
 ";
 
-fn me() -> Caller {
+pub fn me() -> Caller {
     agent("acme", Some("agent-1"))
 }
 
@@ -47,7 +47,7 @@ pub fn upgrade(world: &mut World, version: u32) {
     );
 }
 
-fn world_at(version: u32, source: &str) -> World {
+pub fn world_at(version: u32, source: &str) -> World {
     let mut world = World::ready(13);
     upgrade(&mut world, version);
     world.must(admin("acme"), credential_of(&ada()));
@@ -55,7 +55,7 @@ fn world_at(version: u32, source: &str) -> World {
     world
 }
 
-fn pay(amount: i64) -> Evaluate {
+pub fn pay(amount: i64) -> Evaluate {
     in_run("pay", &format!(r#"{{"amount":{amount}}}"#), "run-1")
 }
 
@@ -79,11 +79,6 @@ fn execute(world: &mut World, caller: Caller, command: ExecutionCommand) -> (Ver
 
 /// Sends a request, and runs the call if it may. Returns whether it ran.
 fn attempt(world: &mut World, request: &Command, status: Completion) -> bool {
-    start(world, request, status).is_some_and(|report| execute(world, me(), report).0 == Allow)
-}
-
-/// Sends a request and redeems its decision. Returns the report of the outcome, if the call may run.
-fn start(world: &mut World, request: &Command, status: Completion) -> Option<ExecutionCommand> {
     let mut request = request.clone();
     (request.stamp.time, request.stamp.seed) = (Time(world.clock), world.dice.bytes());
     let redeem = ExecutionCommand::RedeemEvaluated { evaluated: request.request_id, subject: None, audience: None };
@@ -101,7 +96,7 @@ fn start(world: &mut World, request: &Command, status: Completion) -> Option<Exe
         fulfilled,
         usage: None,
     };
-    (execute(world, me(), redeem).0 == Allow).then_some(ExecutionCommand::Complete(complete))
+    execute(world, me(), redeem).0 == Allow && execute(world, me(), ExecutionCommand::Complete(complete)).0 == Allow
 }
 
 fn runs(world: &mut World, call: Evaluate, status: Completion) -> bool {
@@ -109,7 +104,7 @@ fn runs(world: &mut World, call: Evaluate, status: Completion) -> bool {
     attempt(world, &request, status)
 }
 
-fn replays(world: &World) {
+pub fn replays(world: &World) {
     let (entries, book) = record(world);
     assert_eq!(run(&entries, &book).1, []);
 }
@@ -256,25 +251,6 @@ fn a_failure_returns_its_amount_to_its_run_and_keeps_its_count() {
     world.clock += 120 * SECOND;
     world.send(node(), CommandBody::Tick);
     assert_eq!([0; 3].map(|_| runs(&mut world, pay(250), Completion::Failure)), [true, true, false]);
-}
-
-#[test]
-fn only_the_credential_that_redeemed_returns_an_amount_or_suspends() {
-    let mut world = world_at(13, &SOURCE.replace("value: 1500", "value: 250"));
-    let other = Caller { credential: "key-other".into(), ..me() };
-    world.must(admin("acme"), credential_of(&other));
-    for status in [Completion::Failure, Completion::Suspended] {
-        let request = world.command(me(), evaluate(pay(250)));
-        let report = start(&mut world, &request, status).unwrap();
-        let verdict = execute(&mut world, other.clone(), report.clone()).0;
-        assert_eq!(verdict == Allow, status == Completion::Failure);
-        assert_eq!(run_record(&world, "run-1").open_intents, 1);
-        assert_eq!(decide(&mut world, pay(250)).verdict, Deny);
-        // The executor's own report still counts.
-        assert_eq!(execute(&mut world, me(), report).0, Allow);
-    }
-    assert!(runs(&mut world, pay(250), Completion::Success));
-    replays(&world);
 }
 
 #[test]

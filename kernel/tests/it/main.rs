@@ -101,6 +101,7 @@ mod replacement;
 mod replay;
 mod replay_kinds;
 mod replay_people;
+mod reporters;
 mod request_window;
 mod restricted;
 mod retention;

@@ -104,6 +104,26 @@ impl Client {
         self.with_exchanger(token.0.clone())
     }
 
+    /// Reports an outcome. A failure or a suspension is sent with the credential that `redemption`, a receipt, names, even if that has been
+    /// renewed since: the ledger accepts them from no other credential of a named executor.
+    pub(crate) async fn complete_as_redeemer(
+        &self,
+        request: v1::CompleteRequest,
+        redemption: &[u8],
+        deadline: Deadline,
+    ) -> Result<v1::RulingResponse, ClientError> {
+        let needs_redeemer = matches!(request.status(), v1::Completion::Failure | v1::Completion::Suspended);
+        if let Some(endpoints) = needs_redeemer.then(|| self.endpoints.before_renewal(redemption)).flatten() {
+            let redeemer = Client { endpoints: Arc::new(endpoints), ..self.clone() };
+            match Box::pin(redeemer.complete(request.clone(), deadline)).await {
+                // It was revoked, for example. Its successor can still record the outcome.
+                Err(ClientError::Refused { .. }) => {}
+                reported => return reported,
+            }
+        }
+        self.complete(request, deadline).await
+    }
+
     fn with_exchanger(&self, exchanger: Arc<Exchanger>) -> Self {
         // A credential of the whole ledger reads every tenant's entries.
         let tenant = Some(exchanger.tenant().to_owned()).filter(|tenant| tenant != "-");

@@ -144,6 +144,12 @@ impl Endpoints {
         Endpoints { token: None, exchanger: Some(exchanger), ..self.clone() }
     }
 
+    /// The same nodes with the exchanged credential that a receipt names, if it has been renewed since.
+    pub(crate) fn before_renewal(&self, receipt: &[u8]) -> Option<Self> {
+        let token = Some(self.exchanger.as_ref()?.previous_in(receipt)?);
+        Some(Endpoints { token, exchanger: None, ..self.clone() })
+    }
+
     pub(crate) fn with_batching(&self, batches: bool) -> Self {
         Endpoints { batches, ..self.clone() }
     }

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use assent_ledger::hash::{Hash, sha256};
+use assent_ledger::receipt::Receipt;
 use assent_proto::v1;
 use assent_proto::v1::control_client::ControlClient;
 use tonic::Request;
@@ -120,11 +121,14 @@ impl IdentitySource {
 pub(crate) struct Exchanger {
     identity: IdentitySource,
     current: Mutex<Option<Credential>>,
+    /// The credential that `current` has replaced, for calls that it has redeemed.
+    previous: Mutex<Option<Credential>>,
     /// Held during an exchange, so that concurrent calls share one.
     exchanging: tokio::sync::Mutex<()>,
 }
 
 struct Credential {
+    name: String,
     header: AsciiMetadataValue,
     renew_at: Instant,
     expires: Instant,
@@ -132,7 +136,8 @@ struct Credential {
 
 impl Exchanger {
     pub(crate) fn new(identity: IdentitySource) -> Arc<Exchanger> {
-        Arc::new(Exchanger { identity, current: Mutex::default(), exchanging: tokio::sync::Mutex::default() })
+        let (current, previous, exchanging) = Default::default();
+        Arc::new(Exchanger { identity, current, previous, exchanging })
     }
 
     pub(crate) fn tenant(&self) -> &str {
@@ -194,9 +199,18 @@ impl Exchanger {
         };
         let response = attempt_with(endpoints, None, deadline, request, &send).await.map_err(unsent)?;
         let lifetime = Duration::from_millis(response.expires_in_ms.into());
-        *self.current() =
-            Some(Credential { header: header.clone(), renew_at: sent + lifetime / 2, expires: sent + lifetime });
+        let (renew_at, expires) = (sent + lifetime / 2, sent + lifetime);
+        let mut previous = self.previous.lock().unwrap_or_else(PoisonError::into_inner);
+        *previous =
+            self.current().replace(Credential { name: response.name, header: header.clone(), renew_at, expires });
         Ok(header)
+    }
+
+    /// The `authorization` value of the previous credential, if that is still valid and the receipt's entry names it.
+    pub(crate) fn previous_in(&self, receipt: &[u8]) -> Option<AsciiMetadataValue> {
+        let previous = self.previous.lock().unwrap_or_else(PoisonError::into_inner);
+        let credential = previous.as_ref().filter(|credential| Instant::now() < credential.expires)?;
+        Receipt::parse(receipt).ok()?.leaf.contains(&credential.name).then(|| credential.header.clone())
     }
 
     /// Drops a credential that the ledger has refused, unless it was replaced since.

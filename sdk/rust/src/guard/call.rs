@@ -127,6 +127,8 @@ pub struct Permit {
     pub(super) since: Instant,
     /// The receipt of the decision; empty for a token.
     pub(super) receipt: Vec<u8>,
+    /// The receipt of the redemption.
+    pub(super) redemption: prost::bytes::Bytes,
     pub(super) is_resumed: bool,
     pub(super) notice: Option<String>,
     /// The run in which the call was decided.

@@ -17,6 +17,7 @@ use assent_ledger::receipt::Receipt;
 use assent_ledger::token::Token;
 use assent_proto::v1;
 use futures::future::BoxFuture;
+use prost::bytes::Bytes;
 
 pub use call::RecordError as Unrecorded;
 pub use call::{ARGUMENTS_BYTES_MAX, CallRequest, Outcome, Permit, Reader, RecordError, Rejection, Scope};
@@ -149,11 +150,12 @@ impl Guard {
         };
         let (response, redaction) = (decision.response, Redaction::of(&terms));
         let notice = is_replaced.then(|| told::changed(&call.arguments, &tool, &arguments, &redaction));
-        let permit = Permit {
+        let mut permit = Permit {
             decision_id: response.decision_id,
             seq: response.seq,
             since: Instant::now(),
             receipt: response.receipt.to_vec(),
+            redemption: Bytes::new(),
             is_resumed: response.codes.iter().any(|code| code.name == "RESUMED"),
             notice,
             run: response.run_id,
@@ -162,10 +164,10 @@ impl Guard {
             is_replaced,
             redaction,
         };
-        match response.redemption {
-            Some(ruling) => redeemed(&ruling)?,
-            None => drop(self.redeem(scope, &permit, &response.request_salt, Vec::new()).await?),
-        }
+        permit.redemption = match response.redemption {
+            Some(ruling) => redeemed(&ruling).map(|()| ruling.receipt)?,
+            None => self.redeem(scope, &permit, &response.request_salt, Vec::new()).await?,
+        };
         if self.conversation.is_ignored_by(&permit) {
             return Err(self.abandon(&permit, "it names an end user, which needs kernel version 13").await);
         }
@@ -238,6 +240,7 @@ impl Guard {
             seq: token.seq,
             since: Instant::now(),
             receipt: Vec::new(),
+            redemption: Bytes::new(),
             is_resumed: false,
             notice: None,
             run: scope.run.clone(),
@@ -246,9 +249,9 @@ impl Guard {
             is_replaced: false,
             redaction: Redaction::default(),
         };
-        let ruling = self.redeem(scope, &permit, &token.salt, token.on_behalf_of).await?;
+        permit.redemption = self.redeem(scope, &permit, &token.salt, token.on_behalf_of).await?;
         // A token does not name its run; the entry of the redemption does.
-        let receipt = Receipt::parse(&ruling.receipt).ok();
+        let receipt = Receipt::parse(&permit.redemption).ok();
         let run = receipt.and_then(|receipt| Some(EntryView::parse(receipt.leaf.as_bytes()).ok()?.run_id?.to_string()));
         permit.run = run.unwrap_or(permit.run);
         if !scope.run.is_empty() && scope.run != permit.run {
@@ -261,13 +264,14 @@ impl Guard {
         Ok(permit)
     }
 
+    /// Redeems a decision, and returns the redemption's receipt.
     async fn redeem(
         &self,
         scope: &Scope,
         permit: &Permit,
         salt: &[u8],
         on_behalf_of: Vec<String>,
-    ) -> Result<v1::RulingResponse, Rejection> {
+    ) -> Result<Bytes, Rejection> {
         let context = Some(v1::CallContext { on_behalf_of, ..v1::CallContext::default() });
         let request = v1::RedeemRequest {
             request_id: Client::request_id()?,
@@ -280,7 +284,7 @@ impl Guard {
         };
         let send = |client: Client, request, deadline| async move { client.redeem(request, deadline).await };
         let ruling = send_to(self.reporter(), &request, send).await?;
-        redeemed(&ruling).map(|()| ruling)
+        redeemed(&ruling).map(|()| ruling.receipt)
     }
 
     /// Decides a call that another program runs. Finish it with [`Guard::release`].
@@ -343,7 +347,9 @@ impl Guard {
             taint: labels,
             ..v1::CompleteRequest::default()
         };
-        let send = |client: Client, request, deadline| async move { client.complete(request, deadline).await };
+        let send = |client: Client, request, deadline| async move {
+            client.complete_as_redeemer(request, &permit.redemption, deadline).await
+        };
         let ruling = send_to(self.reporter(), &request, send).await?;
         Ok((shown.unwrap_or(output), ruling))
     }
