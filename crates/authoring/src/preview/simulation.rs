@@ -240,10 +240,19 @@ impl Simulation {
             // The agent repeated a call that is still waiting.
             return true;
         }
-        if let Some(first) = &was.effects.replaces {
-            // Another policy decided a waiting call again. That call is counted at its first decision.
-            let wait = self.waited.get(first).copied().filter(|wait| *wait != Wait::Waits);
-            return wait.is_some_and(|wait| self.skip_decision(recorded, was, wait));
+        // Another policy decided a waiting call again. That call is counted at its first decision.
+        match was.effects.replaces.as_ref().and_then(|first| self.waited.get(first)).copied() {
+            Some(Wait::Waits) => {
+                // Its first decision showed no difference, but the draft would still hold it.
+                let has_ended = was.effective != Verdict::Escalate;
+                if let Some(Ok(call)) = command.filter(|_| has_ended).map(|command| self.judge(recorded, was, &command))
+                {
+                    self.findings.compare(recorded, was, &call);
+                }
+                return false;
+            }
+            Some(wait) => return self.skip_decision(recorded, was, wait),
+            None => {}
         }
         if self.findings.calls == PREVIEW_CALLS_MAX {
             (self.is_full, self.until) = (true, recorded.entry.time);

@@ -130,7 +130,7 @@ async fn a_waiting_call_that_another_policy_allows_counts_once() {
     ];
     let history = record(&bundle("", &[ASK, ALLOW]), None, &steps).await;
     let (asking, allowing) = (preview(&history, "# same", &[ASK, ALLOW]), preview(&history, BUDGET, &[ALLOW]));
-    assert_eq!((asking.calls, asking.changed), (1, 0));
+    assert_eq!((asking.calls, changes(&asking)), (1, vec![(NewlyWaiting, "APPROVAL_REQUIRED", 1)]));
     assert_eq!((allowing.calls, changes(&allowing)), (1, vec![(NewlyAllowed, "", 1)]));
 }
 

@@ -42,8 +42,10 @@ pub async fn show(history: &History<'_>, call: &CallRecord) -> Result<(), CliErr
             let message = |(role, content): &(&str, &Content)| json!({"role": role, "text": content.recorded_text()});
             members.insert("messages".to_owned(), messages.iter().map(message).collect());
         }
-        // `question` is the latest one, and `answer` is the answer to it.
-        let latest = messages.iter().rposition(|(role, _)| *role == "question").and_then(|at| messages.get(at..));
+        // `question` is the latest one under the current approval, and `answer` is the answer to it.
+        let since = call.approvals.last().and_then(|approval| approval.requested).map_or(0, |position| position.seq);
+        let latest = call.messages.iter().rposition(|message| message.role == "question" && message.seq > since);
+        let latest = latest.and_then(|at| messages.get(at..));
         let unset = [("question", &Content::Absent), ("answer", &Content::Absent), ("end_user", &user)];
         let texts = [&unset, latest.unwrap_or_default()].concat();
         return out.line(&with_contents(&value, &contents.map(|(key, _, content)| (key, content)), &texts)?);
