@@ -1,6 +1,7 @@
 //! Offers a bundle to a ledger, and finds the entries that name bundles.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 
 use assent_calls::kind;
 use assent_ledger::entry::EntryView;
@@ -29,9 +30,9 @@ pub fn hashes_of(source: &[u8]) -> [Hash; 2] {
 
 /// The bundle that an entry names.
 fn parse(record: &v1::EntryRecord) -> Result<Option<BundleEntry>, ClientError> {
-    let malformed = || ClientError::Protocol(format!("entry {} is malformed", record.seq));
-    let entry = EntryView::parse(&record.leaf).map_err(|_| malformed())?;
-    let (body, source) = (entry.body_value().map_err(|_| malformed())?, entry.payloads().next());
+    let malformed = |cause: &dyn Display| ClientError::Protocol(format!("entry {} is malformed: {cause}", record.seq));
+    let entry = EntryView::parse(&record.leaf).map_err(|error| malformed(&error))?;
+    let (body, source) = (entry.body_value().map_err(|error| malformed(&error))?, entry.payloads().next());
     let environment = body.get("environment").and_then(|value| value.as_str()).map(str::to_owned);
     let hash = body.get("bundle").and_then(|value| value.as_hash());
     Ok(hash.map(|hash| BundleEntry {

@@ -166,8 +166,11 @@ fn note_if_empty(args: &EntriesArgs) -> Option<String> {
     let kind = &args.kind;
     if !kind.is_empty() && !assent_calls::kind::ALL.iter().copied().any(|known| known == kind) {
         let lower = kind.to_lowercase();
-        let similar: Vec<&str> =
-            assent_calls::kind::ALL.iter().copied().filter(|known| known.contains(&lower) || lower.contains(known)).collect();
+        let similar: Vec<&str> = assent_calls::kind::ALL
+            .iter()
+            .copied()
+            .filter(|known| known.contains(&lower) || lower.contains(known))
+            .collect();
         let hint = if similar.is_empty() { String::new() } else { format!("; did you mean {}?", similar.join(", ")) };
         return Some(format!("note: --type {kind:?} is not an entry type of this release{hint}"));
     }

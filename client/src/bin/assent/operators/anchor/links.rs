@@ -69,8 +69,9 @@ async fn copy(web: &reqwest::Client, object: &str, links: &[&v1::Link], out: &Pa
         let mut answer = request.send().await.and_then(reqwest::Response::error_for_status).map_err(unreadable)?;
         if !answer.status().is_success() || answer.content_length() != Some(link.length) {
             return Err(CliError::Failed(format!(
-                "the storage did not return the {} requested bytes of {object}",
-                link.length
+                "the storage did not return the {} requested bytes of {object} (status {})",
+                link.length,
+                answer.status()
             )));
         }
         download.with(|file| file.seek(SeekFrom::Start(link.offset)))?;
