@@ -119,3 +119,33 @@ class Http(Case):
         self.assertIn("403", self.run_program(*fetch).stderr)
         path, headers = server.requests[-1]
         self.assertTrue(path.startswith("/books") and headers["user-agent"].startswith("assent/"), (path, headers))
+
+    def test_an_aws_ca_bundle_for_another_service_leaves_the_system_authorities(self):
+        server = self.serve("127.0.0.1")
+        self.serve("other.test")
+        os.environ.update(AWS_ACCESS_KEY_ID="id", AWS_SECRET_ACCESS_KEY="secret", AWS_ENDPOINT_URL=server.url)
+        os.environ["SSL_CERT_FILE"] = "127.0.0.1/ca.pem"
+        fetch = ("assent", "anchor", "fetch", "copy", "--origin", "a/b", "--storage", "s3://books/x")
+        for bundle in ("other.test/ca.pem", "missing"):
+            server.failures = [403]
+            self.assertIn("403", self.run_program(*fetch, AWS_CA_BUNDLE=bundle).stderr)
+        wrap = ("assent", "keys", "storage", "--kms", ARN, "--out", "a")
+        self.fails("invalid peer certificate", *wrap, AWS_CA_BUNDLE="other.test/ca.pem")
+        self.succeeds(*wrap, AWS_CONFIG_FILE=str(self.secret("config", "[default]\nca_bundle = other.test/ca.pem")))
+
+    def test_tls_files_are_read_only_for_https(self):
+        plain, secure = self.serve(), self.serve("127.0.0.1")
+        self.succeeds(*WRAP, "a", VAULT_ADDR=plain.url, VAULT_CACERT="missing")
+        os.environ["VAULT_ADDR"] = self.serve(active=secure.url).url
+        self.fails("CA certificate missing", *WRAP, "b", VAULT_CACERT="missing")
+        self.succeeds(*WRAP, "b", VAULT_CACERT="127.0.0.1/ca.pem")
+        os.environ.update(AWS_ACCESS_KEY_ID="id", AWS_SECRET_ACCESS_KEY="secret", AWS_ENDPOINT_URL_KMS=plain.url)
+        self.succeeds("assent", "keys", "storage", "--kms", ARN, "--out", "c", AWS_CA_BUNDLE="missing")
+
+    def test_an_ignored_variable_is_reported_once_without_its_value(self):
+        os.environ.update(VAULT_ADDR=self.serve().url, VAULT_WRAP_TTL="5m", VAULT_HEADERS="s3cret")
+        done = self.run_program(*WRAP, "a", VAULT_AGENT_ADDR=f"unix://{self.directory}/s3cret.sock")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        for name in ("VAULT_AGENT_ADDR", "VAULT_WRAP_TTL", "VAULT_HEADERS"):
+            self.assertEqual(done.stderr.count(f"warning: {name}"), 1, done.stderr)
+        self.assertNotIn("s3cret", done.stderr)

@@ -66,11 +66,14 @@ impl AwsKey {
 
     fn call(&self, action: &str, body: &Value) -> Result<Value, KmsError> {
         http::run(SERVICE, CALL_MAX, async {
-            let signer = AwsSigner::new("kms", &self.region)
-                .map_err(|error| KmsError::Failed(format!("cannot use {SERVICE}: {}", cause(error))))?;
+            let unusable = |error| KmsError::Failed(format!("cannot use {SERVICE}: {}", cause(error)));
+            let signer = AwsSigner::new("kms", &self.region).map_err(unusable)?;
             let mut url = http::parse("the endpoint of AWS KMS (AWS_ENDPOINT_URL_KMS)", &signer.endpoint())?;
             url.set_path(&format!("{}/", url.path().trim_end_matches('/')));
-            let client = signer.ca_bundle().into_iter().try_fold(ClientBuilder::without_timeout(), http::with_ca)?;
+            let mut client = ClientBuilder::without_timeout();
+            if url.scheme() == "https" {
+                client = signer.with_authorities(client).map_err(unusable)?;
+            }
             let body = body.to_string().into_bytes();
             let headers = [
                 ("content-type", "application/x-amz-json-1.1".to_owned()),

@@ -37,7 +37,7 @@ impl Container {
         let server = server.unwrap_or_else(|| format!("https://{account}.blob.core.windows.net"));
         let server = endpoint(&server).map_err(StorageError::Failed)?;
         let builder = builder.with_account(&account).with_container_name(&bucket.name).with_endpoint(server.clone());
-        let builder = builder.with_http_connector(Connector::new(None)?);
+        let builder = builder.with_http_connector(Connector::default());
         let store =
             builder.with_client_options(transport::options(&server)).with_retry(transport::retries()).build()?;
         Ok(Container {
@@ -45,7 +45,7 @@ impl Container {
             url: format!("{server}/{}", bucket.name),
             store: Box::new(store),
             prefix: bucket.prefix.clone(),
-            client: Connector::new(None)?.client(&server)?,
+            client: Connector::default().client(&server)?,
         })
     }
 
@@ -56,7 +56,7 @@ impl Container {
     fn google_with(builder: GoogleCloudStorageBuilder, bucket: &Bucket) -> Result<Container> {
         let server = bucket.option("endpoint").unwrap_or_else(|| "https://storage.googleapis.com".to_owned());
         let server = endpoint(&server).map_err(StorageError::Failed)?;
-        let builder = builder.with_bucket_name(&bucket.name).with_http_connector(Connector::new(None)?);
+        let builder = builder.with_bucket_name(&bucket.name).with_http_connector(Connector::default());
         let builder = builder.with_config(GoogleConfigKey::BaseUrl, &server);
         let store = builder
             .with_client_options(transport::options(&server))
@@ -68,7 +68,7 @@ impl Container {
             url: format!("{server}/storage/v1/b/{}", bucket.name),
             store: Box::new(store),
             prefix: bucket.prefix.clone(),
-            client: Connector::new(None)?.client(&server)?,
+            client: Connector::default().client(&server)?,
         })
     }
 

@@ -1,6 +1,5 @@
 //! The HTTP client of `object_store`, and the requests that it has no method for.
 
-use std::path::Path;
 use std::time::Duration;
 
 use assent_ledger::ids::Time;
@@ -38,16 +37,19 @@ pub fn retries() -> RetryConfig {
 pub struct Connector(ClientBuilder);
 
 impl Connector {
-    /// `ca` is a PEM file that replaces the system's certificate authorities.
-    pub fn new(ca: Option<&Path>) -> Result<Connector> {
-        let client = ClientBuilder::new(TIMEOUT);
-        let Some(file) = ca else { return Ok(Connector(client)) };
-        let failed = |error| StorageError::Failed(format!("CA certificate {}: {error}", file.display()));
-        client.ca_file(file).map(Connector).map_err(failed)
+    /// `adjust` can add certificate authorities.
+    pub fn new(adjust: impl FnOnce(ClientBuilder) -> ClientBuilder) -> Connector {
+        Connector(adjust(ClientBuilder::new(TIMEOUT)))
     }
 
     pub fn client(&self, endpoint: &str) -> Result<HttpClient> {
         Ok(self.connect(&options(endpoint))?)
+    }
+}
+
+impl Default for Connector {
+    fn default() -> Connector {
+        Connector::new(|client| client)
     }
 }
 

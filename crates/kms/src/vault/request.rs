@@ -1,7 +1,7 @@
 //! One request to Vault, which follows one redirect from a standby to the active node.
 
 use assent_platform::backoff::Backoff;
-use assent_platform::http::{Proxy, is_secure};
+use assent_platform::http::{ClientBuilder, Proxy, is_secure, warn_once};
 use reqwest::header::{CONTENT_TYPE, HOST};
 use reqwest::{Method, RequestBuilder, StatusCode, Url};
 use serde_json::Value;
@@ -68,15 +68,16 @@ impl Request<'_> {
     }
 
     async fn begin(&self, url: &Url) -> Result<RequestBuilder, KmsError> {
-        let Settings { client, proxy, server_name, .. } = self.settings;
+        let Settings { tls, proxy, server_name, .. } = self.settings;
         let method = if self.body.is_some() { Method::POST } else { Method::GET };
-        let (is_tls, proxy_url) = (url.scheme() == "https", proxy.for_url(url));
-        if !is_tls && proxy_url.is_some_and(|proxy| !Url::parse(proxy).is_ok_and(|proxy| is_secure(&proxy))) {
-            let text = "VAULT_PROXY_ADDR or VAULT_HTTP_PROXY would carry keys without TLS; unset it, or use https";
-            return Err(KmsError::Failed(text.to_owned()));
+        let proxy_url = proxy.for_url(url);
+        if url.scheme() != "https" {
+            let client = ClientBuilder::without_timeout().proxy(plain_proxy(proxy, url));
+            return Ok(client.build()?.request(method, url.clone()));
         }
-        let Some(name) = server_name.as_ref().filter(|name| is_tls && url.host_str() != Some(&name.value)) else {
-            return Ok(client.clone().proxy(proxy.clone()).build()?.request(method, url.clone()));
+        let client = tls.client()?;
+        let Some(name) = server_name.as_ref().filter(|name| url.host_str() != Some(&name.value)) else {
+            return Ok(client.proxy(proxy.clone()).build()?.request(method, url.clone()));
         };
         if proxy_url.is_some() {
             return Err(name.invalid("is not supported with a proxy; put that name in VAULT_ADDR, or set NO_PROXY"));
@@ -88,7 +89,7 @@ impl Request<'_> {
         let host = format!("{}:{}", url.host_str().unwrap_or_default(), url.port().unwrap_or(443));
         let unknown = |error| KmsError::Unavailable(format!("cannot reach {SERVICE} at {host}: {error}"));
         let addresses: Vec<_> = tokio::net::lookup_host(&host).await.map_err(unknown)?.collect();
-        let client = client.clone().proxy(Proxy::none());
+        let client = client.proxy(Proxy::none());
         let client = client.build_with(|builder| builder.resolve_to_addrs(domain, &addresses).http1_only())?;
         Ok(client.request(method, named).header(HOST, url.authority()))
     }
@@ -111,6 +112,23 @@ impl Request<'_> {
         // A second redirect means that the active node is changing.
         if is_second_redirect { KmsError::Unavailable(text) } else { http::refusal(*status, text) }
     }
+}
+
+/// The proxy for a request without TLS, whose content a proxy can read.
+fn plain_proxy(proxy: &Proxy, url: &Url) -> Proxy {
+    match proxy.for_url(url).map(|proxy| Url::parse(proxy).is_ok_and(|proxy| is_secure(&proxy))) {
+        Some(true) => {
+            warn_once(
+                "the proxy in VAULT_PROXY_ADDR or VAULT_HTTP_PROXY can read keys, because Vault's address uses http",
+            );
+            return proxy.clone();
+        }
+        Some(false) => {
+            warn_once("VAULT_PROXY_ADDR or VAULT_HTTP_PROXY is ignored, because it would carry keys without TLS")
+        }
+        None => {}
+    }
+    Proxy::none()
 }
 
 /// The statuses that Vault's own client follows, each with the same method and body.
@@ -141,5 +159,12 @@ mod tests {
         assert!(!is_followed("https://standby.example", "http://active.example"));
         assert!(!is_followed("https://127.0.0.1:1", "http://127.0.0.1:2"));
         assert!(!is_followed("http://127.0.0.1:1", "http://active.example"));
+    }
+
+    #[test]
+    fn plain_http_bypasses_a_proxy_that_would_take_it_off_loopback() {
+        let vault = Url::parse("http://127.0.0.1:1").unwrap();
+        let is_used = |proxy| plain_proxy(&Proxy::fixed(&Url::parse(proxy).unwrap()), &vault).for_url(&vault).is_some();
+        assert_eq!(["http://127.0.0.1:2", "http://proxy.example"].map(is_used), [true, false]);
     }
 }

@@ -1,6 +1,7 @@
 //! The HTTP client of every outgoing request. docs/reference/configuration.md states its rules for users.
 
 mod proxy;
+mod warning;
 
 use std::error::Error;
 use std::path::Path;
@@ -10,6 +11,7 @@ use reqwest::header::{HeaderMap, RETRY_AFTER};
 use reqwest::{Certificate, Client, Identity, Response, redirect, retry};
 
 pub use self::proxy::{Proxy, is_loopback, is_loopback_host, is_secure};
+pub use self::warning::warn_once;
 
 const USER_AGENT: &str = concat!("assent/", env!("CARGO_PKG_VERSION"));
 /// Longest time for name resolution, connection and TLS handshake together.
@@ -41,6 +43,7 @@ pub struct ClientBuilder {
     timeout: Option<Duration>,
     proxy: Proxy,
     authorities: Option<Vec<Certificate>>,
+    keeps_system_authorities: bool,
     identity: Option<Identity>,
 }
 
@@ -52,7 +55,13 @@ impl ClientBuilder {
 
     /// A client for a caller that limits the time itself. Only connecting has a timeout.
     pub fn without_timeout() -> ClientBuilder {
-        ClientBuilder { timeout: None, proxy: Proxy::from_environment(), authorities: None, identity: None }
+        ClientBuilder {
+            timeout: None,
+            proxy: Proxy::from_environment(),
+            authorities: None,
+            keeps_system_authorities: false,
+            identity: None,
+        }
     }
 
     /// Replaces the environment's proxies.
@@ -76,6 +85,11 @@ impl ClientBuilder {
     /// The file cannot be read, or has no certificate.
     pub fn ca_file(self, path: &Path) -> Result<ClientBuilder, SetupError> {
         self.ca_pem(&std::fs::read(path)?)
+    }
+
+    /// Trusts the system's certificate authorities in addition to those of [`ClientBuilder::ca_pem`].
+    pub fn with_system_authorities(self) -> ClientBuilder {
+        ClientBuilder { keeps_system_authorities: true, ..self }
     }
 
     /// Presents a client certificate. `pem` contains its chain and its private key.
@@ -104,10 +118,13 @@ impl ClientBuilder {
         adjust: impl Fn(reqwest::ClientBuilder) -> reqwest::ClientBuilder,
     ) -> Result<Client, SetupError> {
         let build = |builder| adjust(builder).build();
-        let client = match &self.authorities {
-            Some(authorities) => build(self.reqwest().tls_certs_only(authorities.clone())),
-            // Plain HTTP must work on a system without certificate authorities, where no TLS server is trusted.
-            None => build(self.reqwest()).or_else(|_| build(self.reqwest().tls_certs_only([]))),
+        let own = || self.authorities.iter().flatten().cloned();
+        let without_system = || build(self.reqwest().tls_certs_only(own()));
+        let client = if self.authorities.is_some() && !self.keeps_system_authorities {
+            without_system()
+        } else {
+            // Plain HTTP must work on a system without certificate authorities.
+            build(self.reqwest().tls_certs_merge(own())).or_else(|_| without_system())
         };
         client.map_err(|error| SetupError::Tls(root_cause(&error)))
     }

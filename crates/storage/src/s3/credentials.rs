@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use assent_ledger::saved;
+use assent_platform::http::warn_once;
 use object_store::CredentialProvider;
 use object_store::aws::AwsCredential;
 
@@ -50,16 +51,19 @@ impl Profile {
     pub fn credential(&self) -> Result<AwsCredential> {
         let settings = self.read()?;
         let get = |name| settings.get(name).map(|value| header_text(name, value)).transpose();
-        // With a role, the profile's own keys are another identity than the one that AWS's clients would use.
-        let (Some(key_id), Some(secret_key), None) =
-            (get("aws_access_key_id")?, get("aws_secret_access_key")?, settings.get("role_arn"))
-        else {
+        let (Some(key_id), Some(secret_key)) = (get("aws_access_key_id")?, get("aws_secret_access_key")?) else {
             return Err(StorageError::Failed(format!(
-                "no credentials: the profile {:?} must have aws_access_key_id and aws_secret_access_key, and no role_arn; for one with a role, \
+                "no credentials: the profile {:?} has no aws_access_key_id and aws_secret_access_key; for one with a role, \
                  a credential process or single sign-on, use what `aws configure export-credentials --format env` prints",
                 self.name
             )));
         };
+        if settings.contains_key("role_arn") {
+            warn_once(&format!(
+                "role_arn in the AWS profile {:?} is ignored; the profile's own keys are used",
+                self.name
+            ));
+        }
         Ok(AwsCredential { key_id, secret_key, token: get("aws_session_token")? })
     }
 }
@@ -116,6 +120,6 @@ mod tests {
             assert_eq!((found.key_id.as_str(), found.secret_key.as_str(), found.token), ("id", "s/+=", None));
         }
         std::fs::write(&file, "[audit]\naws_access_key_id=id\naws_secret_access_key=s\nrole_arn=other").unwrap();
-        assert!(profile.credential().unwrap_err().to_string().contains("no role_arn"));
+        assert_eq!(profile.credential().unwrap().key_id, "id");
     }
 }

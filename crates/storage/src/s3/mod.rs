@@ -72,7 +72,7 @@ impl S3 {
 
     fn open_with(settings: &Settings, bucket: &Bucket) -> Result<S3> {
         let region = bucket.option("region").or_else(|| settings.region()).unwrap_or_else(|| "us-east-1".to_owned());
-        let server = bucket.option("endpoint").map_or_else(|| settings.endpoint("s3"), |server| Ok(Some(server)))?;
+        let server = bucket.option("endpoint").or_else(|| settings.endpoint("s3"));
         let bucket_url = match (server, &bucket.name) {
             (Some(server), name) => format!("{}/{name}", server.trim_end_matches('/')),
             // Amazon's certificate does not cover a bucket's name with dots.
@@ -92,7 +92,7 @@ impl S3 {
         Ok(S3 {
             store,
             prefix: bucket.prefix.clone(),
-            client: settings.connector()?.client(&bucket_url)?,
+            client: settings.connector().client(&bucket_url)?,
             bucket_url,
             region,
         })

@@ -1,7 +1,6 @@
 //! Signs requests to other AWS services with the credentials that S3 uses.
 
-use std::path::{Path, PathBuf};
-
+use assent_platform::http::ClientBuilder;
 use bytes::Bytes;
 use http::{HeaderMap, Method};
 use object_store::aws::{AwsAuthorizer, AwsCredentialProvider};
@@ -15,7 +14,7 @@ pub struct AwsSigner {
     service: &'static str,
     region: String,
     endpoint: String,
-    ca_bundle: Option<PathBuf>,
+    settings: Settings,
     credentials: AwsCredentialProvider,
 }
 
@@ -27,10 +26,10 @@ impl AwsSigner {
         }
         let settings = Settings::from_environment(None)?;
         let endpoint =
-            settings.endpoint(service)?.unwrap_or_else(|| format!("https://{service}.{region}.{}", domain(region)));
+            settings.endpoint(service).unwrap_or_else(|| format!("https://{service}.{region}.{}", domain(region)));
         // `object_store` exposes its credential chain only through a store. No request goes to the bucket.
         let credentials = settings.builder(region)?.with_bucket_name(service).build()?.credentials().clone();
-        Ok(AwsSigner { service, region: region.to_owned(), endpoint, ca_bundle: settings.ca_bundle(), credentials })
+        Ok(AwsSigner { service, region: region.to_owned(), endpoint, settings, credentials })
     }
 
     /// The service's configured URL, or else its public one in the region.
@@ -38,9 +37,12 @@ impl AwsSigner {
         self.endpoint.clone()
     }
 
-    /// The configured file of certificate authorities, which replace the system's.
-    pub fn ca_bundle(&self) -> Option<&Path> {
-        self.ca_bundle.as_deref()
+    /// Gives a client the service's certificate authorities: `AWS_CA_BUNDLE` replaces the system's, and a profile's `ca_bundle` adds to them.
+    pub fn with_authorities(&self, client: ClientBuilder) -> Result<ClientBuilder> {
+        let Some(file) = self.settings.variable("AWS_CA_BUNDLE") else {
+            return Ok(self.settings.add_ca_bundle(client));
+        };
+        client.ca_file(file.as_ref()).map_err(|error| StorageError::Failed(format!("CA certificate {file}: {error}")))
     }
 
     /// All headers of a signed POST request, including the given ones.
