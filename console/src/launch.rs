@@ -7,7 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use assent_login::open_browser;
-use assent_platform::files;
+use assent_platform::files::{AtomicFile, PRIVATE};
 use assent_sdk::settings::Settings;
 use tokio::task::JoinHandle;
 
@@ -91,9 +91,16 @@ fn new_link(app: &App, tokens: &[Token]) -> Result<String, StartError> {
 async fn keep_link(app: &App, tokens: &[Token], file: &Path) -> Result<(), StartError> {
     loop {
         let link = new_link(app, tokens)?;
-        files::replace(file, link.as_bytes(), files::PRIVATE).map_err(|error| StartError::at(file, error))?;
+        write_link(file, &link).map_err(|error| StartError::at(file, error))?;
         let _ = tokio::time::timeout(LINK_LIFETIME / 2, app.sessions().links.spent()).await;
     }
+}
+
+/// The temporary name is fixed, so that crashes do not accumulate files.
+fn write_link(path: &Path, link: &str) -> io::Result<()> {
+    let mut file = AtomicFile::with_temporary(path, path.with_extension("new"), PRIVATE)?;
+    file.write_all(link.as_bytes())?;
+    file.commit_unsynced()
 }
 
 fn present(config: &Config, url: &str, link: Option<&str>) {
@@ -102,5 +109,20 @@ fn present(config: &Config, url: &str, link: Option<&str>) {
     let _ = write!(io::stdout(), "Console: {url}\n{sign_in}");
     if config.open {
         open_browser(link.unwrap_or(url));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_link_replaces_the_one_that_a_crash_left_unfinished() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join(LINK_FILE);
+        fs::write(path.with_extension("new"), "an older link").unwrap();
+        write_link(&path, "link").unwrap();
+        assert_eq!(fs::read_to_string(path).unwrap(), "link");
+        assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 1);
     }
 }

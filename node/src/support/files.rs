@@ -22,7 +22,7 @@ const PEM_KEY: &[u8] = b"PRIVATE KEY-----";
 /// synced last, so that the rename itself cannot be lost after this returns.
 pub fn write_durably(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
     run_blocking(|| {
-        let mut file = AtomicFile::with_temporary(path, path.with_extension("tmp"), mode)?;
+        let mut file = AtomicFile::with_temporary(path, path.with_extension("tmp"), mode)?.strict();
         file.write_all(bytes)?;
         file.commit()
     })
@@ -32,7 +32,11 @@ pub fn write_durably(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
 ///
 /// A crash leaves the whole file or none, and possibly a `.tmp` file in the same directory.
 pub fn create_secret(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    run_blocking(|| atomic::create(path, bytes, atomic::PRIVATE))
+    run_blocking(|| {
+        let mut file = AtomicFile::new(path, atomic::PRIVATE)?.strict();
+        file.write_all(bytes)?;
+        file.commit_new()
+    })
 }
 
 /// Whether `path` is a file with a key or a token: 64 hexadecimal characters, a wrapped key, or a private key in PEM. An unreadable file counts as one.
@@ -48,7 +52,7 @@ pub fn is_key_file(path: &Path) -> bool {
 
 /// Makes a rename, creation or removal in the folder that holds `path` durable.
 pub fn sync_folder_of(path: &Path) -> io::Result<()> {
-    atomic::sync_parent(path)
+    atomic::sync_parent_strictly(path)
 }
 
 /// Keeps a folder for this process for as long as the file lives; a second process gets an error. The system gives it up with the process, however

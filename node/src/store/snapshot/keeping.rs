@@ -141,7 +141,8 @@ impl SnapshotStore {
         if path.exists() {
             fs::rename(&path, &replaced).map_err(io_error(&path))?;
         }
-        assent_platform::files::rename(made, &path).map_err(io_error(&path))?;
+        fs::rename(made, &path).map_err(io_error(&path))?;
+        crate::support::files::sync_folder_of(&path).map_err(io_error(&path))?;
         remove_folder(&replaced)?;
         self.stale().remove(&path);
         Ok(hold(&mut in_use, path, header, &self.damage))

@@ -89,11 +89,12 @@ pub async fn export(out: &Path, tenants: &[TenantBases]) -> Result<(), CliError>
     Ok(())
 }
 
-/// Removes the parts of an earlier export, which may hold erased text, and no other files.
+/// Removes the parts of an earlier export, which may hold erased text, including unfinished ones, and no other files.
 fn remove_parts(bases: &Path) -> Result<(), CliError> {
     let children = |path: PathBuf| fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
     for path in children(bases.to_owned()).flat_map(children) {
-        if path.file_name().is_some_and(|name| name.to_string_lossy().parse::<assent_ledger::hash::Hash>().is_ok()) {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        if files::intended_name(&name).unwrap_or(&name).parse::<assent_ledger::hash::Hash>().is_ok() {
             fs::remove_file(&path).map_err(|e| failed(&path, &e))?;
         }
     }
@@ -103,4 +104,22 @@ fn remove_parts(bases: &Path) -> Result<(), CliError> {
 fn write_private(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
     files::create(path, bytes, files::PRIVATE)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn finished_and_interrupted_parts_are_removed_and_nothing_else() {
+        let out = tempfile::tempdir().unwrap();
+        let base = out.path().join(directory(TreeSize(1)));
+        write_private(&base.join("a".repeat(64)), b"text").unwrap();
+        for name in ["b".repeat(64), "notes".to_owned()] {
+            std::mem::forget(files::AtomicFile::new(&base.join(name), files::PRIVATE).unwrap());
+        }
+        remove_parts(&out.path().join("bases")).unwrap();
+        let left: Vec<_> = fs::read_dir(base).unwrap().map(|entry| entry.unwrap().file_name()).collect();
+        assert!(matches!(&left[..], [name] if name.to_string_lossy().starts_with("notes.")), "{left:?}");
+    }
 }
