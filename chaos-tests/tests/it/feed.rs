@@ -178,6 +178,18 @@ async fn payloads_are_a_choice_and_another_scope_or_history_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_feed_of_all_tenants_has_not_caught_up_when_a_tenants_token_lists_nothing() {
+    let real = cluster("feed-narrow-token", 1).await;
+    real.settle_tenant("other").await;
+    let feed = "feed --all-tenants --once --state state";
+    done(assent(&real, feed).await);
+    let mistaken = format!("--token-file auditor.token --deadline 3 {feed}");
+    refused(&assent(&real, &mistaken).await, "does not have entry");
+    decide(&real, allowed_call(1)).await;
+    refused(&assent(&real, &mistaken).await, "needs --tenant");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_receiver_that_is_busy_rotates_its_token_or_refuses_an_event_loses_nothing_silently() {
     let real = cluster("feed-receiver", 1).await;
     let poison = decide(&real, allowed_call(1)).await;

@@ -44,6 +44,7 @@ pub struct Entries {
     first_expired: Option<u64>,
     /// An entry that has been received but not returned.
     ahead: Option<v1::EntryRecord>,
+    omits_mark: bool,
 }
 
 /// The last entry that a follower has processed. A restored ledger reuses positions, so the position alone does not identify it.
@@ -126,6 +127,7 @@ impl Client {
             outage: None,
             first_expired: None,
             ahead: None,
+            omits_mark: false,
         };
         entries.open(deadline).await?;
         Ok(entries)
@@ -158,7 +160,7 @@ impl Client {
             Some(first) if first.seq <= mark.seq => true,
             ahead if self.has_expired(mark.seq, &mark.leaf_hash, Deadline::after(timeout)).await? => {
                 entries.rest.from_seq = entries.rest.from_seq.max(mark.seq.saturating_add(1));
-                return Ok(Entries { ahead, ..entries });
+                return Ok(Entries { ahead, omits_mark: true, ..entries });
             }
             Some(_) => true,
             // Times never decrease along a ledger, so a newer entry at or before the marked position proves another history.
@@ -172,6 +174,11 @@ impl Client {
 }
 
 impl Entries {
+    /// Whether [`Client::entries_after`] resumed without reading the marked entry again: it has expired, or this credential cannot list it.
+    pub const fn omits_mark(&self) -> bool {
+        self.omits_mark
+    }
+
     /// The next entry; `None` when the listing is complete. An error means that a node refused the caller, or that no
     /// node resumed the listing in time, or that a restore has lost entries that were returned (`HISTORY_CHANGED`).
     pub async fn next(&mut self) -> Result<Option<v1::EntryRecord>, ClientError> {

@@ -73,11 +73,20 @@ impl Source {
         while let Some(record) = self.unless_stalled(entries.next()).await?? {
             records.push(record);
         }
+        if let Some(last) = last.filter(|_| entries.omits_mark())
+            && !self.may_skip_after(&position.scope, last).await?
+        {
+            return Err(match (records.is_empty(), &position.scope.tenant) {
+                (true, _) => FeedError::Ledger(Outage::transient(ResumeError::Behind(last.seq).to_string())),
+                (false, None) => FeedError::Gap(last.seq),
+                (false, Some(_)) => self.history_changed(last).await?,
+            });
+        }
         let is_last = records.len() as u64 + u64::from(last.is_some()) < PAGE_ENTRIES;
         Ok((records, is_last))
     }
 
-    /// Whether expiry can explain a gap in the listing after an entry. A tenant's credential has gaps in the whole ledger anyway.
+    /// Whether expiry can explain a gap in the listing at or after an entry. A tenant's credential has gaps in the whole ledger anyway.
     pub async fn may_skip_after(&self, scope: &Scope, last: &Mark) -> Result<bool, FeedError> {
         let is_old = assent_time::now().0.saturating_sub(last.time.0) >= SHORTEST_CLASS_MICROS;
         Ok(is_old && (scope.tenant.is_some() || self.client.whoami(self.deadline()).await?.tenant == SYSTEM))
