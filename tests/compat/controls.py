@@ -30,6 +30,7 @@ CLI, PROGRAMS = "docs/reference/cli.md", "docs/reference/programs.md"
 WAIT = "waitForApproval(approvalId: string, options?: WaitOptions)"
 
 RELEASED_PATHS = "mod compat { pub mod old { pub use crate::new::{kept, lost}; } }\n#[doc(hidden)] pub use compat::*;"
+FORMER_PATH = "#[doc(hidden)] pub use current as former;"
 EDITS = {
     "vectors": [
         Edit("changed vector", f"{KERNEL}/numbers.jsonl", '"pending"', '"waiting"', "numbers.jsonl: released line 1"),
@@ -70,6 +71,7 @@ EDITS = {
         Edit("added variant", "src/lib.rs", "{ Old }", "{ Old, New }", "variant Kind:New"),
         Edit("moved module", "src/lib.rs", "pub mod old {", f"{RELEASED_PATHS}\npub mod new {{"),
         Edit("moved function without its old path", "src/lib.rs", "new::{kept, lost}", "new::kept", "old::lost"),
+        Edit("removed former path", "src/lib.rs", FORMER_PATH, "", "function assent_verifier::former"),
         Edit("hidden function", "src/lib.rs", "pub fn shown", "#[doc(hidden)] pub fn shown", "function shown"),
     ],
 }
@@ -85,7 +87,7 @@ COPIED = {
 def small_crate(tree: Path) -> None:
     """A stand-in for the workspace, which takes minutes. It has the feature that the comparison selects."""
     (tree / "src").mkdir(parents=True)
-    module = "pub mod old { pub fn kept() {} pub fn lost() {} }\n"
+    module = "pub mod old { pub fn kept() {} pub fn lost() {} }\npub fn current() {}\n" + FORMER_PATH
     (tree / "src/lib.rs").write_text("pub fn gone() {}\npub enum Kind { Old }\npub fn shown() {}\n" + module)
     package = '[package]\nname = "assent-verifier"\nversion = "0.1.0"\nedition = "2024"\n'
     (tree / "Cargo.toml").write_text(f"{package}[features]\nreplay = []\n[workspace]\n")

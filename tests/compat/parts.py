@@ -106,7 +106,8 @@ def rustdoc(tree: Path, destination: Path) -> None:
 def reveal_released_paths(file: Path) -> None:
     """Removes `#[doc(hidden)]` from re-exports and from a crate's `compat` module.
 
-    cargo-semver-checks takes a hidden path for a removed one. These are only kept out of the documentation.
+    cargo-semver-checks takes a hidden path for a removed one, and does not protect one that the baseline hides.
+    These are only kept out of the documentation.
     """
     crate = json.loads(file.read_bytes())
     changed = False
@@ -136,6 +137,7 @@ def rust(old: Path, new: Path) -> set[str]:
         if not current.exists():
             changes.add(f"{crate} was removed")
         elif baseline.read_bytes() != current.read_bytes():
+            reveal_released_paths(baseline)
             reveal_released_paths(current)
             files = [f"--baseline-rustdoc={baseline}", f"--current-rustdoc={current}"]
             report = output("cargo-semver-checks", "semver-checks", "--release-type=minor", "--color=never", *files)

@@ -25,6 +25,9 @@ const LAYERS: [&str; 12] = [
 const ABOVE_ALL: [&str; 3] = ["compat/", "lib.rs", "main.rs"];
 /// The one import that may point up: it keeps a released path within a layer working.
 const RELEASED_PATHS: &str = "pub use crate::compat::in_";
+/// Rewrites globs and aliases as paths that end in `self`, so that those of the crate's root are found.
+const WHOLE_MODULE: [(&str, &str); 5] =
+    [("extern crate self", "crate"), ("::*", "::self"), ("*,", "self,"), ("*}", "self}"), (" as ", "::self as ")];
 const ENTRIES_MAX: [(&str, usize); 2] = [(NODE, 15), ("client/src/bin/assent/", 20)];
 
 pub fn check(files: &Files) -> Vec<String> {
@@ -49,10 +52,14 @@ fn violations(file: &str, text: &str) -> Vec<String> {
     let rank = |name: &str| LAYERS.iter().position(|layer| *layer == name);
     let Some(own_rank) = rank(own) else { return vec!["is in none of the layers in xtask/src/layers.rs".to_owned()] };
     let code: String = text.split_inclusive('\n').filter(|line| !line.starts_with(RELEASED_PATHS)).collect();
+    let code = WHOLE_MODULE.iter().fold(code, |code, (from, to)| code.replace(from, to));
     let violation = |path: &Vec<&str>| {
         let top = top_level_name(path, module.len())?;
         match rank(top) {
             Some(rank) => (rank > own_rank).then(|| format!("`{own}` imports from `{top}`, which is a higher layer")),
+            None if top == "self" => {
+                Some("a glob or alias of the crate's root hides the layers that it uses".to_owned())
+            }
             None => Some(format!("`crate::{top}` is no layer; use the item's current path")),
         }
     };
@@ -95,6 +102,23 @@ mod tests {
             assert!(in_store(text).concat().contains("is no layer"), "{text}");
         }
         assert!(check(&of(&[("node/src/new.rs", "")])).concat().contains("is in none of the layers"));
+    }
+
+    #[test]
+    fn a_glob_or_alias_of_the_root_is_refused() {
+        for text in [
+            "use crate::*;",
+            "use crate::{config, *};",
+            "use super::super::*;",
+            "use crate as root;",
+            "use crate::{self as root};",
+            "use super::super as root;",
+            "extern crate self as root;",
+        ] {
+            assert!(in_store(text).concat().contains("glob or alias"), "{text}");
+        }
+        assert!(check(&of(&[("node/src/store/mod.rs", "use super::*;")])).concat().contains("glob or alias"));
+        assert_eq!(in_store("use super::*;\nuse super as store;\nuse crate::{config as c, support::*};"), [""; 0]);
     }
 
     #[test]

@@ -22,6 +22,8 @@ fn a_log_filter_that_names_a_former_module_selects_it_at_its_current_path() {
     for (filter, added) in [
         ("info,assent_node::rlog=debug", "assent_node::consensus::raft_log=debug"),
         ("assent_node::raft::network=off", "assent_node::consensus::network=off"),
+        ("assent_node::sickness=off", "assent_node::support::diagnosis=off"),
+        ("assent_node::room=off", "assent_node::health::disk_space=off"),
         ("assent_node::seal=warn", "assent_node::consensus::write_gate=warn"),
     ] {
         let current = assent_node::with_current_log_targets(filter);
