@@ -26,8 +26,16 @@ const ABOVE_ALL: [&str; 3] = ["compat/", "lib.rs", "main.rs"];
 /// The one import that may point up: it keeps a released path within a layer working.
 const RELEASED_PATHS: &str = "pub use crate::compat::in_";
 /// Rewrites globs and aliases as paths that end in `self`, so that those of the crate's root are found.
-const WHOLE_MODULE: [(&str, &str); 5] =
-    [("extern crate self", "crate"), ("::*", "::self"), ("*,", "self,"), ("*}", "self}"), (" as ", "::self as ")];
+const WHOLE_MODULE: [(&str, &str); 7] = [
+    ("extern crate self", "crate"),
+    ("::*", "::self"),
+    ("*,", "self,"),
+    ("*}", "self}"),
+    // A cast or a qualified path is no alias.
+    (" as crate::", " crate::"),
+    (" as super::", " super::"),
+    (" as ", "::self::"),
+];
 const ENTRIES_MAX: [(&str, usize); 2] = [(NODE, 15), ("client/src/bin/assent/", 20)];
 
 pub fn check(files: &Files) -> Vec<String> {
@@ -90,6 +98,7 @@ mod tests {
             "use crate::{\n    config,\n    node::{self, Node},\n};",
             "use super::super::node::Node;",
             "fn f(node: &crate::node::Node) {}",
+            "fn f() { <T as crate::node::Task>::run() }",
         ] {
             let expected = "node/src/store/read.rs: `store` imports from `node`, which is a higher layer";
             assert_eq!(in_store(text), [expected], "{text}");
