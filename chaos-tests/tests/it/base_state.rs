@@ -128,6 +128,8 @@ async fn a_tenant_gets_only_its_own_state_until_it_is_erased() {
     let from_base = format!("started from base {base} ");
     ledger.assent("acme", "export own --payloads", &[]).await;
     ledger.assent("ledger", "export all --payloads --payload-keys", &[]).await;
+    let permissions = std::fs::metadata(ledger.path("own/payloads")).unwrap().permissions();
+    assert_eq!(std::os::unix::fs::PermissionsExt::mode(&permissions) & 0o777, 0o600);
     let own = children(&ledger.path("own").join(directory(base)));
     assert!(own.len() == 2 && own.iter().all(|part| !contains(part, "borealis") && !contains(part, "secret")));
     assert!(contains(&ledger.path("all").join(directory(base)).join(BASELINE_PART.to_string()), "secret"));

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use assent_ledger::entry::EntryView;
 use assent_ledger::hash::Hash;
-use assent_platform::files::{AtomicFile, ORDINARY, PRIVATE};
+use assent_platform::files::{AtomicFile, PRIVATE};
 use assent_sdk::{Client, TenantReader};
 
 use super::ExportArgs;
@@ -53,8 +53,8 @@ pub async fn export(context: &Context, client: &Client, args: &ExportArgs, start
         commitments: BTreeMap::new(),
         count: 0,
         bytes: 0,
-        payloads: args.payloads.then(|| Lines::begin(&args.out, "payloads", ORDINARY)).transpose()?,
-        keys: args.payload_keys.then(|| Lines::begin(&args.out, "payload-keys", PRIVATE)).transpose()?,
+        payloads: args.payloads.then(|| Lines::begin(&args.out, "payloads")).transpose()?,
+        keys: args.payload_keys.then(|| Lines::begin(&args.out, "payload-keys")).transpose()?,
         opened: Opened::default(),
     };
     let mut tenants = BTreeSet::new();
@@ -138,10 +138,10 @@ impl Batch<'_> {
 }
 
 impl Lines {
-    fn begin(folder: &Path, name: &str, mode: u32) -> Result<Lines, CliError> {
+    fn begin(folder: &Path, name: &str) -> Result<Lines, CliError> {
         let path = folder.join(name);
         let file =
-            AtomicFile::with_temporary(&path, path.with_extension("tmp"), mode).map_err(|e| failed(&path, &e))?;
+            AtomicFile::with_temporary(&path, path.with_extension("tmp"), PRIVATE).map_err(|e| failed(&path, &e))?;
         Ok(Lines { path, out: BufWriter::new(file) })
     }
 
