@@ -131,9 +131,9 @@ fn plain_proxy(proxy: &Proxy, url: &Url) -> Proxy {
     Proxy::none()
 }
 
-/// The statuses that Vault's own client follows, each with the same method and body.
+/// The statuses that Vault's own client follows, and the 308 of load balancers, each with the same method and body.
 fn is_redirect(status: StatusCode) -> bool {
-    matches!(status.as_u16(), 301 | 302 | 307)
+    matches!(status.as_u16(), 301 | 302 | 307 | 308)
 }
 
 fn redirect_target(from: &Url, location: Option<&str>) -> Result<Url, KmsError> {

@@ -190,8 +190,13 @@ pub async fn read_prefix(response: &mut Response, bytes_max: usize) -> reqwest::
 
 /// The innermost cause of an error, such as `Connection refused`. It omits the request's URL, which may contain a secret.
 pub fn root_cause(error: &(dyn Error + 'static)) -> String {
-    if let Some(source) = error.source() {
-        return root_cause(source);
+    // hyper's type for this error is private.
+    let is_proxy = error.to_string().starts_with("tunnel error: ");
+    match error.source() {
+        Some(source) if is_proxy => return format!("cannot reach the proxy: {}", root_cause(source)),
+        None if is_proxy => return format!("the proxy did not connect to it ({error})"),
+        Some(source) => return root_cause(source),
+        None => {}
     }
     let url = error.downcast_ref().and_then(reqwest::Error::url);
     url.map_or_else(|| error.to_string(), |url| error.to_string().replace(&format!(" for url ({url})"), ""))

@@ -5,6 +5,8 @@ use std::net::IpAddr;
 use hyper_util::client::proxy::matcher::Matcher;
 use reqwest::Url;
 
+use super::warning::warn_once;
+
 /// Whether a host, without a port, is `localhost` or a loopback address. An IPv6 address may be in brackets.
 pub fn is_loopback_host(host: &str) -> bool {
     let address = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(host);
@@ -51,8 +53,17 @@ impl Proxy {
         let set = |name: &str| lookup(name).filter(|value| !value.is_empty());
         let variable = |name: &str| set(name).or_else(|| set(&name.to_lowercase()));
         let proxy = |name| {
-            let value = variable(name).or_else(|| variable("ALL_PROXY"))?;
-            Some(if value.contains("://") { value } else { format!("http://{value}") })
+            let (name, value) = [name, "ALL_PROXY"].into_iter().find_map(|name| Some((name, variable(name)?)))?;
+            let value = if value.contains("://") { value } else { format!("http://{value}") };
+            // A SOCKS proxy is kept, so that requests fail instead of bypassing it.
+            let is_known = |url: Url| ["http", "https"].contains(&url.scheme()) || url.scheme().starts_with("socks");
+            if !Url::parse(&value).is_ok_and(is_known) {
+                warn_once(&format!(
+                    "{name} is ignored: it must be an http or https URL, with its password percent-encoded"
+                ));
+                return None;
+            }
+            Some(value)
         };
         let exempt = Some(variable("NO_PROXY").unwrap_or_default());
         Proxy { http: proxy("HTTP_PROXY"), https: proxy("HTTPS_PROXY"), exempt }

@@ -56,6 +56,23 @@ fn the_scheme_selects_the_proxy_and_loopback_has_none() {
 }
 
 #[test]
+fn a_malformed_proxy_is_ignored() {
+    for value in ["http://bob:p#ss@proxy:1", "htp://proxy:1"] {
+        assert_eq!(proxy(&[("HTTPS_PROXY", value)]).for_url(&url("https://a.example")), None, "{value}");
+    }
+}
+
+#[tokio::test]
+async fn the_failure_of_a_proxy_is_not_blamed_on_the_destination() {
+    let (address, server) = serve("502 Bad Gateway", "");
+    let client = client(Proxy::fixed(&url(&address)));
+    let cause = async || root_cause(&client.get("https://localhost:1").send().await.unwrap_err());
+    assert!(cause().await.starts_with("the proxy did not connect"));
+    server.join().unwrap();
+    assert!(cause().await.starts_with("cannot reach the proxy"));
+}
+
+#[test]
 fn no_proxy_lists_domains_networks_and_ports() {
     let is_direct = |list, to| proxy(&[("ALL_PROXY", "p"), ("no_proxy", list)]).for_url(&url(to)).is_none();
     let list = "a.example, *.b.example,c.example:8200,192.0.2.0/24,[2001:db8::1]:443";
