@@ -15,9 +15,12 @@ fn error_of(home: &Home, path: &str) -> String {
 fn an_invalid_file_is_named_with_its_cause() {
     let home = Home::new();
     home.write("broken.yaml", "name: p\nversion: \"1\"\ntoolz: []\n");
-    let token = |name: &str| format!("{{name: {name}, role: agent, token_file: t}}");
-    let shared_token =
-        format!("tenants: {{a: {{credentials: [{}]}}, b: {{credentials: [{}]}}}}", token("x"), token("y"));
+    let token = |name: &str, file: &str| format!("{{name: {name}, role: agent, token_file: {file}}}");
+    let shared_token = format!(
+        "tenants: {{a: {{credentials: [{}]}}, b: {{credentials: [{}]}}}}",
+        token("x", "/dev/t"),
+        token("y", "/dev/../dev/t")
+    );
     let issuer = |terms: &str| {
         format!("tenants: {{a: {{issuers: {{i: {{url: 'https://i.test', audience: a, subjects: [s], {terms}}}}}}}}}")
     };

@@ -51,7 +51,9 @@ pub fn resolve(declared: &mut [Credential], directory: &Path) -> Result<(), Inva
 pub fn check_token_files<'a>(declared: impl Iterator<Item = &'a Credential>) -> Result<(), Invalid> {
     let mut seen = BTreeSet::new();
     let mut paths = declared.filter_map(|credential| credential.token_file.as_deref());
-    let repeated = paths.find(|path| !seen.insert(*path));
+    // The file may not exist yet, so only its directory can be resolved.
+    let resolved = |path: &Path| Some(Path::new(".").join(path.parent()?).canonicalize().ok()?.join(path.file_name()?));
+    let repeated = paths.find(|path| !seen.insert(resolved(path).unwrap_or_else(|| path.to_path_buf())));
     repeated.map_or(Ok(()), |path| Err(Invalid::SharedTokenFile(path.to_owned())))
 }
 
