@@ -1,6 +1,6 @@
 //! A call that is to be decided, and what it was asked for before.
 
-use crate::bundle::Granted;
+use crate::bundle::{ApprovalNeed, Granted};
 use crate::command::{Caller, Command, Evaluate, RequestId, VerifiedIdentity};
 use crate::state::keys::PendingCall;
 use crate::value::Object;
@@ -35,6 +35,8 @@ pub(super) struct EarlierAttempt<'a> {
     pub(super) modified: bool,
     /// Whether the caller requests it again before people have answered.
     pub(super) still_waits: bool,
+    /// The approval that the call waits for with modified arguments. The policy's view of the caller's own then does not matter.
+    pub(super) modified_under: Option<&'a ApprovalNeed>,
     /// Whether the call has started, so that it holds its budgets and idempotency key.
     pub(super) has_started: bool,
 }

@@ -19,7 +19,7 @@ use crate::idempotency::{may_be_known, request_key};
 use crate::limits::{CHAIN_MAX, SUSPENDED_CALLS_MAX, SUSPENSIONS_MAX};
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
-use crate::rules::{Rules, Version, version_in_force};
+use crate::rules::{Rules, version_in_force};
 use crate::state::keys::{Lapse, OutstandingRecord, RestoredRecord, RunMode, SuspendedCallsRecord};
 use crate::state::{Record, StateKey, StateRead};
 use crate::terms::issuer::is_exchanged_by;
@@ -252,7 +252,7 @@ fn completed<S: StateRead>(ctx: &Context<'_, S>, tenant: &TenantId, complete: &C
 
 /// Whether the caller may be the agent, while a named executor such as a gateway runs its call with a credential of the same subject.
 fn may_be_agent<S: StateRead>(ctx: &Context<'_, S>, found: &OutstandingRecord) -> bool {
-    Version::in_force(ctx.state).has_safe_sums() && found.audience.is_some() && ctx.command.caller.subject.is_some()
+    found.progress.has_named_executor && ctx.command.caller.subject.is_some()
 }
 
 fn has_redeemed<S: StateRead>(ctx: &Context<'_, S>, found: &OutstandingRecord) -> bool {

@@ -98,10 +98,8 @@ pub(super) fn requested(state: &mut impl StateWrite, at: &EntryFacts, tenant: &T
     });
     suspension::unlist(state, body.decision, &record);
     standing::redeemed(state, tenant, body.decision);
-    if Version::in_force(state).has_safe_sums() {
-        // A required audience is the same name.
-        record.audience.clone_from(&body.audience);
-    }
+    // A decision from before version 13 has no progress.
+    record.progress.has_named_executor |= body.audience.is_some() && !record.progress.id.is_empty();
     record.redeemed = Some(RedeemedRecord { redeemer: body.redeemer.clone(), seq: at.seq, time: at.time });
     state.put(StateKey::Outstanding(body.decision.0), Record::Outstanding(record));
 }

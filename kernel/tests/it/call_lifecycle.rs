@@ -375,6 +375,22 @@ fn a_modification_outlasts_votes_and_policies() {
 }
 
 #[test]
+fn polling_joins_a_modified_call_although_the_policy_denies_the_original() {
+    let source = SOURCE.replace("escalate}", "escalate, approval: {required: 2}}");
+    let mut world = world_at(13, &source);
+    let waiting = decide(&mut world, pay(900));
+    vote(&mut world, &waiting, ApprovalAction::Modify(br#"{"amount":400}"#.to_vec()));
+    activate_source(&mut world, &source.replace("min: 5000", "min: 500"));
+    let successor = decide(&mut world, pay(900));
+    for _ in 0..8 {
+        let polled = decide(&mut world, pay(900));
+        assert_eq!((polled.verdict, &polled.effects.approval), (Escalate, &successor.effects.approval));
+    }
+    assert_eq!(run_record(&world, "run-1").mode, RunMode::Normal);
+    replays(&world);
+}
+
+#[test]
 fn quarantine_stops_a_resume() {
     let mut world = world_at(13, SOURCE);
     assert!(runs(&mut world, pay(10), Completion::Suspended));

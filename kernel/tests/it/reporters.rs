@@ -75,7 +75,7 @@ fn resuming_a_call_gives_no_right_to_free_it() {
     let mut world = world();
     let pause = Complete { status: Completion::Suspended, ..start(&mut world, &me(), Some("gateway")) };
     assert_eq!(report(&mut world, me(), pause).verdict, Allow);
-    let failure = start(&mut world, &other(), Some("gateway"));
+    let failure = start(&mut world, &other(), None);
     assert_eq!(report(&mut world, other(), failure).status, Completion::Unknown);
     assert_eq!(decide(&mut world, payment()).verdict, Deny);
     replays(&world);

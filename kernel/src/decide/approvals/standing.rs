@@ -187,17 +187,29 @@ pub(in crate::decide) fn decide_still_waiting<S: StateRead>(
     if found.known.expires > ctx.now && found.requirement(ctx, asked) != Requirement::Same {
         return found.decide(ctx, asked, Err(VoidReason::Policy), events).map(|()| true);
     }
-    let again = Some(EarlierAttempt { still_waits: true, ..EarlierAttempt::of(&found.pending) });
-    let before = events.len();
-    decide_call(ctx, &CallRequest { again, ..*asked }, events)?;
-    let still_waits = matches!(
-        events.last().map(|event| &event.body),
-        Some(EventBody::Decision(body)) if body.effects.approval.as_ref() == Some(&found.standing.approval)
-    );
-    if !still_waits {
-        events.truncate(before);
-    }
-    Ok(still_waits)
+    let (id, before) = (&found.standing.approval, events.len());
+    let mut joins = |modified_under: Option<&ApprovalNeed>| {
+        let again = Some(EarlierAttempt { still_waits: true, modified_under, ..EarlierAttempt::of(&found.pending) });
+        decide_call(ctx, &CallRequest { again, ..*asked }, events)?;
+        let still_waits = matches!(
+            events.last().map(|event| &event.body),
+            Some(EventBody::Decision(body)) if body.effects.approval.as_ref() == Some(id)
+        );
+        if !still_waits {
+            events.truncate(before);
+        }
+        Ok(still_waits)
+    };
+    // The agent can only repeat its own arguments, which the policy may deny or allow while the modified ones wait.
+    let is_modified = kept_modification(ctx.state, &asked.caller.tenant, (id, &found.known), &found.pending).is_some();
+    Ok(joins(None)? || (is_modified && joins(Some(&need_of(&found.known)))?))
+}
+
+/// The requirement that an approval meets exactly.
+fn need_of(known: &ApprovalRecord) -> ApprovalNeed {
+    let names = |texts: &[String]| texts.iter().map(|text| text.as_str().into()).collect();
+    let (roles, fields) = (names(&known.roles), names(&known.fields));
+    ApprovalNeed { roles, fields, required: known.required, ..ApprovalNeed::default() }
 }
 
 /// Decides a call that people have approved, and that was not redeemed since; says whether there was such an approval.

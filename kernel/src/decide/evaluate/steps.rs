@@ -89,6 +89,7 @@ fn checked<S: StateRead>(
     match structural(ctx, asked, called, active, judged) {
         Ok(capability) => {
             vote(ctx, asked, called, capability, judged);
+            keep_waiting(asked, judged);
             if !judged.observe && !meets_conditions(asked, judged) {
                 judged.outcome = Outcome::deny(ReasonCode::ApprovalDenied);
             }
@@ -108,6 +109,15 @@ fn checked<S: StateRead>(
     obligations::check(asked, judged);
     runaway::weigh(called, ctx.now, judged);
     behaviour::mode_change(called, judged)
+}
+
+/// Makes the repetition of a modified call wait for that call's approval.
+fn keep_waiting(asked: &CallRequest<'_>, judged: &mut Judgement) {
+    if let Some(need) = asked.again.and_then(|again| again.modified_under) {
+        let (verdict, approval) = (Verdict::Escalate, Some(need.clone()));
+        judged.outcome = Outcome { verdict, approval, ..Outcome::deny(ReasonCode::ApprovalRequired) };
+        judged.replacement = None;
+    }
 }
 
 /// Denies a call that a person has just refused and that a new policy would let run. One that needs approval is denied when it asks for it.

@@ -33,6 +33,8 @@ record! {
         pub policy: Option<Hash>,
         /// In a decision that resumes the call: the credential that ran it before.
         pub executor: Option<String> as Text<NAME_BYTES_MAX>,
+        /// Whether it was ever redeemed under an executor's name, as by a gateway.
+        pub has_named_executor: bool,
     }
 
     /// The state of an approval that [`ApprovalRecord`](super::ApprovalRecord) has no field for.

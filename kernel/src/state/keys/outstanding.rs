@@ -36,7 +36,7 @@ record! {
         pub commitment: Hash,
         /// Until when it can be redeemed.
         pub expires: Time,
-        /// The only executor that can redeem it. From kernel version 13 on, also the one that has redeemed it.
+        /// The only executor that can redeem it.
         pub audience: Option<String> as Text<NAME_BYTES_MAX>,
         /// What is set aside for it.
         pub reserved: Vec<Reservation> as List<Plain, BUDGETS_PER_CALL_MAX>,

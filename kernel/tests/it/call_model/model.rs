@@ -312,9 +312,13 @@ impl Model {
         }
         if let Some(at) = open {
             let verdict = self.verdict(origin, amount, 0);
-            if self.is_superseded(at, origin) || verdict == State::Allowed {
+            // A modified call waits whatever the policy says of the original amount.
+            let request = self.calls[at].request.as_ref().unwrap();
+            let is_modified = request.modified.is_some() && !self.is_stopped(origin);
+            let is_released = verdict == State::Allowed && !(is_modified && request.revision == self.revision);
+            if self.is_superseded(at, origin) || is_released {
                 return (self.decide(at, origin, conduct), open);
-            } else if verdict == State::Waiting {
+            } else if verdict == State::Waiting || is_modified {
                 return (Effect::Waits, open);
             }
         }

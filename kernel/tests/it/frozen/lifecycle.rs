@@ -49,6 +49,7 @@ pub fn records() -> Vec<(StateKey, Record)> {
     (progress.id, progress.payloads) = ("call-id".into(), vec![("role".into(), b"bytes".to_vec())]);
     (progress.is_erased, progress.suspensions) = (true, 31);
     (progress.suspended_until, progress.executor) = (Some(Time(32)), some("executor"));
+    progress.has_named_executor = true;
     (call.call, call.progress) = ([33; 16], progress);
     let mut details = ApprovalDetailsRecord::default();
     (details.binding, details.is_grant, details.question, details.answer) =
