@@ -294,11 +294,13 @@ async fn a_failure_frees_its_key_although_the_executors_credential_was_renewed_m
         idempotency_key: key.to_owned(),
         ..CallRequest::default()
     };
-    // The first request after half of the lifetime redeems with the old credential, and starts its renewal.
-    guard.permit(&scope, &call("first")).await.unwrap();
+    let early = guard.permit(&scope, &call("early")).await.unwrap();
     tokio::time::sleep(Duration::from_secs(15)).await;
-    let permit = guard.permit(&scope, &call("once")).await.unwrap();
-    assert!((0..100).any(|_| it.exchanges() == 2));
-    guard.complete(&permit, Outcome::not_started("refused")).await.unwrap();
-    guard.permit(&scope, &call("once")).await.unwrap();
+    // After half of the lifetime, a call renews the credential before it starts, and so outlasts the old one.
+    let late = guard.permit(&scope, &call("late")).await.unwrap();
+    for (permit, key, pause) in [(early, "early", 0), (late, "late", 15)] {
+        tokio::time::sleep(Duration::from_secs(pause)).await;
+        guard.complete(&permit, Outcome::not_started("refused")).await.unwrap();
+        guard.permit(&scope, &call(key)).await.unwrap();
+    }
 }

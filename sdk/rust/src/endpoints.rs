@@ -150,6 +150,13 @@ impl Endpoints {
         Some(Endpoints { token, exchanger: None, ..self.clone() })
     }
 
+    /// Prepares the credential for redeeming as `executor`. Without a name, a later credential can report any outcome.
+    pub(crate) async fn prepare_for(&self, executor: &str, deadline: Deadline) {
+        if let Some(exchanger) = self.exchanger.as_ref().filter(|_| !executor.is_empty()) {
+            exchanger.renew_first(self, deadline).await;
+        }
+    }
+
     pub(crate) fn with_batching(&self, batches: bool) -> Self {
         Endpoints { batches, ..self.clone() }
     }

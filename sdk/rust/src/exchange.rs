@@ -21,6 +21,8 @@ use crate::svid::X509Svid;
 
 /// The pause after a renewal has begun, before another may begin.
 const RENEWAL_PAUSE: Duration = Duration::from_secs(2);
+/// How long a named executor waits for a renewal before it starts a call with the old credential.
+const RENEWAL_WAIT: Duration = Duration::from_secs(1);
 const EMPTY: &str = "the file is empty";
 
 /// A file with a token from an issuer that a tenant trusts, such as a projected Kubernetes service-account token.
@@ -130,6 +132,7 @@ pub(crate) struct Exchanger {
 struct Credential {
     name: String,
     header: AsciiMetadataValue,
+    half_life: Instant,
     renew_at: Instant,
     expires: Instant,
 }
@@ -183,6 +186,20 @@ impl Exchanger {
         }
     }
 
+    /// Renews a credential that is past half of its lifetime, so that it outlasts the call that it is about to redeem.
+    pub(crate) async fn renew_first(&self, endpoints: &Endpoints, deadline: Deadline) {
+        if self.current().as_ref().is_none_or(|credential| Instant::now() < credential.half_life) {
+            return;
+        }
+        let renewal = async {
+            let _turn = self.exchanging.lock().await;
+            if matches!(self.valid(), Some((_, true))) {
+                let _ = self.exchange(endpoints, deadline).await;
+            }
+        };
+        let _ = tokio::time::timeout(RENEWAL_WAIT, Box::pin(renewal)).await;
+    }
+
     /// A failure is not reported here: the call that finds the credential expired gets the cause.
     async fn renew(self: Arc<Self>, endpoints: Endpoints) {
         if let Ok(_turn) = self.exchanging.try_lock() {
@@ -201,8 +218,13 @@ impl Exchanger {
         let lifetime = Duration::from_millis(response.expires_in_ms.into());
         let (renew_at, expires) = (sent + lifetime / 2, sent + lifetime);
         let mut previous = self.previous.lock().unwrap_or_else(PoisonError::into_inner);
-        *previous =
-            self.current().replace(Credential { name: response.name, header: header.clone(), renew_at, expires });
+        *previous = self.current().replace(Credential {
+            name: response.name,
+            header: header.clone(),
+            half_life: renew_at,
+            renew_at,
+            expires,
+        });
         Ok(header)
     }
 

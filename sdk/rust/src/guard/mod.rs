@@ -212,7 +212,10 @@ impl Guard {
             ..envelope(scope, &call.tool, &call.arguments)
         };
         loop {
-            let send = |client: Client, request, deadline| async move { client.evaluate(request, deadline).await };
+            let send = |client: Client, request, deadline| async move {
+                client.endpoints.prepare_for(&self.executor, deadline).await;
+                client.evaluate(request, deadline).await
+            };
             let decision = self.request(&request, send).await;
             let is_too_new = matches!(&decision, Err(ClientError::Refused { code, .. }) if code == "NEEDS_KERNEL");
             // An older kernel cannot resolve relative paths, so its directory rules fail closed. A still older one redeems in a second step.
@@ -282,7 +285,10 @@ impl Guard {
             audience: self.executor.clone(),
             ..v1::RedeemRequest::default()
         };
-        let send = |client: Client, request, deadline| async move { client.redeem(request, deadline).await };
+        let send = |client: Client, request, deadline| async move {
+            client.endpoints.prepare_for(&self.executor, deadline).await;
+            client.redeem(request, deadline).await
+        };
         let ruling = send_to(self.reporter(), &request, send).await?;
         redeemed(&ruling).map(|()| ruling.receipt)
     }
