@@ -244,7 +244,7 @@ impl Simulation {
         match was.effects.replaces.as_ref().and_then(|first| self.waited.get(first)).copied() {
             Some(Wait::Waits) => {
                 // Its first decision showed no difference, but the draft would still hold it.
-                let has_ended = was.effective != Verdict::Escalate;
+                let has_ended = matches!(was.effective, Verdict::Allow | Verdict::Deny);
                 if let Some(Ok(call)) = command.filter(|_| has_ended).map(|command| self.judge(recorded, was, &command))
                 {
                     self.findings.compare(recorded, was, &call);
