@@ -101,10 +101,11 @@ async fn a_live_node_answers_as_the_kernel_does() {
     let (alone, together): (Vec<&Scenario>, Vec<&Scenario>) = scenarios.iter().partition(|one| moves_the_clock(one));
     let played = futures::stream::iter(&together).map(|scenario| {
         let (operator, clock) = (&operator, &clock);
-        async move { (*scenario, in_process(scenario).await, live(operator, clock, scenario).await) }
+        async move { (*scenario, live(operator, clock, scenario).await) }
     });
-    for (scenario, kernel, node) in played.buffer_unordered(AT_ONCE).collect::<Vec<_>>().await {
-        judge(scenario, &kernel, &node);
+    // The kernel in this process blocks the task, so it must not run while the task has requests with deadlines.
+    for (scenario, node) in played.buffer_unordered(AT_ONCE).collect::<Vec<_>>().await {
+        judge(scenario, &in_process(scenario).await, &node);
     }
     for scenario in &alone {
         node.next_day();
