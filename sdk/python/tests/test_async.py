@@ -80,7 +80,7 @@ def test_loops_that_have_ended_leave_no_connections(assent: Assent) -> None:
 
 
 def test_calls_wait_for_their_turn_however_many_there_are(node: Node) -> None:
-    impatient = node.assent(patience=2)
+    impatient = node.assent(patience=8)
 
     @impatient.tool
     async def look_up(n: int) -> int:
@@ -88,6 +88,6 @@ def test_calls_wait_for_their_turn_however_many_there_are(node: Node) -> None:
 
     async def main() -> list[int]:
         with impatient.run("many"):
-            return await asyncio.gather(*(look_up(n) for n in range(250)))
+            return await asyncio.gather(*(look_up(n) for n in range(1000)))
 
-    assert asyncio.run(main()) == list(range(250))
+    assert asyncio.run(main()) == list(range(1000))
