@@ -323,9 +323,11 @@ async fn write_copy(
     let (begun, now, store) = (Instant::now(), task.clock.now(), task.store.clone());
     let made = tokio::task::spawn_blocking(move || {
         // Erased data stays in a table until that is rewritten, and a copy consists of tables. Rewritten tables are uploaded again,
-        // which the frequent copies by size avoid while nothing more is erased.
+        // so a copy rewrites only what neither this node's purge nor, for the frequent copies by size, the previous copy has covered.
         let erasure = store.last_erasure()?;
-        if reason != Reason::Size || !previous.is_some_and(|copy| copy.is_clean && copy.erasure == erasure) {
+        let is_covered =
+            reason == Reason::Size && previous.is_some_and(|copy| copy.is_clean && copy.erasure == erasure);
+        if !is_covered && store.needs_rewrite()? {
             store.rewrite_erased()?;
         }
         let snapshot = store.build_snapshot()?;

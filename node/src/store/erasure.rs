@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use assent_kernel::codec::{CodecError, Reader, Writer};
 use assent_kernel::decide::is_erased;
 use assent_kernel::machine::AppliedBatch;
+use assent_kernel::rules::{Rules, version_in_force};
 use assent_kernel::state::{Record, StateKey};
 use assent_ledger::ids::Time;
 
@@ -95,6 +96,14 @@ impl Store {
     /// Records a finished purge. A crash before this repeats the purge.
     pub fn set_purged(&self, generation: &str, index: u64) -> io::Result<()> {
         files::write_durably(&self.root.join(PURGED_FILE), format!("{generation} {index}\n").as_bytes(), 0o600)
+    }
+
+    /// Whether this node's tables or snapshots may hold erased data, or rows under a previous storage key.
+    pub fn needs_rewrite(&self) -> io::Result<bool> {
+        // Programs without kernel version 12 do not note their erasures.
+        Ok(!Rules::of(version_in_force(self.view().as_ref())).records_are_encrypted
+            || !self.storage_key.previous_keys().is_empty()
+            || self.last_erasure()?.is_some_and(|last| last.index > self.purged().1))
     }
 
     /// Rewrites the tables that may hold erased keys or records. The snapshots made so far link to the old tables, and become stale.
