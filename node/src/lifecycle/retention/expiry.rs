@@ -7,7 +7,7 @@ use assent_kernel::command::RetentionCommand;
 use assent_kernel::decide::{class_ranges, expired_ranges, holds_on};
 use assent_kernel::limits::DAY_MICROS;
 use assent_kernel::state::keys::ExpiredRecord;
-use assent_ledger::ids::{Seq, TenantId};
+use assent_ledger::ids::{Seq, TenantId, Time};
 
 use super::Retention;
 use super::bucket::BucketCheck;
@@ -16,13 +16,18 @@ use super::proposal::{RetentionError, next_span, propose, read, span_of};
 use crate::store::StoreError;
 use crate::store::seals::SealRow;
 
-/// Records everything that is due, unless the tenant had an expiry within a day: each one makes every node rewrite its keys.
+/// The time as of which a tenant's spans expire; `None` if the tenant has taken part in today's round.
+///
+/// Each expiry makes every node sweep and purge, so all tenants share one round after midnight UTC. A tenant's first expiry does not wait.
+fn round(now: Time, last: Option<Time>) -> Option<u64> {
+    let midnight = now.0 - now.0 % DAY_MICROS;
+    last.map_or(Some(now.0), |last| (last.0 < midnight).then_some(midnight))
+}
+
+/// Records everything that is due in the current round.
 pub(super) async fn record_due(task: &Arc<Retention>, tenant: &TenantId) -> Result<(), RetentionError> {
-    let now = task.proposer.now().0;
-    let last = ExpiredRecord::of(task.store.view().as_ref(), tenant);
-    if last.is_some_and(|last| now.saturating_sub(last.recorded.0) < DAY_MICROS) {
-        return Ok(());
-    }
+    let last = ExpiredRecord::of(task.store.view().as_ref(), tenant).map(|last| last.recorded);
+    let Some(now) = round(task.proposer.now(), last) else { return Ok(()) };
     while let Some(mut due) = read(task, tenant, move |task, tenant| first_due(task, tenant, now)).await? {
         let mut check = BucketCheck::new(tenant.clone(), due.start);
         while check.advance(task, due.end).await? {
@@ -88,6 +93,19 @@ fn gaps(mut rest: Range<u64>, excluded: &[Range<u64>]) -> Vec<Range<u64>> {
 
 #[cfg(test)]
 mod tests {
+    use super::{DAY_MICROS, Time, round};
+
+    #[test]
+    fn tenants_share_one_round_a_day_whenever_they_last_expired() {
+        let at = |hour: u64| Time(hour * DAY_MICROS / 24);
+        for last in 0..24 {
+            assert_eq!(round(at(23), Some(at(last))), None);
+            assert!((24..48).all(|now| round(at(now), Some(at(last))) == Some(DAY_MICROS)));
+        }
+        assert_eq!(round(at(47), Some(at(24))), None);
+        assert_eq!(round(at(30), None), Some(at(30).0));
+    }
+
     #[test]
     fn gaps_skip_overlapping_and_nested_ranges() {
         let excluded = [0..12, 20..40, 25..30, 35..45, 60..u64::MAX];
