@@ -6,6 +6,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use assent_ledger::receipt::Receipt;
 use assent_proto::v1::cluster_client::ClusterClient;
 use assent_proto::v1::{ClusterInfoRequest, ClusterInfoResponse};
 use tokio::sync::Mutex;
@@ -146,7 +147,7 @@ impl Endpoints {
 
     /// The same nodes with the exchanged credential that a receipt names, if it has been renewed since.
     pub(crate) fn before_renewal(&self, receipt: &[u8]) -> Option<Self> {
-        let token = Some(self.exchanger.as_ref()?.previous_in(receipt)?);
+        let token = Some(self.exchanger.as_ref()?.replaced_in(&Receipt::parse(receipt).ok()?.leaf)?);
         Some(Endpoints { token, exchanger: None, ..self.clone() })
     }
 

@@ -1,11 +1,11 @@
 //! Credentials that the client gets by exchanging a trusted issuer's token, and renews before they expire.
 
+use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use assent_ledger::hash::{Hash, sha256};
-use assent_ledger::receipt::Receipt;
 use assent_proto::v1;
 use assent_proto::v1::control_client::ControlClient;
 use tonic::Request;
@@ -23,6 +23,9 @@ use crate::svid::X509Svid;
 const RENEWAL_PAUSE: Duration = Duration::from_secs(2);
 /// How long a named executor waits for a renewal before it starts a call with the old credential.
 const RENEWAL_WAIT: Duration = Duration::from_secs(1);
+/// How many replaced credentials are kept. Several are valid at once when the issuer's token is about to expire, because each lasts only
+/// as long as that token and is renewed after half of that time.
+const REPLACED_MAX: usize = 32;
 const EMPTY: &str = "the file is empty";
 
 /// A file with a token from an issuer that a tenant trusts, such as a projected Kubernetes service-account token.
@@ -123,8 +126,8 @@ impl IdentitySource {
 pub(crate) struct Exchanger {
     identity: IdentitySource,
     current: Mutex<Option<Credential>>,
-    /// The credential that `current` has replaced, for calls that it has redeemed.
-    previous: Mutex<Option<Credential>>,
+    /// The credentials that renewals have replaced, oldest first, for the calls that they have redeemed.
+    replaced: Mutex<VecDeque<Credential>>,
     /// Held during an exchange, so that concurrent calls share one.
     exchanging: tokio::sync::Mutex<()>,
 }
@@ -139,8 +142,8 @@ struct Credential {
 
 impl Exchanger {
     pub(crate) fn new(identity: IdentitySource) -> Arc<Exchanger> {
-        let (current, previous, exchanging) = Default::default();
-        Arc::new(Exchanger { identity, current, previous, exchanging })
+        let (current, replaced, exchanging) = Default::default();
+        Arc::new(Exchanger { identity, current, replaced, exchanging })
     }
 
     pub(crate) fn tenant(&self) -> &str {
@@ -153,6 +156,10 @@ impl Exchanger {
 
     fn current(&self) -> MutexGuard<'_, Option<Credential>> {
         self.current.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn replaced(&self) -> MutexGuard<'_, VecDeque<Credential>> {
+        self.replaced.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The valid credential, and whether this caller is to start its renewal.
@@ -217,22 +224,26 @@ impl Exchanger {
         let response = attempt_with(endpoints, None, deadline, request, &send).await.map_err(unsent)?;
         let lifetime = Duration::from_millis(response.expires_in_ms.into());
         let (renew_at, expires) = (sent + lifetime / 2, sent + lifetime);
-        let mut previous = self.previous.lock().unwrap_or_else(PoisonError::into_inner);
-        *previous = self.current().replace(Credential {
-            name: response.name,
-            header: header.clone(),
-            half_life: renew_at,
-            renew_at,
-            expires,
-        });
+        let name = response.name;
+        self.install(Credential { name, header: header.clone(), half_life: renew_at, renew_at, expires });
         Ok(header)
     }
 
-    /// The `authorization` value of the previous credential, if that is still valid and the receipt's entry names it.
-    pub(crate) fn previous_in(&self, receipt: &[u8]) -> Option<AsciiMetadataValue> {
-        let previous = self.previous.lock().unwrap_or_else(PoisonError::into_inner);
-        let credential = previous.as_ref().filter(|credential| Instant::now() < credential.expires)?;
-        Receipt::parse(receipt).ok()?.leaf.contains(&credential.name).then(|| credential.header.clone())
+    /// Makes a credential the current one, and keeps the one that it replaces until that expires.
+    fn install(&self, credential: Credential) {
+        let (now, mut replaced) = (Instant::now(), self.replaced());
+        replaced.extend(self.current().replace(credential));
+        replaced.retain(|credential| now < credential.expires);
+        if replaced.len() > REPLACED_MAX {
+            replaced.pop_front();
+        }
+    }
+
+    /// The `authorization` value of the replaced credential that an entry names, if that credential is still valid.
+    pub(crate) fn replaced_in(&self, leaf: &str) -> Option<AsciiMetadataValue> {
+        let (now, replaced) = (Instant::now(), self.replaced());
+        let named = replaced.iter().find(|credential| now < credential.expires && leaf.contains(&credential.name));
+        named.map(|credential| credential.header.clone())
     }
 
     /// Drops a credential that the ledger has refused, unless it was replaced since.
@@ -253,4 +264,44 @@ fn unusable(error: ClientError) -> Failure {
         other => other.to_string(),
     };
     Failure { effect: Effect::Refused, code: "IDENTITY_TOKEN".to_owned(), ..Failure::unreachable(message) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DAY: Duration = Duration::from_secs(24 * 3600);
+
+    fn name(number: usize) -> String {
+        format!("credential-{number:03}")
+    }
+
+    /// An exchanger that has received one credential for each lifetime.
+    fn after_exchanges(lifetimes: &[Duration]) -> Arc<Exchanger> {
+        let exchanger = ForwardedToken::new("token", "acme").0;
+        for (number, lifetime) in lifetimes.iter().enumerate() {
+            let (name, expires) = (name(number), Instant::now() + *lifetime);
+            let header = bearer(&name).unwrap();
+            exchanger.install(Credential { name, header, half_life: expires, renew_at: expires, expires });
+        }
+        exchanger
+    }
+
+    fn is_kept(exchanger: &Exchanger, number: usize) -> bool {
+        let leaf = format!(r#"{{"credential":"{}"}}"#, name(number));
+        exchanger.replaced_in(&leaf) == Some(bearer(&name(number)).unwrap())
+    }
+
+    #[test]
+    fn a_replaced_credential_is_kept_through_several_renewals_until_it_expires() {
+        let exchanger = after_exchanges(&[DAY, Duration::ZERO, DAY, DAY]);
+        assert_eq!([0, 1, 2, 3].map(|number| is_kept(&exchanger, number)), [true, false, true, false]);
+        assert_eq!(exchanger.replaced().len(), 2);
+    }
+
+    #[test]
+    fn the_oldest_replaced_credential_is_dropped_at_the_limit() {
+        let exchanger = after_exchanges(&[DAY; REPLACED_MAX + 2]);
+        assert_eq!([0, 1, REPLACED_MAX].map(|number| is_kept(&exchanger, number)), [false, true, true]);
+    }
 }
