@@ -78,6 +78,7 @@ fn provide(folder: &Path, library: &Path, started: SystemTime) -> Result<(), Box
     // Cargo runs a script again when a file that it watches is younger than the script's last start.
     made.set_modified(started - Duration::from_secs(10))?;
     made.sync_all()?;
+    // A build script cannot use `assent-platform` without compiling it a second time.
     fs::rename(work.join("librocksdb.a"), library)?;
     fs::write(&made_of, description(&sources, made.metadata()?.len()))?;
     fs::remove_dir_all(&work)?;

@@ -3,7 +3,7 @@
 //! A crash leaves the old content or the new, and possibly the temporary file. Every function blocks.
 //!
 //! A directory that cannot be synced at all is accepted: a drop directory that its users may not read, or one on a file system without
-//! that operation. A caller that depends on durability uses [`AtomicFile::strict`] and [`sync_parent_strictly`].
+//! that operation. A caller that depends on durability uses [`AtomicFile::strict`], [`rename_strictly`] and [`sync_parent_strictly`].
 
 use std::fs::{self, File, Metadata, OpenOptions};
 use std::io::{self, ErrorKind, Write};
@@ -46,6 +46,15 @@ pub fn create(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
 pub fn rename(from: &Path, to: &Path) -> io::Result<()> {
     fs::rename(from, to)?;
     sync_parent(to)
+}
+
+/// Like [`rename`], but the directory must be synced.
+///
+/// # Errors
+/// The rename or the sync failed.
+pub fn rename_strictly(from: &Path, to: &Path) -> io::Result<()> {
+    fs::rename(from, to)?;
+    sync_parent_strictly(to)
 }
 
 /// Makes a rename, creation or removal in the directory that contains `path` durable, if that directory can be synced.
@@ -109,12 +118,15 @@ impl AtomicFile {
         Ok(AtomicFile { file, path: path.to_owned(), temporary, is_renamed: false, sync_parent })
     }
 
-    /// Starts a file under a fixed name, overwriting what a crash left there. It suits a single writer, and not
-    /// [`AtomicFile::commit_new`], after which a crash can leave both names on one file.
+    /// Starts a file under a fixed name, replacing what a crash left there. It suits a single writer.
     ///
     /// # Errors
     /// The temporary file cannot be created, or is a symbolic link.
     pub fn with_temporary(path: &Path, temporary: PathBuf, mode: u32) -> io::Result<AtomicFile> {
+        // A leftover is not reused: it would keep its mode, its owner and any reader that has it open.
+        if temporary.symlink_metadata().is_ok_and(|leftover| leftover.is_file()) {
+            fs::remove_file(&temporary)?;
+        }
         let mut options = OpenOptions::new();
         options.write(true).create(true).truncate(true).mode(mode).custom_flags(OFlags::NOFOLLOW.bits().cast_signed());
         Ok(AtomicFile {
@@ -212,6 +224,8 @@ impl Drop for AtomicFile {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
     use super::*;
 
     #[test]
@@ -240,6 +254,20 @@ mod tests {
         std::os::unix::fs::symlink(&path, &temporary).unwrap();
         assert!(AtomicFile::with_temporary(&path, temporary, ORDINARY).is_err());
         assert_eq!(fs::read(&path).unwrap(), b"new");
+    }
+
+    #[test]
+    fn a_leftover_passes_on_neither_its_mode_nor_its_readers() {
+        let directory = tempfile::tempdir().unwrap();
+        let (path, temporary) = (directory.path().join("a"), directory.path().join("a.tmp"));
+        fs::write(&temporary, "left by a crash").unwrap();
+        fs::set_permissions(&temporary, fs::Permissions::from_mode(0o644)).unwrap();
+        let reader = File::open(&temporary).unwrap();
+        let mut file = AtomicFile::with_temporary(&path, temporary, PRIVATE).unwrap();
+        file.write_all(b"confidential").unwrap();
+        file.commit().unwrap();
+        assert_eq!(fs::metadata(&path).unwrap().mode() & 0o777, PRIVATE);
+        assert_eq!(io::read_to_string(reader).unwrap(), "left by a crash");
     }
 
     #[test]

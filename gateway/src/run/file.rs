@@ -235,7 +235,7 @@ fn list(directory: &Dir, arguments: &Arguments, output_bytes: usize) -> RunResul
 }
 
 /// Writes a draft and renames it, so that a reader sees the old content or the new one. A replaced file keeps its mode, and its owner if the gateway
-/// may set it.
+/// may set it. `AtomicFile` takes paths, so it would not stay confined to the directory handle.
 fn replace(directory: &Dir, name: &str, content: &str) -> io::Result<()> {
     let old = match directory.symlink_metadata(name) {
         Ok(old) if old.is_symlink() => return Err(link_error()),

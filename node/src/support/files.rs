@@ -18,7 +18,7 @@ const PEM_KEY: &[u8] = b"PRIVATE KEY-----";
 
 /// Replaces `path` with `bytes`; `mode` are the permission bits.
 ///
-/// A crash before the rename leaves the old file (and a `.tmp` beside it, overwritten next time); after it, the new one. The folder is
+/// A crash before the rename leaves the old file (and a `.tmp` beside it, replaced next time); after it, the new one. The folder is
 /// synced last, so that the rename itself cannot be lost after this returns.
 pub fn write_durably(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
     run_blocking(|| {

@@ -30,7 +30,7 @@ impl Cluster {
         }
         for node in &mut self.nodes {
             let (told, kept) = (folder.join(format!("{}.json", node.name)), node.folder.join("identity.json"));
-            fs::rename(&told, &kept).map_err(|e| HarnessError::at(&told, e))?;
+            assent_platform::files::rename(&told, &kept).map_err(|e| HarnessError::at(&told, e))?;
             let text = fs::read_to_string(&kept).map_err(|e| HarnessError::at(&kept, e))?;
             node.id = read_id(&text).map_err(|e| HarnessError::at(&kept, e))?;
         }

@@ -139,10 +139,10 @@ impl SnapshotStore {
         let replaced = self.root.join("replaced.making");
         remove_folder(&replaced)?;
         if path.exists() {
+            // The sync after the next rename covers this one.
             fs::rename(&path, &replaced).map_err(io_error(&path))?;
         }
-        fs::rename(made, &path).map_err(io_error(&path))?;
-        crate::support::files::sync_folder_of(&path).map_err(io_error(&path))?;
+        assent_platform::files::rename_strictly(made, &path).map_err(io_error(&path))?;
         remove_folder(&replaced)?;
         self.stale().remove(&path);
         Ok(hold(&mut in_use, path, header, &self.damage))

@@ -198,6 +198,7 @@ impl Receiving {
             return Err(SnapshotError::Damaged { name: file.name.clone() });
         }
         File::open(&part).and_then(|f| f.sync_all()).map_err(io_error(&part))?;
+        // The directory is not synced for each file: a lost rename only repeats the check or the transfer.
         fs::rename(&part, &whole).map_err(io_error(&whole))
     }
 
