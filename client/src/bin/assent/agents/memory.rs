@@ -7,6 +7,7 @@ use clap::{Args, Subcommand};
 use serde::Deserialize;
 
 use crate::agents::label::{LabelArgs, label};
+use crate::agents::scope::ScopeArgs;
 use crate::connection::context::Context;
 use crate::files::{content_of, json_of};
 use crate::terminal::clock;
@@ -36,18 +37,8 @@ pub struct ActArgs {
     /// Namespace
     #[arg(value_name = "NAMESPACE")]
     namespace: String,
-    /// Environment
-    #[arg(long, default_value = "prod")]
-    environment: String,
-    /// Run ID [default: the principal's implicit run]
-    #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
-    run: String,
-    /// Trace ID
-    #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
-    trace: String,
-    /// Subject to act as; requires a tenant-wide credential
-    #[arg(long, default_value = "", hide_default_value = true)]
-    subject: String,
+    #[command(flatten)]
+    scope: ScopeArgs,
 }
 
 /// An entry of a namespace.
@@ -159,11 +150,11 @@ pub struct QuarantineArgs {
 
 fn act(args: ActArgs) -> Option<v1::MemoryAct> {
     Some(v1::MemoryAct {
-        environment: args.environment,
+        environment: args.scope.environment,
         namespace: args.namespace,
-        subject: args.subject,
-        run_id: args.run,
-        trace_id: args.trace,
+        subject: args.scope.subject,
+        run_id: args.scope.run,
+        trace_id: args.scope.trace,
     })
 }
 

@@ -8,3 +8,4 @@ pub mod label;
 pub mod memory;
 pub mod message;
 pub mod run;
+pub mod scope;

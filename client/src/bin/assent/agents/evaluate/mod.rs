@@ -12,6 +12,7 @@ use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
 use crate::agents::envelope::EnvelopeArgs;
+use crate::agents::scope::ScopeArgs;
 use crate::connection::context::Context;
 use crate::connection::credentials::LocalRole;
 use crate::files;
@@ -30,18 +31,8 @@ pub struct Evaluate {
     /// Arguments as JSON, or @FILE; sent as UTF-8 without a byte order mark, otherwise unchanged
     #[arg(long, value_name = "JSON|@FILE", default_value = "{}")]
     inputs: String,
-    /// Environment
-    #[arg(long, default_value = "prod")]
-    environment: String,
-    /// Run ID [default: the principal's implicit run]
-    #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
-    run: String,
-    /// Trace ID
-    #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
-    trace: String,
-    /// Subject to act as; requires a tenant-wide credential
-    #[arg(long, default_value = "", hide_default_value = true)]
-    subject: String,
+    #[command(flatten)]
+    scope: ScopeArgs,
     /// Agent name
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     agent_name: String,
@@ -121,7 +112,7 @@ struct LineAgent {
 pub async fn run(context: &Context, args: Evaluate) -> Result<ExitCode, CliError> {
     if let Some(file) = &args.many {
         context.must_be_fresh("each line of the file is a separate request with an optional request_id")?;
-        return many(context, file, &args.environment).await;
+        return many(context, file, &args.scope.environment).await;
     }
     if let Some(path) = &args.receipt_out {
         files::refuse_existing([path.as_path()])?;
@@ -187,11 +178,11 @@ fn request(context: &Context, args: Evaluate) -> Result<v1::EvaluateRequest, Cli
     let Some(tool) = args.tool else { return Err(CliError::Usage("--tool is required".to_owned())) };
     Ok(v1::EvaluateRequest {
         request_id: context.request_id(),
-        environment: args.environment,
-        run_id: args.run,
-        trace_id: args.trace,
+        environment: args.scope.environment,
+        run_id: args.scope.run,
+        trace_id: args.scope.trace,
         agent: agent(args.agent_instance, args.agent_name, args.agent_version),
-        subject: args.subject,
+        subject: args.scope.subject,
         tool,
         content_type: args.content_type,
         inputs: inputs.into(),
