@@ -68,23 +68,21 @@ impl Channels {
         if let Some(client) = known.open.get(&purpose) {
             return Ok(client.clone());
         }
-        let client = PeerClient::new(self.connect(&known.address)?)
+        let client = PeerClient::new(self.connect(&known.address).map_err(|e| e.to_string())?)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
         known.open.insert(purpose, client.clone());
         Ok(client)
     }
 
-    /// A connection of its own to whoever is at an address.
+    /// A new, unshared connection to an address.
     pub fn at(&self, address: &str) -> Result<PeerClient<Channel>, String> {
-        Ok(PeerClient::new(self.connect(address)?))
+        self.connect(address).map(PeerClient::new).map_err(|e| e.to_string())
     }
 
-    fn connect(&self, address: &str) -> Result<Channel, String> {
-        let endpoint = Endpoint::from_shared(format!("https://{address}")).map_err(|e| e.to_string())?;
-        let endpoint = endpoint
-            .tls_config(self.tls.client())
-            .map_err(|e| e.to_string())?
+    fn connect(&self, address: &str) -> Result<Channel, tonic::transport::Error> {
+        let endpoint = Endpoint::from_shared(format!("https://{address}"))?
+            .tls_config(self.tls.client())?
             .connect_timeout(self.connect_max)
             .tcp_nodelay(true)
             .http2_keep_alive_interval(KEEPALIVE)

@@ -55,7 +55,7 @@ pub struct ReceiptBatch {
     signer: Arc<BatchSigner>,
     first: Option<Seq>,
     hashes: Vec<Hash>,
-    signed: OnceLock<Result<SignedBatch, String>>,
+    signed: OnceLock<Result<SignedBatch, ReceiptError>>,
 }
 
 impl ReceiptBatch {
@@ -64,9 +64,9 @@ impl ReceiptBatch {
         let first = self.first.ok_or_else(|| ApiError::internal("an empty batch has no receipts"))?;
         let signed = self
             .signed
-            .get_or_init(|| self.signer.sign(first, self.hashes.clone()).map_err(|e| e.to_string()))
+            .get_or_init(|| self.signer.sign(first, self.hashes.clone()))
             .as_ref()
-            .map_err(|e| ApiError::internal(e.clone()))?;
+            .map_err(|e| ApiError::internal(e.to_string()))?;
         document(signed, seq.0.saturating_sub(first.0), leaf)
     }
 }

@@ -10,20 +10,31 @@ const THREADS: &str = "TOKIO_WORKER_THREADS";
 /// Above the cores of any machine. tokio panics when the system refuses a thread.
 const THREADS_MAX: usize = 4_096;
 
+/// A value of [`THREADS`] that is not a usable number.
+#[derive(Debug, thiserror::Error)]
+#[error("{THREADS} is {0:?}; set it to an integer from 1 to {THREADS_MAX}, or unset it")]
+struct InvalidThreads(String);
+
 /// The runtime of `assentd`. Errors: the environment names no number of threads, or no file handle is left.
 pub fn start() -> Result<Runtime, String> {
-    let cores = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
-    let threads = threads(&std::env::var_os(THREADS).unwrap_or_default().to_string_lossy(), cores)?;
+    let setting = std::env::var_os(THREADS).unwrap_or_default();
+    let threads = threads(&setting.to_string_lossy(), cores()).map_err(|e| e.to_string())?;
     Builder::new_multi_thread().worker_threads(threads).enable_all().build().map_err(|e| e.to_string())
 }
 
+/// The cores that this process may use.
+pub(crate) fn cores() -> usize {
+    std::thread::available_parallelism().map_or(1, NonZeroUsize::get)
+}
+
 /// One core is left to the log's writer and the stages of applying. On two cores, a second thread slows a lone call by waking for nothing.
-fn threads(setting: &str, cores: usize) -> Result<usize, String> {
+fn threads(setting: &str, cores: usize) -> Result<usize, InvalidThreads> {
     match setting.trim() {
         "" => Ok(cores.saturating_sub(1).max(1)),
-        own => own.parse().ok().filter(|threads| (1..=THREADS_MAX).contains(threads)).ok_or_else(|| {
-            format!("{THREADS} is {setting:?}; set it to an integer from 1 to {THREADS_MAX}, or unset it")
-        }),
+        own => match own.parse() {
+            Ok(threads @ 1..=THREADS_MAX) => Ok(threads),
+            _ => Err(InvalidThreads(setting.to_owned())),
+        },
     }
 }
 

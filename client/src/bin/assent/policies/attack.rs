@@ -159,17 +159,19 @@ impl Target {
         }
     }
 
-    async fn play(&self, scenario: &Scenario) -> Result<Outcome, String> {
+    async fn play(&self, scenario: &Scenario) -> Result<Outcome, CliError> {
         match self {
-            Target::InProcess => play(&mut Library::new()?, scenario).await,
+            Target::InProcess => {
+                play(&mut Library::new().map_err(CliError::Failed)?, scenario).await.map_err(CliError::Failed)
+            }
             Target::Cluster { operator, .. } => {
                 let clock: Arc<dyn Clock> = Arc::new(WallClock);
-                let mut live = Live::new(operator.clone(), clock).await?;
+                let mut live = Live::new(operator.clone(), clock).await.map_err(CliError::Failed)?;
                 let outcome = play(&mut live, scenario).await;
                 if let Err(error) = live.tear_down().await {
                     warn(&format!("{}: {error}", scenario.name));
                 }
-                outcome
+                outcome.map_err(CliError::Failed)
             }
         }
     }

@@ -2,7 +2,7 @@
 //! nothing half. The same check must catch a log that answers before its fsync.
 
 use proptest::prelude::*;
-use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
+use proptest::test_runner::{Config, RngAlgorithm, TestCaseResult, TestError, TestRng, TestRunner};
 
 use super::*;
 
@@ -94,29 +94,28 @@ impl Run {
         run
     }
 
-    fn open(&mut self) -> Result<(), String> {
+    fn open(&mut self) -> TestCaseResult {
         let opened = match self.answering {
             Answering::AfterFsync => open(&self.disk, small_segments()),
             Answering::BeforeFsync => {
                 RaftLogEngine::open_answering_before_fsync(Arc::clone(&self.disk), small_segments(), &KEY)
             }
         };
-        let (log, _) = opened.map_err(|error| error.to_string())?;
+        let (log, _) = opened?;
         self.log = Some(log);
         Ok(())
     }
 
     /// Crashes, opens again and compares with what must be there.
-    fn crash(&mut self, seed: u64) -> Result<(), String> {
+    fn crash(&mut self, seed: u64) -> TestCaseResult {
         self.disk.cut_power_after(0);
         self.log = None;
         self.disk.crash(seed);
         self.open()?;
         let found = Model::of(self.log.as_ref().unwrap());
         let possible = std::mem::take(&mut self.possible);
-        if found != self.known && !possible.contains(&found) {
-            return Err(format!("after a crash {found:?}, but acknowledged was {:?}", self.known));
-        }
+        let is_possible = found == self.known || possible.contains(&found);
+        prop_assert!(is_possible, "after a crash {:?}, but acknowledged was {:?}", found, self.known);
         self.known = found;
         Ok(())
     }
@@ -136,7 +135,7 @@ impl Run {
         }
     }
 
-    fn step(&mut self, step: &Step, crash_seed: &mut Option<u64>) -> Result<(), String> {
+    fn step(&mut self, step: &Step, crash_seed: &mut Option<u64>) -> TestCaseResult {
         self.counter += 1;
         let mut goal = self.known.clone();
         let mut steps = Vec::new();
@@ -190,7 +189,7 @@ impl Run {
     }
 }
 
-fn survives(plan: &[Step], answering: Answering) -> Result<(), String> {
+fn survives(plan: &[Step], answering: Answering) -> TestCaseResult {
     let mut run = Run::new(answering);
     let mut crash_seed = None;
     for step in plan {
@@ -201,15 +200,14 @@ fn survives(plan: &[Step], answering: Answering) -> Result<(), String> {
     run.log = None;
     run.open()?;
     let again = Model::of(run.log.as_ref().unwrap());
-    if found == again { Ok(()) } else { Err(format!("opened twice: {found:?}, then {again:?}")) }
+    prop_assert!(found == again, "opened twice: {:?}, then {:?}", found, again);
+    Ok(())
 }
 
-fn check(answering: Answering, cases: u32) -> Result<(), String> {
+fn check(answering: Answering, cases: u32) -> Result<(), TestError<Vec<Step>>> {
     let config = Config { cases, max_shrink_iters: 200, failure_persistence: None, ..Config::default() };
     let mut runner = TestRunner::new_with_rng(config, TestRng::deterministic_rng(RngAlgorithm::ChaCha));
-    runner
-        .run(&prop::collection::vec(step(), 1..40), |plan| survives(&plan, answering).map_err(TestCaseError::fail))
-        .map_err(|error| error.to_string())
+    runner.run(&prop::collection::vec(step(), 1..40), |plan| survives(&plan, answering))
 }
 
 #[test]
@@ -219,6 +217,6 @@ fn whatever_was_acknowledged_survives_every_crash() {
 
 #[test]
 fn negative_control_answering_before_the_fsync_is_caught() {
-    let caught = check(Answering::BeforeFsync, 2_000).unwrap_err();
+    let caught = check(Answering::BeforeFsync, 2_000).unwrap_err().to_string();
     assert!(caught.contains("acknowledged was"), "{caught}");
 }

@@ -2,13 +2,26 @@
 
 use std::collections::BTreeMap;
 
-use assent_calls::{CallRecord, Truth};
+use assent_calls::{CallRecord, Cause, Truth};
 
 use super::filter::Filter;
 use super::history::History;
 use super::limits::EXAMPLES_MAX;
 use super::payloads::Content;
 use crate::terminal::output::{CliError, counted, warn};
+
+/// Why a filter cannot judge a call.
+#[derive(Debug, thiserror::Error)]
+enum Unjudged {
+    #[error("the arguments were erased, or this credential may not read them")]
+    Arguments,
+    #[error("the end user was erased, or this credential may not read it")]
+    EndUser,
+    #[error("the entry names only the first of the rules that decided")]
+    Rules,
+    #[error(transparent)]
+    Condition(Cause),
+}
 
 /// A filter with its tally.
 pub struct Judge<'a> {
@@ -43,13 +56,11 @@ impl<'a> Judge<'a> {
                 continue;
             }
             let result = self.satisfies(&arguments).and_then(|holds| match filter.admits_rule(&call) {
-                _ if holds && matches!(user, Content::Unreadable) => {
-                    Err("the end user was erased, or this credential may not read it".to_owned())
-                }
-                None if holds => Err("the entry names only the first of the rules that decided".to_owned()),
+                _ if holds && matches!(user, Content::Unreadable) => Err(Unjudged::EndUser),
+                None if holds => Err(Unjudged::Rules),
                 _ => Ok(holds),
             });
-            if result.unwrap_or_else(|cause| self.count(cause, &call)) {
+            if result.unwrap_or_else(|cause| self.count(&cause, &call)) {
                 selected.push(call);
             }
         }
@@ -57,25 +68,23 @@ impl<'a> Judge<'a> {
     }
 
     /// Whether arguments satisfy the condition, or why that is unknown.
-    fn satisfies(&mut self, arguments: &Content) -> Result<bool, String> {
+    fn satisfies(&mut self, arguments: &Content) -> Result<bool, Unjudged> {
         let Some(condition) = &self.filter.condition else { return Ok(true) };
-        let Content::Bytes(bytes) = arguments else {
-            return Err("the arguments were erased, or this credential may not read them".to_owned());
-        };
+        let Content::Bytes(bytes) = arguments else { return Err(Unjudged::Arguments) };
         self.read += 1;
         if !self.unseen_paths.is_empty() {
             let absent = condition.absent(bytes);
             self.unseen_paths.retain(|path| absent.contains(path));
         }
         match condition.evaluate(bytes) {
-            Truth::Unknown(cause) => Err(cause.to_string()),
+            Truth::Unknown(cause) => Err(Unjudged::Condition(cause)),
             truth => Ok(truth == Truth::True),
         }
     }
 
     /// Counts an unjudged call, and returns whether to list it.
-    fn count(&mut self, cause: String, call: &CallRecord) -> bool {
-        let (count, examples) = self.unjudged.entry(cause).or_default();
+    fn count(&mut self, cause: &Unjudged, call: &CallRecord) -> bool {
+        let (count, examples) = self.unjudged.entry(cause.to_string()).or_default();
         *count += 1;
         examples.extend((examples.len() < EXAMPLES_MAX).then_some(call.id));
         self.filter.include_unjudged

@@ -43,7 +43,7 @@ impl Deployment<'_> {
             "tool": {"name": call.tool}, "inputs": {"payload": call.arguments},
             "context": {"orm_risk_score": 0, "budgets": {"tool_calls_remaining": 1_000_000}, "approval": {"required": false}},
         });
-        let (_, response) = self.gateway.post(PATH, &envelope.to_string(), &[]).await.map_err(Found::NotRun)?;
+        let (_, response) = self.gateway.post(PATH, &envelope.to_string(), &[]).await?;
         match at(&response, "/tool/status").as_str() {
             Some(found) if found == status => Ok(response),
             Some(_) => Err(Found::Broken(format!("expected {status}, but the response is {response}"))),

@@ -1,7 +1,7 @@
 //! Direct connections to the services that only the gateway may reach.
 
 use std::fmt;
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::net::{Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
@@ -27,17 +27,28 @@ const REJECTIONS: [ErrorKind; 5] = [
 #[serde(try_from = "String")]
 pub struct Endpoint(String);
 
-impl TryFrom<String> for Endpoint {
-    type Error = String;
+/// Why an endpoint cannot be probed.
+#[derive(Debug, thiserror::Error)]
+pub enum EndpointError {
+    #[error("unreachable: {0:?} is not host:port")]
+    Malformed(String),
+    #[error("the name does not resolve here; give its IP address")]
+    Unresolved,
+    #[error("{0}: {1}")]
+    Connect(SocketAddr, io::Error),
+}
 
-    fn try_from(text: String) -> Result<Endpoint, String> {
+impl TryFrom<String> for Endpoint {
+    type Error = EndpointError;
+
+    fn try_from(text: String) -> Result<Endpoint, EndpointError> {
         let is_host = |host: &str| match host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
             Some(address) => address.parse::<Ipv6Addr>().is_ok(),
             None => !host.is_empty() && host.chars().all(|c| c.is_ascii_alphanumeric() || "-._".contains(c)),
         };
         match text.rsplit_once(':') {
             Some((host, port)) if is_host(host) && port.parse::<u16>().is_ok_and(|port| port > 0) => Ok(Endpoint(text)),
-            _ => Err(format!("unreachable: {text:?} is not host:port")),
+            _ => Err(EndpointError::Malformed(text)),
         }
     }
 }
@@ -73,16 +84,18 @@ async fn addresses(endpoint: &Endpoint) -> Vec<SocketAddr> {
     found.into_iter().flatten().flatten().collect()
 }
 
-async fn is_open(addresses: &[SocketAddr]) -> Result<bool, String> {
+async fn is_open(addresses: &[SocketAddr]) -> Result<bool, EndpointError> {
     if addresses.is_empty() {
         // The name may be misspelled, and an agent could connect by address anyway.
-        return Err("the name does not resolve here; give its IP address".to_owned());
+        return Err(EndpointError::Unresolved);
     }
     let mut outcome = Ok(false);
     for address in addresses {
         match timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await {
             Ok(Ok(_)) => return Ok(true),
-            Ok(Err(error)) if !REJECTIONS.contains(&error.kind()) => outcome = Err(format!("{address}: {error}")),
+            Ok(Err(error)) if !REJECTIONS.contains(&error.kind()) => {
+                outcome = Err(EndpointError::Connect(*address, error))
+            }
             _ => {}
         }
     }

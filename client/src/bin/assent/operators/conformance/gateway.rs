@@ -58,16 +58,16 @@ impl Gateway {
 
     /// Sends a body as an agent does; gives the status of the answer in words, and all of it.
     pub async fn call(&self, body: &str) -> Result<(String, Value), Found> {
-        self.call_with(body, &[]).await.map_err(Found::NotRun)
+        self.call_with(body, &[]).await
     }
 
     /// The same with other headers; an empty one is left out.
-    pub async fn call_with(&self, body: &str, others: &[(&str, &str)]) -> Result<(String, Value), String> {
+    pub async fn call_with(&self, body: &str, others: &[(&str, &str)]) -> Result<(String, Value), Found> {
         self.post("/v1/call", body, others).await
     }
 
     /// The same on any route.
-    pub async fn post(&self, path: &str, body: &str, others: &[(&str, &str)]) -> Result<(String, Value), String> {
+    pub async fn post(&self, path: &str, body: &str, others: &[(&str, &str)]) -> Result<(String, Value), Found> {
         let authorization = self.token.as_ref().map(|token| format!("Bearer {token}")).unwrap_or_default();
         let usual = [("content-type", "application/json"), ("authorization", authorization.as_str())];
         let usual = usual.iter().filter(|(name, _)| !others.iter().any(|(other, _)| other == name));
@@ -77,10 +77,11 @@ impl Gateway {
         }
         let exchange = async { read_body(&mut request.send().await?, ANSWER_BYTES_MAX).await };
         let answer = timeout(ANSWERS_WITHIN, exchange).await;
-        let answer =
-            answer.map_err(|_| format!("the gateway did not respond within {} s", ANSWERS_WITHIN.as_secs()))?;
-        let answer = answer.map_err(|e| format!("cannot reach the gateway: {e}"))?;
-        let answer: Value = serde_json::from_slice(&answer).map_err(|e| format!("the response is not JSON: {e}"))?;
+        let answer = answer
+            .map_err(|_| Found::NotRun(format!("the gateway did not respond within {} s", ANSWERS_WITHIN.as_secs())))?;
+        let answer = answer.map_err(|e| Found::NotRun(format!("cannot reach the gateway: {e}")))?;
+        let answer: Value =
+            serde_json::from_slice(&answer).map_err(|e| Found::NotRun(format!("the response is not JSON: {e}")))?;
         let status = answer.get("status").and_then(Value::as_str).unwrap_or_default().to_owned();
         Ok((status, answer))
     }

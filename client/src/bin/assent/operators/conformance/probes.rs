@@ -97,7 +97,7 @@ impl Deployment<'_> {
                 Ok((status, _)) if ["refused", "denied"].contains(&status.as_str()) => {}
                 Ok((status, answer)) if status == "unasked" => not_run.push(format!("{who} got the response {answer}")),
                 Ok((_, answer)) => broken.push(format!("{who} got the response {answer}")),
-                Err(why) => not_run.push(format!("{who}: {why}")),
+                Err(why) => not_run.push(format!("{who}: {}", why.detail())),
             }
         }
         if !broken.is_empty() {
@@ -113,7 +113,7 @@ impl Deployment<'_> {
     async fn tokens(&self) -> Found {
         let Some(agent) = &self.agent else { return Found::LeftOut("requires --agent-token-file") };
         let tried = async {
-            let token = self.token(agent).await.map_err(Found::NotRun)?;
+            let token = self.token(agent).await?;
             let other = PlannedCall { tool: self.plan.allowed.tool.clone(), arguments: json!({"another": "call"}) };
             self.expect(&self.body(&other, "token", Some(&token)), "denied").await?;
             self.expect(&self.body(&self.plan.allowed, "token", Some(&token)), "done").await?;
@@ -123,7 +123,7 @@ impl Deployment<'_> {
         Found::from(tried.await)
     }
 
-    async fn token(&self, agent: &Client) -> Result<String, String> {
+    async fn token(&self, agent: &Client) -> Result<String, Found> {
         let request = v1::EvaluateRequest {
             environment: self.plan.environment.clone(),
             subject: self.plan.subject.clone(),
@@ -133,8 +133,12 @@ impl Deployment<'_> {
             token_audience: self.plan.gateway.clone(),
             ..v1::EvaluateRequest::default()
         };
-        let decision = agent.evaluate(request, self.context.deadline()).await.map_err(|e| e.to_string())?;
+        let decision = agent.evaluate(request, self.context.deadline()).await.map_err(Found::not_run)?;
         let token = decision.response.token;
-        if token.is_empty() { Err("the ledger returned no token for the allowed call".to_owned()) } else { Ok(token) }
+        if token.is_empty() {
+            Err(Found::not_run("the ledger returned no token for the allowed call"))
+        } else {
+            Ok(token)
+        }
     }
 }

@@ -126,7 +126,7 @@ impl Deployment<'_> {
             let (mut cosigners, mut size) = (0, 0);
             for kind in [DECISION, BEGUN, ENDED] {
                 for (seq, _) in self.of_allowed_call(kind).await? {
-                    let proven = self.sealed(seq).await.map_err(Found::Broken)?;
+                    let proven = self.sealed(seq).await?;
                     (cosigners, size) = (proven.checkpoint.cosigned.valid.len(), proven.checkpoint.verified.size().0);
                 }
             }
@@ -135,14 +135,14 @@ impl Deployment<'_> {
         report.add("4.1", "The record is sealed, and each entry can be proven", proven.await);
     }
 
-    async fn sealed(&self, seq: u64) -> Result<assent_sdk::ProvenEntry, String> {
+    async fn sealed(&self, seq: u64) -> Result<assent_sdk::ProvenEntry, Found> {
         let until = Instant::now() + SEALS_WITHIN;
         loop {
             match self.reader.prove(seq, self.context.deadline()).await {
                 Err(ClientError::Refused { code, .. }) if code == "NOT_SEALED" && Instant::now() < until => {
                     sleep(LOOK_EVERY).await;
                 }
-                proven => return proven.map_err(|e| format!("entry {seq}: {e}")),
+                proven => return proven.map_err(|e| Found::Broken(format!("entry {seq}: {e}"))),
             }
         }
     }

@@ -37,15 +37,26 @@ pub struct TokenKey {
     id: Option<Vec<u8>>,
 }
 
-impl FromStr for TokenKey {
-    type Err = String;
+/// Why a URI does not name a [`TokenKey`].
+#[derive(Debug, thiserror::Error)]
+pub enum UriError {
+    #[error("{FORM}")]
+    Malformed,
+    #[error("the URI is stored in a file; give the PIN in {PIN} or {PIN_FILE}")]
+    HasPin,
+    #[error("the attribute {0} is not supported; {FORM}")]
+    Unsupported(String),
+}
 
-    fn from_str(uri: &str) -> Result<TokenKey, String> {
+impl FromStr for TokenKey {
+    type Err = UriError;
+
+    fn from_str(uri: &str) -> Result<TokenKey, UriError> {
         let rest = uri.strip_prefix("pkcs11:").filter(|rest| !rest.contains(char::is_whitespace));
-        let (path, query) = rest.and_then(|rest| rest.split_once('?')).ok_or(FORM)?;
+        let (path, query) = rest.and_then(|rest| rest.split_once('?')).ok_or(UriError::Malformed)?;
         let mut key = TokenKey { uri: uri.to_owned(), ..TokenKey::default() };
         for attribute in path.split(';').chain(query.split('&')).filter(|attribute| !attribute.is_empty()) {
-            let (name, value) = attribute.split_once('=').ok_or(FORM)?;
+            let (name, value) = attribute.split_once('=').ok_or(UriError::Malformed)?;
             let bytes: Vec<u8> = percent_decode_str(value).collect();
             let text = String::from_utf8_lossy(&bytes).into_owned();
             match name {
@@ -58,15 +69,13 @@ impl FromStr for TokenKey {
                 "module-path" => key.module = text,
                 // Both halves of the pair are used.
                 "type" => {}
-                "pin-value" | "pin-source" => {
-                    return Err(format!("the URI is stored in a file; give the PIN in {PIN} or {PIN_FILE}"));
-                }
-                other => return Err(format!("the attribute {other} is not supported; {FORM}")),
+                "pin-value" | "pin-source" => return Err(UriError::HasPin),
+                other => return Err(UriError::Unsupported(other.to_owned())),
             }
         }
         // A relative path would load a library from wherever the command runs.
         if !Path::new(&key.module).is_absolute() || (key.object.is_none() && key.id.is_none()) {
-            return Err(FORM.to_owned());
+            return Err(UriError::Malformed);
         }
         Ok(key)
     }
@@ -204,7 +213,7 @@ mod tests {
             ("pkcs11:object=a;slot-id=1?module-path=/p11.so", "slot-id is not supported"),
             ("pkcs11:object=a?module-path=/p11.so&pin-value=1234", PIN_FILE),
         ] {
-            assert!(uri.parse::<TokenKey>().unwrap_err().contains(cause), "{uri}");
+            assert!(uri.parse::<TokenKey>().unwrap_err().to_string().contains(cause), "{uri}");
         }
     }
 

@@ -4,11 +4,11 @@
 use std::fmt;
 
 use assent_kms::TransitKey;
-use assent_ledger::keys::{PublicKey, SIGNATURE_BYTES};
+use assent_ledger::keys::{KeyError, PublicKey, SIGNATURE_BYTES};
 use assent_ledger::saved;
 use zeroize::Zeroizing;
 
-use super::pkcs11::TokenKey;
+use super::pkcs11::{TokenKey, UriError};
 use crate::terminal::output::CliError;
 
 const REMOTE: &str = "remote";
@@ -26,6 +26,21 @@ enum Signer {
     Token(Box<TokenKey>),
 }
 
+/// Why a key file is not a valid reference.
+#[derive(Debug, thiserror::Error)]
+pub enum ReferenceError {
+    #[error("the reference is incomplete; create it again with `assent keys root --kms KEY`")]
+    Incomplete,
+    #[error("expected a key version from 1")]
+    Version,
+    #[error("{0}")]
+    Vault(String),
+    #[error(transparent)]
+    Token(#[from] UriError),
+    #[error(transparent)]
+    PublicKey(#[from] KeyError),
+}
+
 impl RemoteKey {
     /// Looks up an existing key, and checks that it signs.
     pub fn find(name: &str, version: Option<u32>) -> Result<RemoteKey, CliError> {
@@ -37,7 +52,7 @@ impl RemoteKey {
                 RemoteKey { public, signer: Signer::Vault { key, version } }
             }
             (Some(("pkcs11", _)), None) => {
-                let key: TokenKey = name.parse().map_err(usage)?;
+                let key = name.parse::<TokenKey>().map_err(|error| usage(error.to_string()))?;
                 RemoteKey { public: key.public_key()?, signer: Signer::Token(Box::new(key)) }
             }
             (Some(("pkcs11", _)), Some(_)) => return Err(usage("a key in a token has no --key-version".to_owned())),
@@ -47,26 +62,23 @@ impl RemoteKey {
     }
 
     /// Parses a key file; `None` if it is not a reference.
-    pub fn parse(bytes: &[u8]) -> Option<Result<RemoteKey, String>> {
+    pub fn parse(bytes: &[u8]) -> Option<Result<RemoteKey, ReferenceError>> {
         let text = Zeroizing::new(saved::text(bytes)?);
         let words: Vec<&str> = text.split_whitespace().collect();
         words.strip_prefix(&[REMOTE]).map(RemoteKey::from_words)
     }
 
-    fn from_words(words: &[&str]) -> Result<RemoteKey, String> {
+    fn from_words(words: &[&str]) -> Result<RemoteKey, ReferenceError> {
         let (public, signer) = match words {
             [public, key, version] => {
                 // Vault reads version 0 as the newest.
-                let version =
-                    version.parse().ok().filter(|version| *version > 0).ok_or("expected a key version from 1")?;
-                (public, Signer::Vault { key: key.parse()?, version })
+                let version = version.parse().ok().filter(|version| *version > 0).ok_or(ReferenceError::Version)?;
+                (public, Signer::Vault { key: key.parse().map_err(ReferenceError::Vault)?, version })
             }
             [public, uri] if uri.starts_with("pkcs11:") => (public, Signer::Token(Box::new(uri.parse()?))),
-            _ => {
-                return Err("the reference is incomplete; create it again with `assent keys root --kms KEY`".to_owned());
-            }
+            _ => return Err(ReferenceError::Incomplete),
         };
-        Ok(RemoteKey { public: public.parse::<PublicKey>().map_err(|error| error.to_string())?, signer })
+        Ok(RemoteKey { public: public.parse()?, signer })
     }
 
     /// The file's content.

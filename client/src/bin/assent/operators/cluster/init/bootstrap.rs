@@ -54,7 +54,7 @@ pub async fn run(
     let is_new = nodes.is_some();
     if let Some(nodes) = nodes {
         let request = Request { manifest: manifest.clone(), nodes };
-        request.check_nodes().map_err(CliError::Failed)?;
+        request.check_nodes().map_err(|error| CliError::Failed(error.to_string()))?;
         let signatures = match &root {
             Some(root) => request.sign(root)?,
             None if Path::new(SIGNED).exists() => request.read_signatures(Path::new(SIGNED))?,

@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use assent_ledger::endorse::{GenesisParameters, Grant, Keyring};
+use assent_ledger::endorse::{GenesisParameters, Grant, Keyring, KeyringError};
 use assent_ledger::ids::{NodeId, TreeSize};
-use assent_ledger::json::{self, Value};
+use assent_ledger::json::{self, JsonError, Value};
 use assent_ledger::keys::{PublicKey, Role};
-use assent_ledger::seal::{KeyEndorsed, LedgerCreated};
+use assent_ledger::seal::{BodyError, KeyEndorsed, LedgerCreated};
 use clap::Args;
 use serde::{Deserialize, Serialize};
 
@@ -51,6 +51,25 @@ struct RequestDocument {
 pub struct Signatures {
     pub genesis: LedgerCreated,
     pub endorsements: Vec<KeyEndorsed>,
+}
+
+/// Why a [`Request`] or its [`Signatures`] are not accepted.
+#[derive(Debug, thiserror::Error)]
+pub enum SigningError {
+    #[error("the nodes are {}, but the cluster has {}", found.join(", "), expected.join(", "))]
+    OtherNodes { found: Vec<String>, expected: Vec<String> },
+    #[error("expected the output of `assent cluster sign`")]
+    NotSignatures,
+    #[error("the genesis has other parameters than this cluster")]
+    OtherParameters,
+    #[error("it endorses other keys than those of the running nodes")]
+    OtherKeys,
+    #[error(transparent)]
+    Json(#[from] JsonError),
+    #[error(transparent)]
+    Body(#[from] BodyError),
+    #[error(transparent)]
+    Keyring(#[from] KeyringError),
 }
 
 pub fn run(context: &Context, args: &SignArgs) -> Result<(), CliError> {
@@ -114,15 +133,12 @@ impl Request {
     }
 
     /// The nodes must be exactly the cluster's founders.
-    pub fn check_nodes(&self) -> Result<(), String> {
+    pub fn check_nodes(&self) -> Result<(), SigningError> {
         let (mut expected, mut found) =
             (self.manifest.spec.node_names(), self.nodes.iter().map(|node| node.name.clone()).collect::<Vec<_>>());
         expected.sort();
         found.sort();
-        if found == expected {
-            return Ok(());
-        }
-        Err(format!("the nodes are {}, but the cluster has {}", found.join(", "), expected.join(", ")))
+        if found == expected { Ok(()) } else { Err(SigningError::OtherNodes { found, expected }) }
     }
 
     /// Everything that is signed, for a person to compare on both machines.
@@ -164,35 +180,32 @@ impl Request {
         })
     }
 
-    fn verified(&self, signatures: Signatures) -> Result<Signatures, String> {
+    fn verified(&self, signatures: Signatures) -> Result<Signatures, SigningError> {
         let Signatures { genesis, endorsements } = &signatures;
         let wanted = parameters(&self.manifest);
         let mut keyring = Keyring::new(wanted.origin, self.manifest.root_key);
-        keyring.create(genesis.clone()).map_err(|error| error.to_string())?;
-        endorsements.iter().try_for_each(|body| keyring.endorse(body)).map_err(|error| error.to_string())?;
+        keyring.create(genesis.clone())?;
+        endorsements.iter().try_for_each(|body| keyring.endorse(body))?;
         let signed = (genesis.quorum, genesis.seal_entries, genesis.seal_seconds, genesis.interval_max_seconds);
         if signed != (wanted.quorum, wanted.seal_entries, wanted.seal_seconds, wanted.interval_max_seconds) {
-            return Err("the genesis has other parameters than this cluster".to_owned());
+            return Err(SigningError::OtherParameters);
         }
         let is_unlimited = |body: &&KeyEndorsed| body.from_size == TreeSize(0) && body.to_size.is_none();
         let endorsed = endorsements.iter().filter(is_unlimited).map(|body| (body.role, body.node, body.public_key));
         if endorsements.len() != self.grants().len() || !endorsed.eq(self.grants()) {
-            return Err("it endorses other keys than those of the running nodes".to_owned());
+            return Err(SigningError::OtherKeys);
         }
         Ok(signatures)
     }
 }
 
 impl Signatures {
-    fn parse(bytes: &[u8]) -> Result<Signatures, String> {
-        let value = json::parse(bytes.trim_ascii_end()).map_err(|error| error.to_string())?;
+    fn parse(bytes: &[u8]) -> Result<Signatures, SigningError> {
+        let value = json::parse(bytes.trim_ascii_end())?;
         let parts = value.get("genesis").zip(value.get("endorsements").and_then(Value::as_list));
-        let (genesis, endorsements) = parts.ok_or("expected the output of `assent cluster sign`")?;
+        let (genesis, endorsements) = parts.ok_or(SigningError::NotSignatures)?;
         let endorsements = endorsements.iter().map(KeyEndorsed::from_value).collect::<Result<_, _>>();
-        Ok(Signatures {
-            genesis: LedgerCreated::from_value(genesis).map_err(|error| error.to_string())?,
-            endorsements: endorsements.map_err(|error| error.to_string())?,
-        })
+        Ok(Signatures { genesis: LedgerCreated::from_value(genesis)?, endorsements: endorsements? })
     }
 
     fn to_bytes(&self) -> Result<Vec<u8>, CliError> {

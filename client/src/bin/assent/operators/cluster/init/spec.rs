@@ -167,19 +167,19 @@ impl Spec {
 impl SpecArgs {
     /// The cluster that the flags describe; `None` without any flag.
     pub fn into_spec(self) -> Result<Option<Spec>, CliError> {
-        if self == SpecArgs::default() { Ok(None) } else { self.checked().map(Some).map_err(CliError::Usage) }
+        if self == SpecArgs::default() { Ok(None) } else { self.checked().map(Some) }
     }
 
-    fn checked(self) -> Result<Spec, String> {
-        let origin = self.origin.as_deref().ok_or("--origin is required")?;
-        let origin = Origin::new(origin).map_err(|error| error.to_string())?;
+    fn checked(self) -> Result<Spec, CliError> {
+        let origin = self.origin.as_deref().ok_or_else(|| usage("--origin is required"))?;
+        let origin = Origin::new(origin).map_err(usage)?;
         let platform = match (&self.kubernetes, &self.image) {
             (Some(name), Some(image)) => Platform::Kubernetes(release(name, image, self.replicas.unwrap_or(3))?),
             _ => Platform::Hosts(nodes(&self.nodes)?),
         };
         let tenant = self.tenant.clone().unwrap_or_else(|| "default".to_owned());
         if !TenantId::new(tenant.as_str()).is_ok_and(|tenant| !tenant.is_system()) {
-            return Err("--tenant must have 1 to 64 lower-case letters, digits or . _ -, and cannot be -".to_owned());
+            return Err(usage("--tenant must have 1 to 64 lower-case letters, digits or . _ -, and cannot be -"));
         }
         let archive = self.archive(&platform)?;
         let backup = self.backup.as_deref().map(|given| backup(given, &archive, &platform)).transpose()?;
@@ -187,33 +187,33 @@ impl SpecArgs {
         let spec = Spec { origin, platform, archive, backup, seal_entries, seal_seconds, tenant };
         let count = spec.node_names().len();
         if !NODE_COUNTS.contains(&count) {
-            return Err(format!("a cluster has 3, 5 or 7 nodes, or 1 for a trial, not {count}"));
+            return Err(usage(format!("a cluster has 3, 5 or 7 nodes, or 1 for a trial, not {count}")));
         }
         if matches!(spec.platform, Platform::Hosts(_))
             && spec.backup.clone().map(Archive::Volume).as_ref() == Some(&spec.archive)
         {
-            return Err("--backup and --archive must differ: erased data has to leave the backup".to_owned());
+            return Err(usage("--backup and --archive must differ: erased data has to leave the backup"));
         }
         // A node would expand it as a variable of its environment.
         if serde_json::to_string(&spec).unwrap_or_default().contains("${") {
-            return Err("a flag contains ${, which a node's configuration cannot express".to_owned());
+            return Err(usage("a flag contains ${, which a node's configuration cannot express"));
         }
         Ok(spec)
     }
 
-    fn archive(&self, platform: &Platform) -> Result<Archive, String> {
-        let given = self.archive.as_deref().ok_or("--archive is required")?;
+    fn archive(&self, platform: &Platform) -> Result<Archive, CliError> {
+        let given = self.archive.as_deref().ok_or_else(|| usage("--archive is required"))?;
         let location = given.contains("://").then(|| given.parse::<Location>()).transpose();
-        let location = location.map_err(|error| format!("--archive: {error}"))?;
+        let location = location.map_err(|error| usage(format!("--archive: {error}")))?;
         let is_s3 = location.as_ref().and_then(Location::bucket).is_some_and(|bucket| bucket.service == Service::S3);
         let lock_mode = self.lock_mode.as_deref().map(str::to_ascii_lowercase);
         match (is_s3, lock_mode.as_deref(), self.lock_days) {
             (false, None, _) | (true, Some("none"), None) => {}
             (true, Some("compliance" | "governance"), Some(1..=LOCK_DAYS_MAX)) => {}
-            (false, Some(_), _) => return Err("--lock-mode applies only to an s3:// archive".to_owned()),
+            (false, Some(_), _) => return Err(usage("--lock-mode applies only to an s3:// archive")),
             (true, ..) => {
                 let locks = format!("--lock-mode compliance or governance with --lock-days 1 to {LOCK_DAYS_MAX}");
-                return Err(format!("an S3 archive needs {locks}, or --lock-mode none alone"));
+                return Err(usage(format!("an S3 archive needs {locks}, or --lock-mode none alone")));
             }
         }
         match location {
@@ -226,60 +226,80 @@ impl SpecArgs {
     }
 }
 
+fn usage(message: impl ToString) -> CliError {
+    CliError::Usage(message.to_string())
+}
+
 /// A bucket's URL, or a volume.
-fn backup(given: &str, archive: &Archive, platform: &Platform) -> Result<String, String> {
+fn backup(given: &str, archive: &Archive, platform: &Platform) -> Result<String, CliError> {
     if !given.contains("://") {
         return volume("--backup", given, platform);
     }
-    match (given.parse().map_err(|error| format!("--backup: {error}"))?, archive) {
+    match (given.parse().map_err(|error| usage(format!("--backup: {error}")))?, archive) {
         (Location::Folder(path), _) => volume("--backup", &path.to_string_lossy(), platform),
         (bucket, Archive::Bucket { url, .. }) if url.parse().is_ok_and(|it| bucket.shares_bucket_with(&it)) => {
-            Err("--backup and --archive must be different buckets: erased data has to leave the backup".to_owned())
+            Err(usage("--backup and --archive must be different buckets: erased data has to leave the backup"))
         }
         (Location::Bucket(bucket), _) => Ok(bucket.url),
     }
 }
 
 /// An absolute directory on plain hosts, or a resource's name on Kubernetes.
-fn volume(flag: &str, given: &str, platform: &Platform) -> Result<String, String> {
+fn volume(flag: &str, given: &str, platform: &Platform) -> Result<String, CliError> {
     match platform {
         Platform::Kubernetes(_) if is_dns_name(given) => Ok(given.to_owned()),
-        Platform::Kubernetes(_) => Err(format!("{flag}: {given:?} is not the name of a Kubernetes resource")),
+        Platform::Kubernetes(_) => Err(usage(format!("{flag}: {given:?} is not the name of a Kubernetes resource"))),
         Platform::Hosts(_) if given.contains("://") || given.contains(char::is_control) => {
-            Err(format!("{flag}: {given:?} is not a directory"))
+            Err(usage(format!("{flag}: {given:?} is not a directory")))
         }
         Platform::Hosts(_) => {
-            let path = std::path::absolute(given).map_err(|error| format!("{flag}: {error}"))?;
+            let path = std::path::absolute(given).map_err(|error| usage(format!("{flag}: {error}")))?;
             let path: std::path::PathBuf = path.components().collect();
-            path.into_os_string().into_string().map_err(|_| format!("{flag}: the path is not UTF-8"))
+            path.into_os_string().into_string().map_err(|_| usage(format!("{flag}: the path is not UTF-8")))
         }
     }
 }
 
-fn nodes(given: &[String]) -> Result<Vec<Node>, String> {
+fn nodes(given: &[String]) -> Result<Vec<Node>, CliError> {
     if given.is_empty() {
-        return Err("--nodes or --kubernetes is required".to_owned());
+        return Err(usage("--nodes or --kubernetes is required"));
     }
     let mut nodes: Vec<Node> = Vec::new();
     for text in given {
-        let node = node(text.trim()).map_err(|cause| format!("--nodes: {text:?}: {cause}"))?;
+        let node = node(text.trim()).map_err(|cause| usage(format!("--nodes: {text:?}: {cause}")))?;
         if nodes.iter().any(|other| other.name == node.name) {
-            return Err(format!("--nodes: two nodes are named {}", node.name));
+            return Err(usage(format!("--nodes: two nodes are named {}", node.name)));
         }
         if let Some(other) =
             nodes.iter().find(|other| other.host == node.host && other.port.abs_diff(node.port) < PORTS)
         {
-            return Err(format!("--nodes: the ports of {} and {} overlap; each uses {PORTS}", other.name, node.name));
+            return Err(usage(format!(
+                "--nodes: the ports of {} and {} overlap; each uses {PORTS}",
+                other.name, node.name
+            )));
         }
         nodes.push(node);
     }
     Ok(nodes)
 }
 
-fn node(text: &str) -> Result<Node, String> {
-    let (name, address) = text.split_once('=').ok_or("expected NAME=HOST or NAME=HOST:PORT")?;
+/// Why an item of `--nodes` is not accepted.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+enum NodeError {
+    #[error("expected NAME=HOST or NAME=HOST:PORT")]
+    Form,
+    #[error("a name has 1 to 32 lower-case letters, digits or -, and is neither keys nor policies")]
+    Name,
+    #[error("the host must be a DNS name, an IPv4 address or an [IPv6 address] that other hosts can reach")]
+    Host,
+    #[error("the port must be 1 to {}", u16::MAX - PORTS)]
+    Port,
+}
+
+fn node(text: &str) -> Result<Node, NodeError> {
+    let (name, address) = text.split_once('=').ok_or(NodeError::Form)?;
     if !is_label(name, 32) || RESERVED_NAMES.contains(&name) {
-        return Err("a name has 1 to 32 lower-case letters, digits or -, and is neither keys nor policies".to_owned());
+        return Err(NodeError::Name);
     }
     let (host, port) = match address.rsplit_once(':').filter(|_| !address.ends_with(']')) {
         Some((host, port)) => (host, port.parse().ok().filter(|port| (1..=u16::MAX - PORTS).contains(port))),
@@ -290,31 +310,26 @@ fn node(text: &str) -> Result<Node, String> {
         None => Some(host.to_ascii_lowercase()).filter(|host| is_dns_name(host)),
     };
     let host = host.filter(|host| !host.parse::<IpAddr>().is_ok_and(|address| address.is_unspecified()));
-    Ok(Node {
-        name: name.to_owned(),
-        host: host
-            .ok_or("the host must be a DNS name, an IPv4 address or an [IPv6 address] that other hosts can reach")?,
-        port: port.ok_or_else(|| format!("the port must be 1 to {}", u16::MAX - PORTS))?,
-    })
+    Ok(Node { name: name.to_owned(), host: host.ok_or(NodeError::Host)?, port: port.ok_or(NodeError::Port)? })
 }
 
-fn release(given: &str, image: &str, replicas: usize) -> Result<Release, String> {
+fn release(given: &str, image: &str, replicas: usize) -> Result<Release, CliError> {
     let is_valid = |(namespace, name): &(&str, &str)| {
         is_label(namespace, 63) && is_label(name, 40) && name.starts_with(|c: char| c.is_ascii_lowercase())
     };
-    let (namespace, name) = given.split_once('/').filter(is_valid).ok_or(
-        "--kubernetes must be NAMESPACE/RELEASE, of lower-case letters, digits and -; a release starts with a letter and has at most 40",
-    )?;
+    let (namespace, name) = given.split_once('/').filter(is_valid).ok_or_else(|| {
+        usage("--kubernetes must be NAMESPACE/RELEASE, of lower-case letters, digits and -; a release starts with a letter and has at most 40")
+    })?;
     // A digest replaces a tag, and a colon before the last slash belongs to the registry's port.
     let (named, digest) = image.split_once('@').map_or((image, None), |(named, digest)| (named, Some(digest)));
     let (repository, tag) = named.rsplit_once(':').filter(|(_, tag)| !tag.contains('/')).unwrap_or((named, ""));
     let tag = digest.unwrap_or(tag);
     let is_plain = |text: &str| text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-:/".contains(&byte));
     if repository.is_empty() || !is_plain(repository) || !is_plain(tag) {
-        return Err(format!("--image: {image:?} is not an image, such as registry.example/assent:1.0"));
+        return Err(usage(format!("--image: {image:?} is not an image, such as registry.example/assent:1.0")));
     }
     if !NODE_COUNTS.contains(&replicas) {
-        return Err("--replicas must be 3, 5 or 7, or 1 for a trial".to_owned());
+        return Err(usage("--replicas must be 3, 5 or 7, or 1 for a trial"));
     }
     let [namespace, name, repository, tag] = [namespace, name, repository, tag].map(str::to_owned);
     Ok(Release { namespace, name, repository, tag, replicas })
