@@ -114,7 +114,7 @@ pub struct Advertise {
     pub peer: Option<String>,
 }
 
-/// PEM files. They may be written anew while the node runs: new connections use what they hold then.
+/// PEM files. They can be replaced while the node runs; new connections use the new content.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Tls {
@@ -145,7 +145,7 @@ pub struct Keys {
 pub struct Cluster {
     /// Where the nodes that begin the cluster are told to find each other, `host:port`; the same list on every node.
     pub founders: Vec<String>,
-    /// The ledger's public root key: a ledger of another one is not created here. Default: whoever comes first creates the ledger.
+    /// The ledger's public root key: a genesis signed by another key is refused. Default: the first genesis is accepted.
     #[serde(default)]
     pub root_key: Option<PathBuf>,
 }
@@ -200,7 +200,7 @@ pub struct Limits {
     pub batch_commands_max: usize,
     /// Bytes in one Raft entry, unless a single command has more. At most 16 MiB, the longest entry that replicas apply. Default 1 MiB.
     pub batch_bytes_max: usize,
-    /// Free bytes on the disk of `data_dir` below which nothing new is recorded, until there is room again. A quarter as much is held back
+    /// Free bytes on the disk of `data_dir` below which ordinary commands are refused, until there is space. A quarter as much is held back
     /// in a file besides, against others who write to the disk. Default 256 MiB.
     pub disk_reserve_bytes: u64,
     /// Connections at once on each of the listeners; when there are more, those that were silent for longest are closed. Default: a quarter

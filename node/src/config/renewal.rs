@@ -1,4 +1,4 @@
-//! Certificates are renewed while the node runs: whoever issues them writes the files anew, and new connections use them.
+//! Certificate renewal without a restart: the issuer replaces the files, and new connections use them.
 
 use std::time::Duration;
 

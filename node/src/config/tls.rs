@@ -1,4 +1,4 @@
-//! Mutual TLS: loading certificates, renewing them while the node runs, and reading the SPIFFE id of whoever is at the other end.
+//! Mutual TLS: loading certificates, renewing them while the node runs, and reading the peer's SPIFFE id.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
@@ -218,7 +218,7 @@ pub fn date(seconds: u64) -> String {
     Time(seconds.saturating_mul(1_000_000)).to_minute()
 }
 
-/// What is wrong with the certificate of whoever is at the other end, if that is why there is no connection.
+/// What is wrong with the peer's certificate, if that is why the connection failed.
 pub fn refused_certificate(error: &rustls::Error) -> Option<String> {
     let rustls::Error::InvalidCertificate(error) = error else { return None };
     Some(match error {

@@ -123,7 +123,7 @@ impl PeerNetwork {
         error
     }
 
-    /// The gRPC client of whoever is at an address, for a node that knows no ids yet.
+    /// A gRPC client for an address, for a node that does not know its peers' ids yet.
     pub fn at(&self, address: &str) -> Result<PeerClient<Channel>, String> {
         self.channels.at(address)
     }
@@ -412,7 +412,7 @@ impl RaftNetworkV2<TypeConfig> for PeerConnection {
     ) -> Rpc<TransferLeaderResponse<TypeConfig>> {
         let answer = self.call(self.message(Kind::TransferLeader, wire::encode_transfer(&request))).await;
         if answer.is_err() && *request.to_node_id() == self.target {
-            // Whoever waits for it to take over need not: it is gone, or it refuses, which it does when it must not lead.
+            // Ends the wait for the transfer: the target is unreachable, or refuses because it must not lead.
             self.network.peers.set_declines(self.target, true);
         }
         wire::decode_transfer_response(&answer?).map_err(malformed)

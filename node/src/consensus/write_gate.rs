@@ -1,6 +1,6 @@
-//! The gate before the ledger: shut from the process's start until it is sure that the ledger here is the newest there is.
+//! The write gate: closed from the process's start until the local ledger is known to be the newest.
 //!
-//! Whoever is elected could otherwise write over entries that only the anchors still know. What was committed before is applied as always.
+//! A new leader could otherwise overwrite entries that survive only in the archive. Entries that were already committed are applied as usual.
 
 use std::sync::Arc;
 

@@ -1,6 +1,6 @@
-//! The way of a node into its cluster, when its configuration names the founders.
+//! How a node joins its cluster when its configuration names the founders.
 //!
-//! Which nodes begin a cluster is decided where the ledger is anchored: the first note that lies there holds, and whoever it names begins the
+//! The archive decides which nodes found a cluster: the first note stored there is binding, and the nodes that it names initialize the
 //! cluster that it describes. So nodes may start in any order, stop at any moment and lose their volumes, and never become two clusters.
 
 use std::collections::BTreeMap;

@@ -9,7 +9,7 @@ use tokio::sync::watch;
 /// Entries that wait in the Raft log for a newer program, before no more are taken: each costs some 50 bytes of memory besides.
 const WAITING_MAX: u64 = 4_000_000;
 
-/// Whether this program is too old, and what it cannot read. It is found anew at each start: a newer program applies the same batch.
+/// Whether this program is too old, and what it cannot read. It is not stored, because a newer program can apply the same batch.
 pub struct Outdated {
     state: watch::Sender<Option<String>>,
     waiting: AtomicU64,

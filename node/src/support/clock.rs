@@ -30,7 +30,7 @@ impl Clock for SystemClock {
 /// The ledger's time: the median of the voters' clocks, so that no single clock moves it.
 ///
 /// Ledger time never goes back, so that one command that is stamped a day ahead would stop the clock for a day. What the others' clocks say
-/// comes with their answers, votes included: whoever is elected has heard from a majority. Between two answers it is carried on by this
+/// comes with their answers, votes included: a new leader has heard from a majority. Between two answers it is advanced by this
 /// machine's monotonic clock, which no operator and no time server sets.
 #[derive(Clone)]
 pub struct LedgerClock {

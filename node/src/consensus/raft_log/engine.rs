@@ -106,7 +106,7 @@ impl RaftLogEngine {
         let replay = recover::replay(disk.as_ref(), &secrets)?;
         let previous = replay.segments.last().map(|last| Previous { seq: last.segment.seq, len: last.len });
         let state = replay.state.clone();
-        // Whoever opens a log on a full disk is told, instead of waiting for room.
+        // Opening a log on a full disk fails instead of waiting for free space.
         let (random, give_up) = (&mut options.random, AtomicBool::new(true));
         let active = create_segment(disk.as_ref(), &secrets, random, replay.next_seq, previous, &state, &give_up)
             .map_err(failed("extended"))?;

@@ -422,7 +422,7 @@ impl Writer {
     /// process is told first, then everyone who waits, and everyone who comes later.
     fn fail(self, error: &io::Error, group: Group, queue: &Receiver<Op>) {
         lock(&self.index).poisoned = Some(error.to_string());
-        // Whoever closes a log on a full disk gives up what nobody was answered for; that is no failure of the disk.
+        // Closing a log on a full disk abandons only unacknowledged writes, which is not a disk failure.
         if !(is_passing(error) && self.closing.load(Ordering::Acquire)) {
             (self.fatal)(error);
         }

@@ -1,4 +1,4 @@
-//! The notes of lineages beside the spans, and the archive that a lineage begins anew.
+//! The lineage notes stored beside the spans, and the new archive that a lineage can start.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use futures::TryStreamExt;
 use super::{AnchorError, AnchorTarget};
 
 impl AnchorTarget {
-    /// The archive that a lineage has begun anew.
+    /// The new archive that a lineage has started.
     pub fn of_lineage(&self, number: u32) -> Self {
         let prefix = format!("{}/{}", self.ledger, lineage::archive_folder(number));
         AnchorTarget { prefix, ..self.clone() }
@@ -85,7 +85,7 @@ impl AnchorTarget {
     }
 }
 
-/// The archive of the first of these lineages, the newest first: one that lost anchored entries has begun it anew.
+/// The archive in use after these lineages, which are ordered newest first. A lineage that lost anchored entries starts a new archive.
 pub fn archive_of(anchor: &AnchorTarget, notes: &[LineageNote]) -> AnchorTarget {
     let begun = notes.iter().find(|note| note.lineage.lost.is_some());
     begun.map_or_else(|| anchor.clone(), |note| anchor.of_lineage(note.lineage.number))
@@ -158,7 +158,7 @@ mod tests {
         std::fs::copy(notes.join("2"), notes.join("6")).unwrap();
         let notes = signed(&anchor, &ledger).await.unwrap();
         assert_eq!(notes, [second, first]);
-        // The second goes on in the archive that the first has begun anew.
+        // The second continues in the archive that the first has started.
         assert_eq!(archive_of(&anchor, &notes).uri().await.unwrap(), anchor.of_lineage(1).uri().await.unwrap());
     }
 }

@@ -66,7 +66,7 @@ pub struct AnchorTarget {
     locks: Option<LockSettings>,
     /// The ledger's prefix, below which the lineages' notes lie.
     ledger: String,
-    /// The prefix of its spans: the same, or the archive that a lineage has begun anew.
+    /// The prefix of its spans: the same, or that of the new archive that a lineage has started.
     prefix: String,
     storage: Arc<OnceCell<Storage>>,
     puts_only_if_absent: Arc<OnceCell<bool>>,

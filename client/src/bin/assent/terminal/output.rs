@@ -24,7 +24,7 @@ pub enum CliError {
     /// Something local failed after the command line was understood.
     #[error("{0}")]
     Failed(String),
-    /// Whoever read the output has gone, as in `| head`: nothing is left to say.
+    /// The reader has closed the output, as `| head` does. No message is printed.
     #[error("the output was closed")]
     OutputClosed,
 }

@@ -34,7 +34,7 @@ pub struct Opened {
     pub gone: u64,
 }
 
-/// A file of an export that is made anew; it takes its name when it is complete.
+/// An export file that is rewritten in full. It gets its final name when it is complete.
 struct Lines {
     path: PathBuf,
     out: BufWriter<AtomicFile>,
