@@ -5,8 +5,6 @@ use std::process::Command;
 use std::time::Duration;
 
 use assent_chaos_tests::support::real_cluster::RealCluster;
-use assent_testkit::commands::Program;
-use assent_testkit::process::Process;
 
 /// Longest time until the node has noticed.
 const NOTICED_WITHIN: Duration = Duration::from_secs(30);
@@ -39,11 +37,8 @@ async fn an_old_copy_of_a_follower_ends_and_its_leader_lives() {
     std::fs::remove_dir_all(&data).unwrap();
     copy(&old, &data);
 
-    // Run by hand: the test wants to see its exit code.
-    let node = real.cluster.node(1).unwrap();
-    let mut command = real.cluster.commands().program(Program::Assentd);
-    command.arg("run").arg("--config").arg(&node.config);
-    let mut process = Process::start(command, "restored", &node.folder.join("restored.log"), false).unwrap();
+    real.cluster.start(1).unwrap();
+    let mut process = real.cluster.take_process(1).unwrap();
     let status = process.wait(NOTICED_WITHIN).await.unwrap();
     let log = std::fs::read_to_string(process.log()).unwrap();
     assert_eq!(status.code(), Some(3), "{log}");

@@ -5,8 +5,7 @@ use std::time::{Duration, Instant};
 
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call};
 use assent_sdk::Deadline;
-use assent_testkit::commands::Program;
-use assent_testkit::process::{Process, signal};
+use assent_testkit::process::signal;
 
 /// Longest time without a leader.
 const HANDED_OVER_WITHIN: Duration = Duration::from_secs(3);
@@ -16,13 +15,11 @@ const GRACE: Duration = Duration::from_secs(20);
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_is_told_to_stop_hands_over() {
     let mut real = RealCluster::create("sigterm", |_| ()).await;
-    // The node is run by hand: the test wants to see its exit code.
     real.cluster.stop(0).await.unwrap();
     let node = real.cluster.node(0).unwrap();
-    let (name, log, config, id) = (node.name.clone(), node.log(), node.config.clone(), node.id.to_string());
-    let mut command = real.cluster.commands().program(Program::Assentd);
-    command.arg("run").arg("--config").arg(&config).env("ASSENT_LOG", "info");
-    let mut process = Process::start(command, &name, &log, false).unwrap();
+    let (log, id) = (node.log(), node.id.to_string());
+    real.cluster.start_with_environment(0, &[("ASSENT_LOG", "info".into())]).unwrap();
+    let mut process = real.cluster.take_process(0).unwrap();
     real.make_leader(0).await;
     let load = real.load(6);
     load.more(200).await;

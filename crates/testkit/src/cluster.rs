@@ -328,13 +328,15 @@ impl Cluster {
         (0..self.nodes.len()).try_for_each(|index| self.start(index))
     }
 
+    /// Hands a node's process to the caller, who can then observe its exit code. The cluster treats the node as stopped.
+    pub fn take_process(&mut self, index: usize) -> Result<Process> {
+        let process = self.node_mut(index)?.process.take();
+        process.ok_or_else(|| HarnessError::new(format!("node {index} is not a running process of this program")))
+    }
+
     /// Kills a node with SIGKILL and waits until its process is gone.
     pub fn kill(&mut self, index: usize) -> Result<()> {
-        match self.node_mut(index)?.process.take() {
-            Some(mut process) => process.kill(),
-            None => return Err(HarnessError::new(format!("node {index} is not a running process of this program"))),
-        }
-        Ok(())
+        self.take_process(index).map(|mut process| process.kill())
     }
 
     /// Stops a node with SIGTERM and waits for its end; one that takes longer than the patience is killed, and that is an error.

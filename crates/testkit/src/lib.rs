@@ -6,6 +6,7 @@
 pub mod binaries;
 pub mod cluster;
 pub mod commands;
+pub mod dev_node;
 pub mod error;
 pub mod fleet;
 pub mod forge;

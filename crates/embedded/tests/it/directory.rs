@@ -2,13 +2,13 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 use assent_embedded::EmbeddedLedger;
 use assent_embedded::sdk::settings::Settings;
 use assent_embedded::sdk::{Client, v1};
 use assent_testkit::binaries::Binaries;
+use assent_testkit::dev_node;
 use assent_testkit::process::Process;
 use futures::FutureExt;
 
@@ -26,10 +26,7 @@ async fn closed_ledger(directory: &Path) -> u64 {
 }
 
 async fn serve(directory: &Path) -> (Process, Client) {
-    let mut command = Command::new(Binaries::find().unwrap().assentd);
-    command.args(["--dev", "--port", "0", "--data-dir"]).arg(directory);
-    let node = Process::start(command, "assentd", &directory.join("node.log"), false).unwrap();
-    eventually(async || fs::read_to_string(node.log()).unwrap().contains("listening").then_some(())).await;
+    let node = dev_node::start(&Binaries::find().unwrap(), directory).await.unwrap();
     (node, Settings::read(&directory.join("client.toml")).unwrap().client().unwrap())
 }
 

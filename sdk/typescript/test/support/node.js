@@ -52,13 +52,18 @@ export class TestNode {
     return join(this.folder, name);
   }
 
-  /** Starts the process, at the same ports each time. */
-  async wake() {
-    const args = ["--dev", "--data", this.folder, "--port", String(this.port)];
+  /** Starts `assentd` with these arguments, without waiting for it. */
+  launch(...args) {
     this.process = spawn(program("assentd"), args, {
       stdio: ["ignore", "pipe", "inherit"],
       env: { ...process.env, ASSENT_LOG: "error" },
     });
+    this.process.stdout.resume();
+  }
+
+  /** Starts the process, at the same ports each time. */
+  async wake() {
+    this.launch("--dev", "--data", this.folder, "--port", String(this.port));
     const limit = setTimeout(() => this.process.kill(), STARTS_WITHIN_MS);
     await new Promise((resolve, reject) => {
       let said = "";

@@ -1,6 +1,6 @@
 // A real node whose ledger decides under an older version of the kernel, as it does until an operator activates the new one.
 
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { createPrivateKey, sign } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { program, TestNode } from "./node.js";
@@ -22,10 +22,7 @@ export class OlderNode extends TestNode {
     const terms = ["--seal-entries", "1000", "--seal-seconds", "60", "--quorum", "1"];
     run("assent", "keys", "genesis", ...byRoot, ...terms, "--out", "genesis.json");
     this.#age();
-    this.process = spawn(program("assentd"), ["run", "--config", this.path("assentd.toml")], {
-      stdio: ["ignore", "inherit", "inherit"],
-      env: { ...process.env, ASSENT_LOG: "error" },
-    });
+    this.launch("run", "--config", this.path("assentd.toml"));
     const files = ["identities", "endorsements", "genesis"].flatMap(name => [`--${name}`, this.path(`${name}.json`)]);
     await this.assent("cluster", "bootstrap", ...files);
   }
