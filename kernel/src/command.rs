@@ -15,6 +15,7 @@ mod memory;
 mod message;
 mod path_roots;
 mod payload_reads;
+mod quota;
 mod retention;
 mod rows;
 mod run;
@@ -38,13 +39,14 @@ pub use conversation::Conversation;
 pub use execution::{Complete, ExecutionCommand, Redeem};
 pub use grant::{GrantCommand, GrantTerms};
 pub use identity::{IdentityCommand, VerifiedToken};
-pub use layout::offered_sources;
+pub use layout::{offered_sources, policy_commands};
 pub(crate) use memory::Items;
 pub use memory::{
     MemoryAct, MemoryCommand, MemoryQuarantine, MemoryRead, MemoryRelease, MemoryTarget, MemoryWrite, RetrievedItem,
 };
 pub use message::{AgentKeyRotation, AgentMessage, MessageCommand, NewAgentKey};
 pub use payload_reads::PayloadReadCount;
+pub use quota::QuotaCommand;
 pub use retention::RetentionCommand;
 pub use run::RunCommand;
 pub use signal::ReportSignal;
@@ -139,6 +141,17 @@ impl Command {
         match self.subject() {
             Some(subject) => principal_of_subject(subject),
             None => principal_of_credential(&self.caller.credential),
+        }
+    }
+
+    /// The tenant whose work this is: the caller's, or the token's for an exchange, which a node proposes on that tenant's behalf.
+    pub fn charged_tenant(&self) -> &TenantId {
+        match &self.body {
+            CommandBody::Identity(asked) => match &**asked {
+                IdentityCommand::ExchangeToken(token) if self.caller.role == Role::Node => &token.tenant,
+                _ => &self.caller.tenant,
+            },
+            _ => &self.caller.tenant,
         }
     }
 

@@ -26,7 +26,9 @@ mod memory;
 mod messages;
 pub mod people;
 mod policy;
+mod precompile;
 mod principals;
+mod quotas;
 mod retention;
 mod run_commands;
 mod runs;
@@ -67,6 +69,8 @@ pub use holds::{holds_on, is_held};
 pub use idle_runs::run_digest;
 pub use keys::recorded_keyring;
 pub(crate) use policy::environments;
+pub use precompile::{policy_tenant, precompile};
+pub use quotas::{EffectiveLimits, default_limits, effective_limits};
 pub use retention::{class_ranges, expired_ranges, is_offboarded};
 pub use signals::signals_of;
 pub use spans::{SealIntent, awaiting_anchor, retention_days};
@@ -188,6 +192,7 @@ pub(crate) fn decide_read(
         CommandBody::Signal(asked) => signals::report(&ctx, asked),
         CommandBody::Identity(asked) => issuers::decide(&ctx, asked),
         CommandBody::Retention(asked) => retention::decide(&ctx, asked).map(|event| vec![event]),
+        CommandBody::Quota(asked) => quotas::decide(&ctx, asked).map(|event| vec![event]),
         CommandBody::Tick => tick::tick(&ctx),
     }?;
     Ok(Decision::Events(events))

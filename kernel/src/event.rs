@@ -19,6 +19,7 @@ mod parts;
 mod payload;
 mod payload_reads;
 mod plain;
+mod quota;
 mod recovery;
 mod retention;
 mod run;
@@ -57,6 +58,7 @@ pub use payload::{
     REPLACEMENT_ROLE, SALT_ROLE, STEP_ROLE, VALUE_ROLE,
 };
 pub use payload_reads::PayloadsRead;
+pub use quota::{QuotaExceeded, QuotasSet};
 pub use recovery::{LedgerRestored, OperatorRecovered};
 pub use retention::{HoldPlaced, HoldReleased, RetentionConfigured, RetentionEnded, TenantOffboarded, TenantSwept};
 pub use run::{RunModeChanged, RunStep, TaintAttached};
@@ -210,6 +212,8 @@ event_bodies! {
         CredentialExpirySet(CredentialExpirySet),
         ApproverKeyRequested(ApproverKeyRequested),
         SignersChanged(SignersChanged),
+        QuotasSet(QuotasSet),
+        QuotaExceeded(QuotaExceeded),
     }
     others {
         LedgerCreated(LedgerCreated),

@@ -45,8 +45,8 @@ pub fn lookup(state: &impl StateRead, command: &Command, now: Time) -> Result<Op
     let window = window(state);
     if bucket_of(time) < window.oldest {
         // An earlier version may have moved the window past the present. Its start never moves back, or a forgotten request could be decided
-        // twice. The nodes' commands are safe to repeat, because each is checked against the state. A count of reads is not.
-        let passes = command.caller.role == Role::Node && command.body.payload_reads().is_none() && keeps_recent(state);
+        // twice. The nodes' commands are safe to repeat, because each is checked against the state. A count is not.
+        let passes = command.caller.role == Role::Node && !command.body.is_node_count() && keeps_recent(state);
         return if passes { Ok(None) } else { Err(Refusal::RequestIdTooOld) };
     }
     let key = request_key(&command.caller.tenant, command.principal(), command.request_id);
@@ -112,7 +112,7 @@ fn remember_capped(
     summary.digest = chain_digest(&summary.digest, &key.encode(), &row.encode());
     summary.count += 1;
     if keeps_recent {
-        shares::count(state, &command.caller.tenant, bucket, summary.count);
+        shares::count(state, command, bucket, summary.count);
     }
     state.put(key, row);
     state.put(bucket_key, Record::RequestBucket(summary));

@@ -8,6 +8,7 @@ pub mod issuer;
 pub mod memory;
 pub mod orchestration;
 pub mod person;
+pub mod quota;
 pub mod request_id;
 pub mod role;
 pub mod run;

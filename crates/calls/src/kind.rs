@@ -52,6 +52,8 @@ kinds! {
     PRINCIPAL_DISABLED = "assent.principal.disabled",
     PRINCIPAL_ENABLED = "assent.principal.enabled",
     PRINCIPAL_REGISTERED = "assent.principal.registered",
+    QUOTA_EXCEEDED = "assent.quota.exceeded",
+    QUOTA_SET = "assent.quota.set",
     REDEMPTION = "dare.tool.request",
     RETENTION_CONFIGURED = "assent.retention.configured",
     RETENTION_ENDED = "assent.retention.ended",

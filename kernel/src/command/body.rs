@@ -15,6 +15,7 @@ use super::identity::IdentityCommand;
 use super::memory::MemoryCommand;
 use super::message::MessageCommand;
 use super::payload_reads::PayloadReadCount;
+use super::quota::QuotaCommand;
 use super::retention::RetentionCommand;
 use super::rows::commands;
 use super::run::RunCommand;
@@ -119,6 +120,8 @@ commands! {
         Signing(SigningCommand);
         /// Places or releases a legal hold, ends retention, closes an idle run, or off-boards a tenant.
         Retention(RetentionCommand);
+        /// Sets quotas, or counts their refusals.
+        Quota(QuotaCommand);
     }
     where is_for_everybody;
 }
@@ -236,6 +239,12 @@ impl From<RetentionCommand> for CommandBody {
     }
 }
 
+impl From<QuotaCommand> for CommandBody {
+    fn from(command: QuotaCommand) -> CommandBody {
+        CommandBody::Quota(Box::new(command))
+    }
+}
+
 impl Coded for CommandBody {
     fn write(&self, w: &mut Writer) {
         w.u8(self.number());
@@ -286,6 +295,12 @@ impl CommandBody {
         let CommandBody::Control(control) = self else { return None };
         let ControlCommand::RecordPayloadReads(count) = &**control else { return None };
         Some(count)
+    }
+
+    /// Whether this command records a node's count of payload reads or of quota refusals. Deciding it twice would count twice.
+    pub fn is_node_count(&self) -> bool {
+        self.payload_reads().is_some()
+            || matches!(self, CommandBody::Quota(command) if matches!(**command, QuotaCommand::RecordRefusals { .. }))
     }
 
     /// The same request without what may differ between its retries: the leader's randomness, and hints.

@@ -19,6 +19,7 @@ use crate::terms::ByName;
 use crate::terms::archive::WriteOnce;
 use crate::terms::execution::{Completion, Ended, Fulfilled, Usage};
 use crate::terms::memory::Sensitivity;
+use crate::terms::quota::{Limit, Quota};
 use crate::terms::request_id::RequestId;
 use crate::terms::role::Role;
 use crate::terms::run::{RunMode, StepKind};
@@ -224,7 +225,7 @@ macro_rules! any_value {
 any_value! {
     Plain: bool, u32, u64, Hash, NodeId, Seq, Time, TreeSize, [u8; 32], [u8; 64];
     Plain: LedgerCreated, KeyEndorsed, KeyRetired, SealReason, SpanCosigned, SpanAnchored;
-    Plain: Completion, Ended, RequestId, Role, RunMode, Sensitivity, Signals, TenantSettings, Usage;
+    Plain: Completion, Ended, Limit, Quota, RequestId, Role, RunMode, Sensitivity, Signals, TenantSettings, Usage;
     ByName: StepKind, WriteOnce;
 }
 

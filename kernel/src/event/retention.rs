@@ -122,6 +122,11 @@ impl Plain for TenantOffboarded {
     fn evolve(&self, state: &mut impl StateWrite, tenant: &TenantId, time: Time) {
         TenantDisabled { disabled: true }.evolve(state, tenant, time);
         state.delete(StateKey::RetentionPolicy(tenant.clone()));
+        // Only if it exists, so that earlier kernel versions change the same keys as before.
+        let quotas = StateKey::Quotas(tenant.clone());
+        if state.get(&quotas).is_some() {
+            state.delete(quotas);
+        }
         state.put(StateKey::Offboarded(tenant.clone()), Record::Offboarded(OffboardedRecord { time, swept: false }));
     }
 

@@ -20,6 +20,7 @@ pub(crate) mod outstanding;
 pub(crate) mod partition;
 pub(crate) mod pending_call;
 pub(crate) mod progress;
+pub(crate) mod quota;
 pub(crate) mod recent_calls;
 pub(crate) mod recovery;
 pub(crate) mod request;
@@ -63,6 +64,7 @@ pub use outstanding::{EffectKeyRecord, InOrderRecord, OutstandingRecord, Redeeme
 pub use partition::{CensusRecord, PartitionRecord};
 pub use pending_call::{PendingCall, PendingPayloadRecord};
 pub use progress::{CosignedRecord, ProgressRecord};
+pub use quota::QuotasRecord;
 pub use recent_calls::{CallDigest, RecentCalls, call_digest};
 pub use recovery::{OperatorsRecord, RestoredRecord};
 pub use request::{RequestBucketRecord, RequestRecord, RequestSharesRecord, RequestWindowRecord};

@@ -32,6 +32,7 @@ use super::keys::outstanding::{EffectKeyRecord, InOrderRecord, OutstandingRecord
 use super::keys::partition::{CensusRecord, PartitionRecord};
 use super::keys::pending_call::{PendingCall, PendingPayloadRecord};
 use super::keys::progress::{CosignedRecord, ProgressRecord};
+use super::keys::quota::QuotasRecord;
 use super::keys::recovery::{OperatorsRecord, RestoredRecord};
 use super::keys::request::{RequestBucketRecord, RequestRecord, RequestSharesRecord, RequestWindowRecord};
 use super::keys::retention::{ExpiredRecord, HoldsRecord, OffboardedRecord, RetentionPolicyRecord};
@@ -335,6 +336,8 @@ state! {
     88 EndUsers(tenant: TenantId, call: Hash) => EndUsersRecord 1;
     /// The suspended calls of a run.
     89 SuspendedCalls(tenant: TenantId, run_id: String) => SuspendedCallsRecord 1;
+    /// A tenant's own limits; the system's are the default. Absent if none is set.
+    90 Quotas(tenant: TenantId) => QuotasRecord 1;
 }
 
 impl StateKey {

@@ -87,6 +87,7 @@ mod own_tenant;
 mod partitions;
 mod permanent_fields;
 mod pipeline;
+mod quotas;
 mod readers;
 mod reading_on;
 mod reasons_page;

@@ -316,13 +316,14 @@ fn a_changed_record_of_each_kind_is_found() {
     let unseen = |found: &BTreeSet<String>| -> BTreeSet<&str> {
         EventBody::KINDS.iter().copied().filter(|kind| !found.contains(*kind)).collect()
     };
-    let scripted: [fn() -> World; 9] = [
+    let scripted: [fn() -> World; 10] = [
         corners,
         crate::issuers::short_exchange,
         crate::signed_approvals::short_signing,
         crate::recovery::short_recovery,
         crate::readers::monitors_and_counts,
         crate::retention::short_retention,
+        crate::quotas::short_quotas,
         crate::version_8::archived,
         || crate::call_lifecycle::with_every_command(World::ready(13)),
         || grants_world(3, 160),

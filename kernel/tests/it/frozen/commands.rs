@@ -32,7 +32,8 @@ fn every_command_has_its_bytes() {
     let bodies = [ledger(), tenants(), control(), runs(), calls(), grants(), messages(), memory()].concat();
     let bodies =
         [bodies, super::identity::commands(), super::signing::commands(), super::retention::commands()].concat();
-    let mut commands: Vec<Command> = bodies.into_iter().chain(super::lifecycle::commands()).map(command).collect();
+    let bodies = [bodies, super::lifecycle::commands(), super::quotas::commands()].concat();
+    let mut commands: Vec<Command> = bodies.into_iter().map(command).collect();
     let mut unnamed = command(CommandBody::Tick);
     unnamed.caller = Caller { subject: None, attested: false, role: Role::Node, ..unnamed.caller };
     commands.push(unnamed);

@@ -34,6 +34,7 @@ fn every_event_has_its_bytes() {
         super::signing::events(),
         super::retention::events(),
         super::lifecycle::events(),
+        super::quotas::events(),
     ]
     .concat();
     for body in &bodies {

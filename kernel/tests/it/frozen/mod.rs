@@ -13,6 +13,7 @@ mod lifecycle;
 mod numbers;
 mod parts;
 mod policies;
+mod quotas;
 mod records;
 mod records_of_calls;
 mod records_of_runs;

@@ -27,6 +27,7 @@ fn every_number_has_its_name() {
         .chain(table!("binding", assent_kernel::event::Binding::ALL))
         .chain(table!("completion", Completion::ALL))
         .chain(table!("period", Period::ALL))
+        .chain(table!("quota", assent_kernel::terms::quota::Quota::ALL))
         .chain(table!("reason", ReasonCode::ALL))
         .chain(refusals)
         .chain(table!("role", Role::ALL))

@@ -40,6 +40,7 @@ fn rows() -> Vec<Row> {
         super::signing::records(),
         super::retention::records(),
         super::lifecycle::records(),
+        super::quotas::records(),
     ]
     .concat()
 }
@@ -129,4 +130,5 @@ kinds! {
     StateKey::ApprovalDetails(..) => "approval-details",
     StateKey::EndUsers(..) => "end-users",
     StateKey::SuspendedCalls(..) => "suspended-calls",
+    StateKey::Quotas(_) => "quotas",
 }

@@ -78,6 +78,8 @@ const KINDS: &[(&str, Activity, Severity, &str, Resource)] = &[
     (kind::TENANT_CREATED, CREATE, Low, "Tenant created", ("tenant", "/tenant")),
     (kind::TENANT_CONFIGURED, UPDATE, Medium, "Tenant configured", NONE),
     (kind::TENANT_DISABLED, UPDATE, Medium, "Tenant disabled or enabled", NONE),
+    (kind::QUOTA_SET, UPDATE, Medium, "Quotas changed", NONE),
+    (kind::QUOTA_EXCEEDED, (OTHER, "Refuse"), Low, "Requests refused by quotas", NONE),
     (kind::RETENTION_SET, UPDATE, Medium, "Retention changed", NONE),
     (kind::RETENTION_CONFIGURED, UPDATE, Medium, "Retention opt-ins changed", NONE),
     (kind::RETENTION_ENDED, DELETE, Low, "Retention ended", NONE),

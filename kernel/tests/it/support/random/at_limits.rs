@@ -4,7 +4,7 @@ use assent_kernel::accumulator;
 use assent_kernel::bundle::Meaning;
 use assent_kernel::command::{
     ApprovalAction, ApprovalCommand, CallContext, Caller, Command, CommandBody, ControlCommand, Evaluate,
-    ExecutionCommand, Fulfilled, GrantCommand, MemoryCommand, MessageCommand, RetrievedItem, RunCommand,
+    ExecutionCommand, Fulfilled, GrantCommand, MemoryCommand, MessageCommand, QuotaCommand, RetrievedItem, RunCommand,
 };
 use assent_kernel::decide::Decision;
 use assent_kernel::event::ACCUMULATE_ROLE;
@@ -12,11 +12,12 @@ use assent_kernel::limits::*;
 use assent_kernel::machine::{CommandAnswer, decide_guarded};
 use assent_kernel::rules::version_in_force;
 use assent_kernel::taint::{TaintLabel, TaintSource};
+use assent_kernel::terms::quota::{Limit, Quota};
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::NodeId;
+use assent_ledger::ids::{NodeId, Time};
 
 use super::super::{
-    Dice, World, admin, agent, call, control, credential_of, evaluate, operator, origin, register, tenant,
+    Dice, World, admin, agent, call, control, credential_of, evaluate, node, operator, origin, register, tenant,
 };
 use super::policies::{self, STEPS, name, padded};
 use super::seen::recent;
@@ -47,7 +48,25 @@ pub fn world_at_limits(seed: u64, version: u32) -> World {
             }
         }
     }
+    stretch_quotas(&mut world, &mut dice, version);
     world
+}
+
+/// Sets and counts every quota, and then one too many.
+fn stretch_quotas(world: &mut World, dice: &mut Dice, version: u32) {
+    for length in [Quota::ALL.len(), Quota::ALL.len() + 1] {
+        let (tenant, quotas) = (tenant("acme"), || Quota::ALL.into_iter().cycle().take(length));
+        let choices = [Limit::AtMost(0), Limit::AtMost(u64::MAX), Limit::Unlimited];
+        let limits = quotas().map(|quota| (quota, dice.pick(&choices))).collect();
+        let counts = quotas().map(|quota| (quota, u64::MAX)).collect();
+        for (caller, body) in [
+            (operator(), QuotaCommand::Set { tenant: tenant.clone(), limits, cleared: Vec::new() }),
+            (node(), QuotaCommand::RecordRefusals { tenant, since: Time(0), until: Time::MAX, counts }),
+        ] {
+            let is_recorded = matches!(world.send(caller, body.into()), CommandAnswer::Recorded { .. });
+            assert_eq!(is_recorded, version >= 13 && length == Quota::ALL.len());
+        }
+    }
 }
 
 /// From version 13 on, `evolve` can also read what a decision adds to sums and counts.

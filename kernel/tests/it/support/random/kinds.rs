@@ -3,8 +3,8 @@
 
 use assent_kernel::command::{
     ApprovalAction, CommandBody, ControlCommand, ExecutionCommand, GrantCommand, IdentityCommand, KillTarget,
-    MemoryCommand, MemoryQuarantine, MemoryTarget, MessageCommand, RetentionCommand, RunCommand, SignalScope,
-    SigningCommand,
+    MemoryCommand, MemoryQuarantine, MemoryTarget, MessageCommand, QuotaCommand, RetentionCommand, RunCommand,
+    SignalScope, SigningCommand,
 };
 use assent_kernel::state::keys::RunMode;
 
@@ -45,6 +45,7 @@ pub fn kind(body: &CommandBody) -> &'static str {
         CommandBody::Identity(asked) => identity(asked),
         CommandBody::Signing(asked) => signing(asked),
         CommandBody::Retention(asked) => retention(asked),
+        CommandBody::Quota(asked) => quota(asked),
         other => plain(other),
     }
 }
@@ -79,8 +80,15 @@ kinds! {
         | CommandBody::Run(_)
         | CommandBody::Signal(_)
         | CommandBody::Identity(_)
+        | CommandBody::Quota(_)
         | CommandBody::Retention(_)
         | CommandBody::Signing(_)
+    };
+    quota(QUOTA) of QuotaCommand {
+        QuotaCommand::Set { .. } => "set-quotas",
+        QuotaCommand::RecordRefusals { .. } => "record-quota-refusals",
+    } elsewhere {
+        _
     };
     retention(RETENTION) of RetentionCommand {
         RetentionCommand::PlaceHold { .. } => "place-hold",

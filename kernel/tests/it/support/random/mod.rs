@@ -38,6 +38,7 @@ pub static FIXED: LazyLock<Vec<World>> = LazyLock::new(|| {
         .map(crate::issuers::with_every_command)
         .map(crate::signed_approvals::with_every_command)
         .map(crate::call_lifecycle::with_every_command)
+        .map(crate::quotas::with_every_command)
         .map(crate::retention::with_every_command)
         .collect()
 });
