@@ -7471,6 +7471,132 @@ pub struct ExpireCredentialRequest {
     #[prost(string, tag = "4")]
     pub expires: ::prost::alloc::string::String,
 }
+/// Quotas that the request does not name keep their limits.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SetQuotasRequest {
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// `-` for the default of all tenants.
+    #[prost(string, tag = "2")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(message, repeated, tag = "3")]
+    pub set: ::prost::alloc::vec::Vec<QuotaLimit>,
+    /// Quotas whose limits are removed. A tenant then gets the default.
+    #[prost(string, repeated, tag = "4")]
+    pub clear: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// Specify either `limit` or `unlimited`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QuotaLimit {
+    #[prost(string, tag = "1")]
+    pub quota: ::prost::alloc::string::String,
+    #[prost(uint64, optional, tag = "2")]
+    pub limit: ::core::option::Option<u64>,
+    /// Exempts a tenant from the default.
+    #[prost(bool, tag = "3")]
+    pub unlimited: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QuotasRequest {
+    /// Defaults to the caller's tenant. `-` for the default of all tenants.
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    /// The node must have applied this many entries.
+    #[prost(uint64, tag = "2")]
+    pub size_min: u64,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct QuotasResponse {
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    /// Every quota, without its use.
+    #[prost(message, repeated, tag = "2")]
+    pub quotas: ::prost::alloc::vec::Vec<QuotaInfo>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QuotaInfo {
+    #[prost(string, tag = "1")]
+    pub quota: ::prost::alloc::string::String,
+    /// The effective limit; absent if unlimited.
+    #[prost(uint64, optional, tag = "2")]
+    pub limit: ::core::option::Option<u64>,
+    /// Where the limit is set: tenant or default. Empty if it is not set.
+    #[prost(string, tag = "3")]
+    pub source: ::prost::alloc::string::String,
+    /// The current use, in the limit's unit; absent if the responding node does not measure it.
+    #[prost(uint64, optional, tag = "4")]
+    pub used: ::core::option::Option<u64>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UsageRequest {
+    /// Defaults to the caller's tenant. `-` returns all tenants, for the ledger's operators, auditors and monitors.
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    /// Only tenants after this one, usually `next_after` of the previous page.
+    #[prost(string, tag = "2")]
+    pub after: ::prost::alloc::string::String,
+    /// Tenants per page, at most 1000; defaults to 100.
+    #[prost(uint32, tag = "3")]
+    pub limit: u32,
+    /// The first UTC day, as YYYY-MM-DD. Defaults to `through_day`.
+    #[prost(string, tag = "4")]
+    pub from_day: ::prost::alloc::string::String,
+    /// The last UTC day, as YYYY-MM-DD. Defaults to today.
+    #[prost(string, tag = "5")]
+    pub through_day: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct UsageResponse {
+    /// Ordered by name.
+    #[prost(message, repeated, tag = "1")]
+    pub tenants: ::prost::alloc::vec::Vec<TenantUsage>,
+    /// The start of the next page; empty on the last page.
+    #[prost(string, tag = "2")]
+    pub next_after: ::prost::alloc::string::String,
+    /// The range of days, with the defaults applied.
+    #[prost(string, tag = "3")]
+    pub from_day: ::prost::alloc::string::String,
+    #[prost(string, tag = "4")]
+    pub through_day: ::prost::alloc::string::String,
+    /// Days up to this one may be undercounted, because an older release recorded their entries. Empty if the range is complete.
+    #[prost(string, tag = "5")]
+    pub incomplete_through_day: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TenantUsage {
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    #[prost(bool, tag = "2")]
+    pub disabled: bool,
+    /// In ascending order. Days without activity are omitted.
+    #[prost(message, repeated, tag = "3")]
+    pub days: ::prost::alloc::vec::Vec<DayUsage>,
+    /// Every quota, with its current use.
+    #[prost(message, repeated, tag = "4")]
+    pub quotas: ::prost::alloc::vec::Vec<QuotaInfo>,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct DayUsage {
+    /// The UTC day, as YYYY-MM-DD.
+    #[prost(string, tag = "1")]
+    pub day: ::prost::alloc::string::String,
+    /// Decided calls.
+    #[prost(uint64, tag = "2")]
+    pub calls: u64,
+    /// The size of the day's entries and payloads.
+    #[prost(uint64, tag = "3")]
+    pub stored_bytes: u64,
+    /// Quotas without refusals are omitted.
+    #[prost(message, repeated, tag = "4")]
+    pub refusals: ::prost::alloc::vec::Vec<RefusalCount>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RefusalCount {
+    #[prost(string, tag = "1")]
+    pub quota: ::prost::alloc::string::String,
+    #[prost(uint64, tag = "2")]
+    pub count: u64,
+}
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RequestApproverKeyRequest {
     #[prost(string, tag = "1")]
@@ -8324,6 +8450,31 @@ pub mod control_client {
                 .insert(GrpcMethod::new("assent.v1.Control", "OffboardTenant"));
             self.inner.unary(req, path, codec).await
         }
+        /// Sets or clears some of a tenant's quotas, or of the default quotas. Role: operator. Needs kernel version 13.
+        pub async fn set_quotas(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SetQuotasRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CommandResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/assent.v1.Control/SetQuotas",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("assent.v1.Control", "SetQuotas"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -8511,6 +8662,14 @@ pub mod control_server {
             tonic::Response<super::OffboardTenantResponse>,
             tonic::Status,
         > {
+            let _ = request;
+            Err(tonic::Status::unimplemented("this server does not implement the method"))
+        }
+        /// Sets or clears some of a tenant's quotas, or of the default quotas. Role: operator. Needs kernel version 13.
+        async fn set_quotas(
+            &self,
+            request: tonic::Request<super::SetQuotasRequest>,
+        ) -> std::result::Result<tonic::Response<super::CommandResponse>, tonic::Status> {
             let _ = request;
             Err(tonic::Status::unimplemented("this server does not implement the method"))
         }
@@ -9526,6 +9685,49 @@ pub mod control_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = OffboardTenantSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.Control/SetQuotas" => {
+                    #[allow(non_camel_case_types)]
+                    struct SetQuotasSvc<T: Control>(pub Arc<T>);
+                    impl<T: Control> tonic::server::UnaryService<super::SetQuotasRequest>
+                    for SetQuotasSvc<T> {
+                        type Response = super::CommandResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SetQuotasRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Control>::set_quotas(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SetQuotasSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -14693,6 +14895,44 @@ pub mod state_client {
             req.extensions_mut().insert(GrpcMethod::new("assent.v1.State", "Issuers"));
             self.inner.unary(req, path, codec).await
         }
+        /// The limits that apply to a tenant, or the default limits.
+        pub async fn quotas(
+            &mut self,
+            request: impl tonic::IntoRequest<super::QuotasRequest>,
+        ) -> std::result::Result<tonic::Response<super::QuotasResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.State/Quotas");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.State", "Quotas"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Tenants' calls, stored bytes and refusals per day, and their current use of each quota. For operators, tenant admins, auditors and monitors.
+        pub async fn usage(
+            &mut self,
+            request: impl tonic::IntoRequest<super::UsageRequest>,
+        ) -> std::result::Result<tonic::Response<super::UsageResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/assent.v1.State/Usage");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("assent.v1.State", "Usage"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -14809,6 +15049,22 @@ pub mod state_server {
             &self,
             request: tonic::Request<super::ListRequest>,
         ) -> std::result::Result<tonic::Response<super::IssuersResponse>, tonic::Status> {
+            let _ = request;
+            Err(tonic::Status::unimplemented("this server does not implement the method"))
+        }
+        /// The limits that apply to a tenant, or the default limits.
+        async fn quotas(
+            &self,
+            request: tonic::Request<super::QuotasRequest>,
+        ) -> std::result::Result<tonic::Response<super::QuotasResponse>, tonic::Status> {
+            let _ = request;
+            Err(tonic::Status::unimplemented("this server does not implement the method"))
+        }
+        /// Tenants' calls, stored bytes and refusals per day, and their current use of each quota. For operators, tenant admins, auditors and monitors.
+        async fn usage(
+            &self,
+            request: tonic::Request<super::UsageRequest>,
+        ) -> std::result::Result<tonic::Response<super::UsageResponse>, tonic::Status> {
             let _ = request;
             Err(tonic::Status::unimplemented("this server does not implement the method"))
         }
@@ -15348,6 +15604,92 @@ pub mod state_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = IssuersSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.State/Quotas" => {
+                    #[allow(non_camel_case_types)]
+                    struct QuotasSvc<T: State>(pub Arc<T>);
+                    impl<T: State> tonic::server::UnaryService<super::QuotasRequest>
+                    for QuotasSvc<T> {
+                        type Response = super::QuotasResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::QuotasRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as State>::quotas(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = QuotasSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/assent.v1.State/Usage" => {
+                    #[allow(non_camel_case_types)]
+                    struct UsageSvc<T: State>(pub Arc<T>);
+                    impl<T: State> tonic::server::UnaryService<super::UsageRequest>
+                    for UsageSvc<T> {
+                        type Response = super::UsageResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::UsageRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as State>::usage(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = UsageSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

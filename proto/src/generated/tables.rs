@@ -1244,6 +1244,81 @@ Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, cho
 Field { name: "name", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
 Field { name: "expires", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "RFC 3339 in UTC with six fraction digits." },
 ] };
+/// `SetQuotasRequest`.
+pub static SET_QUOTAS_REQUEST: Message = Message {
+name: "SetQuotasRequest", doc: "Quotas that the request does not name keep their limits.", fields: &[
+Field { name: "request_id", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "tenant", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "`-` for the default of all tenants." },
+Field { name: "set", number: 3, kind: Kind::Message(&QUOTA_LIMIT), label: Label::Repeated, choice: None, doc: "" },
+Field { name: "clear", number: 4, kind: Kind::String, label: Label::Repeated, choice: None, doc: "Quotas whose limits are removed. A tenant then gets the default." },
+] };
+/// `QuotaLimit`.
+pub static QUOTA_LIMIT: Message = Message {
+name: "QuotaLimit", doc: "Specify either `limit` or `unlimited`.", fields: &[
+Field { name: "quota", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "limit", number: 2, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "" },
+Field { name: "unlimited", number: 3, kind: Kind::Bool, label: Label::Single, choice: None, doc: "Exempts a tenant from the default." },
+] };
+/// `QuotasRequest`.
+pub static QUOTAS_REQUEST: Message = Message {
+name: "QuotasRequest", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the caller's tenant. `-` for the default of all tenants." },
+Field { name: "size_min", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The node must have applied this many entries." },
+] };
+/// `QuotasResponse`.
+pub static QUOTAS_RESPONSE: Message = Message {
+name: "QuotasResponse", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "quotas", number: 2, kind: Kind::Message(&QUOTA_INFO), label: Label::Repeated, choice: None, doc: "Every quota, without its use." },
+] };
+/// `QuotaInfo`.
+pub static QUOTA_INFO: Message = Message {
+name: "QuotaInfo", doc: "", fields: &[
+Field { name: "quota", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "limit", number: 2, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "The effective limit; absent if unlimited." },
+Field { name: "source", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "Where the limit is set: tenant or default. Empty if it is not set." },
+Field { name: "used", number: 4, kind: Kind::Uint64, label: Label::Optional, choice: None, doc: "The current use, in the limit's unit; absent if the responding node does not measure it." },
+] };
+/// `UsageRequest`.
+pub static USAGE_REQUEST: Message = Message {
+name: "UsageRequest", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "Defaults to the caller's tenant. `-` returns all tenants, for the ledger's operators, auditors and monitors." },
+Field { name: "after", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "Only tenants after this one, usually `next_after` of the previous page." },
+Field { name: "limit", number: 3, kind: Kind::Uint32, label: Label::Single, choice: None, doc: "Tenants per page, at most 1000; defaults to 100." },
+Field { name: "from_day", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "The first UTC day, as YYYY-MM-DD. Defaults to `through_day`." },
+Field { name: "through_day", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "The last UTC day, as YYYY-MM-DD. Defaults to today." },
+] };
+/// `UsageResponse`.
+pub static USAGE_RESPONSE: Message = Message {
+name: "UsageResponse", doc: "", fields: &[
+Field { name: "tenants", number: 1, kind: Kind::Message(&TENANT_USAGE), label: Label::Repeated, choice: None, doc: "Ordered by name." },
+Field { name: "next_after", number: 2, kind: Kind::String, label: Label::Single, choice: None, doc: "The start of the next page; empty on the last page." },
+Field { name: "from_day", number: 3, kind: Kind::String, label: Label::Single, choice: None, doc: "The range of days, with the defaults applied." },
+Field { name: "through_day", number: 4, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "incomplete_through_day", number: 5, kind: Kind::String, label: Label::Single, choice: None, doc: "Days up to this one may be undercounted, because an older release recorded their entries. Empty if the range is complete." },
+] };
+/// `TenantUsage`.
+pub static TENANT_USAGE: Message = Message {
+name: "TenantUsage", doc: "", fields: &[
+Field { name: "tenant", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "disabled", number: 2, kind: Kind::Bool, label: Label::Single, choice: None, doc: "" },
+Field { name: "days", number: 3, kind: Kind::Message(&DAY_USAGE), label: Label::Repeated, choice: None, doc: "In ascending order. Days without activity are omitted." },
+Field { name: "quotas", number: 4, kind: Kind::Message(&QUOTA_INFO), label: Label::Repeated, choice: None, doc: "Every quota, with its current use." },
+] };
+/// `DayUsage`.
+pub static DAY_USAGE: Message = Message {
+name: "DayUsage", doc: "", fields: &[
+Field { name: "day", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "The UTC day, as YYYY-MM-DD." },
+Field { name: "calls", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "Decided calls." },
+Field { name: "stored_bytes", number: 3, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "The size of the day's entries and payloads." },
+Field { name: "refusals", number: 4, kind: Kind::Message(&REFUSAL_COUNT), label: Label::Repeated, choice: None, doc: "Quotas without refusals are omitted." },
+] };
+/// `RefusalCount`.
+pub static REFUSAL_COUNT: Message = Message {
+name: "RefusalCount", doc: "", fields: &[
+Field { name: "quota", number: 1, kind: Kind::String, label: Label::Single, choice: None, doc: "" },
+Field { name: "count", number: 2, kind: Kind::Uint64, label: Label::Single, choice: None, doc: "" },
+] };
 /// `RequestApproverKeyRequest`.
 pub static REQUEST_APPROVER_KEY_REQUEST: Message = Message {
 name: "RequestApproverKeyRequest", doc: "", fields: &[
@@ -1471,9 +1546,13 @@ input: &CONFIGURE_RETENTION_REQUEST, output: &COMMAND_RESPONSE, streams_in: fals
 pub static CONTROL_OFFBOARD_TENANT: Method = Method {
 service: "Control", name: "OffboardTenant", path: "/assent.v1.Control/OffboardTenant", doc: "Disables a tenant permanently and destroys all its payload keys; every proof stays valid. Role: operator. Needs kernel version 12.",
 input: &OFFBOARD_TENANT_REQUEST, output: &OFFBOARD_TENANT_RESPONSE, streams_in: false, streams_out: false };
+/// `Control.SetQuotas`.
+pub static CONTROL_SET_QUOTAS: Method = Method {
+service: "Control", name: "SetQuotas", path: "/assent.v1.Control/SetQuotas", doc: "Sets or clears some of a tenant's quotas, or of the default quotas. Role: operator. Needs kernel version 13.",
+input: &SET_QUOTAS_REQUEST, output: &COMMAND_RESPONSE, streams_in: false, streams_out: false };
 /// `Control`.
 pub static CONTROL: Service = Service {
-name: "Control", doc: "Operational commands for operators and tenant admins. Each is recorded as a ledger entry.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK, &CONTROL_REQUEST_APPROVER_KEY, &CONTROL_CHANGE_SIGNERS, &CONTROL_RECOVER_OPERATOR, &CONTROL_SET_ISSUER, &CONTROL_REMOVE_ISSUER, &CONTROL_EXCHANGE_TOKEN, &CONTROL_REGISTER_EXPIRING_CREDENTIAL, &CONTROL_EXPIRE_CREDENTIAL, &CONTROL_PLACE_HOLD, &CONTROL_RELEASE_HOLD, &CONTROL_CONFIGURE_RETENTION, &CONTROL_OFFBOARD_TENANT] };
+name: "Control", doc: "Operational commands for operators and tenant admins. Each is recorded as a ledger entry.", methods: &[&CONTROL_ERASE_PAYLOAD, &CONTROL_CONFIGURE_TENANT, &CONTROL_SET_TENANT_DISABLED, &CONTROL_SET_KILL_SWITCH, &CONTROL_ACTIVATE_KERNEL_VERSION, &CONTROL_SET_RUNTIME_RULES, &CONTROL_ENABLE_PRINCIPAL, &CONTROL_SET_RETENTION, &CONTROL_RECORD_STORAGE_CHECK, &CONTROL_REQUEST_APPROVER_KEY, &CONTROL_CHANGE_SIGNERS, &CONTROL_RECOVER_OPERATOR, &CONTROL_SET_ISSUER, &CONTROL_REMOVE_ISSUER, &CONTROL_EXCHANGE_TOKEN, &CONTROL_REGISTER_EXPIRING_CREDENTIAL, &CONTROL_EXPIRE_CREDENTIAL, &CONTROL_PLACE_HOLD, &CONTROL_RELEASE_HOLD, &CONTROL_CONFIGURE_RETENTION, &CONTROL_OFFBOARD_TENANT, &CONTROL_SET_QUOTAS] };
 /// `MemoryAct`.
 pub static MEMORY_ACT: Message = Message {
 name: "MemoryAct", doc: "The subject and namespace of a memory access.", fields: &[
@@ -2279,8 +2358,16 @@ input: &LIST_REQUEST, output: &CREDENTIALS_RESPONSE, streams_in: false, streams_
 pub static STATE_ISSUERS: Method = Method {
 service: "State", name: "Issuers", path: "/assent.v1.State/Issuers", doc: "A tenant's trusted issuers. For operators, tenant admins and auditors.",
 input: &LIST_REQUEST, output: &ISSUERS_RESPONSE, streams_in: false, streams_out: false };
+/// `State.Quotas`.
+pub static STATE_QUOTAS: Method = Method {
+service: "State", name: "Quotas", path: "/assent.v1.State/Quotas", doc: "The limits that apply to a tenant, or the default limits.",
+input: &QUOTAS_REQUEST, output: &QUOTAS_RESPONSE, streams_in: false, streams_out: false };
+/// `State.Usage`.
+pub static STATE_USAGE: Method = Method {
+service: "State", name: "Usage", path: "/assent.v1.State/Usage", doc: "Tenants' calls, stored bytes and refusals per day, and their current use of each quota. For operators, tenant admins, auditors and monitors.",
+input: &USAGE_REQUEST, output: &USAGE_RESPONSE, streams_in: false, streams_out: false };
 /// `State`.
 pub static STATE: Service = Service {
-name: "State", doc: "Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors, operators and monitors see any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS, &STATE_TENANTS, &STATE_CREDENTIALS, &STATE_ISSUERS] };
+name: "State", doc: "Paginated lists of the current state, ordered by name. A tenant's callers see their tenant; the ledger's auditors, operators and monitors see any.", methods: &[&STATE_RUNS, &STATE_ACTIVE_BUNDLES, &STATE_APPROVALS, &STATE_LEASES, &STATE_INTENTS, &STATE_PRINCIPALS, &STATE_KILL_SWITCHES, &STATE_SIGNALS, &STATE_TENANTS, &STATE_CREDENTIALS, &STATE_ISSUERS, &STATE_QUOTAS, &STATE_USAGE] };
 /// Every service.
 pub static SERVICES: &[&Service] = &[&ADMIN, &APPROVALS, &ARCHIVE, &LEDGER, &EXECUTION, &BATCH, &CAPABILITIES, &CLUSTER, &CONTROL, &MEMORY, &MESSAGES, &PEER, &QUERY, &RUNS, &SIGNALS, &STATE];
