@@ -51,13 +51,14 @@ struct Body<'a> {
 
 impl CallResult {
     /// The HTTP status, and the value of `status`.
-    pub const fn status(&self) -> (StatusCode, &'static str) {
+    pub fn status(&self) -> (StatusCode, &'static str) {
         match self {
             CallResult::Done(_) => (StatusCode::OK, "done"),
             CallResult::Failed(failure) => (StatusCode::OK, if failure.may_have_run { "unknown" } else { "failed" }),
             CallResult::Rejected(Rejection::Denied(_)) => (StatusCode::FORBIDDEN, "denied"),
             CallResult::Rejected(Rejection::Waits { .. }) => (StatusCode::FORBIDDEN, "waits"),
             CallResult::Rejected(Rejection::Refused(_)) => (StatusCode::BAD_REQUEST, "refused"),
+            CallResult::Rejected(over) if over.is_quota_exceeded() => (StatusCode::TOO_MANY_REQUESTS, "unasked"),
             CallResult::Rejected(Rejection::Undecided(_)) => (StatusCode::SERVICE_UNAVAILABLE, "unasked"),
             CallResult::Unrecorded(_) => (StatusCode::BAD_GATEWAY, "unrecorded"),
         }

@@ -55,6 +55,9 @@ pub async fn answer(
     let AnswerBody { approval_id, answer } = parse(&text)?;
     match ledger.guard().answer(&gateway.scope(subject, String::new()), &approval_id, &answer).await {
         Ok(()) => Ok(json_response(StatusCode::OK, r#"{"status":"done"}"#.to_owned())),
+        Err(error) if error.is_quota_exceeded() => {
+            Err(BadRequest(StatusCode::TOO_MANY_REQUESTS, format!("the answer was not recorded: {error}")))
+        }
         Err(error @ ClientError::Refused { .. }) => {
             Err(BadRequest::new(format!("the answer was not recorded: {error}")))
         }

@@ -60,7 +60,7 @@ impl AuthenticationError {
             Self::Unknown | Self::Malformed | Self::Expired => StatusCode::UNAUTHORIZED,
             Self::Refused { code, .. } => match code.as_str() {
                 "TOKEN_REFUSED" => StatusCode::UNAUTHORIZED,
-                "TOO_MANY_CREDENTIALS" => StatusCode::TOO_MANY_REQUESTS,
+                "TOO_MANY_CREDENTIALS" | "QUOTA_EXCEEDED" => StatusCode::TOO_MANY_REQUESTS,
                 _ => StatusCode::FORBIDDEN,
             },
             Self::Unavailable(_) => StatusCode::SERVICE_UNAVAILABLE,
@@ -128,6 +128,9 @@ impl Workload {
             Ok(own) => Ok(own.subject),
             // A refused certificate is the gateway's fault, not the caller's.
             Err(ClientError::Refused { code, message }) if code != "CERTIFICATE" => {
+                Err(AuthenticationError::Refused { code, message })
+            }
+            Err(ClientError::NotAccepted { code, message, .. }) if code == "QUOTA_EXCEEDED" => {
                 Err(AuthenticationError::Refused { code, message })
             }
             Err(error) => Err(AuthenticationError::Unavailable(error.to_string())),

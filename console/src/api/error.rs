@@ -74,6 +74,9 @@ impl From<ClientError> for ApiError {
                 _ if code == "NOT_FOUND" || code.ends_with("_UNKNOWN") => ApiError::not_found(message),
                 _ => ApiError::new(StatusCode::CONFLICT, code.to_ascii_lowercase(), message),
             },
+            ClientError::NotAccepted { code, message, .. } if code == "QUOTA_EXCEEDED" => {
+                ApiError::new(StatusCode::TOO_MANY_REQUESTS, "quota_exceeded", message)
+            }
             ClientError::NotAccepted { message, .. } | ClientError::Unavailable { message, .. } => {
                 ApiError::unavailable(format!("the ledger is unavailable: {message}; nothing was changed, try again"))
             }

@@ -11,6 +11,7 @@ mod mcp;
 mod metrics;
 mod postgres;
 mod postgres_tls;
+mod quotas;
 mod reference;
 mod sql;
 mod traces;

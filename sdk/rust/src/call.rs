@@ -102,7 +102,7 @@ where
             continue;
         }
         let again = !matches!((&kind, failure.effect), (_, Effect::Refused) | (Kind::Once, Effect::Unknown));
-        let pause = backoff.jittered_pause(failure.retry_after);
+        let pause = failure.pause(&mut backoff);
         if !again || deadline.remaining() <= pause {
             return Err(history.give_up(&kind, failure));
         }
@@ -145,7 +145,7 @@ where
         Ok(Err(failure)) => failure,
         Err(_) => Failure::timeout(),
     };
-    if failure.effect != Effect::Refused && failure.code != ISSUER_UNAVAILABLE {
+    if failure.effect != Effect::Refused && failure.code != ISSUER_UNAVAILABLE && !failure.is_quota_exceeded() {
         if failure.answered && failure.code == OVERLOADED {
             endpoints.not_accepted().await;
         } else {

@@ -283,7 +283,7 @@ impl Entries {
         }
         let outage = self.outage();
         outage.history.note(&failure);
-        let pause = outage.backoff.jittered_pause(failure.retry_after);
+        let pause = failure.pause(&mut outage.backoff);
         if failure.effect == Effect::Refused || outage.deadline.remaining() <= pause {
             return Err(outage.history.give_up(&Kind::Read, failure));
         }

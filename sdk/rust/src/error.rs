@@ -3,10 +3,14 @@
 use std::time::Duration;
 
 use assent_ledger::hash::HashParseError;
+use assent_platform::backoff::Backoff;
 use assent_proto::v1;
 use tonic::{Code, Status};
 
 use crate::trust::error::TrustError;
+
+/// The code of a request that a quota of its tenant refuses.
+const QUOTA_EXCEEDED: &str = "QUOTA_EXCEEDED";
 
 /// Why a call failed. Every variant says whether the write happened.
 #[derive(Debug, thiserror::Error)]
@@ -92,6 +96,11 @@ impl ClientError {
     pub const fn may_be_recorded(&self) -> bool {
         matches!(self, ClientError::OutcomeUnknown { .. } | ClientError::Untrusted(_) | ClientError::Protocol(_))
     }
+
+    /// Whether a quota of the tenant refused the request, and nothing was recorded. The message names the quota and says when to retry.
+    pub fn is_quota_exceeded(&self) -> bool {
+        matches!(self, ClientError::NotAccepted { code, .. } | ClientError::Refused { code, .. } if code == QUOTA_EXCEEDED)
+    }
 }
 
 /// What one attempt left behind.
@@ -143,6 +152,21 @@ impl Failure {
     /// Whether the node refused the bearer token.
     pub(crate) fn is_about_credential(&self) -> bool {
         matches!(self.code.as_str(), "UNAUTHENTICATED" | "CREDENTIAL_NOT_VALID")
+    }
+
+    /// Whether a quota refused the request. The node is healthy, and another node would respond in the same way.
+    pub(crate) fn is_quota_exceeded(&self) -> bool {
+        self.code == QUOTA_EXCEEDED
+    }
+
+    /// The time before which a retry cannot succeed. Other failures' delays are only estimates.
+    pub(crate) fn quota_delay(&self) -> Duration {
+        if self.is_quota_exceeded() { self.retry_after } else { Duration::ZERO }
+    }
+
+    /// The pause before the next attempt.
+    pub(crate) fn pause(&self, backoff: &mut Backoff) -> Duration {
+        backoff.jittered_pause(self.retry_after).max(self.quota_delay())
     }
 
     /// A batch ended without a result for this command.
@@ -274,7 +298,7 @@ impl History {
         let attempts = self.attempts;
         match kind {
             Kind::Read if effect == Effect::Refused => ClientError::Refused { code, message },
-            Kind::Read => ClientError::Unavailable { code, message, attempts },
+            Kind::Read if code != QUOTA_EXCEEDED => ClientError::Unavailable { code, message, attempts },
             Kind::Write(_) | Kind::Once if self.maybe_recorded => {
                 let request_id = if let Kind::Write(id) = kind { id.clone() } else { "-".to_owned() };
                 ClientError::OutcomeUnknown { request_id, code, message, attempts }
@@ -337,6 +361,20 @@ mod tests {
         }
         assert_eq!(Failure::from_status(&status(Code::PermissionDenied, None)).effect, Effect::Refused);
         assert_eq!(Failure::from_status(&status(Code::Aborted, Some("nonsense"))).effect, Effect::Unknown);
+    }
+
+    #[test]
+    fn only_the_delay_of_a_quota_may_exceed_the_longest_pause() {
+        let (minute, longest) = (Duration::from_secs(60), Duration::from_millis(500));
+        let failure =
+            |code: &str| Failure { code: code.to_owned(), retry_after: minute, ..Failure::unreachable(String::new()) };
+        let mut backoff = Backoff::new(longest, longest);
+        assert_eq!(failure(QUOTA_EXCEEDED).pause(&mut backoff), minute);
+        assert_eq!(failure("OVERLOADED").pause(&mut backoff), longest);
+        for kind in [Kind::Read, Kind::Write("id".to_owned())] {
+            assert!(History::default().give_up(&kind, failure(QUOTA_EXCEEDED)).is_quota_exceeded());
+            assert!(!History::default().give_up(&kind, failure("OVERLOADED")).is_quota_exceeded());
+        }
     }
 
     #[test]

@@ -27,6 +27,7 @@ mod message;
 mod payload;
 mod prove;
 mod query;
+pub mod quota;
 mod read;
 mod reader;
 pub mod redaction;

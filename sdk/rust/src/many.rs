@@ -54,11 +54,11 @@ impl Client {
                     Some(Item::Failure(failure)) => {
                         let failure = Failure::from_item(&failure);
                         history.note(&failure);
-                        asked = asked.max(failure.retry_after);
-                        if failure.effect == Effect::Refused || deadline.has_passed() {
+                        if failure.effect == Effect::Refused || deadline.remaining() <= failure.quota_delay() {
                             let kind = Kind::Write(request.request_id.clone());
                             done.insert(position, Err(history.give_up(&kind, failure)));
                         } else {
+                            asked = asked.max(failure.retry_after);
                             again.push((position, history, failure));
                         }
                     }
@@ -68,7 +68,9 @@ impl Client {
                     }
                 }
             }
-            open = self.pause_or_give_up(again, &requests, &mut done, backoff.jittered_pause(asked), deadline).await;
+            let delays = again.iter().map(|(_, _, failure)| failure.quota_delay());
+            let pause = delays.fold(backoff.jittered_pause(asked), Ord::max);
+            open = self.pause_or_give_up(again, &requests, &mut done, pause, deadline).await;
         }
         Ok(done.into_values().collect())
     }

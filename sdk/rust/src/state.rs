@@ -80,6 +80,24 @@ lists! {
 }
 
 impl Client {
+    /// The limits that apply to a tenant, or the default limits.
+    pub async fn quotas(
+        &self,
+        request: v1::QuotasRequest,
+        deadline: Deadline,
+    ) -> Result<v1::QuotasResponse, ClientError> {
+        let ask = |channel, message| async move { StateClient::new(channel).quotas(message).await };
+        call(&self.endpoints, Kind::Read, deadline, request, ask).await
+    }
+
+    /// One page of tenants' usage; `next_after` of the response begins the next.
+    pub async fn usage(&self, request: v1::UsageRequest, deadline: Deadline) -> Result<v1::UsageResponse, ClientError> {
+        call(&self.endpoints, Kind::Read, deadline, request, |channel, message| async move {
+            StateClient::new(channel).max_decoding_message_size(crate::call::ANSWER_BYTES_MAX).usage(message).await
+        })
+        .await
+    }
+
     /// What a call would come to now. Nothing is recorded, and no token comes of it: acting on it is acting without a record.
     pub async fn check(
         &self,

@@ -49,9 +49,11 @@ impl Client {
         match ledger(connection.channel).evaluate_stream(request).await {
             Ok(response) => Ok(Decisions { client: self.clone(), sent, answers: response.into_inner(), broken: false }),
             Err(status) => {
-                self.endpoints.lost(&connection.address).await;
-                let kind = Kind::Write("-".to_owned());
                 let failure = Failure::from_status(&status);
+                if !failure.is_quota_exceeded() {
+                    self.endpoints.lost(&connection.address).await;
+                }
+                let kind = Kind::Write("-".to_owned());
                 let mut history = History::default();
                 history.note(&failure);
                 Err(history.give_up(&kind, failure))

@@ -49,7 +49,12 @@ const BATCH_BYTES_MAX = 1 << 20;
 const FALLBACK_MS = 60_000;
 const PATHS = ["/v1/evaluate", "/v1/redeem", "/v1/complete"];
 const WITHDRAWN = { status: 409, text: '{"code":"ABORTED","write":"refused","message":"the call was aborted"}' };
-const STATUSES: Record<string, number> = { UNAUTHENTICATED: 401, CREDENTIAL_NOT_VALID: 401, OVERLOADED: 429 };
+const STATUSES: Record<string, number> = {
+  UNAUTHENTICATED: 401,
+  CREDENTIAL_NOT_VALID: 401,
+  OVERLOADED: 429,
+  QUOTA_EXCEEDED: 429,
+};
 
 /** Which commands may join batches. It outlives a connection. */
 export class BatchPolicy {

@@ -244,7 +244,9 @@ export class Ledger {
         return { answer: answer as A, text };
       } catch (error) {
         const failure = Failure.of(error);
-        const wait = Math.max(pause * (0.5 + Math.random() / 2), Math.min(failure.retryAfterMs, PAUSE_LONGEST_MS));
+        // A quota's delay is exact: an earlier retry cannot succeed. Other delays are estimates.
+        const longest = failure.code === "QUOTA_EXCEEDED" ? Infinity : PAUSE_LONGEST_MS;
+        const wait = Math.max(pause * (0.5 + Math.random() / 2), Math.min(failure.retryAfterMs, longest));
         inDoubt ||= failure.write === "outcome-unknown";
         if (failure.code === "BEHIND") behind += 1;
         if (failure.write === "refused" || behind >= behindMax || Date.now() + wait >= until) {
@@ -257,7 +259,9 @@ export class Ledger {
       } finally {
         turns.leave();
       }
-      await sleep(waits);
+      // An aborted call stops waiting, and its next attempt withdraws it.
+      const signal = request.method === "POST" && !inDoubt && !request.cancel?.aborted ? request.cancel : undefined;
+      await sleep(waits, undefined, { signal }).catch(() => {});
     }
   }
 

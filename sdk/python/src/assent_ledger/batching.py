@@ -30,7 +30,7 @@ FALLBACK_SECONDS = 60.0
 FIELDS = {"/v1/evaluate": b"evaluate", "/v1/redeem": b"redeem", "/v1/complete": b"complete"}
 KEYRING = "/v1/keyring?min_size=0"
 """All calls of a client's first batch need it at the same moment, and share one read."""
-STATUSES = {"UNAUTHENTICATED": 401, "CREDENTIAL_NOT_VALID": 401, "OVERLOADED": 429}
+STATUSES = {"UNAUTHENTICATED": 401, "CREDENTIAL_NOT_VALID": 401, "OVERLOADED": 429, "QUOTA_EXCEEDED": 429}
 
 Sender = Callable[[Attempt], Reply]
 

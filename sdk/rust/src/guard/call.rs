@@ -77,6 +77,9 @@ impl CallRequest {
     }
 }
 
+/// The start of the message for a call that a quota refuses.
+const OVER_QUOTA: &str = "This call did not run, because of a quota (QUOTA_EXCEEDED)";
+
 /// The reason why a call must not run. Each message is written for the model.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Rejection {
@@ -104,6 +107,11 @@ impl Rejection {
     pub fn refused(cause: &str) -> Rejection {
         Rejection::Refused(format!("This call did not run: {cause}."))
     }
+
+    /// Whether a quota of the tenant kept the ledger from deciding the call.
+    pub fn is_quota_exceeded(&self) -> bool {
+        matches!(self, Rejection::Undecided(message) if message.starts_with(OVER_QUOTA))
+    }
 }
 
 impl From<ClientError> for Rejection {
@@ -111,6 +119,11 @@ impl From<ClientError> for Rejection {
         match &error {
             ClientError::Refused { code, .. } if BAD_REQUEST.contains(&code.as_str()) => {
                 Rejection::refused(&error.to_string())
+            }
+            ClientError::NotAccepted { message, .. } | ClientError::Refused { message, .. }
+                if error.is_quota_exceeded() =>
+            {
+                Rejection::Undecided(format!("{OVER_QUOTA}: {message}. Tell the user."))
             }
             _ => Rejection::Undecided(format!(
                 "This call did not run, because the ledger did not decide it: {error}. Tell the user."

@@ -409,7 +409,8 @@ where
     use ClientError::{NotAccepted, OutcomeUnknown, Unavailable};
     let (client, deadline) = ledger.connect().await?;
     let answer = send(client, request.clone(), deadline).await;
-    if matches!(answer, Err(NotAccepted { .. } | OutcomeUnknown { .. } | Unavailable { .. }))
+    if let Err(error @ (NotAccepted { .. } | OutcomeUnknown { .. } | Unavailable { .. })) = &answer
+        && !error.is_quota_exceeded()
         && let Some(connection) = ledger.reconnect().await
     {
         let (client, deadline) = connection?;

@@ -21,6 +21,8 @@ use crate::ledger::{Ledger, origin, root_key};
 pub enum Step {
     /// Records nothing and answers with this status, `assent-write` and `assent-code`.
     Fail(Code, Option<&'static str>, &'static str),
+    /// Records nothing, and refuses because of a quota, with this delay in milliseconds.
+    OverQuota(u32),
     /// Records, and answers that the outcome is unknown.
     RecordAndFail,
     /// Records, and never answers.
@@ -141,6 +143,11 @@ impl Double {
         if let Some(Step::Fail(code, write, name)) = step {
             return Err(failure(code, write, name));
         }
+        if let Some(Step::OverQuota(delay_ms)) = step {
+            let mut status = failure(Code::ResourceExhausted, Some("not-accepted"), "QUOTA_EXCEEDED");
+            status.metadata_mut().insert("assent-retry-after-ms", delay_ms.into());
+            return Err(status);
+        }
         let mut answer = {
             let mut state = self.state.lock().unwrap();
             let known = state.recorded.get(&request.request_id).copied();
@@ -179,13 +186,15 @@ fn item(request_id: &str, result: Result<v1::EvaluateResponse, Status>) -> v1::E
                 Some("not-accepted") => v1::Write::NotAccepted,
                 _ => v1::Write::OutcomeUnknown,
             };
-            let (code, message) = ("ITEM".to_owned(), status.message().to_owned());
+            let delay = status.metadata().get("assent-retry-after-ms").map(|v| v.to_str().unwrap().parse().unwrap());
+            let code = if delay.is_some() { "QUOTA_EXCEEDED" } else { "ITEM" }.to_owned();
+            let message = status.message().to_owned();
             Item::Failure(v1::Failure {
                 request_id: request_id.to_owned(),
                 code,
                 message,
                 write: write.into(),
-                retry_after_ms: 1,
+                retry_after_ms: delay.unwrap_or(1),
             })
         }
     };

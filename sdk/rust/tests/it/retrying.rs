@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use assent_sdk::guard::Rejection;
 use assent_sdk::{ClientError, Deadline, v1};
 use tonic::Code;
 
@@ -121,6 +122,23 @@ async fn a_fenced_node_is_left_and_a_busy_one_is_not() {
         client.evaluate(request("mail"), soon()).await.unwrap();
         assert_eq!(first.state.lock().unwrap().seen.len(), expected, "{name}");
     }
+}
+
+#[tokio::test]
+async fn a_quota_is_awaited_on_the_same_node_only_if_its_delay_fits_the_deadline() {
+    const HOUR: Step = Step::OverQuota(3_600_000);
+    let (pki, first) = one([Step::OverQuota(30), Step::OverQuota(30), HOUR, HOUR, Step::OverQuota(30)]).await;
+    let second = Double::start(&pki, Arc::default(), false).await;
+    let client = pki.client(&[&first.address, &second.address]);
+    let error = client.evaluate(request("mail"), soon()).await.unwrap_err();
+    assert!(error.is_quota_exceeded() && matches!(error, ClientError::NotAccepted { attempts: 3, .. }), "{error}");
+    assert!(Rejection::from(error).is_quota_exceeded());
+
+    // One item's long delay does not fail the others.
+    let results = client.evaluate_many(vec![request("late"), request("soon")], soon()).await.unwrap();
+    assert!(results[0].as_ref().is_err_and(ClientError::is_quota_exceeded));
+    assert!(results[1].as_ref().unwrap().is_allowed());
+    assert_eq!([first, second].map(|node| node.state.lock().unwrap().seen.len()), [6, 0]);
 }
 
 #[tokio::test]
