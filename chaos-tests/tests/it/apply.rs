@@ -193,3 +193,43 @@ async fn a_policy_that_demands_signatures_changes_only_as_authorized() {
     git.expect("apply -f git", 0, &["1 change applied"]).await;
     git.expect("--token-file git/keys/b.token signer list", 0, &["not demanded in"]).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn quotas_are_declared_changed_by_hand_and_pruned() {
+    let git = Repository::create("apply-quotas").await;
+    git.write("defaults.yaml", "default_quotas: {open_runs: 100, bytes_per_second: 10 mb}");
+    git.write("one.yaml", &format!("{FULL}    quotas: {{open_runs: unlimited, policy_bytes: 256KiB}}"));
+    let planned = [
+        "~ - quotas: bytes_per_second not set -> 10MB, open_runs not set -> 100",
+        "~ one quotas: open_runs default -> unlimited, policy_bytes default -> 256KiB",
+    ];
+    git.expect("apply -f git --dry-run", 3, &planned).await;
+    git.expect("apply -f git", 0, &planned).await;
+    for line in ["apply -f git/defaults.yaml", "--token-file git/keys/admin.token apply -f git --prune"] {
+        assert_eq!(git.expect(line, 0, &[]).await, "no changes\n");
+    }
+    git.expect("apply -f git/defaults.yaml --prune --all-tenants", 2, &["declare no tenant"]).await;
+    let limits = [
+        r#"{"limit":"10000000","quota":"bytes_per_second","source":"default"}"#,
+        r#"{"limit":null,"quota":"open_runs","source":"tenant"}"#,
+        r#"{"limit":null,"quota":"streams","source":null}"#,
+    ];
+    git.expect("--token-file git/keys/a.token --json tenant quota", 0, &limits).await;
+    git.expect("--token-file git/keys/admin.token tenant quota one --streams 9", 1, &["ROLE_NOT_PERMITTED"]).await;
+    git.expect(&format!("--token-file git/keys/admin.token tenant quota {TENANT}"), 1, &["FORBIDDEN"]).await;
+    git.expect("tenant quota nobody", 1, &["tenant nobody does not exist"]).await;
+    git.expect("tenant quota --streams 9", 2, &["name a tenant, or give --default"]).await;
+    git.expect("tenant quota one --streams 9 --clear streams", 2, &["streams is both set and cleared"]).await;
+    git.expect("tenant quota one --streams -1", 2, &["expected a whole number"]).await;
+
+    git.expect("tenant quota one --streams 9 --clear open-runs", 0, &["one: streams 9, open_runs cleared"]).await;
+    git.expect("apply -f git", 0, &["# one quota streams: not in the files", "default -> unlimited", "1 change"]).await;
+    git.expect("tenant disable one", 0, &[]).await;
+    git.write("one.yaml", "tenants: {one: {quotas: {open_runs: unlimited, policy_bytes: default}}}");
+    let pruned = ["policy_bytes 256KiB -> default", "- one quota streams: clear its limit (9)", "2 changes applied"];
+    git.expect("apply -f git --prune", 0, &pruned).await;
+    git.expect("apply -f git --prune", 0, &["no changes"]).await;
+    git.expect("tenant quota --default --clear all", 0, &["default quotas: "]).await;
+    let shown = git.expect("tenant quota one", 0, &[]).await;
+    assert_eq!((shown.matches("not set").count(), shown.matches("tenant").count()), (9, 1), "{shown}");
+}

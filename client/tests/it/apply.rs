@@ -51,6 +51,12 @@ fn an_invalid_file_is_named_with_its_cause() {
         ("tenants: {a: {credentials: [{name: x, role: agent, token_file: ~/t}]}}", "without ~"),
         (&issuer("roles: []"), "roles must not be empty"),
         (&issuer("lifetime_seconds: 0"), "lifetime_seconds must be 1 to"),
+        ("tenants: {a: {quotas: {open_run: 1}}}", "unknown quota \"open_run\"; expected one of requests_per_second"),
+        ("tenants: {a: {quotas: {streams: -1}}}", "streams: expected a whole number"),
+        ("tenants: {a: {quotas: {streams: }}}", "tenants.a.quotas.streams has no value"),
+        ("default_quotas: {policy_bytes: 1 parsec}", "policy_bytes: expected a size"),
+        ("default_quotas:\ntenants: {a: {}}", "default_quotas has no value"),
+        ("default_quotas: {}\n---\ndefault_quotas: {}", "default_quotas is also declared in t.yaml"),
         ("name: p\ntools: []", "looks like a policy"),
         (&"#".repeat((4 << 20) + 1), "larger than 4 MiB"),
     ] {

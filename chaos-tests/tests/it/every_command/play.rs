@@ -64,6 +64,7 @@ impl<'a> Play<'a> {
         super::queries::signers(self).await;
         super::queries::identities(self).await;
         super::queries::retention(self).await;
+        super::queries::quotas(self).await;
         self.cluster().await;
     }
 

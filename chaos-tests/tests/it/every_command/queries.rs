@@ -129,3 +129,25 @@ pub async fn retention(play: &mut Play<'_>) {
     }
     play.refused("Control.OffboardTenant", "operator", named, "TENANT_OFFBOARDED").await;
 }
+
+/// Limits and usage, for a separate tenant.
+pub async fn quotas(play: &mut Play<'_>) {
+    let tenant = format!("{}-limited", play.own());
+    let named = json!({"tenant": tenant});
+    play.ok("Admin.CreateTenant", "operator", named.clone()).await;
+    let set = json!([{"quota": "streams", "unlimited": true}, {"quota": "requests_per_second", "limit": 0}]);
+    let change = json!({"tenant": tenant, "set": set, "clear": ["open_runs"]});
+    play.refused("Control.SetQuotas", "admin", change.clone(), "ROLE_NOT_PERMITTED").await;
+    let size = play.ok("Control.SetQuotas", "operator", change.clone()).await["first_seq"].as_u64().unwrap() + 1;
+    play.refused("Control.SetQuotas", "operator", change, "UNCHANGED").await;
+    let without_limit = json!({"tenant": tenant, "set": [{"quota": "streams"}]});
+    play.refused("Control.SetQuotas", "operator", without_limit, "MALFORMED").await;
+    let shown = play.ok("State.Quotas", "operator", json!({"tenant": tenant, "size_min": size})).await;
+    let (rate, streams) = (&shown["quotas"][0], &shown["quotas"][9]);
+    assert!(rate["limit"] == 0 && streams["limit"].is_null() && streams["source"] == "tenant", "{shown}");
+    play.ok("State.Quotas", "agents", json!({"tenant": "-"})).await;
+    play.refused("State.Quotas", "admin", named.clone(), "FORBIDDEN").await;
+    let usage = play.ok("State.Usage", "operator", named.clone()).await;
+    assert_eq!(usage["tenants"][0]["tenant"], tenant, "{usage}");
+    play.refused("State.Usage", "admin", named, "FORBIDDEN").await;
+}

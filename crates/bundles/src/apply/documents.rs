@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use super::error::{ApplyError, Invalid};
 use super::policies::ReadPolicy;
+use super::quotas::Quotas;
 use super::tenants::Tenant;
 use crate::text::{decode, paste_hint};
 
@@ -22,11 +23,14 @@ const EXTENSIONS: [&str; 3] = ["yaml", "yml", "json"];
 
 /// One YAML document.
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Document<T> {
+#[serde(deny_unknown_fields, bound = "T: Deserialize<'de>, Q: Deserialize<'de>")]
+struct Document<T, Q> {
     /// The only ledger to which the file applies. A blank value must not count as absent.
     #[serde(default, deserialize_with = "present")]
     origin: Option<String>,
+    #[serde(default, deserialize_with = "some")]
+    default_quotas: Option<Q>,
+    #[serde(default)]
     tenants: BTreeMap<String, Option<T>>,
 }
 
@@ -34,10 +38,15 @@ fn present<'de, D: Deserializer<'de>>(value: D) -> Result<Option<String>, D::Err
     Ok(Some(Option::deserialize(value)?.unwrap_or_default()))
 }
 
+fn some<'de, D: Deserializer<'de>, Q: Deserialize<'de>>(value: D) -> Result<Option<Q>, D::Error> {
+    Q::deserialize(value).map(Some)
+}
+
 /// The content of all files.
 #[derive(Debug)]
 pub struct Declaration {
     pub(super) tenants: BTreeMap<String, Tenant>,
+    pub(super) default_quotas: Option<Quotas>,
     /// The origins that files require, each with one such file.
     pub(super) origins: BTreeMap<String, PathBuf>,
     pub(super) is_complete: bool,
@@ -56,12 +65,18 @@ impl Declaration {
 fn read(paths: &[PathBuf], is_complete: bool, read_policy: ReadPolicy) -> Result<Declaration, Invalid> {
     let (mut tenants, mut origins) = (BTreeMap::new(), BTreeMap::new());
     let mut sources: BTreeMap<String, PathBuf> = BTreeMap::new();
+    let mut default_quotas = None;
     for path in paths {
         for file in files_of(path)? {
             let invalid = |cause: Invalid| Invalid::within(file.display().to_string(), cause);
-            let documents = parse(&file).map_err(invalid)?;
-            if is_complete && documents.iter().all(|document| document.tenants.is_empty()) {
+            let mut documents = parse(&file).map_err(invalid)?;
+            if is_complete && documents.iter().all(|one| one.tenants.is_empty() && one.default_quotas.is_none()) {
                 return Err(invalid(Invalid::EmptyFile));
+            }
+            for declared in documents.iter_mut().filter_map(|document| document.default_quotas.take()) {
+                if let Some((_, first)) = default_quotas.replace((declared, file.clone())) {
+                    return Err(invalid(Invalid::RepeatedDefaultQuotas(first)));
+                }
             }
             origins.extend(documents.iter().filter_map(|document| Some((document.origin.clone()?, file.clone()))));
             for (name, tenant) in documents.into_iter().flat_map(|document| document.tenants) {
@@ -77,11 +92,11 @@ fn read(paths: &[PathBuf], is_complete: bool, read_policy: ReadPolicy) -> Result
         }
     }
     // With --prune, a wrong path or an empty checkout must not read as "remove everything".
-    if tenants.is_empty() {
+    if tenants.is_empty() && (is_complete || default_quotas.is_none()) {
         return Err(Invalid::NoTenant);
     }
     super::credentials::check_token_files(tenants.values().flat_map(Tenant::credentials))?;
-    Ok(Declaration { tenants, origins, is_complete })
+    Ok(Declaration { tenants, default_quotas: default_quotas.map(|(declared, _)| declared), origins, is_complete })
 }
 
 fn check_name(name: &str) -> Result<(), Invalid> {
@@ -111,7 +126,7 @@ fn files_of(path: &Path) -> Result<Vec<PathBuf>, Invalid> {
     Ok(files)
 }
 
-fn parse(file: &Path) -> Result<Vec<Document<Tenant>>, Invalid> {
+fn parse(file: &Path) -> Result<Vec<Document<Tenant, Quotas>>, Invalid> {
     let mut bytes = Vec::new();
     let read = File::open(file).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes));
     if read.map_err(|error| Invalid::Unreadable("the file".to_owned(), error))? as u64 > FILE_BYTES_MAX {
@@ -119,13 +134,13 @@ fn parse(file: &Path) -> Result<Vec<Document<Tenant>>, Invalid> {
     }
     let (text, _) = decode(&bytes)?;
     let documents = deserialize(&text)?;
-    for Document::<Value> { origin, tenants } in deserialize(&text)? {
+    for Document::<Value, Value> { origin, default_quotas, tenants } in deserialize(&text)? {
         if origin.as_deref() == Some("") {
             return Err(Invalid::BlankOrigin);
         }
-        if let Some(path) =
-            tenants.iter().find_map(|(name, tenant)| Some(format!("{name}{}", blank(tenant.as_ref()?)?)))
-        {
+        let values = tenants.into_iter().map(|(name, tenant)| (format!("tenants.{name}"), tenant));
+        let mut values = values.chain([("default_quotas".to_owned(), default_quotas)]);
+        if let Some(path) = values.find_map(|(key, value)| Some(format!("{key}{}", blank(&value?)?))) {
             return Err(Invalid::Blank(path));
         }
     }
@@ -142,7 +157,7 @@ fn blank(value: &Value) -> Option<String> {
     }
 }
 
-fn deserialize<T: DeserializeOwned>(text: &str) -> Result<Vec<Document<T>>, Invalid> {
+fn deserialize<T: DeserializeOwned>(text: &str) -> Result<Vec<T>, Invalid> {
     let options = serde_saphyr::options! {
         strict_booleans: true,
         with_snippet: false,

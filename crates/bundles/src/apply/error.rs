@@ -66,7 +66,7 @@ pub enum Invalid {
     Syntax(String),
     #[error("origin has no value; set one, or remove the key")]
     BlankOrigin,
-    #[error("tenants.{0} has no value; set one, write [] or {{}} for none, or remove the key")]
+    #[error("{0} has no value; set one, write [] or {{}} for none, or remove the key")]
     Blank(String),
     #[error("the files declare no tenant")]
     NoTenant,
@@ -90,6 +90,10 @@ pub enum Invalid {
     SharedTokenFile(PathBuf),
     #[error("retention_days must be at most {0}")]
     RetentionDays(u32),
+    #[error("unknown quota {:?}; expected one of {}", .0, assent_sdk::quota::NAMES.join(", "))]
+    Quota(String),
+    #[error("default_quotas is also declared in {}", .0.display())]
+    RepeatedDefaultQuotas(PathBuf),
     #[error("url must begin with https://, http:// or spiffe://")]
     IssuerUrl,
     #[error("{field} must have 1 to {max} bytes, without control characters")]

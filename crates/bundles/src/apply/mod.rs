@@ -12,6 +12,7 @@ mod names;
 mod plan;
 mod policies;
 mod principals;
+mod quotas;
 mod retention;
 mod tenants;
 
@@ -34,6 +35,9 @@ pub async fn plan<'a>(ledger: Ledger<'a>, declared: &'a Declaration, prunes: boo
         }
     }
     let mut plan = Plan::new(ledger, prunes);
+    if let Some(defaults) = &declared.default_quotas {
+        quotas::plan(&mut plan, quotas::DEFAULT_SCOPE, defaults).await?;
+    }
     tenants::plan(&mut plan, &declared.tenants, declared.is_complete).await?;
     // Removals come last, so that a replacement exists before its predecessor stops working.
     // After the caller's own credential, nothing else could be revoked.

@@ -13,6 +13,7 @@ use super::issuers::{self, Issuer};
 use super::plan::{Action, Plan, Scope};
 use super::policies::{self, Policy, ReadPolicy};
 use super::principals::{self, Principal};
+use super::quotas::{self, Quotas};
 use super::{authorizations, retention};
 
 /// A declared tenant. An omitted key is left as it is on the ledger, so that a run of `apply` cannot undo an incident response.
@@ -26,6 +27,7 @@ pub struct Tenant {
     retention_days: Option<u32>,
     destroy_expired: Option<bool>,
     close_idle_runs: Option<retention::IdleTime>,
+    quotas: Option<Quotas>,
     policies: Option<BTreeMap<String, Policy>>,
     principals: Option<Vec<Principal>>,
     credentials: Option<Vec<Credential>>,
@@ -89,12 +91,16 @@ async fn plan_tenant<'a>(
         retention::plan(plan, scope, days).await?;
     }
     retention::plan_opt_ins(plan, scope, tenant.destroy_expired, tenant.close_idle_runs).await?;
+    // Before the resources that a raised limit makes room for.
+    if let Some(declared) = &tenant.quotas {
+        quotas::plan(plan, scope, declared).await?;
+    }
     // The kernel refuses most other changes to a disabled tenant.
     if current.disabled && is_disabled {
         if tenant.disabled.is_none() {
             plan.keep(
                 resource,
-                "disabled, so only its retention and revocations are applied; `disabled: false` enables it",
+                "disabled, so only its retention, quotas and revocations are applied; `disabled: false` enables it",
             );
         }
         return match &tenant.credentials {

@@ -23,7 +23,7 @@ pub struct ApplyArgs {
     /// Print the plan and change nothing; exit with 3 if the ledger differs from the files
     #[arg(long)]
     dry_run: bool,
-    /// Remove what a tenant's lists omit: disable principals, revoke credentials, remove issuers, and deny all calls in environments
+    /// Remove what a tenant's lists omit: disable principals, revoke credentials, remove issuers, clear quotas, and deny all calls in environments
     #[arg(long)]
     prune: bool,
     /// With --prune, also disable every tenant that the files omit

@@ -4,6 +4,8 @@ pub mod apply;
 pub mod erasure;
 pub mod issuer;
 pub mod offboard;
+pub mod quota;
 pub mod remaining_access;
 pub mod retention;
 pub mod tenant;
+pub mod usage;

@@ -49,6 +49,10 @@ pub enum Tenant {
     },
     /// Show a tenant's retention, or change whether expired payloads are destroyed and idle runs are closed; needs kernel version 12
     Retention(crate::admin::retention::RetentionArgs),
+    /// Show calls, stored bytes, refusals and the used share of each quota, for one tenant or all
+    Usage(crate::admin::usage::UsageArgs),
+    /// Show, set or clear a tenant's quotas, or the default quotas; changes need an operator and kernel version 13
+    Quota(crate::admin::quota::QuotaArgs),
     /// Disable a tenant permanently and destroy all its payloads; every proof stays valid. Needs kernel version 12
     Offboard(crate::admin::offboard::OffboardArgs),
     /// Disable a tenant: all its calls are denied
@@ -206,6 +210,8 @@ pub async fn run_tenant(context: &Context, command: Tenant) -> Result<(), CliErr
             return lists::tenants(context, status.unwrap_or_default().to_ascii_lowercase()).await;
         }
         Tenant::Retention(args) => return crate::admin::retention::run(context, args).await,
+        Tenant::Usage(args) => return crate::admin::usage::run(context, args).await,
+        Tenant::Quota(args) => return crate::admin::quota::run(context, args).await,
         Tenant::Offboard(args) => return crate::admin::offboard::run(context, args).await,
         Tenant::Create { tenant } => {
             let text = format!("tenant {tenant} created");
