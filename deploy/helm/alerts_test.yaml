@@ -195,3 +195,16 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{alertname="AssentErasureOverdue", instance="a"}', value: 1}
+
+  - name: AssentQuotaExceeded fires once for lasting refusals, and not for a burst
+    interval: 1m
+    input_series:
+      - {series: 'assent_tenant_refusals_total{job="fleet", instance="a", tenant="acme", quota="open_runs"}', values: 0+60x30}
+      - {series: 'assent_tenant_refusals_total{job="fleet", instance="b", tenant="acme", quota="open_runs"}', values: 0+60x30}
+      - {series: 'assent_tenant_refusals_total{job="fleet", instance="a", tenant="burst", quota="streams"}', values: 0x5 900x25}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 25m
+        exp_samples:
+          - labels: 'ALERTS{alertname="AssentQuotaExceeded", alertstate="firing", job="fleet", quota="open_runs", severity="warning", tenant="acme"}'
+            value: 1

@@ -48,6 +48,7 @@ class Names(unittest.TestCase):
     def test_the_node_exports_what_is_asked_for(self) -> None:
         api = ROOT / "node/src/api"
         own = exported(api / "metrics.rs", "assent_") | exported(api / "observed.rs", "assent_")
+        own |= exported(api / "tenant_metrics.rs", "assent_")
         known = own | exported(api / "history_metrics.rs", "assent_") | exported(api / "process.rs", "")
         self.assertIn("assent_raft_leader", known)
         self.assertIn("assent_decisions_total", known)

@@ -125,7 +125,7 @@ groups:
         annotations:
           summary: The free disk space of {{ $labels.instance }} is below its reserve.
           description: >-
-            The node records nothing new until space is freed. Enlarge the volume, or remove unrelated files from it. Never delete the node's
+            The node refuses calls until space is freed. Enlarge the volume, or remove unrelated files from it. Never delete the node's
             files.
 
       - alert: AssentSealLate
@@ -212,8 +212,8 @@ groups:
         annotations:
           summary: The node {{ $labels.instance }} is sick ({{ $labels.cause }}).
           description: >-
-            For disk_stalled, check its disk. For unreachable, check the network. For data_corrupt, replace the node. `assent doctor` has
-            details.
+            For disk_stalled and apply_stuck, check its disk. For unreachable, check the network. For data_corrupt, replace the node.
+            `assent doctor` has details.
 
       - alert: AssentErasureOverdue
         expr: assent_erasure_overdue == 1
@@ -268,3 +268,15 @@ groups:
           description: >-
             Requests arrive faster than they commit, so callers are told to retry later. Check commit latency (`assent_commit_seconds`); the
             usual cause is a slow disk on one node.
+
+      - alert: AssentQuotaExceeded
+        # Every node counts the same recorded refusals.
+        expr: max by (cluster, namespace, job, tenant, quota) (rate(assent_tenant_refusals_total[5m])) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Tenant {{ $labels.tenant }} of {{ $labels.job }} keeps exceeding its quota {{ $labels.quota }}.
+          description: >-
+            Requests over the quota are refused. `assent tenant usage` shows each tenant's use. Fix the tenant's agents, or raise the limit
+            with `assent tenant quota`.
