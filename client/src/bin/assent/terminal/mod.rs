@@ -2,6 +2,7 @@
 
 pub mod clock;
 pub mod confirm;
+pub mod csv;
 pub mod decision;
 pub mod lists;
 pub mod output;

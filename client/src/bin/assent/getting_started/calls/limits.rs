@@ -22,5 +22,3 @@ pub const NAMES_MAX: usize = 1_000;
 pub const EXAMPLES_MAX: usize = 8;
 /// Characters in a table's cell. `assent calls show` prints everything.
 pub const CELL_CHARS_MAX: usize = 48;
-/// UTF-16 units in a CSV cell; Excel's limit is 32,767.
-pub const CSV_CELL_UNITS_MAX: usize = 32_000;
