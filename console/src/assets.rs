@@ -20,7 +20,7 @@ struct Asset {
 
 const ASSETS: &[Asset] = include!(concat!(env!("OUT_DIR"), "/assets.rs"));
 /// The first path segments of the pages. The browser routes within them.
-const PAGES: [&str; 8] = ["", "approvals", "activity", "runs", "policy", "evidence", "cluster", "sign-in"];
+const PAGES: [&str; 9] = ["", "approvals", "activity", "runs", "policy", "evidence", "usage", "cluster", "sign-in"];
 
 /// Each asset with its entity tag.
 static BY_PATH: LazyLock<HashMap<&str, (&Asset, String)>> = LazyLock::new(|| {

@@ -21,6 +21,7 @@ mod search;
 pub(crate) mod session;
 mod signers;
 pub(crate) mod streams;
+mod usage;
 
 use std::sync::Arc;
 
@@ -45,6 +46,7 @@ pub fn routes(app: &App) -> Router<App> {
         .merge(payloads::routes())
         .merge(runs::routes().layer(Extension(histories.clone())))
         .merge(kill_switches::routes())
+        .merge(usage::routes())
         .merge(cluster::routes())
         .merge(policy::routes(histories))
         .merge(evidence::routes())

@@ -137,7 +137,7 @@ async fn describe(app: &App, person: &Person, key: Option<&str>) -> Value {
 
 /// What the pages offer. The routes and the ledger enforce the same on their own.
 fn abilities(person: &Person) -> Value {
-    use Role::{Approver, Auditor, Operator, TenantAdmin};
+    use Role::{Approver, Auditor, Monitor, Operator, TenantAdmin};
     let reads_payloads = matches!(person.role, TenantAdmin | Auditor);
     json!({
         "approvals": true, "activity": true, "runs": true, "evidence": true, "policy": true,
@@ -146,6 +146,7 @@ fn abilities(person: &Person) -> Value {
         "release": person.has_role(&[TenantAdmin, Approver]),
         "kill_switch": person.has_role(&[TenantAdmin, Operator]),
         "activate": person.has_role(&[TenantAdmin, Operator]),
+        "usage": matches!(person.role, TenantAdmin | Auditor | Monitor | Operator),
         "payloads": reads_payloads, "export": reads_payloads,
     })
 }
