@@ -1,7 +1,7 @@
 //! The incoming half of the nodes' network. Only certificates of nodes are served here, and only calls meant for this node.
 
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Time, TreeSize};
@@ -105,7 +105,7 @@ impl PeerService {
     /// A heartbeat, as leaders send it.
     async fn append_one(&self, call: &RaftCall) -> Result<Vec<u8>, Status> {
         let request = wire::decode_append(&call.body).map_err(malformed)?;
-        self.node.takes_entries(request.entries.len())?;
+        self.node.admit_entries(&request.entries)?;
         let known = request.prev_log_id;
         let response = self.node.raft().append_entries(request).await.map_err(stopped)?;
         match response {
@@ -167,15 +167,21 @@ impl Peer for PeerService {
 
     async fn append(&self, request: Request<Streaming<RaftMessage>>) -> Result<Response<Answers>, Status> {
         self.admit_stream(&request)?;
-        self.node.takes_entries(1)?;
+        self.node.admit_append_stream()?;
         let (node, traces) = (self.node.clone(), self.node.traces().clone());
+        // Refused entries end the stream with an error, so that the leader backs off.
+        let refusal = Arc::new(OnceLock::new());
+        let refused =
+            futures::stream::iter([refusal.clone()]).filter_map(|it| async move { it.get().cloned().map(Err) });
         // A malformed message ends the stream: what follows it could not be trusted to be in order.
         let requests = request
             .into_inner()
             .map(move |message| decode_request(message, &traces))
             .take_while(|r| futures::future::ready(r.is_some()))
             .filter_map(futures::future::ready)
-            .take_while(move |request| futures::future::ready(node.takes_entries(request.entries.len()).is_ok()))
+            .take_while(move |request| {
+                futures::future::ready(node.admit_entries(&request.entries).map_err(|error| refusal.set(error)).is_ok())
+            })
             // What was taken in is answered; then the stream ends, and with it what keeps the connection open.
             .take_until(self.stop.clone().cancelled_owned())
             .boxed();
@@ -191,7 +197,7 @@ impl Peer for PeerService {
             }
             Err(fatal) => Err(stopped(fatal)),
         });
-        Ok(Response::new(Box::pin(encoded)))
+        Ok(Response::new(Box::pin(encoded.chain(refused))))
     }
 
     async fn call(&self, request: Request<RaftCall>) -> Result<Response<RaftMessage>, Status> {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use assent_kernel::command::{Caller, CommandBody};
+use assent_kernel::terms::quota::Quota;
 use assent_ledger::ids::{NodeId, TenantId, TreeSize};
 use assent_ledger::keys::SecretKey;
 use openraft::RaftMetrics;
@@ -16,7 +17,7 @@ use crate::consensus::outcome::ApiError;
 use crate::consensus::watchers;
 use crate::lifecycle::payload_reads::{self, Disclosure};
 use crate::membership::{self, storage_key};
-use crate::store::replication::types::{Member, TypeConfig};
+use crate::store::replication::types::{Entry, Member, TypeConfig};
 
 impl Node {
     /// What the Raft core says of itself.
@@ -167,10 +168,29 @@ impl Node {
         payload_reads::count(&self.payload_reads, &self.store, &self.clock, tenant, caller, disclosure);
     }
 
+    /// Counts a request that a quota refused.
+    pub(crate) fn count_refusal(&self, tenant: &TenantId, quota: Quota) {
+        payload_reads::count_refusal(&self.payload_reads, &self.store, tenant, quota, self.now());
+    }
+
     /// Whether that many entries of a leader are taken now. None are, which is what a heartbeat brings, always are: a node without room goes on
     /// to follow and to vote, and gets what it lacks later.
     pub fn takes_entries(&self, entries: usize) -> Result<(), Status> {
-        if entries > 0 && !self.room().is_enough_to_follow() {
+        self.check_entries(entries, entries == 0 || self.room().is_enough_to_follow())
+    }
+
+    /// The same for known entries, which may use the disk reserve.
+    pub(crate) fn admit_entries(&self, entries: &[Entry]) -> Result<(), Status> {
+        self.check_entries(entries.len(), self.room().admits_entries(entries))
+    }
+
+    /// Whether this node may take any entries of an append stream.
+    pub(crate) fn admit_append_stream(&self) -> Result<(), Status> {
+        self.check_entries(1, self.room().has_reserve_to_follow())
+    }
+
+    fn check_entries(&self, entries: usize, has_space: bool) -> Result<(), Status> {
+        if !has_space {
             return Err(Status::resource_exhausted(
                 "this node's disk is full: it rejects entries until space is freed",
             ));

@@ -1,9 +1,11 @@
-//! Room on the disk that holds everything of a node. Below a reserve nothing new is recorded; what was acknowledged, votes and the database's
-//! own work go on in what is left. Writing begins again by itself as soon as there is room.
+//! Room on the disk that holds everything of a node. Below a reserve only protective commands and seals are recorded; what was acknowledged,
+//! votes and the database's own work continue in what is left. Writing resumes automatically as soon as there is space.
 //!
 //! Others write to the disk too and may fill it to the last byte. For that a file holds room back, and is given up when nothing else is left.
 
 mod forecast;
+mod limits;
+mod shares;
 mod trend;
 
 pub use forecast::Forecast;
@@ -17,8 +19,9 @@ use std::sync::{Arc, Mutex};
 
 use rustix::fs::statvfs;
 
-/// The file that holds room back has this part of the reserve.
-const HELD_PART: u64 = 4;
+use limits::HELD_PART;
+use shares::Shares;
+
 const HELD_NAME: &str = "room";
 
 /// Room on a node's disk.
@@ -29,14 +32,15 @@ pub struct Room {
     total_bytes: AtomicU64,
     /// Used bytes at regular intervals, oldest first.
     samples: Mutex<Vec<u64>>,
+    shares: Mutex<Option<Shares>>,
 }
 
 impl Room {
     /// Looks at the disk of `data_dir`, and gives up the room that was held back if there is no other.
     pub fn open(data_dir: &Path, reserve_bytes: u64) -> io::Result<Arc<Room>> {
         let (free_bytes, total_bytes) = (AtomicU64::new(u64::MAX), AtomicU64::new(0));
-        let samples = Mutex::new(forecast::load(data_dir));
-        let room = Room { data_dir: data_dir.to_owned(), reserve_bytes, free_bytes, total_bytes, samples };
+        let (samples, shares) = (Mutex::new(forecast::load(data_dir)), Mutex::default());
+        let room = Room { data_dir: data_dir.to_owned(), reserve_bytes, free_bytes, total_bytes, samples, shares };
         room.look()?;
         Ok(Arc::new(room))
     }
@@ -86,7 +90,10 @@ impl Room {
                     "the disk is nearly full: new entries are rejected until space is freed"
                 );
             }
-            (false, true) => tracing::info!(free, "disk space is available again"),
+            (false, true) => {
+                self.reset_shares();
+                tracing::info!(free, "disk space is available again");
+            }
             _ => {}
         }
         Ok(())

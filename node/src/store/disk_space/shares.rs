@@ -1,0 +1,71 @@
+//! The part of the disk reserve that protective commands and seals may use, and each tenant's share of it.
+
+use std::collections::BTreeMap;
+use std::sync::PoisonError;
+
+use assent_ledger::ids::TenantId;
+
+use super::Room;
+use super::limits::{FOLLOWER_FLOOR_PART, LEADER_FLOOR_PART, SHARE_BYTES_MIN, SHARED_PART};
+
+/// The tenants' use of the reserve since this node's disk became full.
+pub(super) struct Shares {
+    share_bytes: u64,
+    used: BTreeMap<TenantId, u64>,
+}
+
+impl Shares {
+    fn new(reserve_bytes: u64, count: u64) -> Self {
+        Shares { share_bytes: (reserve_bytes / SHARED_PART / count.max(1)).max(SHARE_BYTES_MIN), used: BTreeMap::new() }
+    }
+
+    fn take(&mut self, tenant: &TenantId, bytes: u64) -> bool {
+        let used = self.used.entry(tenant.clone()).or_default();
+        let fits = used.saturating_add(bytes) <= self.share_bytes;
+        if fits {
+            *used += bytes;
+        }
+        fits
+    }
+}
+
+impl Room {
+    /// Whether a leader may still use the reserve.
+    pub(crate) fn has_reserve(&self) -> bool {
+        self.free_bytes() >= self.reserve_bytes / LEADER_FLOOR_PART
+    }
+
+    /// Whether a follower may still use the reserve.
+    pub(crate) fn has_reserve_to_follow(&self) -> bool {
+        self.free_bytes() >= self.reserve_bytes / FOLLOWER_FLOOR_PART
+    }
+
+    /// Takes bytes from a tenant's share, if they fit. `count` returns the number of shares, and is called once each time the disk fills.
+    pub(crate) fn take_share(&self, tenant: &TenantId, bytes: u64, count: impl FnOnce() -> u64) -> bool {
+        let mut shares = self.shares.lock().unwrap_or_else(PoisonError::into_inner);
+        shares.get_or_insert_with(|| Shares::new(self.reserve_bytes, count())).take(tenant, bytes)
+    }
+
+    pub(super) fn reset_shares(&self) {
+        *self.shares.lock().unwrap_or_else(PoisonError::into_inner) = None;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tenants_that_use_up_their_shares_leave_the_last_tenant_its_own() {
+        let (reserve, count) = (256 << 20, 1_000);
+        let mut shares = Shares::new(reserve, count);
+        let mut use_up = |number: u64| {
+            let tenant = TenantId::new(&format!("t{number}")).unwrap();
+            assert!(!shares.take(&tenant, reserve), "an oversized command takes nothing");
+            (0..).take_while(|_| shares.take(&tenant, 1_000)).count() as u64 * 1_000
+        };
+        let used: Vec<u64> = (0..count).map(&mut use_up).collect();
+        assert!(used.iter().all(|bytes| *bytes == 33_000), "{used:?}");
+        assert!(used.iter().sum::<u64>() <= reserve / SHARED_PART);
+    }
+}
