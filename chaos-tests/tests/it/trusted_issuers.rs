@@ -261,6 +261,16 @@ async fn a_jwt_svid_needs_its_trust_domains_key_and_groups_map_to_roles() {
     assert!(rig.exchange(&person(json!(["sales"]))).await.unwrap_err().to_string().contains("gets no role"));
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_exchange_counts_against_its_tenants_quotas() {
+    let rig = Rig::start("issuers-quota", 1, "").await;
+    let token = rig.token(json!({}));
+    done(assent(&rig.real, &format!("tenant quota {TENANT} --credentials 2")).await);
+    rig.exchange(&token).await.unwrap();
+    let error = rig.exchange(&token).await.unwrap_err();
+    assert!(error.is_quota_exceeded() && error.to_string().contains("credentials (limit 2)"), "{error}");
+}
+
 async fn credential_of(client: &Client) -> Result<String, ClientError> {
     client.whoami(deadline()).await.map(|caller| caller.name)
 }

@@ -4,7 +4,6 @@
 use std::future::Future;
 
 use assent_kernel::command::{Caller, Command, CommandBody, RequestId};
-use assent_kernel::decide::prepare;
 use assent_kernel::rules;
 use assent_proto::v1::{CommandResponse, RulingResponse};
 use assent_requests::Ask;
@@ -13,6 +12,7 @@ use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
 use super::errors::{self, CallError};
+use super::quotas::Admission;
 use super::route::Route;
 use super::{Api, auth, convert, forward};
 use crate::consensus::batcher::CommandResult;
@@ -64,23 +64,15 @@ impl Api {
         self.keep_an_operator(&command)?;
         self.check_erasure(&command)?;
         self.check_issuer(&command)?;
-        self.compile_ahead(&command).await;
-        Ok(self.submit(command).await?.1)
-    }
-
-    /// Compiles an offered bundle before it is proposed, so that no decision waits for that when it is applied. Nothing is compiled for a
-    /// caller who may not offer it.
-    async fn compile_ahead(&self, command: &Command) {
-        let CommandBody::OfferBundle(offer) = &command.body else { return };
-        let store = self.node.store();
-        if !matches!(prepare(store.view().as_ref(), command), Ok(None)) {
-            return;
-        }
-        let (bundles, source) = (store.bundles().clone(), offer.source.clone());
-        let compiling = tokio::task::spawn_blocking(move || bundles.prepare(&source));
-        if let Err(error) = compiling.await {
-            tracing::error!(%error, "could not precompile an offered bundle");
-        }
+        let admission = self.admit([&command])?;
+        // Compiled before it is proposed, so that no decision waits for that.
+        let _policy = match admission {
+            Admission::Granted(_) => Some(self.node.store().bundles().precompile(&command).await),
+            Admission::Answered(_) => None,
+        };
+        let queued = self.queue_admitted(&command, admission)?;
+        drop(command);
+        Ok(self.settled(queued).await?.1)
     }
 
     /// A command that is made from its request alone, and answered with what was ruled.

@@ -30,10 +30,10 @@ impl LedgerService {
     }
 
     /// A call that reads a bounded amount of what is applied here, in one slice.
-    async fn read<Q: Send + 'static, A: Send + 'static>(
+    async fn read<Q: Clone + Send + 'static, A: Send + 'static>(
         &self,
         request: Request<Q>,
-        answer: impl FnOnce(&Api, &Q) -> Result<A, ApiError> + Send + 'static,
+        answer: impl FnOnce(&Api, &Q) -> Result<A, ApiError> + Clone + Send + 'static,
     ) -> Result<Response<A>, Status> {
         let (metadata, _, request) = request.into_parts();
         let answered = match Scan::local(&self.api, &metadata).await {
@@ -68,7 +68,13 @@ impl Ledger for LedgerService {
 
     async fn evaluate_stream(&self, request: Request<Streaming<EvaluateRequest>>) -> Result<Response<Results>, Status> {
         let (metadata, _, requests) = request.into_parts();
-        Ok(Response::new(self.api.evaluate_stream(metadata, requests).boxed()))
+        // Without a valid credential, each request of the stream fails separately.
+        let caller = self.api.reader(&metadata).await.ok();
+        let slot = caller.map(|caller| self.api.admit_stream(&caller)).transpose().map_err(|e| self.api.failed(e))?;
+        let results = self.api.evaluate_stream(metadata, requests).inspect(move |_| {
+            let _held_by_the_stream = &slot;
+        });
+        Ok(Response::new(results.boxed()))
     }
 
     async fn check(&self, request: Request<EvaluateRequest>) -> Result<Response<CheckResponse>, Status> {

@@ -1,23 +1,26 @@
 //! Queues commands with the batcher, waits for their results, and builds responses from committed data only.
 
+use std::sync::Arc;
 use std::time::Instant;
 
 use assent_kernel::command::{Command, RequestId};
 use assent_kernel::decide::{denial_after_vote, successor_of_answered};
 use assent_kernel::denial::Denial;
 use assent_kernel::event::{EventBody, REPLACEMENT_ROLE};
-use assent_kernel::machine::{AppliedEntry, CommandAnswer};
+use assent_kernel::machine::{AppliedEntry, CommandAnswer, DecidedBatch, Machine};
 use assent_kernel::reason::ReasonCode;
 use assent_kernel::state::keys::DecisionTerms;
 use assent_kernel::verdict::Verdict;
 use assent_ledger::entry::EntryView;
 use assent_ledger::ids::{Seq, TenantId};
+use assent_ledger::payload::portable;
 use assent_proto::v1::{CommandResponse, EvaluateResponse, RulingResponse};
 use assent_telemetry::call;
 use tokio::time;
 
 use super::errors::ResponseError;
 use super::in_flight::RequestKey;
+use super::quotas::Admission;
 use super::{Api, convert, errors, traced};
 use crate::consensus::batcher::{CommandResult, PendingResult};
 use crate::consensus::outcome::ApiError;
@@ -26,7 +29,20 @@ use crate::consensus::outcome::ApiError;
 pub struct QueuedCommand {
     id: RequestId,
     since: Instant,
-    settled: PendingResult,
+    settled: Settlement,
+}
+
+/// The source of a command's result.
+enum Settlement {
+    Pending(PendingResult),
+    /// Admission found it in the state.
+    Known(Box<CommandAnswer>),
+}
+
+impl QueuedCommand {
+    fn new(command: &Command, settled: Settlement) -> Self {
+        QueuedCommand { id: command.request_id, since: Instant::now(), settled }
+    }
 }
 
 /// Former name of [`QueuedCommand`].
@@ -37,25 +53,44 @@ impl Api {
     ///
     /// A queued command proceeds even if its caller disconnects, and stays marked as in flight until it has a result.
     pub(super) fn queue(&self, command: &Command) -> Result<QueuedCommand, ApiError> {
+        self.queue_admitted(command, self.admit([command])?)
+    }
+
+    /// The same for a caller that had work to do after admission.
+    pub(super) fn queue_admitted(&self, command: &Command, admission: Admission<1>) -> Result<QueuedCommand, ApiError> {
         self.node.admits_as_endorsed(&command.body)?;
-        let settled = self.node.batcher().queue(command, self.under_way.enter(RequestKey::of(command)))?;
-        Ok(QueuedCommand { id: command.request_id, since: Instant::now(), settled })
+        let settled = match admission {
+            Admission::Granted(reservation) => {
+                let held = (self.under_way.enter(RequestKey::of(command)), reservation);
+                Settlement::Pending(self.node.batcher().queue(command, held)?)
+            }
+            Admission::Answered([answer]) => Settlement::Known(answer),
+        };
+        Ok(QueuedCommand::new(command, settled))
     }
 
     /// Queues two commands that are committed together, the second directly after the first.
     pub(super) fn queue_both(&self, first: &Command, second: &Command) -> Result<[QueuedCommand; 2], ApiError> {
         self.node.admits_as_endorsed(&second.body)?;
-        let marks = [first, second].map(|command| self.under_way.enter(RequestKey::of(command)));
-        let [one, other] = self.node.batcher().queue_both([first, second], marks)?;
-        let queued =
-            |command: &Command, settled| QueuedCommand { id: command.request_id, since: Instant::now(), settled };
-        Ok([queued(first, one), queued(second, other)])
+        let [one, other] = match self.admit([first, second])? {
+            Admission::Granted(reservation) => {
+                let held = [(first, None), (second, Some(reservation))]
+                    .map(|(command, reservation)| (self.under_way.enter(RequestKey::of(command)), reservation));
+                self.node.batcher().queue_both([first, second], held)?.map(Settlement::Pending)
+            }
+            Admission::Answered(answers) => answers.map(Settlement::Known),
+        };
+        Ok([QueuedCommand::new(first, one), QueuedCommand::new(second, other)])
     }
 
     /// Waits for a queued command's result.
     pub(super) async fn settled(&self, queued: QueuedCommand) -> Result<(RequestId, CommandResult), ApiError> {
         let left = self.request_timeout().saturating_sub(queued.since.elapsed());
-        let settled = match time::timeout(left, queued.settled).await {
+        let pending = match queued.settled {
+            Settlement::Pending(pending) => pending,
+            Settlement::Known(answer) => return Ok((queued.id, self.without_batch(*answer))),
+        };
+        let settled = match time::timeout(left, pending).await {
             // Once a command was with the batcher, a fence says nothing against its having been committed.
             Ok(Err(error)) if error.code == "FENCED" => return Err(errors::after_commit(error)),
             Ok(settled) => settled?,
@@ -68,6 +103,12 @@ impl Api {
             Some(reason) => Err(errors::after_commit(ApiError::fenced(&reason))),
             None => Ok((queued.id, settled)),
         }
+    }
+
+    /// The result of a command that recorded nothing. Its response is built from the store, like that of any retry.
+    fn without_batch(&self, answer: CommandAnswer) -> CommandResult {
+        let batch = Machine::new(self.node.origin().clone()).record(DecidedBatch::default(), portable);
+        CommandResult { answer, receipts: Arc::new(self.node.receipts().batch(&batch)), batch: Arc::new(batch) }
     }
 
     /// Queues a command and waits for it.

@@ -110,6 +110,18 @@ impl ApiError {
         ApiError { retry_after_ms, ..Self::overloaded() }
     }
 
+    /// A tenant is past a quota. Without `retry_after`, the same request cannot succeed.
+    pub(crate) fn quota_exceeded(cause: &str, retry_after: Option<Duration>) -> Self {
+        let (advice, write, retry_after_ms) = match retry_after {
+            Some(wait) => {
+                let millis = u32::try_from(wait.as_micros().div_ceil(1_000)).unwrap_or(u32::MAX).max(1);
+                (format!("retry in {} s", millis.div_ceil(1_000)), WriteOutcome::NotAccepted, millis)
+            }
+            None => ("retrying cannot help unless the operator raises it".to_owned(), WriteOutcome::Refused, 0),
+        };
+        Self::new("QUOTA_EXCEEDED", Code::ResourceExhausted, write, format!("{cause}; {advice}"), retry_after_ms)
+    }
+
     /// The disk is nearly full; `free` and `reserve` are bytes.
     pub fn disk_full(free: u64, reserve: u64) -> Self {
         let message = format!(

@@ -31,7 +31,12 @@ const STATUSES: &[(u16, &str, &str, &[&str])] = &[
     (409, "Refused", "The request conflicts with the current state.", &["CONFLICT"]),
     (413, "TooLarge", "The body exceeds the size limit.", &["TOO_LARGE"]),
     (415, "OtherMediaType", "The body has an unsupported media type.", &["UNSUPPORTED_MEDIA_TYPE"]),
-    (429, "Overloaded", "The node is overloaded.", &["OVERLOADED", "TOO_MANY_REQUESTS"]),
+    (
+        429,
+        "Overloaded",
+        "The node is overloaded, or the tenant exceeded a quota.",
+        &["OVERLOADED", "TOO_MANY_REQUESTS", "QUOTA_EXCEEDED"],
+    ),
     (500, "Broken", "The node had an internal error.", &["INTERNAL", "ARCHIVE_DAMAGED"]),
     (
         503,
@@ -130,6 +135,7 @@ mod tests {
             ApiError::conflict("m"),
             ApiError::not_bootstrapped(),
             ApiError::overloaded(),
+            ApiError::quota_exceeded("m", None),
             ApiError::no_leader(),
             ApiError::disk_full(1, 2),
             ApiError::fenced("m"),

@@ -1,15 +1,17 @@
-//! Recording payload reads: every node counts what it discloses, and has the leader commit each count once.
+//! Recording payload reads and quota refusals: every node counts what it discloses and refuses, and has the leader commit each count once.
 //!
-//! A read only increments a counter in memory. A crash loses the counts that are not committed, normally those of the last minute.
+//! A read or a refusal only increments a counter in memory. A crash loses the counts that are not committed, normally those of the last minute.
 
 mod counts;
 mod limits;
+mod refusals;
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use assent_kernel::command::{Caller, Command, CommandBody, ControlCommand, PayloadReadCount, RequestId, Role};
+use assent_kernel::command::{Caller, Command, CommandBody, ControlCommand, RequestId, Role};
 use assent_kernel::machine::CommandAnswer;
 use assent_kernel::rules::{self, version_in_force};
+use assent_kernel::terms::quota::Quota;
 use assent_ledger::ids::{TenantId, Time};
 use assent_proto::v1::RecordReadsRequest;
 use futures::future::join_all;
@@ -29,14 +31,18 @@ use crate::support::shutdown::Shutdown;
 use counts::Counts;
 pub use counts::Disclosure;
 use limits::{ATTEMPT_MAX, FLUSH_MAX, FLUSH_PAUSE, IN_FLIGHT_MAX, POLL_INTERVAL};
+use refusals::Refusals;
 
-/// The first kernel version that can record a count.
+/// The first kernel version that can record a count of reads.
 const FIRST_KERNEL_VERSION: u32 = 12;
+/// The first kernel version that can record a count of refusals.
+const FIRST_REFUSALS_VERSION: u32 = 13;
 
-/// A node's payload reads that are not recorded yet; clones share them.
+/// A node's payload reads and quota refusals that are not recorded yet; clones share them.
 #[derive(Clone, Default)]
 pub struct PayloadReads {
     counts: Arc<Mutex<Counts>>,
+    refusals: Arc<Mutex<Refusals>>,
     /// Counts that no longer change. The lock is held while they are proposed.
     proposals: Arc<tokio::sync::Mutex<Vec<Proposal>>>,
     /// Reads and counts that were given up.
@@ -45,7 +51,7 @@ pub struct PayloadReads {
 
 /// A count that is being recorded.
 struct Proposal {
-    count: PayloadReadCount,
+    count: CommandBody,
     /// The request id of an attempt that may have been committed. Retries reuse it, so that the kernel records the count once.
     in_doubt: Option<RequestId>,
     is_done: bool,
@@ -54,6 +60,25 @@ struct Proposal {
 impl PayloadReads {
     fn counts(&self) -> MutexGuard<'_, Counts> {
         self.counts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn refusals(&self) -> MutexGuard<'_, Refusals> {
+        self.refusals.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Removes at most `limit` counts: those that are due at `now`, or any without it.
+    fn take(&self, now: Option<Time>, limit: usize) -> Vec<CommandBody> {
+        let reads = self.counts().take(now, limit).into_iter().map(ControlCommand::RecordPayloadReads);
+        let mut due: Vec<_> = reads.map(|command| CommandBody::Control(Box::new(command))).collect();
+        due.extend(self.refusals().take(now, limit - due.len()));
+        due
+    }
+}
+
+/// Counts a request that a quota refused.
+pub(crate) fn count_refusal(reads: &PayloadReads, store: &Store, tenant: &TenantId, quota: Quota, now: Time) {
+    if version_in_force(store.view().as_ref()) >= FIRST_REFUSALS_VERSION {
+        reads.refusals().add(tenant, quota, now);
     }
 }
 
@@ -111,8 +136,9 @@ pub(crate) async fn flush(task: &ReadRecorder) {
     };
     if timeout(FLUSH_MAX, record).await.is_err() {
         let reads = &task.payload_reads;
-        let counts = reads.counts().len() + reads.proposals.try_lock().map_or(0, |proposals| proposals.len());
-        tracing::warn!(counts, "could not record the counts of payload reads while stopping");
+        let proposed = reads.proposals.try_lock().map_or(0, |proposals| proposals.len());
+        let counts = reads.counts().len() + reads.refusals().len() + proposed;
+        tracing::warn!(counts, "could not record the counts of payload reads or quota refusals while stopping");
     }
 }
 
@@ -129,7 +155,7 @@ async fn round(task: &ReadRecorder, now: Option<Time>) -> Round {
     let reads = &task.payload_reads;
     let mut proposals = reads.proposals.lock().await;
     proposals.retain(|proposal| !proposal.is_done);
-    let due = reads.counts().take(now, IN_FLIGHT_MAX - proposals.len());
+    let due = reads.take(now, IN_FLIGHT_MAX - proposals.len());
     proposals.extend(due.into_iter().map(|count| Proposal { count, in_doubt: None, is_done: false }));
     if proposals.is_empty() {
         return Round::Idle;
@@ -141,8 +167,7 @@ async fn round(task: &ReadRecorder, now: Option<Time>) -> Round {
 
 impl Proposal {
     async fn attempt(&mut self, task: &ReadRecorder) {
-        let body = CommandBody::Control(Box::new(ControlCommand::RecordPayloadReads(self.count.clone())));
-        let command = task.proposer.command(body);
+        let command = task.proposer.command(self.count.clone());
         let was_in_doubt = self.in_doubt.is_some();
         let request_id = *self.in_doubt.get_or_insert(command.request_id);
         let Ok(result) = timeout(ATTEMPT_MAX, send(task, Command { request_id, ..command })).await else {
@@ -159,8 +184,12 @@ impl Proposal {
         if !was_in_doubt && (is(WriteOutcome::NotAccepted) || is_bad_id) {
             self.in_doubt = None;
         } else if is(WriteOutcome::Refused) {
-            tracing::warn!(count = ?self.count, error = status.message(), "dropping a count of payload reads");
-            task.payload_reads.dropped.inc();
+            if let Some(count) = self.count.payload_reads() {
+                tracing::warn!(?count, error = status.message(), "dropping a count of payload reads");
+                task.payload_reads.dropped.inc();
+            } else {
+                tracing::info!(count = ?self.count, error = status.message(), "dropping a count of quota refusals");
+            }
             self.is_done = true;
         }
     }
@@ -180,8 +209,8 @@ async fn send(task: &ReadRecorder, command: Command) -> Result<(), Status> {
 /// Commits the encoded count of another node. No other command is accepted on this path.
 pub(crate) async fn commit_for_peer(task: &ReadRecorder, command: &[u8]) -> Result<(), ApiError> {
     let command = Command::decode(command).map_err(|e| ApiError::malformed(e.to_string()))?;
-    if command.body.payload_reads().is_none() || command.caller.role != Role::Node {
-        return Err(ApiError::malformed("the command is not a node's count of payload reads"));
+    if !command.body.is_node_count() || command.caller.role != Role::Node {
+        return Err(ApiError::malformed("the command is not a node's count of payload reads or quota refusals"));
     }
     commit(task, Command { stamp: task.proposer.stamp(), ..command }).await
 }

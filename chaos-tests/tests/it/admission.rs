@@ -1,0 +1,238 @@
+//! Invariant: a quota refuses only its tenant's new work, on every path and under every leader, and each refusal is counted once.
+
+mod counts;
+mod disk_reserve;
+mod exemptions;
+
+use std::collections::BTreeMap;
+
+use assent_chaos_tests::support::commands::POLICY;
+use assent_chaos_tests::support::raw_client::{RawClient, with_token};
+use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call, token_of};
+use assent_ledger::entry::EntryView;
+use assent_ledger::hash::sha256;
+use assent_proto::v1::admin_client::AdminClient;
+use assent_proto::v1::batch_client::BatchClient;
+use assent_proto::v1::control_client::ControlClient;
+use assent_proto::v1::evaluate_result::Result as Outcome;
+use assent_proto::v1::ledger_client::LedgerClient;
+use assent_sdk::{Client, Deadline, v1};
+use futures::StreamExt;
+use tonic::{Code, Request, Status};
+
+fn deadline() -> Deadline {
+    Deadline::after(CALL_MAX)
+}
+
+fn id() -> String {
+    Client::request_id().unwrap()
+}
+
+fn call(number: u64) -> v1::EvaluateRequest {
+    v1::EvaluateRequest { request_id: id(), ..allowed_call(number) }
+}
+
+/// A call that is redeemed with its decision.
+fn started(call: v1::EvaluateRequest) -> v1::EvaluateRequest {
+    v1::EvaluateRequest { redeem: Some(v1::Redemption { request_id: id(), ..Default::default() }), ..call }
+}
+
+fn outcome_of(decision: &v1::EvaluateResponse) -> v1::CompleteRequest {
+    let (decision_id, status) = (decision.decision_id.clone(), v1::Completion::Success.into());
+    v1::CompleteRequest { request_id: id(), decision_id, seq: decision.seq, status, ..Default::default() }
+}
+
+fn kill_switch(target: &str, name: &str, engaged: bool) -> v1::SetKillSwitchRequest {
+    let (tenant, target, name) = (TENANT.into(), target.into(), name.into());
+    v1::SetKillSwitchRequest { request_id: id(), tenant, target, name, engaged, justification: "incident".into() }
+}
+
+fn revocation(name: &str) -> v1::RevokeCredentialRequest {
+    v1::RevokeCredentialRequest { request_id: id(), tenant: TENANT.into(), name: name.into() }
+}
+
+/// The erasure of an entry's first payload.
+async fn erasure(real: &RealCluster, seq: u64) -> v1::ErasePayloadRequest {
+    let request = v1::EntriesRequest { from_seq: seq, limit: 1, ..Default::default() };
+    let records = real.cluster.client().unwrap().entries(request, deadline()).await.unwrap().collect().await.unwrap();
+    let entry = EntryView::parse(&records[0].leaf).unwrap();
+    let commitment = entry.payloads().next().unwrap().commitment.0.to_vec().into();
+    v1::ErasePayloadRequest { request_id: id(), tenant: TENANT.into(), seq, commitment, justification: "asked".into() }
+}
+
+/// The registration of a credential whose token is `token_of(name)`.
+fn credential(name: &str, role: &str) -> v1::RegisterCredentialRequest {
+    v1::RegisterCredentialRequest {
+        request_id: id(),
+        tenant: TENANT.into(),
+        name: name.into(),
+        token_hash: sha256(&[token_of(name).as_bytes()]).0.to_vec().into(),
+        role: role.into(),
+        subject: name.into(),
+    }
+}
+
+async fn add_admin(real: &RealCluster) {
+    real.cluster.client().unwrap().register_credential(credential("admin", "tenant-admin"), deadline()).await.unwrap();
+}
+
+fn as_agent<T>(message: T) -> Request<T> {
+    with_token(&token_of(TENANT), message)
+}
+
+fn as_admin<T>(message: T) -> Request<T> {
+    with_token(&token_of("admin"), message)
+}
+
+/// A connection that neither retries nor changes nodes.
+async fn connect(real: &RealCluster, node: usize) -> RawClient {
+    RawClient::connect(&real.keys_dir(), real.cluster.nodes()[node].ports.client).await.unwrap()
+}
+
+async fn set_quota(real: &RealCluster, quota: &str, limit: u64) {
+    let set = vec![v1::QuotaLimit { quota: quota.into(), limit: Some(limit), unlimited: false }];
+    let request = v1::SetQuotasRequest { tenant: TENANT.into(), set, ..Default::default() };
+    real.cluster.client().unwrap().set_quotas(request, deadline()).await.unwrap();
+}
+
+fn metadata<'a>(status: &'a Status, key: &str) -> &'a str {
+    status.metadata().get(key).map_or("", |value| value.to_str().unwrap())
+}
+
+/// Asserts a refusal that names this quota and advises a retry, and returns the delay in milliseconds.
+#[track_caller]
+fn assert_exceeds<T: std::fmt::Debug>(result: Result<T, Status>, quota: &str) -> u32 {
+    let status = result.unwrap_err();
+    let found = (status.code(), metadata(&status, "assent-code"), metadata(&status, "assent-write"));
+    assert_eq!(found, (Code::ResourceExhausted, "QUOTA_EXCEEDED", "not-accepted"), "{status}");
+    assert!(status.message().contains(quota) && status.message().contains("retry in"), "{status}");
+    metadata(&status, "assent-retry-after-ms").parse().unwrap()
+}
+
+/// A tenant's recorded refusals by quota, and the number of their entries.
+async fn recorded_refusals(real: &RealCluster, tenant: &str) -> (BTreeMap<String, u64>, usize) {
+    let request =
+        v1::EntriesRequest { tenant: tenant.into(), r#type: "assent.quota.exceeded".into(), ..Default::default() };
+    let records = real.cluster.client().unwrap().entries(request, deadline()).await.unwrap().collect().await.unwrap();
+    let mut sums = BTreeMap::new();
+    for record in &records {
+        let entry: serde_json::Value = serde_json::from_slice(&record.leaf).unwrap();
+        for count in entry["body"]["counts"].as_array().unwrap() {
+            let text = |field: &str| count[field].as_str().unwrap().to_owned();
+            *sums.entry(text("quota")).or_default() += text("count").parse::<u64>().unwrap();
+        }
+    }
+    (sums, records.len())
+}
+
+/// Sends one new call in each kind of list, with a second tenant's call in the batch. Returns the number of refusals.
+async fn assert_lists_are_refused(node: &RawClient) -> u64 {
+    let mut ledger = LedgerClient::new(node.channel());
+    let many = ledger.evaluate_many(as_agent(v1::EvaluateManyRequest { requests: vec![call(2)] })).await.unwrap();
+    let mut stream = ledger.evaluate_stream(as_agent(futures::stream::iter([call(3)]))).await.unwrap().into_inner();
+    let results = [many.into_inner().results.remove(0), stream.message().await.unwrap().unwrap()];
+    let command = |tenant: &str| v1::BatchCommand {
+        evaluate: Some(call(4)),
+        authorization: Some(format!("Bearer {}", token_of(tenant))),
+        ..Default::default()
+    };
+    let batch = v1::BatchRequest { commands: vec![command(TENANT), command("quiet")] };
+    let mut batch = BatchClient::new(node.channel()).submit(batch).await.unwrap().into_inner().results;
+    assert!(batch[1].decision.is_some(), "{batch:?}");
+    for result in results.map(|it| it.result).into_iter().chain([batch.remove(0).failure.map(Outcome::Failure)]) {
+        let Some(Outcome::Failure(failure)) = result else { panic!("{result:?}") };
+        assert_eq!((failure.code.as_str(), failure.write()), ("QUOTA_EXCEEDED", v1::Write::NotAccepted));
+        assert!(failure.retry_after_ms > 0);
+    }
+    3
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_quota_holds_on_every_path_across_a_leader_change_and_a_restart() {
+    let mut real = RealCluster::create("admission", |_| ()).await;
+    real.settle_tenant("quiet").await;
+    real.make_leader(0).await;
+    let (token, quota) = (token_of(TENANT), "stored_bytes_per_day");
+    let denied = v1::EvaluateRequest { tool: "crm.delete".into(), ..call(1) };
+    let (recorded, mut refusals) = ([call(0), started(call(0)), started(denied)], 0);
+    for call in &recorded {
+        connect(&real, 0).await.evaluate(&token, call.clone()).await.unwrap();
+    }
+    // Unlike a positive limit, this one is still exceeded if midnight passes during the test.
+    set_quota(&real, quota, 0).await;
+    for (leader, follower) in [(0, 1), (1, 2), (2, 0)] {
+        real.make_leader(leader).await;
+        real.agent("quiet").evaluate(allowed_call(5), deadline()).await.unwrap();
+        real.cluster.wait_ready().await.unwrap();
+        for node in [connect(&real, leader).await, connect(&real, follower).await] {
+            for new in [call(6), started(call(7))] {
+                assert_exceeds(node.evaluate(&token, new).await, "stored_bytes_per_day (limit 0)");
+            }
+            refusals += 2 + assert_lists_are_refused(&node).await;
+            for call in &recorded {
+                let response = node.evaluate(&token, call.clone()).await.unwrap();
+                assert!(response.replayed && !response.receipt.is_empty());
+                assert_eq!(response.redemption.is_some(), *call == recorded[1]);
+            }
+            let other = v1::EvaluateRequest { request_id: recorded[0].request_id.clone(), ..call(8) };
+            assert_eq!(node.evaluate(&token, other).await.unwrap_err().code(), Code::AlreadyExists);
+        }
+        // The first leader records its counts as a follower, and the others before they hand over.
+        if leader == 0 {
+            real.make_leader(follower).await;
+        }
+        real.cluster.stop(leader).await.unwrap();
+        real.cluster.start(leader).unwrap();
+        real.cluster.wait_ready().await.unwrap();
+    }
+    let size = real.agent("quiet").evaluate(allowed_call(9), deadline()).await.unwrap().response.seq;
+    real.cluster.wait_converged(size).await.unwrap();
+    let (sums, entries) = recorded_refusals(&real, TENANT).await;
+    assert_eq!(sums, BTreeMap::from([(quota.to_owned(), refusals)]));
+    assert!(entries <= 9, "{entries} entries for {refusals} refusals");
+    assert_eq!(recorded_refusals(&real, "quiet").await.1, 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn bytes_policies_and_streams_are_limited_for_the_tenant_but_not_for_the_operator() {
+    let real = RealCluster::create("admission-sizes", |spec| spec.nodes = 1).await;
+    add_admin(&real).await;
+    let (node, token) = (connect(&real, 0).await, token_of(TENANT));
+
+    set_quota(&real, "policy_bytes", 10).await;
+    let source = POLICY.replace("chaos", "other");
+    let offer = v1::OfferBundleRequest { request_id: id(), tenant: TENANT.into(), source: source.into() };
+    let (tenant, environment, source) = (TENANT.into(), "prod".into(), "does not compile".into());
+    let rules = v1::SetRuntimeRulesRequest { request_id: id(), tenant, environment, source };
+    let offered = AdminClient::new(node.channel()).offer_bundle(as_admin(offer.clone())).await.map(drop);
+    let set = ControlClient::new(node.channel()).set_runtime_rules(as_admin(rules)).await.map(drop);
+    for status in [offered.unwrap_err(), set.unwrap_err()] {
+        assert!(status.message().contains("policy_bytes (limit 10); retrying cannot help"), "{status}");
+        assert_eq!([metadata(&status, "assent-write"), metadata(&status, "assent-retry-after-ms")], ["refused", ""]);
+    }
+    real.cluster.client().unwrap().offer_bundle(offer, deadline()).await.unwrap();
+
+    set_quota(&real, "streams", 1).await;
+    let mut ledger = LedgerClient::new(node.channel());
+    let entries = |follow| as_admin(v1::EntriesRequest { follow, ..Default::default() });
+    let calls = || as_agent(futures::stream::pending::<v1::EvaluateRequest>());
+    let (open, closed) = tokio::sync::oneshot::channel::<()>();
+    let _results = ledger.evaluate_stream(calls().map(|calls| calls.take_until(closed))).await.unwrap();
+    assert_exceeds(ledger.entries(entries(true)).await, "streams");
+    ledger.entries(entries(false)).await.unwrap();
+    drop(open);
+    let until = deadline();
+    let _following = loop {
+        match ledger.entries(entries(true)).await {
+            Ok(stream) => break stream,
+            Err(status) => assert!(!until.has_passed(), "{status}"),
+        }
+        tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+    };
+    assert_exceeds(ledger.evaluate_stream(calls()).await, "streams");
+
+    set_quota(&real, "bytes_per_second", 10).await;
+    let large = v1::EvaluateRequest { inputs: format!(r#"{{"n":1{}}}"#, " ".repeat(100_000)).into(), ..call(0) };
+    node.evaluate(&token, large).await.unwrap();
+    assert!(assert_exceeds(node.evaluate(&token, call(1)).await, "bytes_per_second") > 9_000_000);
+}

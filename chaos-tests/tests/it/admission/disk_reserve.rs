@@ -1,0 +1,106 @@
+//! Below the disk reserve, protective commands are recorded and pruning continues. A reserve above the free space imitates the full disk.
+
+use std::time::Duration;
+
+use assent_chaos_tests::support::health::{self, metric};
+use assent_chaos_tests::support::hosted_node::HostedNode;
+use assent_sdk::ClientError;
+
+use super::*;
+use crate::pruning::history;
+
+/// Seals until some spans could be pruned, stops all nodes, and configures a window of ten minutes. Returns the free bytes.
+async fn prepare(real: &mut RealCluster) -> u64 {
+    let operator = real.cluster.client().unwrap();
+    for number in 0..4 {
+        let request = v1::CreateTenantRequest { tenant: format!("t{number}"), ..Default::default() };
+        let size = operator.create_tenant(request, deadline()).await.unwrap().first_seq + 2;
+        operator.seal_now(Default::default(), deadline()).await.unwrap();
+        real.cluster.wait_anchored(size).await.unwrap();
+    }
+    let free = metric(real.cluster.nodes()[0].ports.http, "assent_disk_free_bytes");
+    real.cluster.stop_all().await.unwrap();
+    (0..real.cluster.nodes().len())
+        .for_each(|node| real.cluster.edit_config(node, |text| text + &history(600)).unwrap());
+    free
+}
+
+fn set_reserve(real: &RealCluster, node: usize, bytes: u64) {
+    let edit = |text: String| {
+        format!("{}\n[limits]\ndisk_reserve_bytes = {bytes}\n", text.split("\n[limits]").next().unwrap())
+    };
+    real.cluster.edit_config(node, edit).unwrap();
+}
+
+/// Repeats a request until it is not refused for the lack of a leader, which full nodes keep changing.
+async fn assert_disk_full<T: std::fmt::Debug>(mut send: impl AsyncFnMut(Deadline) -> Result<T, ClientError>) {
+    let until = deadline();
+    loop {
+        let error = send(Deadline::after(Duration::from_millis(900))).await.unwrap_err().to_string();
+        if error.contains("DISK_FULL") {
+            return;
+        }
+        assert!(!until.has_passed(), "{error}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn full_nodes_record_and_archive_protective_commands_and_one_clock_prunes_nothing() {
+    let mut real = RealCluster::create("reserve", |_| ()).await;
+    add_admin(&real).await;
+    let decided = real.agent(TENANT).evaluate(allowed_call(0), deadline()).await.unwrap().response;
+    let erasure = erasure(&real, decided.seq).await;
+    let free = prepare(&mut real).await;
+    // Less than half of the reserve is free, so followers refuse ordinary entries too.
+    (0..3).for_each(|node| set_reserve(&real, node, 4 * free));
+    (1..3).for_each(|node| real.cluster.start(node).unwrap());
+    let hosted = HostedNode::start(&real.cluster.nodes()[0].config).await;
+    let (agent, operator) = (real.agent(TENANT), real.cluster.client().unwrap());
+    let admin = operator.with_token(&token_of("admin"), Some(TENANT.into())).unwrap();
+    assert_disk_full(async |soon| agent.evaluate(allowed_call(1), soon).await).await;
+    hosted.clock.set_ahead(3_600);
+
+    admin.set_kill_switch(kill_switch("tenant", "", true), deadline()).await.unwrap();
+    for engaged in [true, false] {
+        assert_disk_full(async |soon| admin.set_kill_switch(kill_switch("tenant", "", engaged), soon).await).await;
+    }
+    admin.erase_payload(erasure, deadline()).await.unwrap();
+    let last = operator.revoke_credential(revocation("agents"), deadline()).await.unwrap().first_seq;
+    let until = Deadline::after(3 * CALL_MAX);
+    for node in real.cluster.nodes() {
+        while metric(node.ports.http, "assent_anchored_size") <= last {
+            assert!(!until.has_passed(), "the revocation is not anchored");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+        assert_eq!(
+            ["assent_history_floor", "assent_pruning_blocked"].map(|name| metric(node.ports.http, name)),
+            [0, 0]
+        );
+    }
+    hosted.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_full_node_seals_in_order_to_prune_or_reports_that_it_cannot() {
+    let mut real =
+        RealCluster::create("reserve-pruning", |spec| (spec.nodes, spec.interval_max_seconds) = (1, 86_400)).await;
+    let free = prepare(&mut real).await;
+    let (config, http) = (real.cluster.nodes()[0].config.clone(), real.cluster.nodes()[0].ports.http);
+    for (reserve, is_blocked) in [(1 << 60, true), (2 * free, false)] {
+        set_reserve(&real, 0, reserve);
+        let hosted = HostedNode::start(&config).await;
+        hosted.clock.set_ahead(700);
+        if is_blocked {
+            health::wait(http, "/metrics", "assent_pruning_blocked 1").await;
+            assert_eq!(metric(http, "assent_history_floor"), 0);
+        } else {
+            let until = Deadline::after(3 * CALL_MAX);
+            while metric(http, "assent_history_floor") == 0 {
+                assert!(!until.has_passed(), "nothing was pruned");
+                tokio::time::sleep(Duration::from_millis(100)).await;
+            }
+            assert_eq!(["assent_disk_full", "assent_pruning_blocked"].map(|name| metric(http, name)), [1, 0]);
+        }
+        hosted.stop().await;
+    }
+}

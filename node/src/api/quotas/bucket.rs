@@ -1,0 +1,66 @@
+//! A token bucket that may go into debt, so that a request larger than the bucket can pass.
+
+use std::time::Duration;
+
+use assent_ledger::ids::Time;
+
+use super::limits::RETRY_LATER;
+
+const SECOND_MICROS: u64 = 1_000_000;
+
+/// An amount per period. The amount is also the largest burst.
+#[derive(Clone, Copy)]
+pub(super) struct Rate {
+    amount: u64,
+    period_micros: u64,
+}
+
+impl Rate {
+    pub const fn per_second(amount: u64) -> Rate {
+        Rate { amount, period_micros: SECOND_MICROS }
+    }
+
+    pub const fn per_day(amount: u64) -> Rate {
+        Rate { amount, period_micros: assent_kernel::limits::DAY_MICROS }
+    }
+
+    fn scaled(self, tokens: u64) -> u128 {
+        u128::from(tokens) * u128::from(self.period_micros)
+    }
+}
+
+/// It stores the tokens that were taken, so it starts full and a changed rate applies immediately.
+#[derive(Default)]
+pub(super) struct Bucket {
+    /// Tokens times the rate's period, which makes refilling exact.
+    taken: u128,
+    refilled: Time,
+}
+
+impl Bucket {
+    /// The time until the bucket has a token; `None` if it has one.
+    pub fn wait(&mut self, rate: Rate, now: Time) -> Option<Duration> {
+        self.refill(rate, now);
+        let missing = self.taken.saturating_add(rate.scaled(1)).saturating_sub(rate.scaled(rate.amount));
+        match rate.amount {
+            0 => Some(RETRY_LATER),
+            _ if missing == 0 => None,
+            amount => Some(Duration::from_micros(u64::try_from(missing.div_ceil(amount.into())).unwrap_or(u64::MAX))),
+        }
+    }
+
+    /// Takes tokens, whether or not the bucket has them.
+    pub fn take(&mut self, rate: Rate, tokens: u64, now: Time) {
+        self.refill(rate, now);
+        self.taken = self.taken.saturating_add(rate.scaled(tokens));
+    }
+
+    fn refill(&mut self, rate: Rate, now: Time) {
+        let elapsed = now.0.saturating_sub(self.refilled.0);
+        self.taken = self.taken.saturating_sub(u128::from(rate.amount) * u128::from(elapsed));
+        // Concurrent requests arrive slightly out of order. A larger step back is the clock's, and must not stop the refill.
+        if self.refilled.0.saturating_sub(now.0) > SECOND_MICROS || now > self.refilled {
+            self.refilled = now;
+        }
+    }
+}
