@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 use assent_ledger::ids::TenantId;
 use assent_ledger::signing::Change;
 
-use crate::command::{Command, CommandBody, ControlCommand, IdentityCommand, SigningCommand};
+use crate::command::{Command, CommandBody, ControlCommand, IdentityCommand, Role, SigningCommand};
 use crate::limits::{REQUEST_SHARE_MIN, REQUEST_SHARES_MAX, REQUESTS_MAX};
 use crate::refusal::Refusal;
+use crate::rules::Version;
 use crate::state::keys::{RequestSharesRecord, RequestWindowRecord};
 use crate::state::{Record, StateKey, StateRead, StateWrite};
 
@@ -20,9 +21,10 @@ pub(super) fn admit(
     window: &RequestWindowRecord,
     first_kept: u64,
 ) -> Result<(), Refusal> {
-    if window.count < REQUESTS_MAX || is_exempt(command) || !super::keeps_recent(state) {
+    if window.count < REQUESTS_MAX || stops_a_flood(command) || !super::keeps_recent(state) {
         return Ok(());
     }
+    let Some(owner) = owner(state, command) else { return Ok(()) };
     let (mut total, mut shares) = (0, BTreeMap::<TenantId, u64>::new());
     for bucket in first_kept.max(window.oldest)..=window.newest {
         if let Some(Record::RequestBucket(summary)) = state.get(&StateKey::RequestBucket(bucket)).as_deref() {
@@ -32,31 +34,42 @@ pub(super) fn admit(
             *shares.entry(tenant).or_default() += count;
         }
     }
-    let own = shares.get(&command.caller.tenant).copied().unwrap_or(0);
+    let own = shares.get(owner).copied().unwrap_or(0);
     let has_most = own >= REQUEST_SHARE_MIN && shares.values().all(|other| *other <= own);
     if total >= REQUESTS_MAX && has_most { Err(Refusal::TooManyRequests) } else { Ok(()) }
 }
 
-/// Nodes and operators always get through, and so does an administrator who stops the agent that floods.
-fn is_exempt(command: &Command) -> bool {
-    command.caller.tenant.is_system()
-        || match &command.body {
-            CommandBody::RevokeCredential { .. } | CommandBody::DisablePrincipal { .. } => true,
-            CommandBody::Identity(asked) => matches!(**asked, IdentityCommand::RemoveIssuer { .. }),
-            CommandBody::Signing(asked) => match &**asked {
-                SigningCommand::ChangeSigners { change, .. } => matches!(change.change, Change::Revoke(_)),
-                _ => false,
-            },
-            CommandBody::Control(asked) => matches!(**asked, ControlCommand::KillSwitch { engaged: true, .. }),
-            _ => false,
-        }
+/// The tenant whose share a command's id belongs to. Nodes and operators have none, and always get through.
+fn owner<'a>(state: &impl StateRead, command: &'a Command) -> Option<&'a TenantId> {
+    let tenant = command.charged_tenant();
+    let counts = *tenant == command.caller.tenant || Version::in_force(state).charges_exchanges();
+    (counts && !tenant.is_system()).then_some(tenant)
 }
 
-/// Counts the `nth` id of a bucket.
-pub(super) fn count(state: &mut impl StateWrite, tenant: &TenantId, bucket: u64, nth: u64) {
-    if nth <= REQUEST_SHARE_MIN || tenant.is_system() {
+/// An administrator can always sign in and stop the agent that floods.
+fn stops_a_flood(command: &Command) -> bool {
+    match &command.body {
+        CommandBody::RevokeCredential { .. } | CommandBody::DisablePrincipal { .. } => true,
+        CommandBody::Identity(asked) => match &**asked {
+            IdentityCommand::RemoveIssuer { .. } => true,
+            IdentityCommand::ExchangeToken(token) => token.role == Role::TenantAdmin,
+            _ => false,
+        },
+        CommandBody::Signing(asked) => match &**asked {
+            SigningCommand::ChangeSigners { change, .. } => matches!(change.change, Change::Revoke(_)),
+            _ => false,
+        },
+        CommandBody::Control(asked) => matches!(**asked, ControlCommand::KillSwitch { engaged: true, .. }),
+        _ => false,
+    }
+}
+
+/// Counts a command's id, which is the `nth` of its bucket.
+pub(super) fn count(state: &mut impl StateWrite, command: &Command, bucket: u64, nth: u64) {
+    if nth <= REQUEST_SHARE_MIN {
         return;
     }
+    let Some(tenant) = owner(state, command) else { return };
     let mut counts = of(state, bucket).counts;
     if let Some((_, count)) = counts.iter_mut().find(|(known, _)| known == tenant) {
         *count += 1;

@@ -42,7 +42,7 @@ fn identity(command: IdentityCommand) -> CommandBody {
     CommandBody::Identity(Box::new(command))
 }
 
-fn issuer(name: &str) -> Issuer {
+pub(super) fn issuer(name: &str) -> Issuer {
     let mapping = |role| RoleMapping { role, claim: String::new(), value: String::new() };
     Issuer {
         name: name.into(),
@@ -61,7 +61,7 @@ fn issuer(name: &str) -> Issuer {
     }
 }
 
-fn set(of: &str, issuer: Issuer) -> CommandBody {
+pub(super) fn set(of: &str, issuer: Issuer) -> CommandBody {
     identity(IdentityCommand::SetIssuer { tenant: tenant(of), issuer: Box::new(issuer) })
 }
 
@@ -70,7 +70,7 @@ fn remove(of: &str, name: &str) -> CommandBody {
 }
 
 /// A verified token of `agent-1`, valid for an hour.
-fn verified(world: &World, (of, issuer): (&str, &str), namespaces: &[&str]) -> VerifiedToken {
+pub(super) fn verified(world: &World, (of, issuer): (&str, &str), namespaces: &[&str]) -> VerifiedToken {
     let known = IssuersRecord::of(&world.state, &tenant(of));
     VerifiedToken {
         tenant: tenant(of),
@@ -86,7 +86,7 @@ fn verified(world: &World, (of, issuer): (&str, &str), namespaces: &[&str]) -> V
     }
 }
 
-fn exchange(token: VerifiedToken) -> CommandBody {
+pub(super) fn exchange(token: VerifiedToken) -> CommandBody {
     identity(IdentityCommand::ExchangeToken(token))
 }
 

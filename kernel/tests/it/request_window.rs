@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use assent_kernel::command::{Caller, CommandBody, RequestId};
+use assent_kernel::command::{Caller, CommandBody, RequestId, Role, RoleMapping, VerifiedToken};
 use assent_kernel::idempotency::bucket_of;
 use assent_kernel::limits::{REQUEST_SHARE_MIN, REQUESTS_MAX};
 use assent_kernel::machine::CommandAnswer;
@@ -12,6 +12,7 @@ use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
 
+use crate::issuers::{exchange, issuer, set, verified};
 use crate::support::*;
 use crate::version_12::activate_version;
 
@@ -28,6 +29,10 @@ fn window(world: &World) -> RequestWindowRecord {
 fn flooded(version: u32) -> World {
     let mut world = World::ready(1_210);
     activate_version(&mut world, version);
+    flood(world)
+}
+
+fn flood(mut world: World) -> World {
     let (minute, known) = (bucket_of(Time(world.clock + AHEAD)), window(&world));
     let bucket = RequestBucketRecord { count: REQUESTS_MAX - 2 - known.count, digest: Hash::default() };
     let window = RequestWindowRecord { newest: minute, count: REQUESTS_MAX - 2, ..known };
@@ -87,6 +92,32 @@ fn a_full_window_refuses_only_the_tenant_with_the_most_ids() {
     (0..=room).for_each(|_| assert!(is_decided(&world.send(of("zeta"), mail()))));
     assert_eq!(window(&world).count, room + 2);
     assert!(!world.state.records().any(|(key, _)| matches!(key, StateKey::RequestShares(_))));
+}
+
+#[test]
+fn from_version_13_token_exchanges_count_towards_their_tenants_share() {
+    for version in [12, 13] {
+        let mut world = World::ready(1_211);
+        activate_version(&mut world, version);
+        let mut trusted = issuer("k8s");
+        trusted.roles.push(RoleMapping { role: Role::TenantAdmin, claim: "groups".into(), value: "admins".into() });
+        for name in ["acme", "zeta"] {
+            world.must(admin(name), set(name, trusted.clone()));
+        }
+        let mut world = flood(world);
+        let mut sign_in = |name, role| {
+            world.clock += SECOND;
+            let token = VerifiedToken { role, ..verified(&world, (name, "k8s"), &[]) };
+            match from_the_future(&mut world, node(), exchange(token)) {
+                CommandAnswer::Recorded { .. } => true,
+                CommandAnswer::Refused(Refusal::TooManyRequests) => false,
+                other => panic!("{other:?}"),
+            }
+        };
+        assert_eq!([(); 3].map(|()| sign_in("acme", Role::Agent)), [true, true, version == 12]);
+        assert!(sign_in("zeta", Role::Agent) && sign_in("acme", Role::TenantAdmin));
+        world.must(node(), world.seal());
+    }
 }
 
 #[test]
