@@ -1,12 +1,14 @@
-//! Fair queueing by tenant: tenants that wait are served equally many bytes, each in its own order, and none can fill the queue.
+//! Start-time fair queuing: lanes with waiting items are served equal cost, each in its own order, and none can fill the queue.
 //!
-//! Self-clocked: an item's turn is its tenant's last turn, or the one being served if that is later, plus its bytes.
+//! An item's turn is the turn of its lane's previous item plus that item's cost, or the current turn if that is later. An item that gets the
+//! current turn in an empty lane is *quiet*: its lane has not used its share, and it goes before all lanes with a backlog.
 
 use std::collections::{BTreeMap, HashMap};
+use std::hash::Hash;
 
-use assent_ledger::ids::TenantId;
+use super::limits::COMMAND_COST;
 
-/// A tenant gets more room while it holds at most this many times what is free: alone, four fifths of the queue.
+/// A lane gets more room while it holds at most this many times what is free: alone, four fifths of the queue.
 const HELD_PER_FREE: usize = 4;
 
 /// Room in the queue.
@@ -28,43 +30,58 @@ impl Size {
     pub fn fits(self, room: Size) -> bool {
         self.commands <= room.commands && self.bytes <= room.bytes
     }
+
+    /// The work that this takes, in bytes.
+    pub fn cost(self) -> usize {
+        self.bytes + self.commands * COMMAND_COST
+    }
 }
 
 #[derive(Clone, Copy, Default)]
 struct Lane {
     held: Size,
-    last_turn: u64,
+    next_turn: u64,
 }
 
-pub struct FairQueue<T> {
-    /// By turn, then by arrival.
-    items: BTreeMap<(u64, u64), (TenantId, Size, T)>,
-    /// Of tenants that wait.
-    lanes: HashMap<TenantId, Lane>,
+/// An item's place in the order of service.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Place {
+    turn: u64,
+    is_backlog: bool,
+    arrival: u64,
+}
+
+pub struct FairQueue<K, T> {
+    items: BTreeMap<Place, (K, Size, T)>,
+    /// At least the lanes that have items or whose next turn has not come.
+    lanes: HashMap<K, Lane>,
     room: Size,
     held: Size,
-    served_turn: u64,
+    turn: u64,
     arrivals: u64,
 }
 
-impl<T> FairQueue<T> {
+impl<K: Clone + Eq + Hash, T> FairQueue<K, T> {
     pub fn new(room: Size) -> Self {
         let (items, lanes, held) = Default::default();
-        FairQueue { items, lanes, room, held, served_turn: 0, arrivals: 0 }
+        FairQueue { items, lanes, room, held, turn: 0, arrivals: 0 }
     }
 
-    /// Takes an item if its tenant has room for it.
-    pub fn push(&mut self, tenant: &TenantId, size: Size, item: T) -> bool {
-        let (lane, free) = (self.lanes.get(tenant).copied().unwrap_or_default(), self.room.minus(self.held));
+    /// Takes an item if its lane has room for it.
+    pub fn push(&mut self, key: K, size: Size, item: T) -> bool {
+        let (lane, free) = (self.lanes.get(&key).copied().unwrap_or_default(), self.room.minus(self.held));
         let [commands, bytes] = [free.commands, free.bytes].map(|free| free.saturating_mul(HELD_PER_FREE));
         if !size.fits(free) || !lane.held.fits(Size { commands, bytes }) {
             return false;
         }
-        let last_turn = lane.last_turn.max(self.served_turn) + size.bytes as u64;
-        self.lanes.insert(tenant.clone(), Lane { held: lane.held.plus(size), last_turn });
+        if self.lanes.len() == self.lanes.capacity() {
+            self.lanes.retain(|_, lane| lane.next_turn > self.turn);
+        }
+        let turn = lane.next_turn.max(self.turn);
+        self.lanes.insert(key.clone(), Lane { held: lane.held.plus(size), next_turn: turn + size.cost() as u64 });
         self.held = self.held.plus(size);
         self.arrivals += 1;
-        self.items.insert((last_turn, self.arrivals), (tenant.clone(), size, item));
+        self.items.insert(Place { turn, is_backlog: turn > self.turn, arrival: self.arrivals }, (key, size, item));
         true
     }
 
@@ -73,15 +90,17 @@ impl<T> FairQueue<T> {
         self.held
     }
 
-    /// The item whose turn it is, if the caller wants one of its size.
-    pub fn pop_if(&mut self, wanted: impl FnOnce(Size) -> bool) -> Option<(Size, T)> {
-        let next = self.items.first_entry().filter(|next| wanted(next.get().1))?;
-        let ((turn, _), (tenant, size, item)) = next.remove_entry();
-        self.served_turn = turn;
+    /// The item whose turn it is, if the caller wants it, given its size and whether it is quiet.
+    pub fn pop_if(&mut self, wanted: impl FnOnce(Size, bool) -> bool) -> Option<(Size, T)> {
+        let next = self.items.first_entry().filter(|next| wanted(next.get().1, !next.key().is_backlog))?;
+        let (place, (key, size, item)) = next.remove_entry();
+        self.turn = place.turn;
         self.held = self.held.minus(size);
-        match self.lanes.get_mut(&tenant) {
-            Some(lane) if lane.last_turn > turn => lane.held = lane.held.minus(size),
-            _ => drop(self.lanes.remove(&tenant)),
+        if self.items.is_empty() {
+            // Service that no other lane waited for is not held against a lane.
+            self.lanes.clear();
+        } else if let Some(lane) = self.lanes.get_mut(&key) {
+            lane.held = lane.held.minus(size);
         }
         Some((size, item))
     }
@@ -91,36 +110,53 @@ impl<T> FairQueue<T> {
 mod tests {
     use super::*;
 
-    fn queue() -> FairQueue<(&'static str, usize)> {
+    type Queue = FairQueue<usize, (usize, usize)>;
+
+    const FLOOD: usize = 0;
+    const OTHER: usize = 9_999;
+
+    fn queue() -> Queue {
         FairQueue::new(Size { commands: 1000, bytes: 1 << 20 })
     }
 
     /// How many of `count` commands the queue takes.
-    fn offer(queue: &mut FairQueue<(&str, usize)>, name: &'static str, count: usize, bytes: usize) -> usize {
-        let tenant = TenantId::new(name).unwrap();
-        (0..count).filter(|n| queue.push(&tenant, Size { commands: 1, bytes }, (name, *n))).count()
+    fn offer(queue: &mut Queue, lane: usize, count: usize, bytes: usize) -> usize {
+        (0..count).filter(|n| queue.push(lane, Size { commands: 1, bytes }, (lane, *n))).count()
     }
 
-    fn take<T>(queue: &mut FairQueue<T>, count: usize) -> Vec<T> {
-        (0..count).filter_map(|_| Some(queue.pop_if(|_| true)?.1)).collect()
+    fn take(queue: &mut Queue, count: usize) -> Vec<(usize, usize)> {
+        (0..count).filter_map(|_| Some(queue.pop_if(|_, _| true)?.1)).collect()
     }
 
     #[test]
     fn a_flood_leaves_room_and_every_other_turn_to_a_neighbour() {
         let mut queue = queue();
-        assert_eq!(offer(&mut queue, "flood", 5000, 100), 801);
+        assert_eq!(offer(&mut queue, FLOOD, 5000, 100), 801);
         take(&mut queue, 10);
-        assert_eq!(offer(&mut queue, "quiet", 2, 100), 2);
-        assert_eq!(take(&mut queue, 5), [("flood", 10), ("quiet", 0), ("flood", 11), ("quiet", 1), ("flood", 12)]);
+        assert_eq!(offer(&mut queue, OTHER, 2, 100), 2);
+        assert_eq!(take(&mut queue, 5), [(OTHER, 0), (FLOOD, 10), (OTHER, 1), (FLOOD, 11), (FLOOD, 12)]);
         assert_eq!(take(&mut queue, 5000).len(), 788);
         assert!(queue.lanes.is_empty() && queue.held().fits(Size::default()));
     }
 
     #[test]
-    fn long_commands_get_no_more_bytes_than_short_ones() {
+    fn turns_go_by_bytes_plus_a_fixed_cost() {
         let mut queue = queue();
-        assert_eq!(offer(&mut queue, "long", 500, 10_000), 84);
-        offer(&mut queue, "short", 500, 100);
-        assert_eq!(take(&mut queue, 303).iter().filter(|(name, _)| *name == "long").count(), 3);
+        assert_eq!(offer(&mut queue, FLOOD, 500, 9 * COMMAND_COST), 23);
+        offer(&mut queue, OTHER, 500, 0);
+        assert_eq!(take(&mut queue, 110).iter().filter(|(lane, _)| *lane == FLOOD).count(), 10);
+    }
+
+    #[test]
+    fn a_quiet_lane_goes_before_any_number_of_floods_but_only_once_per_share() {
+        let mut queue = queue();
+        for lane in 0..200 {
+            assert_eq!(offer(&mut queue, lane, 4, 0), 4);
+        }
+        take(&mut queue, 201);
+        offer(&mut queue, OTHER, 1, COMMAND_COST);
+        assert_eq!(queue.pop_if(|_, is_quiet| is_quiet).unwrap().1, (OTHER, 0));
+        offer(&mut queue, OTHER, 1, 0);
+        assert_eq!(take(&mut queue, 1000).iter().position(|(lane, _)| *lane == OTHER), Some(599));
     }
 }

@@ -2,17 +2,22 @@
 //! a command immediately, and no timer adds latency.
 
 mod fair;
+mod limits;
 mod queue;
+mod window;
 
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::{Arc, OnceLock, Weak};
 use std::task::{Context, Poll};
+use std::time::{Duration, Instant};
 
 use assent_kernel::command::{Batch, Command};
 use assent_kernel::machine::{AppliedBatch, CommandAnswer};
+use assent_kernel::refusal::Refusal;
 use assent_kernel::rules::{Rules, version_in_force};
 use assent_telemetry::{Span, names};
+use futures::FutureExt;
 use futures::stream::{FuturesUnordered, StreamExt};
 use openraft::errors::{ClientWriteError, RaftError};
 use tokio::sync::oneshot;
@@ -27,9 +32,6 @@ use crate::store::disk_space::Room;
 use crate::store::replication::types::{BatchAnswer, CommandBatch, TypeConfig};
 use crate::store::span::recent::RecentSpans;
 use queue::{Proposal, QueueReceiver, QueueSender};
-
-/// Limit on Raft entries in flight while full batches wait, so that replicating, deciding and recording each have one.
-const BATCHES_IN_FLIGHT_MAX: usize = 4;
 
 /// A command's result on the leader, once it is durable on a quorum.
 #[derive(Clone)]
@@ -155,7 +157,7 @@ impl Batcher {
 
     /// Queues a command behind the others of its tenant, and keeps `held` until it is settled.
     pub fn queue(&self, command: &Command, held: impl Send + 'static) -> Result<PendingResult, ApiError> {
-        self.admit()?;
+        self.admit(command)?;
         let (reply, waiting) = Reply::new(held);
         self.sender.enter(command, reply).map(|()| waiting)
     }
@@ -166,14 +168,18 @@ impl Batcher {
         [first, second]: [&Command; 2],
         held: [impl Send + 'static; 2],
     ) -> Result<[PendingResult; 2], ApiError> {
-        self.admit()?;
+        self.admit(first)?;
         let [(reply, waiting), (then_reply, then_waiting)] = held.map(Reply::new);
         self.sender.enter_both((first, reply), (second, then_reply)).map(|()| [waiting, then_waiting])
     }
 
-    fn admit(&self) -> Result<(), ApiError> {
+    fn admit(&self, command: &Command) -> Result<(), ApiError> {
         self.gate.as_ref().map_or(Ok(()), WriteGate::admit)?;
-        self.room.as_ref().map_or(Ok(()), |room| room.admit())
+        let store = self.proposer.store.get().and_then(Weak::upgrade);
+        if store.is_some_and(|store| !store.open_span.has_room_for(command)) {
+            return Err(ApiError::from(&Refusal::SpanFull));
+        }
+        self.room.as_ref().map_or(Ok(()), |room| room.admit_command(command))
     }
 }
 
@@ -212,45 +218,40 @@ impl Future for PendingResult {
     }
 }
 
-/// One task for all batches. What arrives while enough of them are under way goes into the next one.
+/// One task for all batches. Commands that arrive while the window is full wait in the queue.
 async fn gather(raft: RaftHandle, signer: ReceiptSigner, proposer: Arc<Proposer>, mut receiver: QueueReceiver) {
-    let (mut in_flight, mut last) = (FuturesUnordered::new(), 0);
+    let mut in_flight = FuturesUnordered::new();
     loop {
-        let count = in_flight.len();
         tokio::select! {
             biased;
-            Some(()) = in_flight.next() => {}
-            batch = receiver.batch_of(min_batch_len(count, last)), if count < BATCHES_IN_FLIGHT_MAX => match batch {
-                Some(batch) => {
-                    last = batch.iter().flat_map(Proposal::commands).count();
-                    in_flight.push(propose(&raft, &signer, &proposer, batch));
+            Some((flight, latency)) = in_flight.next() => receiver.finish(flight, latency),
+            next = receiver.next() => match next {
+                Some((batch, flight)) => {
+                    in_flight.push(propose(&raft, &signer, &proposer, batch).map(|latency| (flight, latency)));
                 }
-                None => return in_flight.collect().await,
+                None => return in_flight.map(drop).collect().await,
             }
         }
     }
 }
 
-/// The number of commands that the next batch waits for, unless it fills up first. Each entry costs every node a message and an fsync,
-/// so a second one is proposed only if it is as large as the one in flight.
-const fn min_batch_len(in_flight: usize, last: usize) -> usize {
-    match in_flight {
-        0 => 1,
-        1 => last,
-        _ => usize::MAX,
-    }
-}
-
-/// One Raft entry from proposal to answers.
+/// One Raft entry from proposal to answers. Returns the time until it was applied, if it was.
 ///
 /// A crash of the leader before the entry is durable on a quorum loses it, and nobody was answered; after that every later leader has
 /// it, and a retry with the same request id finds it. Answers go out only after it was applied here.
-async fn propose(raft: &RaftHandle, signer: &ReceiptSigner, proposer: &Proposer, mut proposals: Vec<Proposal>) {
+async fn propose(
+    raft: &RaftHandle,
+    signer: &ReceiptSigner,
+    proposer: &Proposer,
+    mut proposals: Vec<Proposal>,
+) -> Option<Duration> {
     let mut spans: Vec<Span> = proposals.iter_mut().filter_map(Proposal::leave).collect();
     let parents = (!spans.is_empty()).then(|| spans.iter().map(|span| *span.context()).collect());
     let framed = proposer.frame(&proposals.iter().flat_map(Proposal::commands).collect::<Vec<_>>());
     let replies: Vec<_> = proposals.into_iter().flat_map(Proposal::into_replies).collect();
+    let proposed = Instant::now();
     let written = raft.client_write(CommandBatch { parents, ..CommandBatch::from(framed) }).await;
+    let latency = proposed.elapsed();
     for span in &mut spans {
         match &written {
             Ok(response) => span.set(names::RAFT_INDEX, response.log_id.index.cast_signed()),
@@ -265,7 +266,7 @@ async fn propose(raft: &RaftHandle, signer: &ReceiptSigner, proposer: &Proposer,
             for reply in replies {
                 reply.send(Err(error.clone()));
             }
-            return;
+            return None;
         }
     };
     proposer.spans.take_in(&batch);
@@ -274,6 +275,7 @@ async fn propose(raft: &RaftHandle, signer: &ReceiptSigner, proposer: &Proposer,
         let settled = CommandResult { answer: answer.clone(), batch: batch.clone(), receipts: receipts.clone() };
         reply.send(Ok(settled));
     }
+    Some(latency)
 }
 
 /// What a committed batch came to.

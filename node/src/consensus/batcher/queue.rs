@@ -4,7 +4,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use assent_kernel::command::{Batch, Command};
+use assent_kernel::command::{Batch, Command, CommandBody, ControlCommand, Role};
 use assent_kernel::limits::BATCH_BYTES_MAX;
 use assent_ledger::ids::TenantId;
 use assent_telemetry::{Span, call};
@@ -12,6 +12,7 @@ use tokio::sync::mpsc;
 
 use super::Reply;
 use super::fair::{FairQueue, Size};
+use super::window::{Activity, Flight, Window};
 use crate::config::Limits;
 use crate::consensus::outcome::ApiError;
 
@@ -54,10 +55,52 @@ impl Proposal {
     }
 }
 
+/// The lane in which a command waits.
+#[derive(Clone, PartialEq, Eq, Hash)]
+enum Lane {
+    /// Sealing, expiry and the operator's kill switches, which go before everything else.
+    Urgent,
+    /// The commands with which a tenant's administrator stops an agent, which must not wait behind that agent's flood.
+    Stop(TenantId),
+    /// The rest of a tenant's or the system's work.
+    Work(TenantId),
+}
+
+impl Lane {
+    fn of(command: &Command) -> Lane {
+        use CommandBody::{Anchored, Control, Cosigned, DisablePrincipal, RevokeCredential, Seal, Tick};
+        let is_switch = matches!(&command.body, Control(asked) if matches!(**asked, ControlCommand::KillSwitch { .. }));
+        let is_upkeep = matches!(command.body, Seal { .. } | Cosigned(_) | Anchored(_) | Tick);
+        let is_revocation = matches!(command.body, RevokeCredential { .. } | DisablePrincipal { .. });
+        match command.caller.role {
+            Role::Node | Role::Operator if is_switch || is_upkeep => Lane::Urgent,
+            Role::TenantAdmin if is_switch || is_revocation => Lane::Stop(command.caller.tenant.clone()),
+            _ => Lane::Work(command.charged_tenant().clone()),
+        }
+    }
+}
+
 struct Queue {
-    proposals: FairQueue<Proposal>,
-    /// The longest that a proposal of the last batch has waited.
+    /// Has its own room, which tenants cannot fill.
+    urgent: FairQueue<Lane, Proposal>,
+    regular: FairQueue<Lane, Proposal>,
+    activity: Activity,
+    /// The longest that a proposal of the last regular batch has waited.
     wait: Duration,
+}
+
+impl Queue {
+    fn held(&self) -> Size {
+        self.urgent.held().plus(self.regular.held())
+    }
+
+    /// The next proposal, if the caller wants it, given its size and whether it is urgent or quiet.
+    fn pop_if(&mut self, wanted: impl FnOnce(Size, bool) -> bool) -> Option<(Size, Proposal)> {
+        match self.urgent.held().commands {
+            0 => self.regular.pop_if(wanted),
+            _ => self.urgent.pop_if(|size, _| wanted(size, true)),
+        }
+    }
 }
 
 fn lock(queue: &Mutex<Queue>) -> MutexGuard<'_, Queue> {
@@ -76,33 +119,38 @@ pub struct QueueReceiver {
     queue: Arc<Mutex<Queue>>,
     bell: mpsc::Receiver<()>,
     batch_max: Size,
+    window: Window,
 }
 
 /// An empty queue.
 pub fn queue(limits: &Limits) -> (QueueSender, QueueReceiver) {
     // The smallest queue has room for two commands that belong together.
     let room = Size { commands: limits.queue_commands_max.max(2), bytes: limits.queue_bytes_max };
-    let queue = Arc::new(Mutex::new(Queue { proposals: FairQueue::new(room), wait: Duration::ZERO }));
+    let (urgent, regular) = (FairQueue::new(room), FairQueue::new(room));
+    let queue = Arc::new(Mutex::new(Queue { urgent, regular, activity: Activity::default(), wait: Duration::ZERO }));
     let (ring, bell) = mpsc::channel(1);
     let batch_max = Size { commands: limits.batch_commands_max, bytes: limits.batch_bytes_max };
-    (QueueSender { queue: queue.clone(), bell: ring }, QueueReceiver { queue, bell, batch_max })
+    (
+        QueueSender { queue: queue.clone(), bell: ring },
+        QueueReceiver { queue, bell, batch_max, window: Window::default() },
+    )
 }
 
 impl QueueSender {
     /// Queues a command, or refuses it at once: memory stays bounded, and the caller knows that nothing happened.
     pub fn enter(&self, command: &Command, reply: Reply) -> Result<(), ApiError> {
-        self.queue(&command.caller.tenant, encode(command)?, reply, None)
+        self.queue(Lane::of(command), encode(command)?, reply, None)
     }
 
     /// The same for two commands, of which the second comes right behind the first.
     pub fn enter_both(&self, first: (&Command, Reply), second: (&Command, Reply)) -> Result<(), ApiError> {
         let then = (encode(second.0)?, second.1);
-        self.queue(&first.0.caller.tenant, encode(first.0)?, first.1, Some(then))
+        self.queue(Lane::of(first.0), encode(first.0)?, first.1, Some(then))
     }
 
     fn queue(
         &self,
-        tenant: &TenantId,
+        lane: Lane,
         command: Vec<u8>,
         reply: Reply,
         then: Option<(Vec<u8>, Reply)>,
@@ -112,7 +160,11 @@ impl QueueSender {
         }
         let proposal = Proposal { command, reply, then, span: call::handed_over("queue"), since: Instant::now() };
         let mut queue = lock(&self.queue);
-        if !queue.proposals.push(tenant, proposal.size(), proposal) {
+        if let Lane::Work(tenant) = &lane {
+            queue.activity.note(tenant, proposal.since);
+        }
+        let lanes = if lane == Lane::Urgent { &mut queue.urgent } else { &mut queue.regular };
+        if !lanes.push(lane, proposal.size(), proposal) {
             return Err(ApiError::overloaded_for(queue.wait));
         }
         drop(queue);
@@ -138,161 +190,55 @@ fn encode(command: &Command) -> Result<Vec<u8>, ApiError> {
 }
 
 impl QueueReceiver {
-    /// Waits until so many commands are queued, or more than one batch takes. Takes what is queued by then, up to the limits; `None` when
-    /// every sender is dropped and nothing is left.
-    ///
-    /// A command that alone is longer than a batch should be makes a batch of its own, which is within what replicas read.
-    pub async fn batch_of(&mut self, least: usize) -> Option<Vec<Proposal>> {
-        let is_short = |held: Size| held.commands < least && held.fits(self.batch_max);
-        while is_short(lock(&self.queue).proposals.held()) && self.bell.recv().await.is_some() {}
-        Some(self.take()).filter(|batch| !batch.is_empty())
+    /// Waits for the next batch, which has a place in the window until it is [finished](Self::finish). `None` when every sender is dropped and
+    /// nothing is left.
+    pub async fn next(&mut self) -> Option<(Vec<Proposal>, Flight)> {
+        loop {
+            if let Some(batch) = self.take() {
+                return Some(batch);
+            }
+            if self.bell.recv().await.is_none() {
+                // What is left waits for an entry in flight, after which the caller asks again.
+                let is_empty = lock(&self.queue).held().commands == 0;
+                return if is_empty { None } else { std::future::pending().await };
+            }
+        }
     }
 
-    fn take(&self) -> Vec<Proposal> {
+    /// Frees a batch's place in the window. `latency` is the time until it was applied, if it was.
+    pub fn finish(&mut self, flight: Flight, latency: Option<Duration>) {
+        self.window.finish(flight, latency);
+    }
+
+    /// A regular batch, if the window has room and enough commands wait. If a backlog waits for room, an express batch of only the urgent and
+    /// quiet commands, which then wait for nothing but the entries in flight.
+    ///
+    /// A command that alone is longer than a batch should be makes a batch of its own, which is within what replicas read.
+    fn take(&mut self) -> Option<(Vec<Proposal>, Flight)> {
         let mut queue = lock(&self.queue);
+        let is_shared = queue.activity.is_shared(Instant::now());
+        let cost_max = self.window.cost_max(is_shared);
+        let fits = |size: Size| size.fits(self.batch_max) && size.cost() <= cost_max;
+        let waiting = queue.held();
+        let is_express = match self.window.commands_min(is_shared) {
+            Some(least) if waiting.commands >= least || !fits(waiting) => false,
+            None if !fits(waiting) && !self.window.has_express() => true,
+            _ => return None,
+        };
         let (mut batch, mut taken) = (Vec::new(), Size { commands: 0, bytes: Batch::FRAME_BYTES });
         while let Some((size, next)) =
-            queue.proposals.pop_if(|size| batch.is_empty() || taken.plus(size).fits(self.batch_max))
+            queue.pop_if(|size, is_quiet| (is_quiet || !is_express) && (batch.is_empty() || fits(taken.plus(size))))
         {
             taken = taken.plus(size);
             batch.push(next);
         }
-        queue.wait = batch.iter().map(|proposal| proposal.since).min().map_or(Duration::ZERO, |since| since.elapsed());
-        batch
+        let oldest = batch.iter().map(|proposal| proposal.since).min()?;
+        if !is_express {
+            queue.wait = oldest.elapsed();
+        }
+        Some((batch, self.window.start(taken, is_express)))
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use assent_kernel::command::{Agent, Caller, CommandBody, Evaluate, RequestId, Role};
-    use assent_kernel::limits::COMMANDS_PER_BATCH_MAX;
-    use assent_kernel::stamp::Stamp;
-    use assent_ledger::ids::Time;
-    use futures::FutureExt;
-
-    fn command(number: u64, input_bytes: usize) -> Command {
-        let evaluate = Evaluate {
-            environment: "prod".to_owned(),
-            run_id: None,
-            trace_id: None,
-            agent: Agent::default(),
-            subject: None,
-            tool: "t".to_owned(),
-            content_type: "application/json".to_owned(),
-            inputs: vec![b' '; input_bytes],
-            context: Box::default(),
-        };
-        let caller = Caller {
-            tenant: TenantId::new("acme").unwrap(),
-            subject: None,
-            attested: false,
-            role: Role::Agent,
-            credential: "agents".to_owned(),
-        };
-        let stamp = Stamp { time: Time(number), seed: [0; 32] };
-        Command {
-            request_id: RequestId::new(number, [0; 10]),
-            stamp,
-            caller,
-            body: CommandBody::Evaluate(Box::new(evaluate)),
-        }
-    }
-
-    fn enter(entrance: &QueueSender, command: &Command) -> Result<(), ApiError> {
-        entrance.enter(command, Reply::new(()).0)
-    }
-
-    #[tokio::test]
-    async fn whatever_is_queued_at_once_leaves_in_order_and_in_batches_that_replicas_read() {
-        let limits = Limits { queue_bytes_max: 256 << 20, ..Limits::default() };
-        let (entrance, mut exit) = queue(&limits);
-        // Long and short ones mixed, far more than one batch may have, with some that alone are longer than a batch should be.
-        let commands: Vec<Command> =
-            (0..600).map(|n| command(n, if n % 9 == 0 { 250 << 10 } else { (n % 7 * 90) as usize })).collect();
-        commands.iter().for_each(|command| enter(&entrance, command).unwrap());
-        drop(entrance);
-        let mut left = Vec::new();
-        while let Some(batch) = exit.batch_of(1).await {
-            let framed = Batch::frame(&batch.iter().map(|proposal| &proposal.command).collect::<Vec<_>>());
-            assert!(framed.len() <= limits.batch_bytes_max, "{} bytes", framed.len());
-            left.extend(Batch::decode(&framed).unwrap().commands);
-        }
-        assert_eq!(left, commands);
-    }
-
-    #[tokio::test]
-    async fn two_commands_that_belong_together_leave_in_one_batch() {
-        let (entrance, mut exit) = queue(&Limits { batch_commands_max: 3, ..Limits::default() });
-        for n in [0, 2, 4] {
-            let reply = || Reply::new(()).0;
-            entrance.enter_both((&command(n, 0), reply()), (&command(n + 1, 0), reply())).unwrap();
-            enter(&entrance, &command(9, 0)).unwrap();
-        }
-        drop(entrance);
-        let mut left = Vec::new();
-        while let Some(batch) = exit.batch_of(1).await {
-            let commands = batch.iter().flat_map(Proposal::commands);
-            left.push(commands.map(|command| Command::decode(command).unwrap().stamp.time.0).collect::<Vec<_>>());
-        }
-        assert_eq!(left, [vec![0, 1, 9], vec![2, 3, 9], vec![4, 5, 9]]);
-    }
-
-    #[tokio::test]
-    async fn batches_are_bounded_in_commands_too() {
-        let (entrance, mut exit) = queue(&Limits { batch_commands_max: COMMANDS_PER_BATCH_MAX, ..Limits::default() });
-        (0..5000).for_each(|n| enter(&entrance, &command(n, 0)).unwrap());
-        assert_eq!(exit.batch_of(1).await.unwrap().len(), COMMANDS_PER_BATCH_MAX.min(5000));
-        assert_eq!(exit.batch_of(1).await.unwrap().len(), 5000 - COMMANDS_PER_BATCH_MAX);
-    }
-
-    #[tokio::test]
-    async fn a_batch_waits_for_its_least_size_or_until_it_is_full_or_nobody_can_come() {
-        let (entrance, mut exit) = queue(&Limits { batch_commands_max: 4, ..Limits::default() });
-        let mut after = |commands, least| {
-            (0..commands).for_each(|n| enter(&entrance, &command(n, 0)).unwrap());
-            exit.batch_of(least).now_or_never().map(|batch| batch.unwrap().len())
-        };
-        assert_eq!([after(0, 1), after(2, 3), after(1, 3)], [None, None, Some(3)]);
-        assert_eq!([after(4, usize::MAX), after(1, usize::MAX)], [None, Some(4)]);
-        drop(entrance);
-        assert_eq!(exit.batch_of(usize::MAX).await.unwrap().len(), 1);
-        assert!(exit.batch_of(1).await.is_none());
-    }
-
-    #[tokio::test]
-    async fn a_queue_that_is_full_of_bytes_refuses_until_there_is_room() {
-        let bytes = command(0, 100_000).encode().len();
-        let (entrance, mut exit) = queue(&Limits { queue_bytes_max: bytes * 3 + 5000, ..Limits::default() });
-        (0..3).for_each(|n| enter(&entrance, &command(n, 100_000)).unwrap());
-        let refused = enter(&entrance, &command(3, 100_000)).unwrap_err();
-        assert_eq!((refused.code, refused.write.as_str()), ("OVERLOADED", "not-accepted"));
-        let mut neighbours = command(4, 0);
-        neighbours.caller.tenant = TenantId::new("globex").unwrap();
-        enter(&entrance, &neighbours).unwrap();
-        drop(exit.batch_of(1).await.unwrap());
-        enter(&entrance, &command(5, 100_000)).unwrap();
-    }
-
-    #[test]
-    fn a_refused_caller_hears_how_long_commands_wait() {
-        let (entrance, exit) = queue(&Limits { queue_commands_max: 2, ..Limits::default() });
-        enter(&entrance, &command(0, 0)).unwrap();
-        std::thread::sleep(Duration::from_millis(150));
-        exit.take();
-        let refused = (1..4).find_map(|n| enter(&entrance, &command(n, 0)).err()).unwrap();
-        assert!(refused.to_failure("").retry_after_ms >= 150);
-    }
-
-    #[test]
-    fn a_command_that_no_batch_has_room_for_or_nobody_could_read_is_refused_at_the_door() {
-        let (entrance, _exit) = queue(&Limits::default());
-        let refused = enter(&entrance, &command(0, BATCH_BYTES_MAX)).unwrap_err();
-        assert_eq!((refused.code, refused.write.as_str()), ("TOO_LARGE", "refused"));
-        assert!(refused.message.contains(&COMMAND_BYTES_MAX.to_string()), "{refused}");
-        let mut unreadable = command(1, 0);
-        unreadable.caller.credential = "c".repeat(100_000);
-        let refused = enter(&entrance, &unreadable).unwrap_err();
-        assert_eq!((refused.code, refused.write.as_str()), ("MALFORMED", "refused"));
-    }
-}
+mod tests;
