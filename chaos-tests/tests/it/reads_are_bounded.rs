@@ -113,6 +113,30 @@ async fn scans_wait_for_their_own_credential_and_stop_with_their_caller() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_stream_reads_nothing_until_its_tenant_has_an_entry() {
+    let real = one_node("idle-stream").await;
+    real.settle_tenant("quiet").await;
+    let call = async |tenant, n| real.agent(tenant).evaluate(allowed_call(n), deadline()).await.unwrap().response.seq;
+    let from_seq = call("quiet", 0).await;
+    let request = v1::EntriesRequest { tenant: "quiet".to_owned(), from_seq, follow: true, ..Default::default() };
+    let mut node = ledger(&real, 0).await;
+    let mut stream = node.entries(with_token(&token_of("quiet"), request)).await.unwrap().into_inner();
+    assert_eq!(stream.message().await.unwrap().unwrap().seq, from_seq);
+    let before = slices(&real);
+    for n in 0..20 {
+        call(TENANT, n).await;
+    }
+    // The expiry of the first call's token may add an entry.
+    assert!(slices(&real) <= before + 1, "{} slices", slices(&real) - before);
+    let next = call("quiet", 1).await;
+    let mut seq = from_seq;
+    while seq < next {
+        seq = stream.message().await.unwrap().unwrap().seq;
+    }
+    assert_eq!(seq, next);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lists_are_whole_across_slices() {
     let real = RealCluster::create("lists", |spec| (spec.nodes, spec.seal_entries) = (1, 100_000)).await;
     let agent = real.agent(TENANT);

@@ -4,6 +4,7 @@ pub(super) mod newest;
 
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
 use assent_kernel::command::Caller;
 use assent_kernel::verdict::Verdict;
@@ -22,9 +23,11 @@ use tonic::metadata::MetadataMap;
 use tonic::{Response, Status};
 
 use super::access::RECHECK_INTERVAL;
+use super::quotas::Reservation;
 use super::scans::{SLICE_ROWS, Scan};
 use super::{Api, convert, errors, sees_everything};
 use crate::consensus::outcome::ApiError;
+use crate::store::followers::Follower;
 use crate::store::history::is_permanent_kind;
 use crate::store::{Store, StoreError};
 
@@ -32,6 +35,8 @@ use crate::store::{Store, StoreError};
 const PAGE_ENTRIES: usize = SLICE_ROWS;
 /// Entries read ahead of a slow reader.
 const AHEAD_ENTRIES: usize = 64;
+/// Idle streams recheck access at multiples of this time, so that many of them share one wake-up of the runtime.
+const RECHECK_GRID_MICROS: u64 = 100_000;
 /// Response metadata with the ledger's size when the stream was opened. A client that resumes a listing uses it to avoid a node that is behind.
 const SIZE_KEY: &str = "assent-size";
 /// Request metadata that asks for one record without leaf or hash in place of the first expired entry.
@@ -54,6 +59,15 @@ enum Source {
 }
 
 impl Source {
+    /// Subscribes to the chains that the source's entries are in.
+    fn follow(&self, store: &Store) -> Follower {
+        store.followers.follow(match self {
+            Source::All => vec![None],
+            Source::Tenants(tenants) => tenants.iter().cloned().map(Some).collect(),
+            Source::Run(tenant, _) => vec![Some(tenant.clone())],
+        })
+    }
+
     /// The tenant of the source's pruned entries, if they have only one. The system's are never pruned.
     fn tenant(&self) -> Option<&TenantId> {
         match self {
@@ -293,9 +307,12 @@ impl Api {
             if needs_leader { Scan::current(self, metadata).await? } else { Scan::local(self, metadata).await? };
         let marks_expired = metadata.contains_key(MARK_EXPIRED_KEY) && !is_permanent_kind(&request.r#type);
         let query = Query { marks_expired, ..Query::new(request, &scan.caller)? };
+        let slot = query.follow.then(|| self.admit_stream(&scan.caller)).transpose()?;
+        // Before the size is read, so that every later entry causes a wake-up.
+        let follower = query.follow.then(|| query.source.follow(self.node.store()));
         let size = self.node.store().progress().borrow().size.0;
         let (records, receiver) = mpsc::channel(AHEAD_ENTRIES);
-        let task = tokio::spawn(Listing { scan, query, records }.run(size));
+        let task = tokio::spawn(Listing { scan, query, records, _slot: slot }.run(size, follower));
         // The task's result ends the stream, so that not even a panic looks like the end of the listing.
         let failure = futures::stream::once(task).filter_map(|result| async {
             let error = result.unwrap_or_else(|e| Err(ApiError::internal(e.to_string()))).err()?;
@@ -312,13 +329,12 @@ struct Listing {
     scan: Scan,
     query: Query,
     records: mpsc::Sender<EntryRecord>,
+    _slot: Option<Reservation>,
 }
 
 impl Listing {
     /// Sends the entries below `end`, and later ones if the query follows. Succeeds only when the listing is complete or the caller has left.
-    async fn run(mut self, mut end: u64) -> Result<(), ApiError> {
-        let node = self.scan.api.node.clone();
-        let mut progress = node.store().progress();
+    async fn run(mut self, mut end: u64, follower: Option<Follower>) -> Result<(), ApiError> {
         loop {
             let positions = self.query.positions(&self.scan, end).await?;
             self.query.from = Seq(positions.start);
@@ -328,19 +344,28 @@ impl Listing {
                 }
             }
             self.query.from = self.query.from.max(Seq(end));
-            if !self.query.follow {
+            let Some(follower) = &follower else { return Ok(()) };
+            if !self.wait(follower).await? {
                 return Ok(());
             }
-            if progress.borrow_and_update().size.0 <= end {
-                tokio::select! {
-                    changed = progress.changed() => changed.map_err(|_| ApiError::stopping())?,
-                    () = self.records.closed() => return Ok(()),
-                    () = node.stopped() => {}
-                    () = tokio::time::sleep(RECHECK_INTERVAL) => {}
-                }
-                self.scan.check_access()?;
+            end = self.scan.api.node.store().progress().borrow().size.0;
+        }
+    }
+
+    /// Waits for new entries without reading any, and periodically checks the caller's access. Returns whether the caller is still there.
+    async fn wait(&self, follower: &Follower) -> Result<bool, ApiError> {
+        loop {
+            let early = Duration::from_micros(self.scan.api.node.now().0 % RECHECK_GRID_MICROS);
+            let is_woken = tokio::select! {
+                () = follower.woken() => true,
+                () = self.records.closed() => return Ok(false),
+                () = self.scan.api.node.stopped() => return Err(ApiError::stopping()),
+                () = tokio::time::sleep(RECHECK_INTERVAL.saturating_sub(early)) => false,
+            };
+            self.scan.check_access()?;
+            if is_woken {
+                return Ok(true);
             }
-            end = progress.borrow_and_update().size.0;
         }
     }
 
