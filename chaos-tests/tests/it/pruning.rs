@@ -4,12 +4,15 @@ use std::time::{Duration, Instant};
 
 use assent_chaos_tests::support::health::metric;
 use assent_chaos_tests::support::hosted_node::HostedNode;
-use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call};
+use assent_chaos_tests::support::raw_client::with_token;
+use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call, token_of};
 use assent_ledger::hash::leaf_hash;
 use assent_ledger::ids::{Seq, TreeSize};
 use assent_proto::v1;
 use assent_sdk::Deadline;
 use assent_testkit::cluster::Cluster;
+
+use crate::streams_never_end_silently::{code, ledger};
 
 /// Settings that prune a directory archive after some seconds.
 pub fn history(seconds: usize) -> String {
@@ -32,6 +35,24 @@ pub async fn prune(cluster: &Cluster, size: u64) {
         metric(cluster.nodes()[0].ports.http, "assent_history_floor") >= size
     })
     .await;
+}
+
+/// A read of a pruned entry leaves its slot before it asks the archive, which is unmounted, and runs again as a second slice.
+async fn cold_reads_change_slots(real: &RealCluster, pruned: Seq, recent: Seq) {
+    let names = ["assent_scan_slices_total", "assent_cold_reads_total"];
+    let counts = || names.map(|name| metric(real.cluster.nodes()[0].ports.http, name));
+    let mut node = ledger(real, 0).await;
+    let mut list = async |from: Seq| {
+        let request =
+            v1::EntriesRequest { tenant: "quiet".to_owned(), from_seq: from.0, limit: 1, ..Default::default() };
+        node.entries(with_token(&token_of("quiet"), request)).await.unwrap().into_inner().message().await
+    };
+    let [slices, downloads] = counts();
+    assert_eq!(list(recent).await.unwrap().unwrap().seq, recent.0);
+    assert_eq!(counts(), [slices + 1, downloads]);
+    assert_eq!(code(&list(pruned).await.unwrap_err()), "ARCHIVE_UNAVAILABLE");
+    // One attempt loads the tenant's part, and for that the span's manifest.
+    assert_eq!(counts(), [slices + 3, downloads + 2]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -76,6 +97,7 @@ async fn a_tenant_that_was_quiet_is_sealed_without_the_archive_and_the_disk_shri
     let (_, head) = heads.iter().find(|(tenant, _)| tenant.as_str() == "quiet").unwrap();
     assert_eq!(head.last, hash);
     assert!(store.entry(last).is_err());
+    cold_reads_change_slots(&real, last, next).await;
     for seal in store.seals(TreeSize(0), usize::MAX).unwrap() {
         assert_eq!(store.root_at(seal.size).unwrap(), seal.root);
     }

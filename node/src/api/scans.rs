@@ -1,6 +1,7 @@
 //! Reads that a caller can make long. They run in slices, off the runtime that serves Raft, and each slice waits for a slot.
 //!
 //! A read holds no slot between slices, so a slow reader blocks nobody, and dropping the read stops it after the current slice.
+//! Reads of the archive have separate slots, so a slow bucket delays no read of the store.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -13,6 +14,7 @@ use tonic::metadata::MetadataMap;
 
 use super::{Api, auth};
 use crate::consensus::outcome::ApiError;
+use crate::store::cold::without_archive;
 
 /// Entries or records that one slice reads.
 pub(super) const SLICE_ROWS: usize = 256;
@@ -20,9 +22,9 @@ pub(super) const SLICE_ROWS: usize = 256;
 const CREDENTIAL_SLOTS: usize = 1;
 /// Slices that run concurrently for all credentials of one tenant.
 const TENANT_SLOTS: usize = 2;
-/// Slices that run concurrently on one node.
-const NODE_SLOTS: usize = 4;
-const _: () = assert!(CREDENTIAL_SLOTS < TENANT_SLOTS && TENANT_SLOTS < NODE_SLOTS);
+/// Slices that run concurrently on one node. Two tenants cannot take them all.
+const NODE_SLOTS: usize = 5;
+const _: () = assert!(CREDENTIAL_SLOTS < TENANT_SLOTS && 2 * TENANT_SLOTS < NODE_SLOTS);
 
 /// A tenant, or one of its credentials by name.
 type Owner = (TenantId, Option<String>);
@@ -101,12 +103,33 @@ impl Scan {
         if self.needs_leader { self.api.check_leader_contact() } else { Ok(()) }
     }
 
-    /// Runs a bounded piece of work on a blocking thread.
+    /// Runs a bounded piece of work on a blocking thread. If it needs the archive, it runs again in one of the archive's slots, so it must be
+    /// safe to repeat.
     pub(super) async fn slice<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Api) -> Result<T, ApiError> + Clone + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let attempt = work.clone();
+        match self.state_slice(move |api| without_archive(|| attempt(api)).transpose()).await? {
+            Some(result) => Ok(result),
+            None => self.run(&self.api.archive_slots, work).await,
+        }
+    }
+
+    /// Runs a bounded piece of work that never needs the archive, once.
+    pub(super) async fn state_slice<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Api) -> Result<T, ApiError> + Send + 'static,
     ) -> Result<T, ApiError> {
-        let slot = self.api.scan_slots.acquire(&self.caller).await?;
+        self.run(&self.api.scan_slots, work).await
+    }
+
+    async fn run<T: Send + 'static>(
+        &self,
+        slots: &Slots,
+        work: impl FnOnce(&Api) -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let slot = slots.acquire(&self.caller).await?;
         self.api.open()?;
         self.api.metrics.scan_slices.inc();
         let api = self.api.clone();
@@ -121,7 +144,7 @@ impl Scan {
         result
     }
 
-    /// Runs a read of the archive. These have separate slots, so that a slow bucket does not delay reads of the store.
+    /// Runs an asynchronous read of the archive.
     pub(super) async fn archive<T>(&self, read: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
         let _slot = self.api.archive_slots.acquire(&self.caller).await?;
         let result = read.await;
@@ -142,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn no_credential_and_no_tenant_takes_every_slot() {
+    fn no_credential_and_no_two_tenants_take_every_slot() {
         let slots = Slots::default();
         let take = |tenant, credential| slots.acquire(&caller(tenant, credential)).now_or_never().map(Result::unwrap);
         let first = take("acme", "a").unwrap();
@@ -150,8 +173,9 @@ mod tests {
         let _second = take("acme", "b").unwrap();
         assert!(take("acme", "c").is_none());
         let _others = [take("borealis", "a").unwrap(), take("borealis", "b").unwrap()];
-        assert!(take("cobalt", "a").is_none());
+        let _third = take("cobalt", "a").unwrap();
+        assert!(take("delta", "a").is_none());
         drop(first);
-        assert!(take("cobalt", "a").is_some());
+        assert!(take("delta", "a").is_some());
     }
 }

@@ -4,11 +4,12 @@ mod cache;
 mod fetch;
 mod span;
 
+use std::cell::Cell;
 use std::sync::{Arc, OnceLock};
 
 use assent_ledger::archive::SpanName;
 use assent_ledger::hash::Hash;
-use assent_ledger::ids::{Seq, TenantId};
+use assent_ledger::ids::{Seq, TenantId, TreeSize};
 
 use super::generation::Generation;
 use super::seals::SealRow;
@@ -40,6 +41,26 @@ pub enum ColdError {
     Expired(Seq),
 }
 
+thread_local! {
+    /// During [`without_archive`], whether a read has needed the archive.
+    static NEEDED_ARCHIVE: Cell<Option<bool>> = const { Cell::new(None) };
+}
+
+/// Runs reads on this thread with only the store and the cache. Returns `None` if one of them needed the archive, even if `work` ignored that.
+pub(crate) fn without_archive<T>(work: impl FnOnce() -> T) -> Option<T> {
+    /// Lifts the restriction after a panic too, because the thread is reused.
+    struct Restriction;
+    impl Drop for Restriction {
+        fn drop(&mut self) {
+            NEEDED_ARCHIVE.set(None);
+        }
+    }
+    let _restriction = Restriction;
+    NEEDED_ARCHIVE.set(Some(false));
+    let result = work();
+    (NEEDED_ARCHIVE.get() == Some(false)).then_some(result)
+}
+
 /// A node's access to its pruned history.
 pub struct ColdReader {
     pub(super) fetcher: Fetcher,
@@ -62,10 +83,23 @@ impl ColdReader {
         error
     }
 
+    fn cached<T: Cached>(
+        &self,
+        span: TreeSize,
+        tenant: Option<Hash>,
+        load: impl FnOnce() -> Result<T, StoreError>,
+    ) -> Result<Arc<T>, StoreError> {
+        if NEEDED_ARCHIVE.get().is_none() {
+            return self.cache.get_or_load(span, tenant, load).map_err(|error| self.noted(error));
+        }
+        self.cache.get(span, tenant).ok_or_else(|| {
+            NEEDED_ARCHIVE.set(Some(true));
+            ColdError::Unavailable("this read may not wait for it".to_owned()).into()
+        })
+    }
+
     fn span(&self, view: &Generation, seal: &SealRow) -> Result<Arc<ArchivedSpan>, StoreError> {
-        self.cache
-            .get_or_load(seal.size, None, || ArchivedSpan::read(&self.fetcher, view, seal))
-            .map_err(|error| self.noted(error))
+        self.cached(seal.size, None, || ArchivedSpan::read(&self.fetcher, view, seal))
     }
 
     /// One tenant's part of the span with an entry, or all tenants'.
@@ -77,9 +111,7 @@ impl ColdReader {
         read: fn(&ArchivedSpan, &Fetcher, &Generation, Option<Hash>) -> Result<T, StoreError>,
     ) -> Result<Arc<T>, StoreError> {
         let (seal, tenant) = (view.seal_of(seq)?, tenant.and_then(|tenant| view.opaque_id(tenant)));
-        self.cache
-            .get_or_load(seal.size, tenant, || read(&*self.span(view, &seal)?, &self.fetcher, view, tenant))
-            .map_err(|error| self.noted(error))
+        self.cached(seal.size, tenant, || read(&*self.span(view, &seal)?, &self.fetcher, view, tenant))
     }
 
     /// A leaf. Knowing its tenant spares reading the other tenants' parts.

@@ -17,6 +17,7 @@ use crate::store::{Store, StoreError};
 const COLD_SLICES_MAX: usize = 32;
 
 /// A page that is being filled, slice by slice.
+#[derive(Clone)]
 struct Page {
     query: Query,
     limit: usize,

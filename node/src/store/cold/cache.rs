@@ -19,8 +19,11 @@ pub(super) trait Cached: Any + Send + Sync {
     fn bytes(&self) -> usize;
 }
 
+/// A span, a tenant's opaque id, and the kind of part.
+type Key = (TreeSize, Option<Hash>, TypeId);
+
 struct Item {
-    key: (TreeSize, Option<Hash>, TypeId),
+    key: Key,
     bytes: u64,
     value: Arc<dyn Any + Send + Sync>,
 }
@@ -44,6 +47,10 @@ impl Cache {
         ColdFigures { ..self.inner().1 }
     }
 
+    pub(super) fn get<T: Cached>(&self, span: TreeSize, tenant: Option<Hash>) -> Option<Arc<T>> {
+        touch(&mut self.inner().0, (span, tenant, TypeId::of::<T>()))
+    }
+
     /// Loads without the lock, so that a slow archive delays no cached read. Failures are not cached.
     pub(super) fn get_or_load<T: Cached, E>(
         &self,
@@ -52,20 +59,14 @@ impl Cache {
         load: impl FnOnce() -> Result<T, E>,
     ) -> Result<Arc<T>, E> {
         let key = (span, tenant, TypeId::of::<T>());
-        let touch = |items: &mut VecDeque<Item>| {
-            let item = items.remove(items.iter().position(|item| item.key == key)?)?;
-            let value = item.value.clone().downcast::<T>().ok();
-            items.push_front(item);
-            value
-        };
-        if let Some(known) = touch(&mut self.inner().0) {
+        if let Some(known) = self.get(span, tenant) {
             return Ok(known);
         }
         let loaded = crate::support::runtime::run_blocking(load);
         let (items, figures) = &mut *self.inner();
         figures.reads += 1;
         let value = Arc::new(loaded.inspect_err(|_| figures.failures += 1)?);
-        if touch(items).is_none() {
+        if touch::<T>(items, key).is_none() {
             let bytes = value.bytes() as u64;
             figures.cached_bytes += bytes;
             items.push_front(Item { key, bytes, value: value.clone() });
@@ -75,6 +76,14 @@ impl Cache {
         }
         Ok(value)
     }
+}
+
+/// Finds an item and makes it the most recently used.
+fn touch<T: Cached>(items: &mut VecDeque<Item>, key: Key) -> Option<Arc<T>> {
+    let item = items.remove(items.iter().position(|item| item.key == key)?)?;
+    let value = item.value.clone().downcast::<T>().ok();
+    items.push_front(item);
+    value
 }
 
 #[cfg(test)]

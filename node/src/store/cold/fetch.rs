@@ -16,7 +16,7 @@ use crate::store::generation::Generation;
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// The slowest download that is waited for.
 const BYTES_PER_SECOND_MIN: u64 = 2 << 20;
-/// How long reads fail at once after a timeout. Otherwise they would occupy the slots that reads of recent entries need.
+/// How long reads fail at once after a timeout. Otherwise every queued read would wait for its own timeout.
 const FAIL_FAST_FOR: Duration = Duration::from_secs(5);
 /// How long the archive counts as mounted after its newest span was seen.
 const CONFIRMED_FOR: Duration = Duration::from_secs(1);
