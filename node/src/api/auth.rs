@@ -9,7 +9,7 @@ use crate::consensus::outcome::ApiError;
 
 /// Metadata key of the bearer token.
 pub const AUTHORIZATION_KEY: &str = "authorization";
-const SCHEME: &str = "Bearer ";
+pub(super) const SCHEME: &str = "Bearer ";
 
 /// The hash under which a token's credential is registered: SHA-256 of its 64 characters.
 pub fn token_hash(token: &str) -> Hash {

@@ -1,6 +1,7 @@
 //! Passing calls on to the leader, with the caller's own token: the leader authenticates and decides as if it had been asked itself.
 
 use std::future::Future;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use assent_proto::v1::admin_client::AdminClient;
@@ -21,7 +22,7 @@ use tonic::{Request, Response, Status};
 
 use super::auth::AUTHORIZATION_KEY;
 use super::errors::{self, CallError};
-use super::server::{LEDGER_MESSAGE_BYTES_MAX, MESSAGE_BYTES_MAX};
+use super::server::{CLIENT_STREAMS_MAX, LEDGER_MESSAGE_BYTES_MAX, MESSAGE_BYTES_MAX};
 use crate::config::tls::TlsMaterial;
 use crate::consensus::client_channels::ClientChannels;
 use crate::consensus::outcome::ApiError;
@@ -31,16 +32,52 @@ pub const HOPS_KEY: &str = "assent-hops";
 /// A call is passed on at most this often: nodes that disagree about the leader must not play ball.
 pub const HOPS_MAX: u8 = 2;
 
+/// Calls in flight for which one more connection is used. Earlier connections fill up further while the load grows.
+const CALLS_PER_CONNECTION: usize = CLIENT_STREAMS_MAX as usize / 8;
+/// Most connections to the leader.
+const CONNECTIONS_MAX: usize = 32;
+
+/// The forwarded calls. They are spread over enough connections that none waits for a free stream: that wait is first in, first out, so a
+/// tenant's flood would delay other tenants' calls before they reach the leader's fair queue.
+#[derive(Default)]
+struct Load {
+    in_flight: AtomicUsize,
+    started: AtomicUsize,
+}
+
+/// Counts a call as in flight until it is dropped.
+struct InFlight<'a>(&'a Load);
+
+impl Load {
+    /// The number of the connection for the next call.
+    fn connection(&self) -> usize {
+        let connections = (1 + self.in_flight.load(Ordering::Relaxed) / CALLS_PER_CONNECTION).min(CONNECTIONS_MAX);
+        self.started.fetch_add(1, Ordering::Relaxed) % connections
+    }
+
+    fn enter(&self) -> InFlight<'_> {
+        self.in_flight.fetch_add(1, Ordering::Relaxed);
+        InFlight(self)
+    }
+}
+
+impl Drop for InFlight<'_> {
+    fn drop(&mut self) {
+        self.0.in_flight.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
 /// Makes calls to the leader.
 pub struct Forwarder {
     timeout: Duration,
     channels: ClientChannels,
+    load: Load,
 }
 
 impl Forwarder {
     /// With this node's certificate and the longest time that a call may take.
     pub fn new(tls: TlsMaterial, timeout: Duration) -> Self {
-        Forwarder { timeout, channels: ClientChannels::new(tls) }
+        Forwarder { timeout, channels: ClientChannels::new(tls), load: Load::default() }
     }
 
     /// A client of the leader's `Ledger`.
@@ -59,7 +96,7 @@ impl Forwarder {
 
     /// A connection to the leader.
     pub fn channel(&self, address: &str) -> Result<Channel, ApiError> {
-        self.channels.get(address).map_err(|error| {
+        self.channels.numbered(address, self.load.connection()).map_err(|error| {
             errors::with_message(ApiError::no_leader(), format!("the leader's address {address} is invalid: {error}"))
         })
     }
@@ -70,6 +107,7 @@ impl Forwarder {
         call: impl Future<Output = Result<Response<T>, Status>>,
     ) -> Result<Response<T>, CallError> {
         call::stage("forward");
+        let _in_flight = self.load.enter();
         match tokio::time::timeout(self.timeout, call).await {
             Ok(Ok(response)) => Ok(Response::new(response.into_inner())),
             Ok(Err(status)) => Err(failed(&status)),
@@ -175,6 +213,19 @@ mod tests {
         let parent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-00";
         let passed_on = async { onward(7, &metadata(None)).unwrap().metadata().get(TRACEPARENT).unwrap().clone() };
         assert_eq!(Tracer::default().serve("call", TraceContext::parse(parent), passed_on).await, parent);
+    }
+
+    #[test]
+    fn a_flood_that_fills_the_leaders_queue_leaves_free_streams_on_every_connection() {
+        let (load, mut streams) = (Load::default(), [0; CONNECTIONS_MAX]);
+        let forward = |_| {
+            streams[load.connection()] += 1;
+            load.enter()
+        };
+        let calls: Vec<_> = (0..crate::config::Limits::default().queue_commands_max).map(forward).collect();
+        assert!(streams.iter().all(|streams| *streams < CLIENT_STREAMS_MAX), "{streams:?}");
+        drop(calls);
+        assert_eq!([load.connection(), load.connection()], [0, 0]);
     }
 
     #[test]

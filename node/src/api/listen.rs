@@ -68,6 +68,12 @@ pub struct Terms {
     pub traffic: Traffic,
 }
 
+/// Limits the concurrent requests of an HTTP/2 connection, and lets the client cancel all of them at once. By default, h2 closes a connection
+/// with more than 20 requests that were cancelled before they were read, which would fail every call that a follower is forwarding.
+pub fn limit_streams(builder: &mut Builder<TokioExecutor>, max: u32) {
+    builder.http2().max_concurrent_streams(max).max_pending_accept_reset_streams(max as usize);
+}
+
 /// HTTP with its timers, for a listener to add its limits to.
 pub fn http() -> Builder<TokioExecutor> {
     let mut builder = Builder::new(TokioExecutor::new());

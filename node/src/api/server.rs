@@ -57,7 +57,7 @@ pub const MESSAGE_BYTES_MAX: usize = 4 << 20;
 /// Longest message to and from `Ledger`, in bytes: it carries many requests or seals at once.
 pub const LEDGER_MESSAGE_BYTES_MAX: usize = 16 << 20;
 /// Calls of one client's connection that are served at once; more wait there.
-const CLIENT_STREAMS_MAX: u32 = 2048;
+pub(super) const CLIENT_STREAMS_MAX: u32 = 2048;
 /// Calls of one node's connection that are served at once.
 const PEER_STREAMS_MAX: u32 = 4096;
 /// Longest list of metadata of a call, in bytes.
@@ -221,16 +221,17 @@ pub(super) fn client_routes(api: &Arc<Api>) -> Router {
 /// gRPC for clients.
 pub(super) fn client_protocol() -> Builder<TokioExecutor> {
     let mut builder = listen::http().http2_only();
-    builder.http2().max_concurrent_streams(CLIENT_STREAMS_MAX).max_header_list_size(METADATA_BYTES_MAX);
+    listen::limit_streams(&mut builder, CLIENT_STREAMS_MAX);
+    builder.http2().max_header_list_size(METADATA_BYTES_MAX);
     builder
 }
 
 /// gRPC for the other nodes, with windows that a Raft entry or a piece of a snapshot goes through at once.
 fn peer_protocol() -> Builder<TokioExecutor> {
     let mut builder = listen::http().http2_only();
+    listen::limit_streams(&mut builder, PEER_STREAMS_MAX);
     builder
         .http2()
-        .max_concurrent_streams(PEER_STREAMS_MAX)
         .max_header_list_size(METADATA_BYTES_MAX)
         .initial_stream_window_size(4 << 20)
         .initial_connection_window_size(16 << 20);
@@ -247,6 +248,41 @@ fn peer_routes(node: &Arc<Node>, stop: CancellationToken) -> Router {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Whether a connection responds to a ping that arrives together with cancelled requests.
+    async fn survives(protocol: Builder<TokioExecutor>, cancellations: u32) -> bool {
+        use tokio::io::{AsyncReadExt, AsyncWriteExt};
+        let frame = |kind: u8, flags: u8, stream: u32, payload: &[u8]| {
+            [&[0, 0, payload.len() as u8, kind, flags], &stream.to_be_bytes()[..], payload].concat()
+        };
+        let (headers, reset, settings, ping) = (1, 3, 4, 6);
+        let mut sent = [&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], &frame(settings, 0, 0, &[])].concat();
+        for stream in (0..cancellations).map(|n| 2 * n + 1) {
+            // `POST http://x/` with END_HEADERS, and then CANCEL.
+            sent.extend(frame(headers, 4, stream, b"\x83\x86\x84\x01\x01x"));
+            sent.extend(frame(reset, 0, stream, &[0, 0, 0, 8]));
+        }
+        sent.extend(frame(ping, 0, 0, b"survived"));
+        let (mut near, far) = tokio::io::duplex(1 << 20);
+        near.write_all(&sent).await.unwrap();
+        let service = hyper_util::service::TowerToHyperService::new(Router::new());
+        tokio::spawn(async move { protocol.serve_connection(hyper_util::rt::TokioIo::new(far), service).await });
+        let mut received = Vec::new();
+        while near.read_buf(&mut received).await.unwrap() > 0 {
+            if received.windows(8).any(|bytes| bytes == b"survived") {
+                return true;
+            }
+        }
+        false
+    }
+
+    #[tokio::test]
+    async fn a_connection_survives_a_burst_of_cancellations_but_not_more_than_its_streams() {
+        for protocol in [client_protocol, peer_protocol, http_json::protocol] {
+            assert!(survives(protocol(), 250).await);
+            assert!(!survives(protocol(), PEER_STREAMS_MAX + 1).await);
+        }
+    }
 
     #[tokio::test]
     async fn a_bind_error_says_address_and_key() {

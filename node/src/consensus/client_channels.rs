@@ -8,14 +8,17 @@ use tonic::transport::{Channel, Endpoint};
 
 use crate::config::tls::TlsMaterial;
 
-/// Connections kept; a cluster has far fewer nodes.
-const CHANNELS_MAX: usize = 32;
+/// Addresses whose connections are kept; a cluster has far fewer nodes.
+const ADDRESSES_MAX: usize = 32;
+
+/// The connections to one address, by number.
+type Connections = BTreeMap<usize, Channel>;
 
 /// Connections that are made anew after the certificates are renewed.
 pub(crate) struct ClientChannels {
     tls: TlsMaterial,
     /// By address, and how often the certificates were renewed before these were made.
-    kept: Mutex<(u64, BTreeMap<String, Channel>)>,
+    kept: Mutex<(u64, BTreeMap<String, Connections>)>,
 }
 
 impl ClientChannels {
@@ -25,20 +28,25 @@ impl ClientChannels {
 
     /// The connection to an address; an error means that the address is invalid.
     pub fn get(&self, address: &str) -> Result<Channel, tonic::transport::Error> {
+        self.numbered(address, 0)
+    }
+
+    /// One of several connections to an address.
+    pub fn numbered(&self, address: &str, number: usize) -> Result<Channel, tonic::transport::Error> {
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         let renewals = self.tls.renewals();
         if kept.0 != renewals {
             *kept = (renewals, BTreeMap::new());
         }
         let channels = &mut kept.1;
-        if let Some(channel) = channels.get(address) {
+        if let Some(channel) = channels.get(address).and_then(|connections| connections.get(&number)) {
             return Ok(channel.clone());
         }
         let channel = connect(address, &self.tls)?;
-        if channels.len() >= CHANNELS_MAX {
+        if channels.len() >= ADDRESSES_MAX {
             channels.clear();
         }
-        channels.insert(address.to_owned(), channel.clone());
+        channels.entry(address.to_owned()).or_default().insert(number, channel.clone());
         Ok(channel)
     }
 }

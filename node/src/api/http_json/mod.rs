@@ -12,6 +12,7 @@ mod parse;
 mod problem;
 mod query;
 mod read;
+mod room;
 mod routes;
 mod shape;
 mod streams;
@@ -33,17 +34,15 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use hyper_util::rt::TokioExecutor;
 use hyper_util::server::conn::auto::Builder;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::server::{LEDGER_MESSAGE_BYTES_MAX, MESSAGE_BYTES_MAX};
-use super::{Api, listen};
+use super::{Api, auth, listen};
 use problem::Problem;
+use room::{Reservation, Room};
 use routes::{AnswerShape, ROUTES, Route, Verb};
 
 /// Where the description of all this is served.
 pub const OPENAPI_PATH: &str = "/v1/openapi.json";
-/// Bodies that may be in memory at once, in KiB.
-const ROOM_KIB: u32 = 64 << 10;
 const JSON: &str = "application/json";
 const LINES: &str = "application/x-ndjson";
 const EVENTS: &str = "text/event-stream";
@@ -57,7 +56,8 @@ const HEAD_BYTES_MAX: usize = 16 << 10;
 pub fn protocol() -> Builder<TokioExecutor> {
     let mut builder = listen::http();
     builder.http1().max_buf_size(HEAD_BYTES_MAX * 4);
-    builder.http2().max_concurrent_streams(STREAMS_MAX).max_header_list_size(HEAD_BYTES_MAX as u32);
+    listen::limit_streams(&mut builder, STREAMS_MAX);
+    builder.http2().max_header_list_size(HEAD_BYTES_MAX as u32);
     builder
 }
 
@@ -65,14 +65,13 @@ pub fn protocol() -> Builder<TokioExecutor> {
 struct Gateway {
     api: Arc<Api>,
     services: Services,
-    room: Arc<Semaphore>,
+    room: Room,
     description: String,
 }
 
 /// Every route, over the services of gRPC.
 pub fn router(api: Arc<Api>, services: Services) -> Router {
-    let room = Arc::new(Semaphore::new(ROOM_KIB as usize));
-    let gateway = Gateway { api, services, room, description: document() };
+    let gateway = Gateway { api, services, room: Room::default(), description: document() };
     Router::new().fallback(answer).layer(axum::middleware::from_fn(unread::read_out)).with_state(Arc::new(gateway))
 }
 
@@ -195,7 +194,7 @@ impl Gateway {
     }
 
     /// The message of a request with a body.
-    async fn body_of(&self, route: &Route, request: Request) -> Result<(Vec<u8>, OwnedSemaphorePermit), Refused> {
+    async fn body_of(&self, route: &Route, request: Request) -> Result<(Vec<u8>, Reservation), Refused> {
         if request.uri().query().is_some_and(|query| !query.is_empty()) {
             let message = "this path expects its fields in the body, not in the query";
             return Err(Refused::at_door(StatusCode::BAD_REQUEST, "MALFORMED", message));
@@ -212,7 +211,7 @@ impl Gateway {
     }
 
     /// A whole body of at most `max` bytes.
-    async fn whole(&self, request: Request, max: usize) -> Result<(bytes::Bytes, OwnedSemaphorePermit), Refused> {
+    async fn whole(&self, request: Request, max: usize) -> Result<(bytes::Bytes, Reservation), Refused> {
         let length = request.headers().get(header::CONTENT_LENGTH);
         let length = length.and_then(|value| value.to_str().ok()?.parse::<usize>().ok()).unwrap_or(max);
         let too_large = || {
@@ -222,9 +221,12 @@ impl Gateway {
         if length > max {
             return Err(too_large());
         }
-        let weight = u32::try_from(length.div_ceil(1024)).unwrap_or(ROOM_KIB).saturating_add(1);
-        let room = self.room.clone().try_acquire_many_owned(weight);
-        let room = room.map_err(|_| Refused::AtDoor("OVERLOADED", Box::new(Problem::overloaded().into_response())))?;
+        let bearer = request.headers().get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+        let token = bearer.and_then(|text| text.strip_prefix(auth::SCHEME)).map(auth::token_hash);
+        let credential = token.and_then(|token| self.api.node.store().view().credential(&token));
+        let room = self.room.reserve(credential.map(|credential| credential.tenant), length);
+        let room =
+            room.ok_or_else(|| Refused::AtDoor("OVERLOADED", Box::new(Problem::overloaded().into_response())))?;
         let reading = axum::body::to_bytes(request.into_body(), max);
         match tokio::time::timeout(self.patience(), reading).await {
             Ok(Ok(body)) => Ok((body, room)),
