@@ -1,6 +1,9 @@
 //! Invariant: no file of a node, a snapshot, the backup or the archive holds payload text in the clear. Soon after an erasure none yields
 //! it even to the storage key, although the ledger is idle.
 
+mod costs;
+mod key_migration;
+mod lone_ledger;
 mod offboarding;
 mod search;
 mod tables;

@@ -211,6 +211,8 @@ async fn opens_and_goes_on(sample: &Path, from_backup: bool) {
     let before = history(&cluster, stored).await;
     if cluster.info(0).await.unwrap().kernel_version < KERNEL_VERSION {
         play.ok("Control.ActivateKernelVersion", "operator", json!({"version": KERNEL_VERSION})).await;
+        let log = || fs::read_to_string(cluster.nodes()[0].log()).unwrap();
+        super::retention::until("the keys to move", || log().contains("the payload keys were migrated")).await;
     }
     play.ruled("Ledger.Evaluate", "agents", with_id(call("crm.read", json!({"n": 2}))), "allow").await;
     let size = cluster.info(0).await.unwrap().size;

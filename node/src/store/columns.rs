@@ -22,7 +22,7 @@ pub enum Column {
     TenantHeads,
     /// `seq` → the ciphertexts of some entries from there on. Before kernel version 10: commitment → ciphertext.
     Payloads,
-    /// commitment → data key wrapped under its tenant's key, and where the ciphertext lies; apart from it, so that erasure can destroy the key.
+    /// commitment → where the payload lies. Before kernel version 13 also its data key, wrapped under its tenant's key.
     PayloadKeys,
     /// `tenant` → the tenant's key wrapped under the storage key.
     TenantKeys,
@@ -64,7 +64,7 @@ impl Column {
     }
 }
 
-/// Keys of `Column::Meta`.
+/// Keys of `Column::Meta`. Those that start with `usage/` belong to [the usage table](super::usage).
 pub mod meta {
     /// Encoded log id of the last applied Raft entry.
     pub const LAST_APPLIED: &[u8] = b"last_applied";
@@ -96,6 +96,14 @@ pub mod meta {
     pub const SWEEP_AGAIN: &[u8] = b"sweep_again";
     /// The Raft index at which expired keys were destroyed, until a purge is scheduled.
     pub const UNPURGED: &[u8] = b"unpurged";
+    /// The row of `Column::PayloadKeys` from which wrapped keys are still to be moved; absent before and after their migration.
+    pub const KEY_MIGRATION: &[u8] = b"key_migration";
+    /// Followed by two positions and a Raft index: entries among which a sweep must look for expired keys.
+    pub const UNSWEPT: &[u8] = b"~unswept/";
+    /// Followed by a mark: rows whose tables a purge must rewrite.
+    pub const MARKED: &[u8] = b"~marked/";
+    /// The same, once a purge has begun to.
+    pub const CLAIMED: &[u8] = b"~claimed/";
     /// Followed by a position: an entry below the floor that stays while it is needed.
     pub const KEPT_ENTRY: &[u8] = b"~entry/";
 }

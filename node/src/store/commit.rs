@@ -12,7 +12,7 @@ use super::families::Split;
 use super::generation::Generation;
 use super::seals::{AnchoredRow, CosignedRow, SealRow};
 use super::tenant_keys::TenantKeyring;
-use super::{erasure, indexes, load, payloads, records, tree};
+use super::{erasure, history, indexes, load, payloads, records, tree, usage, wrapped_keys};
 use crate::config::storage_key::StorageKey;
 use crate::store::replication::types::{LogId, StoredMembership};
 
@@ -45,7 +45,13 @@ pub fn commit(
     log_id: &LogId,
 ) -> Result<(), CommitError> {
     let mut batch = generation.db.batch_of(applied.entries.len() * USUAL_ENTRY_BYTES);
-    let rules = Rules::of(version_in_force(generation));
+    let version = version_in_force(generation);
+    let rules = Rules::of(version);
+    let [keys_were_ordered, keys_are_ordered] =
+        [version, version_after(applied).unwrap_or(version)].map(|version| version >= wrapped_keys::SINCE_VERSION);
+    if keys_are_ordered && !keys_were_ordered {
+        wrapped_keys::activate(&mut batch, &generation.db, applied)?;
+    }
     if !rules.state_is_split
         && let Some(split) = split_by(applied, generation)
     {
@@ -56,12 +62,12 @@ pub fn commit(
         let to = StateKey::request_prefix(bucket.saturating_add(1));
         batch.delete_range(Column::State, &from, &to)?;
     }
-    let encrypts = rules_after(applied).unwrap_or(rules).records_are_encrypted;
+    let encrypts = version_after(applied).map_or(rules, Rules::of).records_are_encrypted;
     // Old tables keep the plain rows, and whatever older programs erased.
     let migrated = encrypts && !rules.records_are_encrypted && records::migrate(&mut batch, &generation.db)?;
     records::put(&mut batch, applied, encrypts)?;
     if migrated || erasure::is_in(applied, generation) {
-        erasure::note(&mut batch, applied, log_id.index)?;
+        erasure::note(&mut batch, applied, log_id.index, keys_were_ordered)?;
     }
     for (tenant, key) in &applied.tenant_keys {
         batch.put(Column::TenantKeys, tenant.as_str().as_bytes(), &storage_key.wrap(tenant, key))?;
@@ -70,10 +76,8 @@ pub fn commit(
         batch.put(Column::Entries, &entry_key(entry.seq), &entry.leaf)?;
     }
     let keyring = TenantKeyring { generation, storage_key, new: &applied.tenant_keys };
-    payloads::put(&mut batch, &keyring, applied, rules)?;
-    if applied.bodies.iter().any(|body| matches!(body, EventBody::RetentionEnded(_))) {
-        batch.put(Column::Meta, meta::RETENTION_ENDED, &log_id.index.to_be_bytes())?;
-    }
+    payloads::put(&mut batch, &keyring, applied, rules, keys_were_ordered)?;
+    history::note_ended(&mut batch, applied, log_id.index, keys_are_ordered)?;
     if rules.entries_share_rows {
         indexes::put(&mut batch, &applied.entries, rules)?;
         tree::put(&mut batch, &applied.nodes, tree::READ_FROM_LEVEL)?;
@@ -85,25 +89,28 @@ pub fn commit(
         batch.put(Column::TenantHeads, tenant.as_str().as_bytes(), &encode_tenant_head(head))?;
     }
     put_seals(&mut batch, generation, applied)?;
+    let usage = usage::Update::of(generation, applied);
+    usage.iter().try_for_each(|usage| usage.put(&mut batch))?;
     batch.put(Column::Meta, meta::HEAD, &applied.head.encode())?;
     batch.put(Column::Meta, meta::LAST_APPLIED, &load::encode_position(log_id, rules))?;
     batch.write()?;
     generation.remember(&applied.state);
+    usage.into_iter().for_each(usage::Update::publish);
     applied.tenant_keys.iter().for_each(|(tenant, _)| generation.tenant_keys.forget(tenant));
     Ok(())
 }
 
-/// The rules after a batch that changes the ledger's parameters.
-fn rules_after(applied: &AppliedBatch) -> Option<Rules> {
+/// The kernel version after a batch that changes the ledger's parameters.
+fn version_after(applied: &AppliedBatch) -> Option<u32> {
     applied.state.iter().find_map(|(_, record)| match record.as_deref() {
-        Some(Record::Ledger(ledger)) => Some(Rules::of(ledger.kernel_version)),
+        Some(Record::Ledger(ledger)) => Some(ledger.kernel_version),
         _ => None,
     })
 }
 
 /// The split, if this batch brings a version into force that has one. It lies behind every request and decision that is stored.
 fn split_by(applied: &AppliedBatch, before: &Generation) -> Option<Split> {
-    rules_after(applied).filter(|rules| rules.state_is_split)?;
+    version_after(applied).filter(|version| Rules::of(*version).state_is_split)?;
     let minute = match before.get(&StateKey::RequestWindow).as_deref() {
         Some(Record::RequestWindow(window)) => window.newest + 1,
         _ => 0,

@@ -3,10 +3,13 @@
 mod batch;
 mod damage;
 mod frozen;
+mod keys;
+mod ranges;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -61,6 +64,8 @@ pub struct Db {
     adding: RwLock<()>,
     read_only: bool,
     damage: OnceLock<String>,
+    /// The size of tables of wrapped keys that was last set.
+    key_table_bytes: AtomicU64,
 }
 
 /// Bytes of a key and of its value.
@@ -96,8 +101,8 @@ impl Db {
 
     fn around(path: &Path, inner: RocksDb, cache: Cache, read_only: bool) -> Result<Db, DbError> {
         let (path, damage) = (path.to_owned(), damage::recorded(path).map(OnceLock::from).unwrap_or_default());
-        let (split, cipher, adding) = Default::default();
-        let mut db = Db { path, inner, cache, split, cipher, adding, read_only, damage };
+        let (split, cipher, adding, key_table_bytes) = Default::default();
+        let mut db = Db { path, inner, cache, split, cipher, adding, read_only, damage, key_table_bytes };
         if let Some(stored) = db.get(Column::Meta, meta::SPLIT)? {
             db.split = Split::decode(&stored).map_err(|error| db.error(error.to_string()))?.into();
             Family::SPLIT_OFF.into_iter().try_for_each(|family| db.handle(family).map(drop))?;
@@ -127,10 +132,10 @@ impl Db {
         self.inner.cf_handle(name).ok_or_else(|| self.error(format!("column family {name} is missing")))
     }
 
-    /// Adds what is missing of the families that a split needs.
-    fn add_families(&self) -> Result<(), DbError> {
+    /// Adds those of the families that are missing.
+    fn add_families(&self, families: &[Family]) -> Result<(), DbError> {
         let _alone = self.adding.write().unwrap_or_else(PoisonError::into_inner);
-        for family in Family::SPLIT_OFF.into_iter().filter(|family| self.handle(*family).is_err()) {
+        for family in families.iter().copied().filter(|family| self.handle(*family).is_err()) {
             let options = tuning::family_options(family, &self.cache);
             self.inner.create_cf(family.name(), &options).map_err(|e| self.failed(e))?;
         }
@@ -223,14 +228,13 @@ impl Db {
     }
 
     /// The families that hold a column's rows.
-    fn handles_of(&self, column: Column) -> Result<Vec<Handle<'_>>, DbError> {
-        let split_off = self.split_of(column).into_iter().flat_map(|_| Family::SPLIT_OFF);
-        split_off.chain([Family::Of(column)]).map(|family| self.handle(family)).collect()
+    fn families_of(&self, column: Column) -> impl Iterator<Item = Family> {
+        self.split_of(column).into_iter().flat_map(|_| Family::SPLIT_OFF).chain([Family::Of(column)])
     }
 
     /// The last row of a column.
     pub fn last(&self, column: Column) -> Result<Option<Row>, DbError> {
-        let families = self.handles_of(column)?;
+        let families = self.families_of(column).map(|family| self.handle(family)).collect::<Result<Vec<_>, _>>()?;
         let last = families.iter().filter_map(|family| self.inner.iterator_cf(family, IteratorMode::End).next());
         Ok(last.collect::<Result<Vec<_>, _>>().map_err(|e| self.failed(e))?.into_iter().max())
     }
@@ -250,7 +254,7 @@ impl Db {
         self.flush_with(&FlushOptions::default())
     }
 
-    /// The same without waiting for the tables.
+    /// The same without waiting for the tables. It still waits for a flush in progress.
     pub fn begin_flush(&self) -> Result<(), DbError> {
         let mut options = FlushOptions::default();
         options.set_wait(false);
@@ -258,6 +262,7 @@ impl Db {
     }
 
     fn flush_with(&self, options: &FlushOptions) -> Result<(), DbError> {
+        self.size_key_tables();
         let _no_new_family = self.adding.read().unwrap_or_else(PoisonError::into_inner);
         let families: Vec<_> = Family::all().filter_map(|family| self.inner.cf_handle(family.name())).collect();
         let families: Vec<_> = families.iter().collect();
@@ -271,12 +276,8 @@ impl Db {
         }
         self.flush()?;
         let old = self.tables(column)?;
-        let mut whole = CompactOptions::default();
-        whole.set_bottommost_level_compaction(BottommostLevelCompaction::Force);
-        // RocksDB may flush again.
-        let _no_new_family = self.adding.read().unwrap_or_else(PoisonError::into_inner);
-        for family in self.handles_of(column)? {
-            self.inner.compact_range_cf_opt(&family, None::<&[u8]>, None::<&[u8]>, &whole);
+        for family in self.families_of(column) {
+            self.compact_manually(family, None, BottommostLevelCompaction::Force)?;
         }
         // RocksDB's C API drops the status of a manual compaction. The next write returns it, if it was fatal.
         self.batch().write()?;
@@ -294,11 +295,28 @@ impl Db {
         if let Some(damage) = self.damage() {
             return Err(self.error(format!("a corrupt database is not compacted: {damage}")));
         }
-        let mut options = CompactOptions::default();
-        options.set_bottommost_level_compaction(BottommostLevelCompaction::ForceOptimized);
-        let (from, to) = keys.map(|[from, to]| (from, to)).unzip();
         self.flush()?;
-        self.inner.compact_range_cf_opt(&self.handle(Family::Of(column))?, from, to, &options);
+        let keys = keys.as_ref().map(|[from, to]| (from.as_slice(), to.as_slice()));
+        self.compact_manually(Family::Of(column), keys, BottommostLevelCompaction::ForceOptimized)
+    }
+
+    /// Compacts the flushed rows from one key up to and including another, or all. Automatic compactions continue meanwhile.
+    fn compact_manually(
+        &self,
+        family: Family,
+        keys: Option<(&[u8], &[u8])>,
+        last_level: BottommostLevelCompaction,
+    ) -> Result<(), DbError> {
+        const NO_ROW: &[u8] = &[u8::MAX; 64];
+        let mut options = CompactOptions::default();
+        options.set_exclusive_manual_compaction(false);
+        options.set_bottommost_level_compaction(last_level);
+        // RocksDB flushes first if the range has unflushed rows. A universal compaction rewrites everything whatever the range, and may take
+        // hours: an empty range avoids its flush, and so the lock, for which the activation of a kernel version would wait.
+        let is_universal = matches!(family, Family::Of(column) if tuning::sorted_runs(column).is_some());
+        let _no_new_family = (!is_universal).then(|| self.adding.read().unwrap_or_else(PoisonError::into_inner));
+        let (from, to) = if is_universal { Some((NO_ROW, NO_ROW)) } else { keys }.unzip();
+        self.inner.compact_range_cf_opt(&self.handle(family)?, from, to, &options);
         Ok(())
     }
 
@@ -315,7 +333,15 @@ impl Db {
         self.flush()
     }
 
-    /// A consistent copy by hard links, with everything flushed and synced.
+    /// A row of [`Column::Meta`] in a checkpoint. It opens no other column, and writes nothing.
+    pub(super) fn meta_of_copy(path: &Path, key: &[u8]) -> Result<Option<Vec<u8>>, DbError> {
+        let (name, mut options) = (Family::Of(Column::Meta).name(), Options::default());
+        options.set_max_open_files(OPEN_FILES_MAX);
+        let copy = RocksDb::open_cf_for_read_only(&options, path, [name], false).map_err(|e| wrap(path, e))?;
+        copy.cf_handle(name).map_or(Ok(None), |family| copy.get_cf(&family, key)).map_err(|e| wrap(path, e))
+    }
+
+    /// A consistent copy by hard links, with everything flushed and synced. Batches may be written meanwhile.
     pub fn checkpoint(&self, into: &Path) -> Result<(), DbError> {
         let _no_new_family = self.adding.read().unwrap_or_else(PoisonError::into_inner);
         let checkpoint = rocksdb::checkpoint::Checkpoint::new(&self.inner).map_err(|e| self.failed(e))?;

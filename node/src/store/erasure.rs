@@ -1,7 +1,10 @@
 //! The store's part of erasure: it notes when data was erased, and rewrites the files that still hold it.
 
+pub(super) mod marks;
+
 use std::fs;
 use std::io;
+use std::path::PathBuf;
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 
@@ -12,12 +15,13 @@ use assent_kernel::rules::{Rules, version_in_force};
 use assent_kernel::state::{Record, StateKey};
 use assent_ledger::ids::Time;
 
-use super::Store;
-use super::columns::{Column, meta};
+use super::columns::{Column, meta, prefix_range};
 use super::db::{Batch, DbError};
 use super::generation::Generation;
 use super::snapshot::SnapshotError;
+use super::{Store, wrapped_keys};
 use crate::support::files;
+use marks::Mark;
 
 const VERSION: u8 = 1;
 /// Beside the generations: the generation and the index of the last erasure that this node has purged.
@@ -62,8 +66,18 @@ pub(super) fn is_in(applied: &AppliedBatch, before: &Generation) -> bool {
     destroys(applied) || applied.state.iter().any(|(key, record)| record.is_none() && ends_erased_call(key))
 }
 
-/// Notes an erasure in the batch that makes it, so that it reaches snapshots and backups with it.
-pub(super) fn note(batch: &mut Batch<'_>, applied: &AppliedBatch, index: u64) -> Result<(), DbError> {
+/// Notes an erasure in the batch that makes it, so that it reaches snapshots and backups with it. With `marks`, it also notes which
+/// records are to be purged.
+pub(super) fn note(batch: &mut Batch<'_>, applied: &AppliedBatch, index: u64, marks: bool) -> Result<(), DbError> {
+    let of_change = |(key, record): &(StateKey, Option<_>)| match key {
+        StateKey::Offboarded(_) => Some(Mark::State),
+        StateKey::PendingCall(tenant, _) if record.is_none() => Some(Mark::records_of(tenant)),
+        _ => None,
+    };
+    if marks {
+        let erased = applied.erased.iter().map(|(tenant, _)| Mark::records_of(tenant));
+        erased.chain(applied.state.iter().filter_map(of_change)).try_for_each(|mark| mark.put(batch))?;
+    }
     let time = applied.entries.last().map(|entry| entry.time).unwrap_or_default();
     put(batch, Erasure { index, time })
 }
@@ -100,8 +114,10 @@ impl Store {
 
     /// Whether this node's tables or snapshots may hold erased data, or rows under a previous storage key.
     pub fn needs_rewrite(&self) -> io::Result<bool> {
+        let view = self.view();
         // Programs without kernel version 12 do not note their erasures.
-        Ok(!Rules::of(version_in_force(self.view().as_ref())).records_are_encrypted
+        Ok(!Rules::of(version_in_force(view.as_ref())).records_are_encrypted
+            || marks::exist(&view.db).map_err(io::Error::other)?
             || !self.storage_key.previous_keys().is_empty()
             || self.last_erasure()?.is_some_and(|last| last.index > self.purged().1))
     }
@@ -109,13 +125,38 @@ impl Store {
     /// Rewrites the tables that may hold erased keys or records. The snapshots made so far link to the old tables, and become stale.
     ///
     /// Returns the paths of the old tables, which RocksDB deletes once no reader uses them.
-    pub fn rewrite_erased(&self) -> Result<Vec<std::path::PathBuf>, SnapshotError> {
-        let view = self.view();
-        let mut old = view.db.compact(Column::PayloadKeys)?;
-        old.extend(view.db.compact(Column::State)?);
-        old.extend(view.db.compact(Column::TenantKeys)?);
+    pub fn rewrite_erased(&self) -> Result<Vec<PathBuf>, SnapshotError> {
+        let old = self.rewrite_tables(&self.view())?;
         self.snapshots.mark_stale()?;
         Ok(old)
+    }
+
+    /// Rewrites the marked tables. Returns the old tables of this and earlier rewrites. A crash leaves the marks for the next call.
+    pub(super) fn rewrite_tables(&self, view: &Generation) -> Result<Vec<PathBuf>, DbError> {
+        let (mut old, db) = (self.rewritten.lock().unwrap_or_else(PoisonError::into_inner), &view.db);
+        old.retain(|table| table.exists());
+        // No mark covers what was destroyed before kernel version 13, or the old rows of keys that have moved.
+        let is_unmarked = !wrapped_keys::are_migrated(view)?;
+        let claimed = marks::claim(db)?;
+        let (mut keys, mut tenants) = (Vec::new(), Vec::new());
+        for mark in &claimed {
+            match mark {
+                Mark::Keys(start) => keys.push(prefix_range(start)),
+                Mark::Records(tenant) => tenants.push(tenant.as_slice()),
+                Mark::UnmovedKeys | Mark::State => {}
+            }
+        }
+        if is_unmarked || claimed.contains(&Mark::UnmovedKeys) {
+            old.extend(db.compact(Column::PayloadKeys)?);
+        }
+        if is_unmarked || claimed.contains(&Mark::State) || !self.storage_key.previous_keys().is_empty() {
+            old.extend(db.compact(Column::State)?);
+            old.extend(db.compact(Column::TenantKeys)?);
+            tenants.clear();
+        }
+        db.compact_ranges(&keys, &marks::ranges_of_records(db, &tenants)?, &mut old)?;
+        marks::release(db, &claimed)?;
+        Ok(old.iter().cloned().collect())
     }
 
     /// Removes the databases that snapshots have replaced and that nobody reads any more; returns whether none is left.

@@ -2,6 +2,8 @@
 //!
 //! Requests and outstanding decisions arrive in the order of their keys. Among the state's other records each flush would overlap all
 //! earlier ones, and compaction would write them again and again. Older rows never move, so an activation copies nothing.
+//!
+//! From kernel version 13 on, [wrapped keys](super::wrapped_keys) have a family too.
 
 use assent_kernel::codec::{CodecError, Reader, Writer};
 use assent_kernel::state::StateKey;
@@ -16,15 +18,16 @@ pub(super) enum Family {
     Of(Column),
     Requests,
     Outstanding,
+    WrappedKeys,
 }
 
 impl Family {
     /// Those that a database gets with its split. An older program cannot open a database that has one.
     pub const SPLIT_OFF: [Family; 2] = [Family::Requests, Family::Outstanding];
-    pub const COUNT: usize = Column::ALL.len() + Self::SPLIT_OFF.len();
+    pub const COUNT: usize = Column::ALL.len() + Self::SPLIT_OFF.len() + 1;
 
     pub fn all() -> impl Iterator<Item = Family> {
-        Column::ALL.into_iter().map(Family::Of).chain(Self::SPLIT_OFF)
+        Column::ALL.into_iter().map(Family::Of).chain(Self::SPLIT_OFF).chain([Family::WrappedKeys])
     }
 
     pub const fn name(self) -> &'static str {
@@ -32,6 +35,7 @@ impl Family {
             Family::Of(column) => column.name(),
             Family::Requests => "requests",
             Family::Outstanding => "outstanding",
+            Family::WrappedKeys => "wrapped_keys",
         }
     }
 
@@ -41,6 +45,7 @@ impl Family {
             Family::Of(column) => column as usize,
             Family::Requests => Column::ALL.len(),
             Family::Outstanding => Column::ALL.len() + 1,
+            Family::WrappedKeys => Column::ALL.len() + 2,
         }
     }
 }

@@ -16,6 +16,7 @@ use super::db::DbError;
 use super::generation::Generation;
 
 pub use expiry::KeySweep;
+pub(super) use expiry::{note_ended, note_unswept};
 pub use listing::Lister;
 pub use prune::Pruning;
 

@@ -16,6 +16,7 @@ pub mod erasure;
 mod families;
 pub mod fence;
 pub mod flushing;
+pub(crate) mod followers;
 pub mod generation;
 pub mod history;
 mod indexes;
@@ -38,15 +39,15 @@ pub mod state_machine;
 mod tenant_keys;
 mod tree;
 mod tuning;
+pub mod usage;
+mod wrapped_keys;
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock, Weak};
-use std::time::{Duration, Instant};
 
 use assent_kernel::decide::recorded_keyring;
-use assent_kernel::rules::version_in_force;
 use assent_kernel::state::StateRead;
 use assent_ledger::endorse::{Keyring, KeyringError};
 use assent_ledger::hash::Hash;
@@ -122,6 +123,8 @@ pub struct Store {
     current: RwLock<View>,
     /// Generations that a snapshot replaced while they were being read, with their directories.
     replaced: Mutex<Vec<(Weak<Generation>, PathBuf)>>,
+    /// Tables that a purge has replaced and that may still exist. It is locked during a rewrite, so that only one runs.
+    rewritten: Mutex<std::collections::BTreeSet<PathBuf>>,
     serial_stage: Mutex<SerialStage>,
     backlog: Arc<Backlog>,
     bytes_since_snapshot: AtomicU64,
@@ -131,11 +134,14 @@ pub struct Store {
     /// What recording owns: the machine as of the last written entry.
     applier: Mutex<LoadedState>,
     progress: watch::Sender<Progress>,
+    pub(crate) followers: followers::Followers,
     fence: Arc<Fence>,
     outdated: Outdated,
     pub(crate) bases: bases::BaseCaptures,
-    /// Seconds of applying as of the last flush that they caused.
-    flushed_at: Mutex<f64>,
+    pub(crate) open_span: span::open::OpenSpan,
+    flusher: Mutex<flushing::Flusher>,
+    candidates: snapshot::Candidates,
+    is_installing: AtomicBool,
     /// What reading committed batches took.
     pub reading: spent::Spent,
     /// What the serial part of applying took.
@@ -171,6 +177,7 @@ impl Store {
             let (found, expected) = (loaded.machine.origin().to_string(), origin.to_string());
             return Err(LoadError::OtherLedger { found, expected }.into());
         }
+        generation.load_usage(&loaded.machine.head().head)?;
         let (generation, backlog) = (Arc::new(generation), Arc::<Backlog>::default());
         let store = Store {
             root,
@@ -186,16 +193,22 @@ impl Store {
             cold: OnceLock::new(),
             current: RwLock::new(generation),
             replaced: Mutex::default(),
+            rewritten: Mutex::default(),
             applier: Mutex::new(loaded),
             progress: watch::Sender::new(Progress::default()),
+            followers: followers::Followers::default(),
             fence,
             outdated: Outdated::default(),
             bases: bases::BaseCaptures::default(),
-            flushed_at: Mutex::default(),
+            open_span: span::open::OpenSpan::default(),
+            flusher: Mutex::default(),
+            candidates: snapshot::Candidates::default(),
+            is_installing: AtomicBool::new(false),
             reading: spent::Spent::default(),
             deciding: spent::Spent::default(),
             recording: spent::Spent::default(),
         };
+        store.open_span.recount(&store.view());
         store.announce(&store.applier());
         Ok(Arc::new(store))
     }
@@ -271,13 +284,13 @@ impl Store {
     fn applier(&self) -> MutexGuard<'_, LoadedState> {
         // A panic while applying ends the process (see `apply`), so a poisoned lock is never seen by anyone who goes on.
         let wait = || self.applier.lock().unwrap_or_else(PoisonError::into_inner);
-        // A snapshot holds it while it links the tables.
+        // The recorder holds it while a write waits.
         self.applier.try_lock().unwrap_or_else(|_| crate::support::runtime::run_blocking(wait))
     }
 
     fn announce(&self, loaded: &LoadedState) {
         let view = self.view();
-        self.bundles.set_version(version_in_force(view.as_ref()));
+        self.bundles.follow(&view);
         self.resident_records.store(loaded.machine.resident_records() as u64, Ordering::Relaxed);
         let ledger = view.progress().unwrap_or_default();
         self.progress.send_replace(Progress {
@@ -290,24 +303,9 @@ impl Store {
         });
     }
 
-    /// Makes a snapshot of what is applied now.
-    pub fn build_snapshot(&self) -> Result<SnapshotFolder, SnapshotError> {
-        let (begun, mut held) = (Instant::now(), Duration::ZERO);
-        self.backlog.wait();
-        // Most of what is in memory is on the disk before the applier has to wait.
-        self.view().db.flush()?;
-        let built = self.snapshots.build(|folder| {
-            // The machine says what the copy holds, so nothing may be applied between the two.
-            let (mut loaded, since) = (self.applier(), Instant::now());
-            self.view().db.checkpoint(folder)?;
-            let header = snapshot::describe(&mut loaded);
-            held = since.elapsed();
-            Ok(header)
-        })?;
-        let (size, files) = (built.header.size, built.header.files.len());
-        let [took_ms, held_ms] = [begun.elapsed(), held].map(|time| time.as_millis() as u64);
-        tracing::info!(size, files, took_ms, held_ms, "snapshot created");
-        Ok(built)
+    /// Whether a received snapshot is being verified. Nothing is applied meanwhile.
+    pub(crate) fn is_installing(&self) -> bool {
+        self.is_installing.load(Ordering::Relaxed)
     }
 
     /// Replaces everything by a snapshot's content.
@@ -317,7 +315,10 @@ impl Store {
     pub fn install_snapshot(&self, folder: &SnapshotFolder) -> Result<(), SnapshotError> {
         let index = folder.header.meta.last_log_id.map_or(0, |id| id.index);
         let name = format!("{index:020}-{:08x}", u32::from_be_bytes(crate::support::random::bytes()));
-        let (generation, loaded) = match self.open_received(folder, &name) {
+        self.is_installing.store(true, Ordering::Relaxed);
+        let opened = self.open_received(folder, &name);
+        self.is_installing.store(false, Ordering::Relaxed);
+        let (generation, loaded) = match opened {
             Ok(opened) => opened,
             Err(refused) => {
                 self.snapshots.discard(folder)?;
@@ -332,12 +333,14 @@ impl Store {
             .map_err(|source| SnapshotError::Io { path: self.root.join(ACTIVE_FILE), source })?;
         *serial_stage = SerialStage::new(&loaded, generation.clone(), self.backlog.clone());
         *applier = loaded;
+        self.open_span.recount(&generation);
         self.outdated.clear();
         let old = {
             let mut current = self.current.write().unwrap_or_else(PoisonError::into_inner);
             std::mem::replace(&mut *current, generation)
         };
         self.announce(&applier);
+        self.followers.wake_all();
         drop((applier, serial_stage));
         tracing::info!(index, size = folder.header.size, "snapshot installed");
         // Readers may still hold the old generation; its directory then goes with the next purge or start.
@@ -356,6 +359,7 @@ impl Store {
         let generation = Generation::new(name.to_owned(), db, self.bundles.clone());
         let loaded = snapshot::check(&folder.header, &generation.db)?;
         snapshot::check_partitions(&generation)?;
+        generation.load_usage(&loaded.machine.head().head)?;
         generation.compile_active()?;
         Ok((generation, loaded))
     }

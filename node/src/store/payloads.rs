@@ -14,9 +14,10 @@ use assent_ledger::payload::{unwrap_key, wrap_key_with};
 use super::columns::{Column, entry_key, kept_payload_key, meta};
 use super::commit::{CommitError, inconsistent};
 use super::db::{Batch, Db, DbError};
+use super::erasure::marks::Mark;
 use super::key_row::{KeyRow, Place, Source, tag_of};
 use super::tenant_keys::TenantKeyring;
-use super::{Store, StoreError};
+use super::{Store, StoreError, wrapped_keys};
 use crate::support::cipher;
 
 /// A row takes further entries while it is shorter. Whoever asks for one payload reads all of its row.
@@ -24,12 +25,13 @@ const ROW_BYTES: usize = 16 << 10;
 /// Entries whose key rows are migrated while applying waits.
 const LOCATE_ENTRIES: usize = 256;
 
-/// Writes a batch's payloads, and destroys the keys of those that it erases.
+/// Writes a batch's payloads, and destroys the keys of those that it erases. `is_ordered` says whether keys lie apart from their rows.
 pub(super) fn put(
     batch: &mut Batch<'_>,
     keys: &TenantKeyring<'_>,
     applied: &AppliedBatch,
     rules: Rules,
+    is_ordered: bool,
 ) -> Result<(), CommitError> {
     // The batch brings an off-boarded tenant's new key, which must not wrap the keys of its earlier entries.
     let events = applied.entries.iter().zip(&applied.bodies);
@@ -50,12 +52,13 @@ pub(super) fn put(
                     || offboardings.iter().any(|(end, _)| end.tenant == entry.tenant && entry.seq < end.seq);
             let source =
                 rules.history_can_be_pruned.then(|| Source { entry: entry.seq, tenant: tag_of(entry.tenant.as_str()) });
-            KeyRow { wrapped: Some(wrapped).filter(|_| !is_erased), place, source }.put(batch, commitment)?;
+            let key = KeyRow { wrapped: Some(wrapped).filter(|_| !is_erased), place, source };
+            if is_ordered { wrapped_keys::put(batch, commitment, key) } else { key.put(batch, commitment) }?;
         }
         row.iter_mut().filter(|row| row.bytes.len() >= ROW_BYTES).try_for_each(|row| row.put(batch))?;
     }
     row.iter_mut().try_for_each(|row| row.put(batch))?;
-    applied.erased.iter().try_for_each(|(tenant, commitment)| erase(batch, keys, tenant, commitment))
+    applied.erased.iter().try_for_each(|(tenant, commitment)| erase(batch, keys, tenant, commitment, is_ordered))
 }
 
 /// Destroys a key that an earlier batch has written. The commitment of another tenant's payload destroys nothing: its key does not open.
@@ -64,13 +67,20 @@ fn erase(
     keys: &TenantKeyring<'_>,
     tenant: &TenantId,
     commitment: &Hash,
+    is_ordered: bool,
 ) -> Result<(), CommitError> {
     let row = key_row(&keys.generation.db, commitment)?;
-    let Some(wrapped) = &row.wrapped else { return Ok(()) };
-    if unwrap_key(keys.get(tenant)?.as_ref(), commitment, wrapped).is_ok() {
-        KeyRow { wrapped: None, ..row }.put(batch, commitment)?;
+    let Some(wrapped) = wrapped_keys::get(&keys.generation.db, commitment, &row)? else { return Ok(()) };
+    if unwrap_key(keys.get(tenant)?.as_ref(), commitment, &wrapped).is_err() {
+        return Ok(());
     }
-    Ok(())
+    if let (None, Some(source)) = (row.wrapped, row.source) {
+        return Ok(wrapped_keys::destroy(batch, &wrapped_keys::of_payload(source, commitment))?);
+    }
+    if is_ordered {
+        Mark::UnmovedKeys.put(batch)?;
+    }
+    Ok(KeyRow { wrapped: None, ..row }.put(batch, commitment)?)
 }
 
 /// The row that is being filled.

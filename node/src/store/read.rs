@@ -198,7 +198,8 @@ impl Store {
     fn data_key(&self, view: &Generation, tenant: &TenantId, commitment: &Hash) -> Result<Option<(KeyRow, DataKey)>> {
         let row = payloads::key_row(&view.db, commitment)?;
         let tenant_key = view.db.get(Column::TenantKeys, tenant.as_str().as_bytes())?;
-        let Some((wrapped, tenant_key)) = row.wrapped.zip(tenant_key) else { return Ok(None) };
+        let wrapped = super::wrapped_keys::get(&view.db, commitment, &row)?;
+        let Some((wrapped, tenant_key)) = wrapped.zip(tenant_key) else { return Ok(None) };
         let tenant_key = self.storage_key.unwrap(tenant, &tenant_key)?;
         Ok(Some((row, payload::unwrap_key(&tenant_key, commitment, &wrapped)?)))
     }

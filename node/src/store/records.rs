@@ -9,11 +9,13 @@ use assent_ledger::ids::TenantId;
 use super::columns::Column;
 use super::commit::{CommitError, inconsistent};
 use super::db::{Batch, Db};
+use super::erasure::marks;
 
 /// `encrypts` says whether the kernel version in force after the batch has encrypted records.
 pub(super) fn put(batch: &mut Batch<'_>, applied: &AppliedBatch, encrypts: bool) -> Result<(), CommitError> {
     let (mut keys, mut records) = (Writer::new(), Writer::new());
     for (key, record) in &applied.state {
+        debug_assert!(!record.as_ref().is_some_and(|record| record.holds_payload_text()) || marks::covers(key));
         let key = keys.anew(|writer| key.write(writer));
         match record.as_ref().map(|record| (record, records.anew(|writer| record.write(writer)))) {
             Some((record, bytes)) if encrypts && record.holds_payload_text() => batch.put_encrypted(key, bytes)?,

@@ -19,7 +19,7 @@ pub struct Search<'a> {
     pub texts: &'a [&'a str],
     /// Payloads whose wrapped keys count as a find: the storage key opens them.
     pub payloads: &'a [Hash],
-    /// Values of table rows, such as a tenant's wrapped key.
+    /// Values of table rows or their ends, such as a tenant's wrapped key.
     pub rows: &'a [&'a [u8]],
     pub storage_key: Option<[u8; 32]>,
 }
@@ -51,11 +51,13 @@ impl Search<'_> {
     }
 
     fn is_in_row(&self, (key, value): &tables::Row) -> bool {
+        // From kernel version 13 on, a position and a tenant's tag precede the commitment.
+        let commitment = if key.len() == 42 { &key[10..] } else { key };
         let is_wrapped_key =
-            value.len() >= WRAPPED_KEY_BYTES && self.payloads.iter().any(|one| one.as_bytes() == &key[..]);
+            value.len() >= WRAPPED_KEY_BYTES && self.payloads.iter().any(|one| one.as_bytes() == commitment);
         let decrypted = || self.decrypt(b"assent state record key/1\n", key, value).unwrap_or_default();
         is_wrapped_key
-            || self.rows.contains(&value.as_slice())
+            || self.rows.iter().any(|row| value.ends_with(row))
             || [key, value, &decrypted()].into_iter().any(|bytes| self.has_text(bytes))
     }
 

@@ -1,7 +1,8 @@
-//! The keys of bases' parts. They are rows of `Column::PayloadKeys`, so that the purge after an erasure covers them.
+//! The keys of bases' parts. They are stored like those of payloads, so that the purge after an erasure covers them.
 //!
-//! A key's row is `"base" ‖ part id ‖ size` => `key id ‖ seal time ‖ wrapped key`. An empty row `"base-omit" ‖ part id ‖ bundle` keeps
-//! an erased bundle source, which the kernel state retains, out of later bases.
+//! A key's row is `"base" ‖ part id ‖ size` => `key id ‖ seal time`, followed by the wrapped key unless that
+//! [lies apart](crate::store::wrapped_keys). An empty row `"base-omit" ‖ part id ‖ bundle` keeps an erased bundle source, which the kernel state
+//! retains, out of later bases.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +21,7 @@ use crate::store::columns::{Column, entry_key, last_u64};
 use crate::store::commit::{CommitError, inconsistent};
 use crate::store::generation::Generation;
 use crate::store::tenant_keys::TenantKeyring;
-use crate::store::{Store, StoreError};
+use crate::store::{Store, StoreError, wrapped_keys};
 
 fn prefix(part: &Hash) -> Vec<u8> {
     [b"base".as_slice(), &part.0].concat()
@@ -66,12 +67,17 @@ impl BasePlan {
     }
 
     pub fn store_keys(&self, keyring: &TenantKeyring<'_>) -> Result<(), CommitError> {
-        let mut batch = keyring.generation.db.batch();
+        let (mut batch, is_ordered) = (keyring.generation.db.batch(), wrapped_keys::are_ordered(keyring.generation));
         for (part, (owner, key)) in &self.parts {
             let id = key_id(&self.seal.body.state_digest, part);
             let wrapped = wrap_key(keyring.get(owner)?.as_ref(), key, &id).map_err(inconsistent)?;
-            let row = [id.0.as_slice(), &self.time.0.to_be_bytes(), &wrapped].concat();
-            batch.put(Column::PayloadKeys, &row_key(part, self.seal.size_after.0), &row)?;
+            let row_key = row_key(part, self.seal.size_after.0);
+            let mut row = [id.0.as_slice(), &self.time.0.to_be_bytes()].concat();
+            match wrapped_keys::of_base(&row_key).filter(|_| is_ordered) {
+                Some(name) => batch.put_wrapped_key(&name, &wrapped)?,
+                None => row.extend(wrapped),
+            }
+            batch.put(Column::PayloadKeys, &row_key, &row)?;
         }
         Ok(batch.write()?)
     }
@@ -102,7 +108,13 @@ pub(super) fn destroy(generation: &Generation, applied: &AppliedBatch) -> Result
         let mut batch = db.batch();
         if !seals.is_empty() {
             let [from, to] = [seals.start, seals.end].map(|seal| row_key(&part, seal.saturating_add(1)));
-            db.range(Column::PayloadKeys, from..to)?.try_for_each(|row| batch.delete(Column::PayloadKeys, &row?.0))?;
+            for row in db.range(Column::PayloadKeys, from..to)? {
+                let row_key = row?.0;
+                batch.delete(Column::PayloadKeys, &row_key)?;
+                if let Some(name) = wrapped_keys::of_base(&row_key).filter(|_| wrapped_keys::are_ordered(generation)) {
+                    wrapped_keys::destroy(&mut batch, &name)?;
+                }
+            }
         }
         if let EventBody::BundleOffered(offer) = body {
             batch.delete(Column::PayloadKeys, &omission_key(&part, &offer.bundle))?;
@@ -149,14 +161,19 @@ impl Store {
         part: &Hash,
         size: TreeSize,
     ) -> Result<Option<BaseKey>, StoreError> {
-        let view = self.view();
-        let row = view.db.get(Column::PayloadKeys, &row_key(part, size.0))?;
+        let (view, row_key) = (self.view(), row_key(part, size.0));
+        let row = view.db.get(Column::PayloadKeys, &row_key)?;
         let Some((row, tenant_key)) = row.zip(view.db.get(Column::TenantKeys, owner.as_str().as_bytes())?) else {
             return Ok(None);
         };
         let fields = row.split_first_chunk().and_then(|(id, rest)| Some((Hash(*id), rest.split_first_chunk()?)));
         let (id, (time, wrapped)) = fields.ok_or(StoreError::Malformed("base key"))?;
+        let wrapped = match wrapped_keys::of_base(&row_key).filter(|_| wrapped.is_empty()) {
+            Some(name) => view.db.wrapped_key(&name)?,
+            None => Some(wrapped.to_vec()),
+        };
+        let Some(wrapped) = wrapped else { return Ok(None) };
         let tenant_key = self.storage_key.unwrap(owner, &tenant_key)?;
-        Ok(Some(BaseKey { id, sealed: Time(u64::from_be_bytes(*time)), key: unwrap_key(&tenant_key, &id, wrapped)? }))
+        Ok(Some(BaseKey { id, sealed: Time(u64::from_be_bytes(*time)), key: unwrap_key(&tenant_key, &id, &wrapped)? }))
     }
 }

@@ -25,7 +25,10 @@ impl<'a> Batch<'a> {
 
     /// Changes the batch in the family where a row lies.
     fn at(&mut self, column: Column, key: &[u8], change: impl Fn(&mut WriteBatch, &Handle<'a>)) -> Result<(), DbError> {
-        let family = self.db.family_of(column, key);
+        self.in_family(self.db.family_of(column, key), change)
+    }
+
+    fn in_family(&mut self, family: Family, change: impl Fn(&mut WriteBatch, &Handle<'a>)) -> Result<(), DbError> {
         match self.handles.get_mut(family.number()) {
             Some(Some(known)) => change(&mut self.inner, known),
             Some(unknown) => change(&mut self.inner, unknown.insert(self.db.handle(family)?)),
@@ -65,8 +68,23 @@ impl<'a> Batch<'a> {
     ///
     /// A crash before the batch is flushed leaves one or both of the new families, empty and unused. The entry is applied again and finds them.
     pub(in crate::store) fn split(&mut self, split: Split) -> Result<(), DbError> {
-        self.db.add_families()?;
+        self.db.add_families(&Family::SPLIT_OFF)?;
         self.put(Column::Meta, meta::SPLIT, &self.db.split.get_or_init(|| split).encode())
+    }
+
+    /// Adds the family of wrapped keys, if it is missing.
+    pub(in crate::store) fn add_wrapped_keys(&self) -> Result<(), DbError> {
+        self.db.add_families(&[Family::WrappedKeys])
+    }
+
+    /// Sets a row of that family.
+    pub(in crate::store) fn put_wrapped_key(&mut self, name: &[u8], key: &[u8]) -> Result<(), DbError> {
+        self.in_family(Family::WrappedKeys, |batch, family| batch.put_cf(family, name, key))
+    }
+
+    /// Removes a row of that family.
+    pub(in crate::store) fn delete_wrapped_key(&mut self, name: &[u8]) -> Result<(), DbError> {
+        self.in_family(Family::WrappedKeys, |batch, family| batch.delete_cf(family, name))
     }
 
     /// Writes everything.

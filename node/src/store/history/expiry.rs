@@ -1,5 +1,8 @@
 //! Destroys the payload keys of entries whose retention was recorded as ended. It reads only the node's own rows, because the archive may
 //! already have deleted those entries.
+//!
+//! Once the keys are [ordered by position](crate::store::wrapped_keys), a sweep reads only the positions that have expired since the last one,
+//! and those that it spared. Until then it reads every row.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -7,6 +10,7 @@ use std::ops::Range;
 use assent_kernel::decide::{expired_ranges, is_held};
 use assent_kernel::event::EventBody;
 use assent_kernel::limits::DAY_MICROS;
+use assent_kernel::machine::AppliedBatch;
 use assent_kernel::replay::Recorded;
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::entry::EntryView;
@@ -15,11 +19,13 @@ use assent_ledger::ids::{Seq, TenantId, Time};
 use assent_ledger::payload::unwrap_key;
 
 use super::live;
-use crate::store::columns::{Column, entry_key, kept_payload_key, meta};
+use crate::store::columns::{Column, entry_key, kept_payload_key, meta, prefix_range};
+use crate::store::db::{Batch, DbError, Row};
+use crate::store::erasure::marks::Mark;
 use crate::store::erasure::{self, Erasure};
-use crate::store::key_row::{KeyRow, TenantTag, tag_of};
+use crate::store::key_row::{KeyRow, Source, TenantTag, tag_of};
 use crate::store::tenant_keys::TenantKeyring;
-use crate::store::{Store, StoreError, View};
+use crate::store::{Store, StoreError, View, wrapped_keys};
 
 /// Rows that one step reads. A long-lived iterator would keep a purge from deleting old tables.
 const STEP_ROWS: usize = 8_192;
@@ -27,7 +33,92 @@ const STEP_ROWS: usize = 8_192;
 /// A tenant, and the positions at which its retention has ended.
 type Ended = (TenantId, Vec<Range<u64>>);
 
-/// One pass over all payload keys. After a crash it starts again.
+/// Notes the ends of retention in the batch that records them. `is_ordered` says whether keys are ordered by position after it.
+pub(in crate::store) fn note_ended(
+    batch: &mut Batch<'_>,
+    applied: &AppliedBatch,
+    index: u64,
+    is_ordered: bool,
+) -> Result<(), DbError> {
+    for (entry, body) in applied.entries.iter().zip(&applied.bodies) {
+        let EventBody::RetentionEnded(ended) = body else { continue };
+        batch.put(Column::Meta, meta::RETENTION_ENDED, &index.to_be_bytes())?;
+        if is_ordered {
+            note_unswept(batch, ended.from.0..ended.through.size_after().0, index)?;
+            Mark::records_of(&entry.tenant).put(batch)?;
+        }
+    }
+    Ok(())
+}
+
+/// Adds positions to the next sweep. The Raft index keeps a running sweep from removing another tenant's note of the same positions.
+pub(in crate::store) fn note_unswept(batch: &mut Batch<'_>, positions: Range<u64>, index: u64) -> Result<(), DbError> {
+    batch.put(Column::Meta, &unswept_key([positions.start, positions.end, index]), &[])
+}
+
+fn unswept_key(note: [u64; 3]) -> Vec<u8> {
+    [meta::UNSWEPT, note.map(u64::to_be_bytes).as_flattened()].concat()
+}
+
+/// The part of the keys that a sweep has yet to read.
+enum Unread {
+    /// All rows of `Column::PayloadKeys` from this one on.
+    Rows(Vec<u8>),
+    /// These ranges of wrapped keys, the first one last. They are the union of the notes.
+    Ranges { ranges: Vec<Range<Vec<u8>>>, notes: BTreeSet<[u64; 3]> },
+}
+
+impl Unread {
+    fn of(view: &View) -> Result<Unread, StoreError> {
+        if !wrapped_keys::are_migrated(view)? {
+            return Ok(Unread::Rows(Vec::new()));
+        }
+        let (mut ranges, mut notes) = (Vec::<Range<u64>>::new(), BTreeSet::new());
+        for row in view.db.range(Column::Meta, prefix_range(meta::UNSWEPT))? {
+            let key = row?.0;
+            let fields = key.get(meta::UNSWEPT.len()..).and_then(|note| note.as_chunks().0.try_into().ok());
+            let fields: [[u8; 8]; 3] = fields.ok_or(StoreError::Malformed("expired range"))?;
+            let note @ [from, to, _] = fields.map(u64::from_be_bytes);
+            notes.insert(note);
+            match ranges.last_mut().filter(|last| from <= last.end) {
+                Some(last) => last.end = to.max(last.end),
+                None => ranges.push(from..to),
+            }
+        }
+        let names = |range: Range<u64>| entry_key(Seq(range.start)).to_vec()..entry_key(Seq(range.end)).to_vec();
+        Ok(Unread::Ranges { ranges: ranges.into_iter().rev().map(names).collect(), notes })
+    }
+
+    /// The payloads of the next rows; `None` at the end.
+    fn next(&mut self, view: &View) -> Result<Option<Vec<(Hash, KeyRow)>>, DbError> {
+        let after = |last: &[u8]| [last, &[0]].concat();
+        match self {
+            Unread::Rows(next) => {
+                let rows: Vec<_> =
+                    view.db.scan(Column::PayloadKeys, next, &[])?.take(STEP_ROWS).collect::<Result<_, _>>()?;
+                let Some((last, _)) = rows.last() else { return Ok(None) };
+                *next = after(last);
+                let payload = |(key, row): &Row| Some((Hash(key.as_ref().try_into().ok()?), KeyRow::decode(row)));
+                Ok(Some(rows.iter().filter_map(payload).collect()))
+            }
+            Unread::Ranges { ranges, .. } => {
+                let Some(range) = ranges.pop() else { return Ok(None) };
+                let rows = view.db.wrapped_keys(&range, STEP_ROWS)?;
+                ranges.extend(rows.get(STEP_ROWS - 1).map(|(last, _)| after(last)..range.end));
+                let payload = |(name, key): &Row| {
+                    let (source, commitment) = wrapped_keys::payload_of(name)?;
+                    Some((
+                        commitment,
+                        KeyRow { wrapped: key.as_ref().try_into().ok(), place: None, source: Some(source) },
+                    ))
+                };
+                Ok(Some(rows.iter().filter_map(payload).collect()))
+            }
+        }
+    }
+}
+
+/// One pass over the payload keys that may have expired. After a crash it starts again.
 pub struct KeySweep<'a> {
     store: &'a Store,
     view: View,
@@ -37,8 +128,9 @@ pub struct KeySweep<'a> {
     live: BTreeSet<Seq>,
     /// The hashes of the bundles and runtime layers in force.
     active: BTreeSet<(TenantId, Hash)>,
-    next: Vec<u8>,
-    has_spared: bool,
+    unread: Unread,
+    /// The entries whose expired keys stay because they are in use or held.
+    spared: BTreeSet<u64>,
 }
 
 impl Store {
@@ -51,11 +143,10 @@ impl Store {
 
     /// Begins a pass. [`Store::locate_payloads`] must have finished.
     pub fn key_sweep(&self) -> Result<KeySweep<'_>, StoreError> {
-        // Under the lock, cached records are as new as the database.
-        let (view, covers) = {
-            let (_between_batches, view) = (self.applier(), self.view());
-            (view.clone(), view.meta_number(meta::RETENTION_ENDED)?)
-        };
+        let view = self.view();
+        let (covers, unread) = (view.meta_number(meta::RETENTION_ENDED)?, Unread::of(&view)?);
+        // Once the lock was free, cached records are as new as the rows that were just read.
+        drop(self.applier());
         let (mut ended, mut active) = (BTreeMap::<_, Vec<Ended>>::new(), BTreeSet::new());
         for tenant in self.tenants("", usize::MAX)? {
             let ranges = expired_ranges(view.as_ref(), &tenant);
@@ -75,7 +166,7 @@ impl Store {
             });
         }
         let live = live::entries(&view)?;
-        Ok(KeySweep { store: self, view, covers, ended, live, active, next: Vec::new(), has_spared: false })
+        Ok(KeySweep { store: self, view, covers, ended, live, active, unread, spared: BTreeSet::new() })
     }
 
     /// Starts a purge of the files that still hold destroyed keys. Purges are identified by Raft index, so it waits for an unused one.
@@ -101,48 +192,64 @@ impl KeySweep<'_> {
     /// Sweeps some rows; returns whether more follow.
     pub fn step(&mut self, now: Time) -> Result<bool, StoreError> {
         let view = self.view.clone();
-        let rows: Vec<_> =
-            view.db.scan(Column::PayloadKeys, &self.next, &[])?.take(STEP_ROWS).collect::<Result<_, _>>()?;
-        let (mut batch, mut destroys) = (view.db.batch(), false);
-        for (key, value) in &rows {
-            if let Ok(commitment) = key.as_ref().try_into().map(Hash)
-                && self.has_expired(&commitment, &KeyRow::decode(value))?
+        let Some(payloads) = self.unread.next(&view)? else { return self.finish(now).map(|()| false) };
+        let mut expired = Vec::new();
+        for (commitment, row) in payloads {
+            if let Some(source) = row.source
+                && self.has_expired(&commitment, &row, source)?
             {
-                batch.delete(Column::PayloadKeys, key)?;
-                batch.delete(Column::Meta, &kept_payload_key(&commitment))?;
-                destroys = true;
+                expired.push((commitment, source));
             }
         }
-        match rows.last() {
-            Some((last, _)) => self.next = [last.as_ref(), &[0]].concat(),
-            None if view.meta_number(meta::LOCATED)? == u64::MAX => {
-                let again = if self.has_spared { now.0 + DAY_MICROS } else { 0 };
-                batch.put(Column::Meta, meta::SWEEP_AGAIN, &again.to_be_bytes())?;
-                batch.put(Column::Meta, meta::SWEPT, &self.covers.to_be_bytes())?;
+        if expired.is_empty() {
+            return Ok(true);
+        }
+        let (loaded, mut batch) = (self.store.applier(), view.db.batch());
+        // A key may have moved since it was read, so it is deleted in both places.
+        let is_ordered = wrapped_keys::are_ordered(&view);
+        for (commitment, source) in expired {
+            batch.delete(Column::PayloadKeys, commitment.as_bytes())?;
+            batch.delete(Column::Meta, &kept_payload_key(&commitment))?;
+            if is_ordered {
+                wrapped_keys::destroy(&mut batch, &wrapped_keys::of_payload(source, &commitment))?;
             }
-            None => {}
         }
-        let loaded = self.store.applier();
-        if destroys {
-            batch.put(Column::Meta, meta::UNPURGED, &loaded.last_applied.map_or(1, |id| id.index).to_be_bytes())?;
-        }
+        batch.put(Column::Meta, meta::UNPURGED, &loaded.last_applied.map_or(1, |id| id.index).to_be_bytes())?;
         batch.write()?;
-        Ok(!rows.is_empty())
+        Ok(true)
     }
 
-    fn has_expired(&mut self, commitment: &Hash, row: &KeyRow) -> Result<bool, StoreError> {
-        let Some((source, wrapped)) = row.source.zip(row.wrapped) else { return Ok(false) };
+    /// Records the end of the pass, and replaces its notes by those of the spared entries.
+    fn finish(&self, now: Time) -> Result<(), StoreError> {
+        if self.view.meta_number(meta::LOCATED)? != u64::MAX {
+            return Ok(());
+        }
+        let mut batch = self.view.db.batch();
+        if let Unread::Ranges { notes, .. } = &self.unread {
+            let spared: BTreeSet<_> = self.spared.iter().map(|seq| [*seq, seq + 1, 0]).collect();
+            notes.difference(&spared).try_for_each(|note| batch.delete(Column::Meta, &unswept_key(*note)))?;
+            spared.difference(notes).try_for_each(|note| batch.put(Column::Meta, &unswept_key(*note), &[]))?;
+        }
+        let again = if self.spared.is_empty() { 0 } else { now.0 + DAY_MICROS };
+        batch.put(Column::Meta, meta::SWEEP_AGAIN, &again.to_be_bytes())?;
+        batch.put(Column::Meta, meta::SWEPT, &self.covers.to_be_bytes())?;
+        let _between_batches = self.store.applier();
+        Ok(batch.write()?)
+    }
+
+    fn has_expired(&mut self, commitment: &Hash, row: &KeyRow, source: Source) -> Result<bool, StoreError> {
         let (view, seq) = (self.view.as_ref(), source.entry);
         let keys = TenantKeyring { generation: view, storage_key: &self.store.storage_key, new: &[] };
         let candidates = self.ended.get(&source.tenant).into_iter().flatten();
         for (tenant, _) in candidates.filter(|(_, ranges)| ranges.iter().any(|range| range.contains(&seq.0))) {
+            let Some(wrapped) = wrapped_keys::get(&view.db, commitment, row)? else { break };
             let key = keys.get(tenant).map_err(|_| StoreError::Malformed("tenant key"))?;
             // Tenants can share a tag, but only the owner's key opens the row.
             if unwrap_key(key.as_ref(), commitment, &wrapped).is_ok() {
                 let is_spared = self.live.contains(&seq)
                     || is_held(view, tenant, seq.0..seq.0 + 1)
                     || self.is_active_policy(tenant, seq)?;
-                self.has_spared |= is_spared;
+                self.spared.extend(is_spared.then_some(seq.0));
                 return Ok(!is_spared);
             }
         }

@@ -126,7 +126,10 @@ impl Lister<'_> {
 
     /// An entry whose payload was spared stays listed, or a search for a person's data could not find and erase it.
     fn has_key(&self, commitment: &Hash) -> bool {
-        payloads::key_row(&self.view.db, commitment).map_or(true, |row| row.wrapped.is_some())
+        let db = &self.view.db;
+        let key =
+            payloads::key_row(db, commitment).and_then(|row| crate::store::wrapped_keys::get(db, commitment, &row));
+        !matches!(key, Ok(None))
     }
 
     fn has_ended(&self, tenant: &TenantId, seq: Seq) -> bool {
