@@ -1,6 +1,7 @@
 //! The fault tests: one binary, one invariant a file.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
+mod admission;
 mod anchor_outage;
 mod apply;
 mod base_state;
@@ -8,6 +9,7 @@ mod batching;
 mod broken_backup;
 mod cluster_init;
 mod command_line;
+mod compiled_policies;
 mod dead_follower;
 mod diverged_node_is_fenced;
 mod erased_text;
@@ -22,6 +24,7 @@ mod hostile_input;
 mod large_steps_at_once;
 mod last_use;
 mod lost_majority;
+mod maintenance;
 mod many_tenants;
 mod mcp;
 mod membership_changes;
@@ -65,6 +68,7 @@ mod time_queries;
 mod trusted_issuers;
 mod unreadable_batches;
 mod upgraded_ledger;
+mod usage;
 mod version_12_live;
 mod vote_results;
 mod wide_area;
