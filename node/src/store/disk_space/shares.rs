@@ -60,7 +60,7 @@ mod tests {
         let (reserve, count) = (256 << 20, 1_000);
         let mut shares = Shares::new(reserve, count);
         let mut use_up = |number: u64| {
-            let tenant = TenantId::new(&format!("t{number}")).unwrap();
+            let tenant = TenantId::new(format!("t{number}")).unwrap();
             assert!(!shares.take(&tenant, reserve), "an oversized command takes nothing");
             (0..).take_while(|_| shares.take(&tenant, 1_000)).count() as u64 * 1_000
         };
