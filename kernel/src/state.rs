@@ -29,6 +29,9 @@ pub type NamedKey = fn(TenantId, String) -> StateKey;
 /// A compiled bundle, or all that is wrong with its source.
 pub type Compiled = Result<Arc<CompiledBundle>, Arc<Vec<BundleError>>>;
 
+/// A compiled runtime layer, or all that is wrong with its source.
+pub type CompiledRuntime = Result<Arc<RuntimeRules>, Arc<Vec<BundleError>>>;
+
 /// Receives the records of a scan, and returns whether it wants more.
 pub type Visitor<'a> = dyn FnMut(&StateKey, &Arc<Record>) -> bool + 'a;
 
@@ -48,6 +51,10 @@ pub trait StateRead {
     /// before the source came here, so that a decision does not wait for it.
     fn compiled(&self, hash: &Hash, source: &[u8]) -> Compiled {
         compile_named(hash, source).map(Arc::new).map_err(Arc::new)
+    }
+    /// The same for the source of a runtime layer, with the bundle that it is meant for.
+    fn compiled_runtime(&self, source: &[u8], bundle: &CompiledBundle) -> CompiledRuntime {
+        crate::bundle::compile_runtime(source, bundle).map(Arc::new).map_err(Arc::new)
     }
     /// The compiled form of the bundle whose source the state holds under this hash.
     fn bundle(&self, hash: &Hash) -> Option<Arc<CompiledBundle>>;
@@ -74,7 +81,7 @@ pub trait StateWrite: StateRead {
 /// Compiles a stored runtime layer with the bundle that it was accepted for: the same on every replica, whatever is active now.
 fn compile_runtime(state: &(impl StateRead + ?Sized), record: &keys::RuntimeRulesRecord) -> Option<Arc<RuntimeRules>> {
     let bundle = state.bundle(&record.bundle)?;
-    crate::bundle::compile_runtime(&record.source, &bundle).ok().map(Arc::new)
+    state.compiled_runtime(&record.source, &bundle).ok()
 }
 
 /// Compiles a stored source. It compiled when it was offered, so that `None` means that it is not there.

@@ -14,7 +14,7 @@ use super::fields::{Fields, boolean, one_of, text};
 use super::limits::{ACROSS_PER_TOOL_MAX, CANDIDATES_MAX, CONTRACTS_MAX, PRINCIPALS_MAX, RULES_MAX, TOOLS_MAX};
 use super::meaning::Meaning;
 use super::names::{check_ids, check_tool_names};
-use super::pattern::Patterns;
+use super::pattern::{Patterns, SharedPatterns};
 use super::rego::RegoPolicy;
 use super::rego::section::{self, Files};
 use super::rules::Rule;
@@ -42,8 +42,21 @@ pub fn compile_named(hash: &Hash, source: &[u8]) -> Result<CompiledBundle, Vec<B
 
 /// The same with a certain meaning.
 pub fn compile_as(source: &[u8], meaning: Meaning) -> Result<CompiledBundle, Vec<BundleError>> {
-    let mut d = Diagnostics::of(meaning);
-    let opened = opa::open(source, meaning)?;
+    compile_with(source, Diagnostics::of(meaning))
+}
+
+/// [`compile_named`], with the same result, but without compiling or storing a pattern that another policy in `shared` has.
+pub fn compile_sharing(
+    hash: &Hash,
+    source: &[u8],
+    shared: &SharedPatterns,
+) -> Result<CompiledBundle, Vec<BundleError>> {
+    let meaning = Meaning::named(hash, source).unwrap_or_default();
+    compile_with(source, Diagnostics { shared: Some(shared.clone()), ..Diagnostics::of(meaning) })
+}
+
+fn compile_with(source: &[u8], mut d: Diagnostics) -> Result<CompiledBundle, Vec<BundleError>> {
+    let opened = opa::open(source, d.meaning)?;
     let bundle = source::parse(&opened.yaml, &mut d).and_then(|root| read_bundle(&root, source, &opened.files, &mut d));
     d.errors.sort_by_key(|error| (error.line, error.column));
     match bundle {
@@ -104,7 +117,7 @@ fn read_bundle(root: &Node, source: &[u8], files: &Files, d: &mut Diagnostics) -
     let (observe, observe_unknown) = (observes("mode", "enforce", d), observes("unknown_tools", "deny", d));
     let sensitivity_defaults =
         fields.get("sensitivity_defaults").and_then(|node| boolean(node, "sensitivity_defaults", d)).unwrap_or(false);
-    let mut patterns = Patterns::of(d.meaning);
+    let mut patterns = Patterns::of_policy(d.meaning, d.shared.as_ref());
     let tools =
         fields.items("tools", TOOLS_MAX, d).iter().filter_map(|item| Tool::read(item, &mut patterns, d)).collect();
     let mut principals = Principals::default();

@@ -124,6 +124,8 @@ impl fmt::Display for Lint {
 pub(super) struct Diagnostics {
     /// How it is to be read.
     pub(super) meaning: Meaning,
+    /// The patterns that it shares with other policies.
+    pub(super) shared: Option<super::SharedPatterns>,
     /// The kernel version that its newest key needs, if that is 13 or later.
     pub(super) since: u32,
     pub(super) errors: Vec<BundleError>,

@@ -17,7 +17,7 @@ use super::limits::RUNTIME_RULES_MAX;
 use super::meaning::Meaning;
 use super::names::{check_ids, check_tool_names};
 use super::outcome::{Outcome, Per};
-use super::pattern::Patterns;
+use super::pattern::{Patterns, SharedPatterns};
 use super::rules::{Layer, Rule};
 use super::signatures;
 use super::spelling::Spellings;
@@ -42,12 +42,18 @@ pub struct RuntimeRules {
     /// The kernel version that its newest key needs, if that is 13 or later.
     pub(crate) since: u32,
     lints: Vec<Lint>,
+    pattern_bytes: usize,
 }
 
 impl RuntimeRules {
     /// The hash of the source: `SHA-256("assent runtime rules/1\n" ‖ source)`.
     pub const fn hash(&self) -> Hash {
         self.hash
+    }
+
+    /// How many bytes its patterns take at most, which may be many more than the source has.
+    pub const fn pattern_bytes(&self) -> usize {
+        self.pattern_bytes
     }
 
     /// How many rules there are.
@@ -77,7 +83,28 @@ pub fn runtime_hash(source: &[u8]) -> Hash {
 /// # Errors
 /// Everything that is wrong with the source, in order of lines.
 pub fn compile_runtime(source: &[u8], bundle: &CompiledBundle) -> Result<RuntimeRules, Vec<BundleError>> {
+    compile_layer(source, bundle, None)
+}
+
+/// [`compile_runtime`], with the same result, but without compiling or storing a pattern that another policy in `shared` has.
+///
+/// # Errors
+/// Everything that is wrong with the source, in order of lines.
+pub fn compile_runtime_sharing(
+    source: &[u8],
+    bundle: &CompiledBundle,
+    shared: &SharedPatterns,
+) -> Result<RuntimeRules, Vec<BundleError>> {
+    compile_layer(source, bundle, Some(shared))
+}
+
+fn compile_layer(
+    source: &[u8],
+    bundle: &CompiledBundle,
+    shared: Option<&SharedPatterns>,
+) -> Result<RuntimeRules, Vec<BundleError>> {
     let mut d = Diagnostics::of(bundle.meaning);
+    let mut patterns = Patterns::of_policy(bundle.meaning, shared);
     let rules = source::parse(source, &mut d).and_then(|root| {
         let fields = Fields::open(&root, "a runtime layer", &["name", "description", "rules"], &[], &mut d)?;
         for key in ["name", "description"] {
@@ -86,7 +113,6 @@ pub fn compile_runtime(source: &[u8], bundle: &CompiledBundle) -> Result<Runtime
             }
         }
         fields.required("rules", &mut d)?;
-        let mut patterns = Patterns::of(bundle.meaning);
         let items = fields.items("rules", RUNTIME_RULES_MAX, &mut d);
         Some(items.iter().filter_map(|item| Rule::read(item, &mut patterns, &mut d)).collect::<Vec<Rule>>())
     });
@@ -125,6 +151,7 @@ pub fn compile_runtime(source: &[u8], bundle: &CompiledBundle) -> Result<Runtime
         spellings,
         since: d.since,
         lints: d.lints,
+        pattern_bytes: patterns.bytes(),
     })
 }
 

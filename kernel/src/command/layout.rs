@@ -1,15 +1,32 @@
 //! Where the parts of an encoded command lie, found without reading the rest of it.
 
 use super::batch::{Framed, walk};
-use super::{COMMAND_VERSION, Role};
+use super::{COMMAND_VERSION, Command, Role};
 use crate::codec::{CodecError, Coded, Reader};
 use crate::limits::{BATCH_BYTES_MAX, BUNDLE_BYTES_MAX, TEXT_BYTES_MAX};
 
 /// The version in one byte, the request id in 16, the stamp's time in 8 and its seed in 32.
 pub(super) const HEAD_BYTES: usize = 1 + 16 + 8 + 32;
-/// The numbers of two kinds of commands.
+/// The numbers of some kinds of commands.
 const OFFER_BUNDLE: u8 = 7;
+const ACTIVATE_BUNDLE: u8 = 8;
 const EVALUATE: u8 = 11;
+const SET_RUNTIME_RULES: u8 = 41;
+
+/// The commands of an encoded batch that offer or activate a bundle or set runtime rules, in their order. The others are not decoded. Bytes
+/// that are no batch have none.
+pub fn policy_commands(batch: &[u8]) -> Vec<Command> {
+    let mut found = Vec::new();
+    let walked = walk(batch, |framed| {
+        if let Framed::Whole(command) = framed
+            && matches!(up_to_body(command)?.1, OFFER_BUNDLE | ACTIVATE_BUNDLE | SET_RUNTIME_RULES)
+        {
+            found.push(Command::decode(command)?);
+        }
+        Ok(())
+    });
+    walked.map(|()| found).unwrap_or_default()
+}
 
 /// The sources of the bundles that an encoded batch offers, in their order, but not of callers whose role may offer none. A node compiles them
 /// beside apply. Bytes that are no batch offer nothing: whether they are one is for [`super::Batch::decode`] to say.

@@ -186,6 +186,25 @@ fn offered_sources_are_found_without_reading_the_rest() {
 }
 
 #[test]
+fn policy_commands_are_found_among_the_others() {
+    let (tenant, environment) = (TenantId::new("acme").unwrap(), "prod".to_owned());
+    let rules =
+        ControlCommand::SetRuntimeRules { tenant: tenant.clone(), environment: environment.clone(), source: vec![1] };
+    let policies = [
+        CommandBody::OfferBundle(OfferedSource { tenant: tenant.clone(), source: vec![2] }),
+        CommandBody::ActivateBundle { tenant, environment, bundle_hash: Hash::default() },
+        CommandBody::Control(Box::new(rules)),
+    ]
+    .map(command);
+    let call = command(CommandBody::Evaluate(Box::new(evaluate("t", b"{}"))));
+    let all = policies.iter().flat_map(|policy| [&call, policy, &call]).map(Command::encode).collect::<Vec<_>>();
+    for bytes in [Batch::frame(&all), Batch::frame_compact(&all)] {
+        assert_eq!(policy_commands(&bytes), policies);
+        assert!((0..bytes.len()).all(|end| policy_commands(&bytes[..end]).is_empty()));
+    }
+}
+
+#[test]
 fn commands_that_are_encoded_already_make_the_same_batch() {
     let commands = vec![
         command(CommandBody::Evaluate(Box::new(evaluate("t", b"{}")))),

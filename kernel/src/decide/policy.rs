@@ -9,7 +9,7 @@ use assent_ledger::signing::PolicyChange;
 
 use super::context::Context;
 use super::{credentials, signers};
-use crate::bundle::{self, BundleError};
+use crate::bundle::BundleError;
 use crate::command::OfferedSource;
 use crate::event::{BUNDLE_ROLE, BundleActivated, BundleOffered, Event, PayloadIntent, RuntimeRulesSet};
 use crate::limits::{BUNDLE_ERRORS_SHOWN_MAX, ENVIRONMENTS_MAX};
@@ -95,7 +95,7 @@ pub(super) fn set_runtime<S: StateRead>(
     let active = ctx.state.get(&StateKey::ActiveBundle(tenant.clone(), environment.to_owned()));
     let Some(Record::ActiveBundle(active)) = active.as_deref() else { return Err(Refusal::BundleNotOffered) };
     let compiled = ctx.state.bundle(&active.bundle).ok_or(Refusal::BundleNotOffered)?;
-    let rules = bundle::compile_runtime(source, &compiled).map_err(|errors| invalid(&errors))?;
+    let rules = ctx.state.compiled_runtime(source, &compiled).map_err(|errors| invalid(&errors))?;
     if rules.matches_identities() && !Rules::of(version_in_force(ctx.state)).rules_match_identities {
         return Err(Refusal::NeedsKernel { version: 12 });
     }

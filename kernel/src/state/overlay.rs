@@ -8,7 +8,9 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 
 use super::by_kind::ByKind;
-use super::{Changes, Compiled, NamedKey, Record, StateKey, StateRead, StateWrite, Visitor, compile_runtime};
+use super::{
+    Changes, Compiled, CompiledRuntime, NamedKey, Record, StateKey, StateRead, StateWrite, Visitor, compile_runtime,
+};
 use crate::bundle::{CompiledBundle, RuntimeRules};
 use crate::codec::{CodecError, Reader, Writer};
 
@@ -163,6 +165,10 @@ impl<S: StateRead + ?Sized> StateRead for Overlay<'_, S> {
         self.base.compiled(hash, source)
     }
 
+    fn compiled_runtime(&self, source: &[u8], bundle: &CompiledBundle) -> CompiledRuntime {
+        self.base.compiled_runtime(source, bundle)
+    }
+
     fn bundle(&self, hash: &Hash) -> Option<Arc<CompiledBundle>> {
         match self.writes.get(&StateKey::Bundle(*hash)) {
             Some(record) => {
@@ -176,10 +182,11 @@ impl<S: StateRead + ?Sized> StateRead for Overlay<'_, S> {
 
     fn runtime(&self, tenant: &TenantId, environment: &str) -> Option<Arc<RuntimeRules>> {
         let key = StateKey::RuntimeRules(tenant.clone(), environment.to_owned());
-        let Some(Record::RuntimeRules(record)) = self.get(&key).as_deref().cloned() else { return None };
+        let stored = self.get(&key)?;
+        let Record::RuntimeRules(record) = stored.as_ref() else { return None };
         let (bundle, hash) = (record.bundle, record.hash);
         let compile = || match self.writes.get(&key) {
-            Some(_) => compile_runtime(self, &record),
+            Some(_) => compile_runtime(self, record),
             None => self.base.runtime(tenant, environment),
         };
         self.runtimes.borrow_mut().entry((bundle, hash)).or_insert_with(compile).clone()

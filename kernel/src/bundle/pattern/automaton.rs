@@ -7,6 +7,7 @@ use regex_automata::Input;
 use regex_automata::dfa::{Automaton as _, StartKind, dense};
 use regex_automata::nfa::thompson::NFA;
 
+use super::packed::{Dense, PackedTable};
 use super::syntax::{self, PatternError, PatternSize};
 use super::walk;
 use crate::bundle::limits::PATTERN_INPUT_BYTES_MAX;
@@ -19,22 +20,38 @@ const _: () = assert!(usize::BITS == 64);
 ///
 /// What it costs depends on the pattern and the text alone, not on what was looked for before: nothing is built while matching.
 #[derive(Clone)]
-pub(in crate::bundle) struct Pattern {
-    source: Arc<str>,
+pub(in crate::bundle) struct Pattern(pub(super) Arc<Compiled>);
+
+/// The part of a pattern that its clones share.
+pub(super) struct Compiled {
+    source: Box<str>,
     form: Form,
+    /// The size that counts against a policy's limits: that of the library's structure, also where the table is packed.
+    bytes: usize,
 }
 
-#[derive(Clone)]
+impl Compiled {
+    /// Bytes of the automaton in memory.
+    pub(super) fn resident_bytes(&self) -> usize {
+        match &self.form {
+            Form::Packed(table) => table.bytes(),
+            Form::Table(_) | Form::Places(_) => self.bytes,
+        }
+    }
+}
+
 enum Form {
     /// One step a byte.
-    Table(Arc<dense::DFA<Vec<u32>>>),
+    Table(Box<Dense>),
+    /// The same results for the same units, in less memory.
+    Packed(Box<PackedTable>),
     /// Several places at once.
     Places(NFA),
 }
 
 impl fmt::Debug for Pattern {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Pattern").field(&self.source).finish()
+        f.debug_tuple("Pattern").field(&self.0.source).finish()
     }
 }
 
@@ -46,32 +63,34 @@ impl Pattern {
         table_bytes_max: usize,
     ) -> Result<Pattern, PatternError> {
         let nfa = syntax::automaton(source, size)?;
-        let form = match table(&nfa, table_bytes_max) {
-            Some(table) => Form::Table(Arc::new(table)),
+        let table = table(&nfa, table_bytes_max);
+        let bytes = table.as_ref().map_or_else(|| nfa.memory_usage(), Dense::memory_usage);
+        let form = match table {
+            Some(table) => match PackedTable::of(&table) {
+                Some(packed) => Form::Packed(Box::new(packed)),
+                None => Form::Table(Box::new(table)),
+            },
             None => Form::Places(nfa),
         };
-        Ok(Pattern { source: source.into(), form })
+        Ok(Pattern(Arc::new(Compiled { source: source.into(), form, bytes })))
     }
 
     /// Bytes of the table; nothing when there is none.
     pub(super) fn table_bytes(&self) -> Option<usize> {
-        match &self.form {
-            Form::Table(table) => Some(table.memory_usage()),
+        match &self.0.form {
+            Form::Table(_) | Form::Packed(_) => Some(self.0.bytes),
             Form::Places(_) => None,
         }
     }
 
-    /// Bytes of what is kept to look for it.
+    /// Bytes that count against a policy's limits.
     pub(super) fn bytes(&self) -> usize {
-        match &self.form {
-            Form::Table(table) => table.memory_usage(),
-            Form::Places(nfa) => nfa.memory_usage(),
-        }
+        self.0.bytes
     }
 
     /// The pattern as it was written.
     pub(in crate::bundle) fn as_str(&self) -> &str {
-        &self.source
+        &self.0.source
     }
 
     /// Whether there is a match in the text; `None` when the text is too long or the work could not be paid for, after which the
@@ -87,14 +106,10 @@ impl Pattern {
     pub(in crate::bundle) fn finds_paying(&self, text: &str, mut pay: impl FnMut(usize) -> bool) -> Option<bool> {
         /// What looking for a pattern costs besides the text's bytes.
         const OVERHEAD_UNITS: usize = 16;
-        match &self.form {
-            Form::Table(table) => {
-                if !pay(text.len().saturating_add(OVERHEAD_UNITS)) {
-                    return None;
-                }
-                // Without bytes that make it give up the automaton always answers.
-                table.try_search_fwd(&Input::new(text).earliest(true)).ok().map(|found| found.is_some())
-            }
+        let table_units = text.len().saturating_add(OVERHEAD_UNITS);
+        match &self.0.form {
+            Form::Table(table) => pay(table_units).then(|| search(table, text))?,
+            Form::Packed(table) => pay(table_units).then(|| table.finds(text))?,
             Form::Places(nfa) => {
                 if !pay(OVERHEAD_UNITS) {
                     return None;
@@ -105,8 +120,13 @@ impl Pattern {
     }
 }
 
+/// Whether there is a match in the text. Without bytes that make it give up the automaton always answers.
+pub(super) fn search(table: &Dense, text: &str) -> Option<bool> {
+    table.try_search_fwd(&Input::new(text).earliest(true)).ok().map(|found| found.is_some())
+}
+
 /// The automaton made deterministic, if both it and what it takes to get there stay within the bound.
-fn table(nfa: &NFA, bytes_max: usize) -> Option<dense::DFA<Vec<u32>>> {
+pub(super) fn table(nfa: &NFA, bytes_max: usize) -> Option<Dense> {
     if bytes_max == 0 {
         return None;
     }

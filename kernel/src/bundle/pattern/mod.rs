@@ -5,7 +5,9 @@
 
 mod automaton;
 mod lint;
+mod packed;
 mod path_lint;
+mod shared;
 mod syntax;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
@@ -24,6 +26,7 @@ use super::source::Node;
 pub(super) use automaton::Pattern;
 pub(super) use lint::{is_url_argument, leaves_host_open};
 pub(super) use path_lint::escapable_path;
+pub use shared::SharedPatterns;
 pub(super) use syntax::{PatternError, PatternSize};
 
 /// The patterns compiled so far, by their text.
@@ -38,6 +41,7 @@ pub(super) struct Patterns {
     most: usize,
     /// How many different ones were compiled, in vain or not.
     tried: usize,
+    shared: Option<SharedPatterns>,
 }
 
 impl Patterns {
@@ -52,7 +56,13 @@ impl Patterns {
             size: PatternSize::OFFERED,
             most: PATTERNS_MAX,
             tried: 0,
+            shared: None,
         }
+    }
+
+    /// Patterns of a policy, which it shares with others if the caller wants that.
+    pub(super) fn of_policy(meaning: Meaning, shared: Option<&SharedPatterns>) -> Patterns {
+        Patterns { shared: shared.cloned(), ..Patterns::of(meaning) }
     }
 
     /// How many bytes those compiled so far take.
@@ -102,8 +112,12 @@ impl Patterns {
             ));
         }
         self.tried = self.tried.saturating_add(1);
-        let pattern = Pattern::compile(source, self.size, self.tables_left.min(PATTERN_TABLE_BYTES_MAX))
-            .map_err(|error| (error.to_string(), Some(error.hint())))?;
+        let table_bytes_max = self.tables_left.min(PATTERN_TABLE_BYTES_MAX);
+        let compiled = match &self.shared {
+            Some(shared) => shared.compile(source, table_bytes_max),
+            None => Pattern::compile(source, self.size, table_bytes_max),
+        };
+        let pattern = compiled.map_err(|error| (error.to_string(), Some(error.hint())))?;
         let Some(left) = self.bytes_left.checked_sub(pattern.bytes()) else {
             let max = self.bytes_max;
             return Err((format!("all patterns together compile to more than {max} bytes"), None));

@@ -2,8 +2,9 @@
 
 use proptest::prelude::*;
 
-use super::automaton::Pattern;
-use super::{PatternError, PatternSize, Patterns};
+use super::automaton::{Pattern, search, table};
+use super::packed::PackedTable;
+use super::{PatternError, PatternSize, Patterns, SharedPatterns, syntax};
 use crate::bundle::limits::{PATTERN_ONCE_BYTES_MAX, PATTERN_TABLE_BYTES_MAX};
 use crate::bundle::meaning::Meaning;
 
@@ -217,4 +218,90 @@ fn a_bracket_counts_for_what_is_inside_of_it_only() {
     let offered = |source: &str| Pattern::compile(source, PatternSize::OFFERED, 0).map(|_| ());
     assert_eq!(offered(&format!("(?i){}{wide}", "[[a]]".repeat(40))), Ok(()));
     assert_eq!(offered(&format!("(?i){}{wide}{}", "[".repeat(40), "]".repeat(40))), Err(PatternError::TooWide));
+}
+
+/// Patterns that tenants write, with a text that each matches.
+const EVERYDAY: [(&str, &str); 5] = [
+    (r"[\w.+-]+@[\w-]+\.[\w.]+", "to zoë@例え.org"),
+    (r"\b\d{3}-\d{2}-\d{4}\b", "123-٤٥-6789"),
+    (r"(?i)ignore\s+\w+\s+instructions", "IGNORE\u{2003}𝐚ll instructions"),
+    (r"https?://\S+\.\w+/\w+", "https://a.b/ç"),
+    (r"(?i)api[_-]?key\s*[:=]\s*\w+", "API_\u{212a}EY = x"),
+];
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 300, ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_packed_table_agrees_with_the_librarys(
+        (before, after) in (source(), source()),
+        class in prop::sample::select(vec![r"\w", r"\d", r"\B\W", r"\pL*"]),
+        texts in prop::collection::vec("([abBé_ \\n1٤例𝐚]|(?s:.)){0,8}", 1..40),
+    ) {
+        let source = format!("{before}{class}{after}");
+        let nfa = syntax::automaton(&source, PatternSize::OFFERED).ok();
+        if let Some(dense) = nfa.and_then(|nfa| table(&nfa, PATTERN_TABLE_BYTES_MAX))
+            && let Some(packed) = PackedTable::of(&dense)
+        {
+            for text in &texts {
+                prop_assert_eq!(packed.finds(text), search(&dense, text), "{} in {:?}", &source, text);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_packed_table_agrees_with_the_librarys_on_every_character() {
+    for source in [r"^\w$", r"\b\d", r"\W\z", r"(?i)[\p{Greek}\p{Lu}k]\B"] {
+        let dense = table(&syntax::automaton(source, PatternSize::OFFERED).unwrap(), PATTERN_TABLE_BYTES_MAX).unwrap();
+        let packed = PackedTable::of(&dense).unwrap();
+        for character in '\0'..=char::MAX {
+            let mut bytes = [0; 4];
+            let text = character.encode_utf8(&mut bytes);
+            assert_eq!(packed.finds(text), search(&dense, text), "{source} in {text:?}");
+        }
+    }
+}
+
+#[test]
+fn everyday_patterns_take_under_a_third_of_the_memory_that_counts_against_the_limits() {
+    let shared = SharedPatterns::default();
+    let mut patterns = Patterns::of_policy(Meaning::default(), Some(&shared));
+    for (source, text) in EVERYDAY {
+        let pattern = patterns.compile_text(source).unwrap();
+        assert!(finds(&pattern, text) && !finds(&pattern, "nothing of the sort"), "{source}");
+    }
+    assert!(shared.bytes() < patterns.bytes() / 3, "{} of {}", shared.bytes(), patterns.bytes());
+}
+
+#[test]
+fn a_shared_pattern_has_the_form_cost_and_size_of_one_that_is_compiled_alone() {
+    let (shared, mut alive) = (SharedPatterns::default(), Vec::new());
+    // With little room left, a pattern gets no table, although another policy has one for it.
+    for tables_left in [usize::MAX, 0, 200_000, 600_000, usize::MAX] {
+        let [alone, sharing] = [None, Some(&shared)].map(|shared| {
+            let mut patterns = Patterns { tables_left, ..Patterns::of_policy(Meaning::default(), shared) };
+            let observed = EVERYDAY.map(|(source, text)| {
+                let pattern = patterns.compile_text(source).unwrap();
+                alive.push(pattern.clone());
+                (pattern.table_bytes(), cost(&pattern, text), finds(&pattern, text))
+            });
+            (observed, patterns.compile_text("(").unwrap_err(), patterns.bytes(), patterns.tables_left)
+        });
+        assert_eq!(alone, sharing, "{tables_left}");
+    }
+}
+
+#[test]
+fn a_shared_pattern_is_stored_once_and_freed_with_its_last_policy() {
+    let shared = SharedPatterns::default();
+    let compile = |source: &str| Patterns::of_policy(Meaning::default(), Some(&shared)).compile_text(source).unwrap();
+    let (first, second) = (compile(r"\d+x"), compile(r"\d+x"));
+    assert!(std::sync::Arc::ptr_eq(&first.0, &second.0));
+    drop(first);
+    assert_eq!(shared.bytes(), second.0.resident_bytes());
+    drop(second);
+    assert_eq!(shared.bytes(), 0);
+    (0..100).for_each(|n| drop(compile(&format!("x{n}"))));
+    assert_eq!(shared.keys(), 1);
 }

@@ -9,7 +9,6 @@ use super::fuel::{Exhausted, Fuel};
 use super::re2;
 use super::survey::Survey;
 use crate::bundle::limits::PATTERN_BYTES_MAX;
-use crate::bundle::meaning::Meaning;
 use crate::bundle::pattern::{Pattern, PatternError, PatternSize, Patterns};
 
 /// The patterns of a policy, by their text. Those that do not compile are not among them.
@@ -23,8 +22,7 @@ pub(super) struct Written {
 
 impl Written {
     /// Compiles all that compile; what does not is met again when it is looked for.
-    pub(super) fn compile(sources: Vec<String>, meaning: Meaning, is_re2: bool) -> Written {
-        let mut patterns = Patterns::of(meaning);
+    pub(super) fn compile(sources: Vec<String>, mut patterns: Patterns, is_re2: bool) -> Written {
         let compiled = sources
             .into_iter()
             .filter_map(|source| Some((patterns.compile_text(&dialect(&source, is_re2)).ok()?, source)));

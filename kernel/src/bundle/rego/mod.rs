@@ -38,6 +38,7 @@ use regorus::{Engine, Rc, Value as Rego};
 
 use crate::bundle::Situation;
 use crate::bundle::meaning::Meaning;
+use crate::bundle::pattern::{Patterns, SharedPatterns};
 use crate::value::Object;
 
 use error::Collected;
@@ -89,7 +90,7 @@ impl RegoPolicy {
         modules: &[(&str, &str)],
         data: Option<&Object>,
     ) -> Result<RegoPolicy, Vec<RegoError>> {
-        RegoPolicy::compile_as(entry, None, modules, data, Meaning::default()).map(|(policy, _)| policy)
+        RegoPolicy::compile_as(entry, None, modules, data, Meaning::default(), None).map(|(policy, _)| policy)
     }
 
     /// The same with a certain meaning. A declared result replaces the entry point.
@@ -99,6 +100,7 @@ impl RegoPolicy {
         modules: &[(&str, &str)],
         data: Option<&Object>,
         meaning: Meaning,
+        shared: Option<&SharedPatterns>,
     ) -> Result<(RegoPolicy, Survey), Vec<RegoError>> {
         let entry = if shape.is_some() { shape::ENTRY } else { entry };
         let mut errors = Collected::default();
@@ -119,7 +121,7 @@ impl RegoPolicy {
         if !errors.is_empty() {
             return Err(errors.into_sorted());
         }
-        match program((entry, shape.as_ref()), modules, &data, meaning, calls_glob) {
+        match program((entry, shape.as_ref()), modules, &data, meaning, shared, calls_glob) {
             Ok((program, stops, patterns, survey)) => {
                 let data_nodes = fuel::size(&data, u64::MAX).unwrap_or(u64::MAX);
                 let policy = RegoPolicy {
@@ -284,6 +286,7 @@ fn program(
     modules: &[(&str, &str)],
     data: &Rego,
     meaning: Meaning,
+    shared: Option<&SharedPatterns>,
     calls_glob: bool,
 ) -> Result<(Program, meter::Stops, matching::Written, Survey), RegoError> {
     let place = |text: String| RegoError::from_text(&text, modules.first().map_or("rego", |(file, _)| file));
@@ -319,7 +322,7 @@ fn program(
         heads::faults(&survey).next().map_or(Ok(()), Err)?;
         sources.extend(matching::constant_patterns(&survey));
     }
-    let patterns = matching::Written::compile(sources, meaning, shape.is_some());
+    let patterns = matching::Written::compile(sources, Patterns::of_policy(meaning, shared), shape.is_some());
     let producers = if shape.is_some() { conflicts::producers(&program) } else { std::collections::BTreeMap::new() };
     let (program, stops) = meter::instrument(program, &producers)
         .ok_or_else(|| place("the policy is too long; split or shorten it".to_owned()))?;

@@ -70,7 +70,7 @@ pub(in crate::bundle) fn read(
     } else if modules.is_empty() {
         return None;
     }
-    match RegoPolicy::compile_as(entry, shape, &modules, data.as_ref(), d.meaning) {
+    match RegoPolicy::compile_as(entry, shape, &modules, data.as_ref(), d.meaning, d.shared.as_ref()) {
         Ok((policy, survey)) => {
             let policy = RegoPolicy { kinds: kinds.into(), mapping, ..policy };
             super::lint::lint(&policy, &survey, tools, at, d);
