@@ -97,6 +97,7 @@ impl Metrics {
         let r = self.registry.sub_registry_with_prefix("assent");
         r.register("base_states", "Bases whose kernel state this node has archived", store.bases.written.clone());
         r.register("base_state_failures", "Failed attempts to archive a base's state", store.bases.failures.clone());
+        store.bundles().register_metrics(r);
         r.register("reading_cpu_seconds", "CPU time spent parsing committed batches", store.reading.0.clone());
         r.register("deciding_cpu_seconds", "CPU time spent in the serial decision stage", store.deciding.0.clone());
         r.register("recording_cpu_seconds", "CPU time spent recording decided batches", store.recording.0.clone());
@@ -136,6 +137,7 @@ impl Api {
     /// Every metric as text, in the OpenMetrics format.
     pub(super) fn scrape(&self) -> Scrape {
         self.metrics.process.observe();
+        self.node.store().bundles().observe();
         self.metrics.observed.observe(&self.node, &self.under_way);
         self.metrics.spans_dropped.inner().store(self.node.traces().tracer().dropped(), Ordering::Relaxed);
         scrape(&self.metrics.registry)

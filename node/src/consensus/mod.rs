@@ -17,6 +17,7 @@ pub mod raft_log;
 pub mod reach;
 pub mod receipts;
 pub mod reconcile;
+pub(crate) mod reserve;
 mod revocable;
 pub(crate) mod watchers;
 pub mod write_gate;
@@ -55,6 +56,9 @@ pub fn raft_config(
         // The pause before a lost node is tried again. It doubles up to a second.
         backoff: Some("50ms".to_owned()),
         max_payload_entries: 64,
+        // A follower stops acknowledging entries when this many commits wait for apply. The default of 1,024 is reached while it compiles one
+        // large policy, and every tenant's calls would then wait for that.
+        state_machine_channel_size: Some(16_384),
         install_snapshot_timeout: 60_000,
         ..openraft::Config::default()
     }

@@ -102,12 +102,13 @@ pub struct Node {
     pub(crate) shutdown: Shutdown,
 }
 
-/// Compiles what is active beside the rest of the start. An error here is one that apply meets too, and ends the process for.
-fn compile_active(store: Arc<Store>) {
-    tokio::task::spawn_blocking(move || match store.view().compile_active() {
-        Ok(bundles) => tracing::info!(bundles, "active bundles are compiled"),
-        Err(error) => tracing::warn!(%error, "could not precompile the active bundles"),
-    });
+/// Compiles the active policies before Raft starts, so that the node neither applies nor leads without them.
+async fn compile_active(store: Arc<Store>) -> Result<(), StartError> {
+    let begun = Instant::now();
+    let compiling = tokio::task::spawn_blocking(move || store.view().compile_active());
+    let policies = compiling.await.map_err(failed)?.map_err(failed)?;
+    tracing::info!(policies, took_ms = begun.elapsed().as_millis() as u64, "active policies are compiled");
+    Ok(())
 }
 
 /// The data folder, for this process alone. One that is being restarted may need a moment to stop.
@@ -150,7 +151,7 @@ async fn open_data(
     let mut log = log.unwrap_or_else(|panic| std::panic::resume_unwind(panic)).map_err(failed)?;
     store
         .attach_archive(ColdReader::new(AnchorTarget::new(&config.anchor, &config.origin), config.history.cache_bytes));
-    compile_active(store.clone());
+    compile_active(store.clone()).await?;
     consensus::reconcile::reconcile(&mut log, &store).await.map_err(failed)?;
     Ok((store, log))
 }

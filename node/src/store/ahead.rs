@@ -10,14 +10,14 @@ use std::sync::Arc;
 
 use assent_kernel::bundle::{CompiledBundle, RuntimeRules};
 use assent_kernel::machine::DecidedBatch;
-use assent_kernel::state::{Compiled, Record, StateKey, StateRead, Visitor};
+use assent_kernel::state::{Compiled, CompiledRuntime, Record, StateKey, StateRead, Visitor};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 use foldhash::HashSet;
 
 use super::View;
 use super::backlog::Backlog;
-use super::cache::GenerationalCache;
+use super::cache::RecordCache;
 use super::columns::Column;
 use super::generation::is_cached;
 use super::outstanding::Outstanding;
@@ -32,7 +32,7 @@ pub(super) struct DeciderState {
     generation: View,
     backlog: Arc<Backlog>,
     /// Absent records too: most of what a decision asks for is not there.
-    records: RefCell<GenerationalCache<Option<Arc<Record>>>>,
+    records: RefCell<RecordCache>,
     outstanding: RefCell<Outstanding>,
     minutes: BTreeMap<u64, Minute>,
     fingerprints: usize,
@@ -89,9 +89,7 @@ impl DeciderState {
         if std::mem::take(&mut self.is_blind) || records.is_full() || self.fingerprints > FINGERPRINTS_MAX {
             self.backlog.wait_for_decided();
         }
-        if records.is_full() {
-            records.age();
-        }
+        records.age_if_full();
         // Each unwritten batch is an entry of the backlog.
         self.outstanding.get_mut().keep(self.backlog.decided());
         while self.fingerprints > FINGERPRINTS_MAX
@@ -152,7 +150,10 @@ impl StateRead for DeciderState {
         let mut records = self.records.borrow_mut();
         records.get(key).unwrap_or_else(|| {
             let record = self.generation.read(key);
-            records.insert(key.clone(), record.clone());
+            // The cache cannot age within a batch, which may read thousands of large records.
+            if !records.is_full() {
+                records.insert(key.clone(), record.clone());
+            }
             record
         })
     }
@@ -164,6 +165,10 @@ impl StateRead for DeciderState {
 
     fn compiled(&self, hash: &Hash, source: &[u8]) -> Compiled {
         self.generation.compiled(hash, source)
+    }
+
+    fn compiled_runtime(&self, source: &[u8], bundle: &CompiledBundle) -> CompiledRuntime {
+        self.generation.compiled_runtime(source, bundle)
     }
 
     fn bundle(&self, hash: &Hash) -> Option<Arc<CompiledBundle>> {

@@ -123,7 +123,7 @@ impl Store {
                     DecidedEntry::Membership(membership)
                 }
                 ParsedEntry::Batch(batch) => {
-                    let decided = stage.decide(&batch, &log_id);
+                    let decided = self.bundles.count_in_apply(|| stage.decide(&batch, &log_id));
                     DecidedEntry::Batch(batch, decided)
                 }
                 ParsedEntry::TooLarge(excess) => {
@@ -165,6 +165,7 @@ impl Store {
                 let bases = decided.state_at_bases();
                 let applied = loaded.machine.record(decided, cipher::encrypt);
                 self.prepare_bases(&generation, read.commands(), &applied, bases)?;
+                self.open_span.add(&applied);
                 retry_while_disk_full(|| commit::commit(&generation, &self.storage_key, &applied, &log_id))?;
                 if super::erasure::destroys(&applied) {
                     self.erased_index.store(log_id.index, Ordering::Relaxed);
@@ -174,7 +175,11 @@ impl Store {
             }
         };
         loaded.last_applied = Some(log_id);
+        self.candidates.note(&mut loaded);
         self.announce(&loaded);
+        if let BatchAnswer::Applied(applied) = &answer {
+            self.followers.wake(applied.tenant_heads.iter().map(|(tenant, _)| tenant));
+        }
         Ok(answer)
     }
 

@@ -1,26 +1,23 @@
 //! One generation of the database: the RocksDB, the cache in front of the kernel's state, and the reads on top. Installing a
 //! snapshot begins a new generation.
 
-use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use assent_kernel::bundle::{self, CompiledBundle, RuntimeRules};
+use assent_kernel::bundle::{CompiledBundle, RuntimeRules, runtime_hash};
 use assent_kernel::state::keys::{CredentialRecord, LedgerRecord, ProgressRecord, StorageCheckRecord, TenantRecord};
-use assent_kernel::state::{Compiled, Record, StateKey, StateRead, Visitor};
+use assent_kernel::state::{Compiled, CompiledRuntime, Record, StateKey, StateRead, Visitor};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 use assent_ledger::map::opaque_tenant_id;
 
-use super::cache::GenerationalCache;
+use super::cache::RecordCache;
 use super::columns::{Column, last_u64, prefix_range};
-use super::compiled::CompiledBundles;
+use super::compiled::{ActivePolicies, CompiledBundles};
 use super::db::{Db, DbError};
 use super::tenant_keys::OpenedKeys;
+use super::usage::UsageTable;
 use crate::support::runtime::run_blocking;
-
-/// Compiled runtime layers kept in memory.
-const CACHED_RUNTIMES_MAX: usize = 4_096;
 
 /// One generation.
 pub struct Generation {
@@ -28,21 +25,19 @@ pub struct Generation {
     pub name: String,
     /// The database.
     pub db: Db,
+    /// For readers; the decider has its own.
     cache: Mutex<RecordCache>,
-    bundles: CompiledBundles,
-    /// Compiled runtime layers, by the bundle that they were accepted for and their own hash.
-    runtimes: Mutex<HashMap<(Hash, Hash), Arc<RuntimeRules>>>,
+    pub(super) bundles: CompiledBundles,
+    pub(super) active: ActivePolicies,
     pub(super) tenant_keys: OpenedKeys,
+    pub(super) usage: UsageTable,
 }
-
-/// For readers; the decider has its own. It knows absent records too.
-type RecordCache = GenerationalCache<Option<Arc<Record>>>;
 
 impl Generation {
     /// Around an open database; what was compiled outlasts a generation.
     pub fn new(name: String, db: Db, bundles: CompiledBundles) -> Self {
-        let (cache, runtimes, tenant_keys) = Default::default();
-        Generation { name, db, cache, bundles, runtimes, tenant_keys }
+        let (cache, active, tenant_keys) = Default::default();
+        Generation { name, db, cache, bundles, active, tenant_keys, usage: UsageTable::default() }
     }
 
     fn cache(&self) -> std::sync::MutexGuard<'_, RecordCache> {
@@ -51,9 +46,13 @@ impl Generation {
 
     /// Takes in what a batch changed, after it was written.
     pub fn remember(&self, changes: &[(StateKey, Option<Arc<Record>>)]) {
+        self.track_policies(changes);
         let mut cache = self.cache();
         for (key, record) in changes.iter().filter(|(key, _)| is_cached(key)) {
-            cache.replace(key, record);
+            if cache.contains(key) {
+                cache.age_if_full();
+                cache.insert(key.clone(), record.clone());
+            }
         }
     }
 
@@ -78,25 +77,6 @@ impl Generation {
             return Some(opaque_tenant_id(&self.ledger()?.origin, &[0; 32], tenant));
         }
         self.tenant(tenant).map(|t| t.opaque)
-    }
-}
-
-impl Generation {
-    /// Compiles every bundle that is active, for decisions that do not wait then.
-    pub fn compile_active(&self) -> Result<usize, DbError> {
-        let any = StateKey::ActiveBundle(TenantId::system(), String::new()).encode();
-        let of_kind = any.get(..1).unwrap_or_default();
-        let mut active = BTreeSet::new();
-        for row in self.db.scan(Column::State, of_kind, of_kind)? {
-            let (key, value) = row?;
-            let record = StateKey::decode(&key).and_then(|key| Record::decode(&key, &value));
-            match record {
-                Ok(Record::ActiveBundle(record)) => active.insert(record.bundle),
-                Ok(_) => continue,
-                Err(error) => stop(&format!("the record of an active bundle is malformed: {error}")),
-            };
-        }
-        Ok(active.iter().filter(|hash| self.bundle(hash).is_some()).count())
     }
 }
 
@@ -134,9 +114,7 @@ impl StateRead for Generation {
             return record;
         }
         let record = self.read(key);
-        if cache.is_full() {
-            cache.age();
-        }
+        cache.age_if_full();
         cache.insert(key.clone(), record.clone());
         record
     }
@@ -155,6 +133,10 @@ impl StateRead for Generation {
         self.bundles.get(hash, source)
     }
 
+    fn compiled_runtime(&self, source: &[u8], bundle: &CompiledBundle) -> CompiledRuntime {
+        self.bundles.layer(runtime_hash(source), source, bundle)
+    }
+
     fn bundle(&self, hash: &Hash) -> Option<Arc<CompiledBundle>> {
         if let Some(known) = self.bundles.in_state(hash) {
             return known.ok();
@@ -167,20 +149,10 @@ impl StateRead for Generation {
     fn runtime(&self, tenant: &TenantId, environment: &str) -> Option<Arc<RuntimeRules>> {
         let record = self.get(&StateKey::RuntimeRules(tenant.clone(), environment.to_owned()))?;
         let Record::RuntimeRules(rules) = record.as_ref() else { return None };
-        let key = (rules.bundle, rules.hash);
-        let known = self.runtimes.lock().unwrap_or_else(PoisonError::into_inner).get(&key).cloned();
-        if known.is_some() {
-            return known;
-        }
-        // Not under the lock: compiling a layer asks for its bundle.
-        let bundle = self.bundle(&rules.bundle)?;
-        let compiled = Arc::new(run_blocking(|| bundle::compile_runtime(&rules.source, &bundle)).ok()?);
-        let mut runtimes = self.runtimes.lock().unwrap_or_else(PoisonError::into_inner);
-        if runtimes.len() >= CACHED_RUNTIMES_MAX {
-            runtimes.clear();
-        }
-        runtimes.insert(key, compiled.clone());
-        Some(compiled)
+        self.bundles.compiled_layer(rules.bundle, rules.hash).or_else(|| {
+            let bundle = self.bundle(&rules.bundle)?;
+            self.bundles.layer(rules.hash, &rules.source, &bundle).ok()
+        })
     }
 }
 

@@ -14,6 +14,7 @@ use openraft::{OptionalSend, RaftSnapshotBuilder};
 
 use super::Store;
 use super::apply::ROOM_PAUSE;
+use super::compiled::ApplyPrecompiler;
 use super::pipeline::Pipeline;
 use super::snapshot::{SnapshotError, SnapshotFolder};
 use crate::store::replication::traces::Traces;
@@ -24,13 +25,15 @@ use crate::support::files;
 pub struct StateMachine {
     store: Arc<Store>,
     traces: Traces,
+    precompiler: ApplyPrecompiler,
     pipeline: Pipeline,
 }
 
 impl StateMachine {
     /// Over a node's store.
     pub fn new(store: Arc<Store>) -> Self {
-        StateMachine { store, traces: Traces::default(), pipeline: Pipeline::default() }
+        let (traces, precompiler, pipeline) = Default::default();
+        StateMachine { store, traces, precompiler, pipeline }
     }
 
     /// The same, which has a span for each entry of a trace.
@@ -81,8 +84,9 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         while let Some(item) = entries.next().await {
             let (entry, responder) = item?;
             let applying = self.traces.begin("apply", &entry.log_id);
+            let policies = self.precompiler.wait_for(&self.store, &entry).await;
             let answer = Box::new(move |answer| {
-                drop(applying);
+                drop((applying, policies));
                 if let Some(responder) = responder {
                     responder.send(answer);
                 }

@@ -1,0 +1,12 @@
+//! Bounds on the memory and the threads that policies take.
+
+/// Bytes of the policies that stay compiled although they are not active.
+pub(super) const RECENT_BYTES_MAX: usize = 128 << 20;
+/// What a policy takes besides its source and its patterns.
+pub(super) const POLICY_OVERHEAD_BYTES: usize = 4 << 10;
+/// How many times as large as its source a policy is without its patterns, at most.
+pub(super) const SOURCE_FACTOR: usize = 8;
+/// Half of the cores may compile, but at least this many threads, so that one tenant never has all of them.
+pub(super) const THREADS_MIN: usize = 2;
+/// Appended commands that wait to be compiled, each with its source. The policies of further ones are compiled when apply reaches them.
+pub(super) const APPENDED_MAX: usize = 64;
