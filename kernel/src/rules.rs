@@ -170,6 +170,16 @@ impl Version {
         self.0 >= 13
     }
 
+    /// An approved call's token has its own expiry row. Before version 13 it delayed the refunds of all later tokens until it expired.
+    pub(crate) const fn schedules_approved_tokens(self) -> bool {
+        self.0 >= 13
+    }
+
+    /// A token exchange counts towards its tenant's share of request ids. Before version 13 it was the system's, and never refused.
+    pub(crate) const fn charges_exchanges(self) -> bool {
+        self.0 >= 13
+    }
+
     /// Whether a policy can be accepted that needs this version.
     pub(crate) const fn admits(self, version: u32) -> Result<(), Refusal> {
         if self.0 < version { Err(Refusal::NeedsKernel { version }) } else { Ok(()) }

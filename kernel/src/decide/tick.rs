@@ -29,7 +29,7 @@ pub(super) fn tick<S: StateRead>(ctx: &Context<'_, S>) -> Result<Vec<Event>, Ref
             events.extend(expired(ctx, &item));
         }
     }
-    let tokens = Tokens::due(ctx, walk.cursor.tokens);
+    let tokens = Tokens::due(ctx, walk.cursor.tokens, &seen);
     if items == 0 && !walk.is_long() && !tokens.is_worth_an_entry() {
         return Err(Refusal::NothingDue);
     }
@@ -50,11 +50,12 @@ fn expired<S: StateRead>(ctx: &Context<'_, S>, item: &StateKey) -> Option<Event>
     }
 }
 
-/// The end of a suspended call that nobody resumed in time.
+/// The end of a suspended call that was not resumed in time, or of an approved token that was not redeemed.
 fn abandoned<S: StateRead>(ctx: &Context<'_, S>, decision: Seq) -> Option<Event> {
     let found = ctx.state.get(&StateKey::Outstanding(decision.0))?;
     let Record::Outstanding(found) = &*found else { return None };
-    found.progress.suspended_until.filter(|until| *until <= ctx.now)?;
+    let until = if found.is_approved_token() { Some(found.expires) } else { found.progress.suspended_until };
+    until.filter(|until| *until <= ctx.now)?;
     Some(ctx.event(&found.tenant, TokenExpired { tokens: vec![token(decision, found)] }))
 }
 
@@ -62,8 +63,8 @@ fn token(decision: Seq, found: &OutstandingRecord) -> ExpiredToken {
     ExpiredToken { call: found.other_call_id(), decision, decision_id: found.decision_id.clone() }
 }
 
-/// Decisions that nobody redeemed in time. They lie in the order of their positions, and so, but for terms that an approver has
-/// shortened, in the order of their ends: the walk stops at the first that can still be redeemed.
+/// Decisions that were not redeemed in time. Later positions expire later, unless a lease shortens a token, so the walk stops at the first
+/// valid token. It skips a valid approved token, which lasts longer and has its own expiry row.
 struct Tokens {
     expired: BTreeMap<TenantId, Vec<ExpiredToken>>,
     next: Seq,
@@ -71,13 +72,19 @@ struct Tokens {
 }
 
 impl Tokens {
-    fn due<S: StateRead>(ctx: &Context<'_, S>, from: Seq) -> Tokens {
+    /// `seen` has the records whose expiry rows this tick has handled.
+    fn due<S: StateRead>(ctx: &Context<'_, S>, from: Seq, seen: &BTreeSet<StateKey>) -> Tokens {
+        let is_left_to_its_row = |key: &StateKey, found: &OutstandingRecord| {
+            found.is_approved_token() && (found.expires > ctx.now || seen.contains(key))
+        };
         let end = progress(ctx.state).size.0;
         let mut tokens = Tokens { expired: BTreeMap::new(), next: from, walked: 0 };
         let mut count = 0;
         while tokens.next.0 < end && tokens.walked < TICK_POSITIONS_MAX && count < TICK_TOKENS_MAX {
-            if let Some(Record::Outstanding(found)) = ctx.state.get(&StateKey::Outstanding(tokens.next.0)).as_deref()
+            let key = StateKey::Outstanding(tokens.next.0);
+            if let Some(Record::Outstanding(found)) = ctx.state.get(&key).as_deref()
                 && found.redeemed.is_none()
+                && !is_left_to_its_row(&key, found)
             {
                 let crowded = tokens.expired.len() >= TICK_TENANTS_MAX && !tokens.expired.contains_key(&found.tenant);
                 if found.expires > ctx.now || crowded {

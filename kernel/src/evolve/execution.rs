@@ -74,6 +74,9 @@ pub(super) fn decided(
             false => CallProgress::default(),
         },
     };
+    if record.is_approved_token() && Version::in_force(state).schedules_approved_tokens() {
+        expiry::schedule(state, expires, StateKey::Outstanding(at.seq.0));
+    }
     state.put(StateKey::Outstanding(at.seq.0), Record::Outstanding(record));
 }
 

@@ -90,6 +90,40 @@ fn a_token_ends_at_exactly_its_time() {
     assert_eq!(tick(&mut world).tokens, [1]);
 }
 
+/// An approved token of `acme` that lasts five minutes, and then an ordinary token of `zeta`.
+fn approved_before_a_neighbour(version: u32) -> World {
+    let mut world = approvals::world(6);
+    super::call_lifecycle::upgrade(&mut world, version);
+    let (request, approval) = approvals::wait_for(&mut world, call("pay.send", approvals::PAY));
+    approvals::heard(&mut world, approvals::person("alice"), approvals::yes(&approval));
+    let expires = approvals::again(&mut world, &request).terms.token_expires.unwrap();
+    assert!(expires.0 > world.clock + 290 * SECOND);
+    world.send(agent("zeta", Some("agent-1")), mail());
+    world
+}
+
+#[test]
+fn an_approved_token_does_not_delay_the_refunds_of_other_tenants() {
+    let mut old = approved_before_a_neighbour(12);
+    old.clock += 61 * SECOND;
+    assert_eq!(old.refused(node(), CommandBody::Tick), Refusal::NothingDue);
+
+    let mut world = approved_before_a_neighbour(13);
+    world.clock += 61 * SECOND;
+    assert_eq!(tick(&mut world).tokens, [1], "the neighbour's");
+    world.clock += 238 * SECOND;
+    assert_eq!(world.refused(node(), CommandBody::Tick), Refusal::NothingDue);
+    world.clock += 62 * SECOND;
+    assert_eq!(tick(&mut world).tokens, [1], "the approved one");
+}
+
+#[test]
+fn an_approved_token_ends_once_when_its_row_and_its_position_are_due_together() {
+    let mut world = approved_before_a_neighbour(13);
+    world.clock += 361 * SECOND;
+    assert_eq!(tick(&mut world).tokens, [1, 1]);
+}
+
 #[test]
 fn tokens_of_so_many_tenants_end_at_once() {
     let mut world = World::ready(5);

@@ -107,6 +107,11 @@ impl OutstandingRecord {
         if self.progress.id.is_empty() { &self.decision_id } else { &self.progress.id }
     }
 
+    /// Whether it is the unredeemed token that an approval has granted, from version 13 on. It can last longer than other tokens.
+    pub(crate) fn is_approved_token(&self) -> bool {
+        self.redeemed.is_none() && self.progress.suspensions == 0 && self.call_id() != self.decision_id
+    }
+
     /// The call's id as an entry has it: absent if it is this decision's.
     pub(crate) fn other_call_id(&self) -> Option<String> {
         (self.call_id() != self.decision_id).then(|| self.progress.id.clone())
