@@ -146,13 +146,16 @@ fn records(db: &Db, rules: Rules) -> Result<impl Iterator<Item = Result<Row, DbE
 
 /// The last applied log id as stored.
 pub fn last_applied(db: &Db) -> Result<Option<LogId>, LoadError> {
-    let Some(bytes) = db.get(Column::Meta, meta::LAST_APPLIED)? else { return Ok(None) };
+    db.get(Column::Meta, meta::LAST_APPLIED)?.as_deref().map(decode_position).transpose()
+}
+
+pub(super) fn decode_position(bytes: &[u8]) -> Result<LogId, LoadError> {
     let read = || {
         let version = if bytes.first() == Some(&SHARED_PAYLOADS_VERSION) { SHARED_PAYLOADS_VERSION } else { VERSION };
-        let mut r = Reader::versioned(&bytes, "a log id", version)?;
+        let mut r = Reader::versioned(bytes, "a log id", version)?;
         let id = take_log_id(&mut r)?;
         r.finish()?;
-        Ok(Some(id))
+        Ok(id)
     };
     read().map_err(malformed("last applied log id"))
 }

@@ -3,6 +3,7 @@
 //! Tables, which are nearly all of a database, never change. So a checksum is computed once for each, and a receiver that has a
 //! table already, from whatever snapshot, does not get it again.
 
+mod building;
 mod damage;
 mod disk;
 mod keeping;
@@ -23,6 +24,7 @@ use super::generation::Generation;
 use super::load;
 use crate::store::replication::wire::SnapshotHeader;
 
+pub(super) use building::Candidates;
 pub use keeping::{SnapshotStore, finished_snapshots};
 pub use sending::chunk;
 

@@ -99,6 +99,25 @@ async fn a_write_that_rocksdb_holds_up_lets_other_tasks_go_on_and_is_not_lost() 
 }
 
 #[test]
+fn a_universal_compaction_rewrites_every_table_while_a_family_is_being_added() {
+    let folder = tempfile::tempdir().unwrap();
+    let db = Db::open(folder.path(), true).unwrap();
+    let put = |key: &[u8]| {
+        let mut batch = db.batch();
+        batch.put(Column::PayloadKeys, key, b"wrapped").unwrap();
+        batch.write().unwrap();
+    };
+    put(b"flushed");
+    db.flush().unwrap();
+    put(b"in memory");
+    let (old, _adding) = (db.tables(Column::PayloadKeys).unwrap(), db.adding.write().unwrap());
+    db.compact_manually(Family::Of(Column::PayloadKeys), None, BottommostLevelCompaction::Force).unwrap();
+    assert!(old.len() == 1 && db.tables(Column::PayloadKeys).unwrap().is_disjoint(&old));
+    let rows: u64 = db.inner.live_files().unwrap().iter().map(|table| table.num_entries).sum();
+    assert_eq!(rows, 1, "it has not flushed");
+}
+
+#[test]
 fn a_merged_table_of_the_state_has_one_kind_of_record() {
     let folder = tempfile::tempdir().unwrap();
     let db = Db::open(folder.path(), true).unwrap();
