@@ -141,6 +141,7 @@ pub(crate) async fn seal_spans(task: Arc<Sealer>) {
             }
         } else {
             position.has_cosigned = false;
+            task.proposer.batcher().spans().clear();
             LOOK_EVERY
         };
         if !task.shutdown.sleep(pause).await {
@@ -162,8 +163,8 @@ async fn step(task: &Arc<Sealer>, position: &mut Position) -> Result<bool, SealE
     super::default_class::record(&task.config, &task.proposer, &view).await?;
     // Without a seal there is no silence that was attested: the first one is due at once.
     let sealed = task.store.seal(progress.sealed).map_err(other)?.map_or(Time(0), |row| row.time);
-    let now = task.proposer.now();
-    let Some(reason) = due(&ledger, &progress, sealed, now) else {
+    let (now, is_large) = (task.proposer.now(), task.store.open_span.is_due());
+    let Some(reason) = due(&ledger, &progress, sealed, now).or(is_large.then_some(SealReason::Count)) else {
         position.due_since = None;
         return Ok(false);
     };
@@ -171,7 +172,7 @@ async fn step(task: &Arc<Sealer>, position: &mut Position) -> Result<bool, SealE
     let behind = progress.anchored < cosigned;
     // Waiting for the archive must not take the silence beyond the signed interval.
     let urgent = seconds(sealed, now) + ARCHIVE_WAIT.as_secs() >= u64::from(ledger.interval_max_seconds);
-    if behind && !urgent && waits_for_archive(task.archive.is_good(), waited, progress.span_entries) {
+    if behind && !urgent && !is_large && waits_for_archive(task.archive.is_good(), waited, progress.span_entries) {
         return Ok(false);
     }
     // Too few may sign after the loss of a majority: what is sealed then could not be closed with the keys that the span itself endorses.

@@ -1,6 +1,8 @@
 //! A span's objects. They are a function of what is committed, so that every node and every retry makes the same bytes.
 
 pub(crate) mod collected;
+mod limits;
+pub(crate) mod open;
 pub mod recent;
 
 use std::collections::BTreeMap;

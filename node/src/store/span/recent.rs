@@ -9,9 +9,7 @@ use assent_ledger::ids::{Seq, TreeSize};
 
 use super::SpanObjects;
 use super::collected::Collected;
-
-/// Largest span that is kept, in bytes. While a larger one is read from the store, the next one grows.
-const SPAN_BYTES_MAX: usize = 96 << 20;
+use super::limits::RECENT_BYTES_MAX;
 
 /// At most one span at each step.
 #[derive(Default)]
@@ -35,7 +33,7 @@ impl RecentSpans {
         let mut steps = self.steps();
         for entry in &batch.entries {
             let (end, open) = (entry.seq.size_after(), steps.open.take());
-            let open = open.filter(|(next, span)| *next == entry.seq && span.bytes() < SPAN_BYTES_MAX);
+            let open = open.filter(|(next, span)| *next == entry.seq && span.bytes() < RECENT_BYTES_MAX);
             let mut open = open.and_then(|(_, mut span)| span.add(entry).ok().map(|()| span));
             if batch.sealed.iter().any(|seal| seal.seq == entry.seq) {
                 let next = open.as_ref().map(Collected::next).unwrap_or_default();
@@ -43,6 +41,11 @@ impl RecentSpans {
             }
             steps.open = open.map(|span| (Seq(end.0), span));
         }
+    }
+
+    /// Frees everything, on a node that does not lead.
+    pub(crate) fn clear(&self) {
+        *self.steps() = Steps::default();
     }
 
     /// The entries of the span that ends at `size`.
@@ -53,7 +56,7 @@ impl RecentSpans {
     /// Keeps a span for its upload.
     pub(crate) fn keep(&self, span: SpanObjects) {
         let bytes: usize = span.objects.iter().map(|(_, bytes)| bytes.len()).sum();
-        self.steps().built = (bytes < SPAN_BYTES_MAX).then_some(span);
+        self.steps().built = (bytes < RECENT_BYTES_MAX).then_some(span);
     }
 
     /// The objects of the span that ends at `size`.
