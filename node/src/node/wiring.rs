@@ -135,7 +135,7 @@ impl Node {
     }
 
     pub(crate) fn purger(&self) -> Purger {
-        handles! { self => Purger: store, raft, raft_log, shutdown }
+        handles! { self => Purger: config, store, raft, raft_log, shutdown }
     }
 
     pub(crate) fn eraser(&self) -> Eraser {
@@ -149,7 +149,9 @@ impl Node {
     }
 
     pub(crate) fn pruner(&self) -> Arc<Pruner> {
-        Arc::new(handles! { self => Pruner: config, store, raft, gate, fence, anchor, history, shutdown })
+        Arc::new(handles! { self => Pruner:
+            config, store, raft, leadership, proposer, room, gate, fence, anchor, history, shutdown
+        })
     }
 
     pub(crate) fn last_use_poller(&self) -> LastUsePoller {

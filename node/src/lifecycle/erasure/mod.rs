@@ -33,7 +33,7 @@ pub(crate) struct Eraser {
 pub(crate) async fn run(task: Eraser) {
     let delay = task.config.erasure.batch_time();
     // The age of an erasure that this process did not see arrive is unknown: the first purge of a database does not wait.
-    let (mut watched, mut due) = (None, None);
+    let (mut watched, mut due, mut has_failed) = (None, None, false);
     while task.shutdown.sleep(CHECK_EVERY).await {
         let (generation, purged, last) = match position(&task).await {
             Ok(position) => position,
@@ -52,7 +52,11 @@ pub(crate) async fn run(task: Eraser) {
         if !is_new && now < *due.get_or_insert(now + delay) {
             continue;
         }
-        match purge::purge(&task.purger, generation, last.index).await {
+        // The oldest erasure was applied at most `delay` before the purge was due, so half of the deadline remains after the log was kept.
+        let keep_log_until = due.filter(|_| !is_new && !has_failed).map_or(now, |due| due + delay);
+        let purged = purge::purge(&task.purger, generation, last.index, keep_log_until).await;
+        has_failed = purged.is_err();
+        match purged {
             Ok(()) => {
                 tracing::info!(index = last.index, took_s = now.elapsed().as_secs(), "erased data was purged");
                 task.erasure.purged(now);
