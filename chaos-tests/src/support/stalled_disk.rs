@@ -33,10 +33,12 @@ impl StalledDisk {
     }
 
     /// The environment with which to start the process, for `Command::envs`.
-    pub fn environment(&self) -> [(&'static str, OsString); 4] {
+    pub fn environment(&self) -> [(&'static str, OsString); 6] {
         [
             ("LD_PRELOAD", self.file("stall.so").into()),
             ("STALL_FLAG", self.file("stalled").into()),
+            ("STALL_NEXT", self.file("next").into()),
+            ("STALL_ONE", self.file("one").into()),
             ("STALL_HELD", self.file("held").into()),
             ("STALL_UNDER", self.under.clone().into()),
         ]
@@ -47,10 +49,17 @@ impl StalledDisk {
         fs::write(self.file("stalled"), []).unwrap();
     }
 
+    /// The next compaction of RocksDB does not finish. All other syncs work.
+    pub fn stall_one_compaction(&self) {
+        fs::write(self.file("next"), []).unwrap();
+    }
+
     /// Lets waiting and later syncs through.
     pub fn heal(&self) {
-        if self.file("stalled").exists() {
-            fs::remove_file(self.file("stalled")).unwrap();
+        for flag in ["stalled", "next", "one"].map(|name| self.file(name)) {
+            if flag.exists() {
+                fs::remove_file(flag).unwrap();
+            }
         }
     }
 

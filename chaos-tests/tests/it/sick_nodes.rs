@@ -15,7 +15,7 @@ use assent_testkit::commands::{Output, Program};
 
 const PATIENCE: Duration = Duration::from_secs(90);
 
-async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
+pub(super) async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
     let deadline = Instant::now() + PATIENCE;
     while !holds().await {
         assert!(Instant::now() < deadline, "timed out waiting until {what}");
@@ -23,16 +23,16 @@ async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
     }
 }
 
-fn http(real: &RealCluster, node: usize) -> u16 {
+pub(super) fn http(real: &RealCluster, node: usize) -> u16 {
     real.cluster.node(node).unwrap().ports.http
 }
 
-fn sick(real: &RealCluster, node: usize, cause: &str) -> u64 {
+pub(super) fn sick(real: &RealCluster, node: usize, cause: &str) -> u64 {
     health::metric(http(real, node), &format!("assent_sick{{cause=\"{cause}\"}}"))
 }
 
 /// Waits until a node's readiness is as given and its answer contains these words.
-async fn health_is(real: &RealCluster, node: usize, ready: bool, words: &str) {
+pub(super) async fn health_is(real: &RealCluster, node: usize, ready: bool, words: &str) {
     until(&format!("node {node} has ready={ready} and reports {words:?}"), async || {
         let (is_ready, answer) = health::readiness(http(real, node));
         is_ready == ready && answer.contains("reasons") && answer.contains(words)
@@ -40,7 +40,7 @@ async fn health_is(real: &RealCluster, node: usize, ready: bool, words: &str) {
     .await;
 }
 
-async fn leads_one_of(real: &RealCluster, nodes: &[usize]) {
+pub(super) async fn leads_one_of(real: &RealCluster, nodes: &[usize]) {
     let leads = |node: &usize| health::metric(http(real, *node), "assent_raft_quorum") == 1;
     until(&format!("one of {nodes:?} leads"), async || nodes.iter().any(leads)).await;
 }
@@ -50,7 +50,7 @@ async fn assent(real: &RealCluster, args: &[&str]) -> Output {
 }
 
 /// Runs `assent doctor` through the sick node 0.
-async fn doctor_names(real: &RealCluster, words: &str) {
+pub(super) async fn doctor_names(real: &RealCluster, words: &str) {
     let output = assent(real, &["--endpoint", &real.cluster.node(0).unwrap().endpoint(), "doctor"]).await;
     assert!(output.code == Some(1) && output.out.contains(words), "{output:?}");
 }

@@ -74,6 +74,23 @@ async fn raft_and_the_backup_may_ask_for_a_snapshot_at_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_snapshot_that_is_built_during_applies_has_the_header_of_its_content() {
+    let (folder, mut author) = (tempfile::tempdir().unwrap(), Author::new(1));
+    let (store, mut next) = filled(folder.path(), &mut author).await;
+    for _ in 0..10 {
+        let builder = store.clone();
+        let building = std::thread::spawn(move || builder.build_snapshot().unwrap());
+        while !building.is_finished() {
+            apply(&store, commands_entry(next, vec![author.evaluate()])).await;
+            next += 1;
+        }
+        let built = building.join().unwrap();
+        let copy = assent_node::store::db::Db::open_read_only(&built.path).unwrap();
+        assent_node::store::snapshot::check(&built.header, &copy).unwrap();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_installed_snapshot_is_the_same_store() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let mut author = Author::new(1);

@@ -189,10 +189,10 @@ async fn what_took_long_to_apply_is_flushed_however_few_its_bytes() {
     assert_eq!(flushed(), None);
     store.deciding.0.inc_by(UNFLUSHED_SECONDS_MAX);
     apply(&store, commands_entry(2, vec![author.evaluate()])).await;
-    apply(&store, commands_entry(3, vec![author.evaluate()])).await;
     let until = Instant::now() + Duration::from_secs(30);
     while flushed().is_none() && Instant::now() < until {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
+    apply(&store, commands_entry(3, vec![author.evaluate()])).await;
     assert_eq!(flushed(), Some(2));
 }

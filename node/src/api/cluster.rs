@@ -95,8 +95,8 @@ impl Api {
     async fn info(&self) -> Result<ClusterInfoResponse, ApiError> {
         let (progress, state_digest) = tokio::select! {
             biased;
-            // The digest needs a lock that a snapshot holds while it syncs. It is left empty rather than waited for.
-            () = self.node.sickness().disk_suspected() => (self.node.store().progress().borrow().clone(), Vec::new()),
+            // The digest needs a lock that a stalled write holds. It is left empty rather than waited for.
+            () = self.node.sickness().store_suspected() => (self.node.store().progress().borrow().clone(), Vec::new()),
             read = self.progress_and_digest() => read.map(|(progress, digest)| (progress, digest.0.to_vec()))?,
         };
         let metrics = self.node.raft_metrics();

@@ -125,7 +125,7 @@ impl Api {
             leaving: node.leaving(),
             fenced: node.fence().reason(),
             outdated: node.store().outdated().reason(),
-            sick: if node.lacks_sound_leader() { Vec::new() } else { self.sicknesses() },
+            sick: self.sicknesses().0,
             member,
             leader,
             lag: committed.saturating_sub(applied),
@@ -135,8 +135,12 @@ impl Api {
         }
     }
 
-    fn sicknesses(&self) -> Vec<String> {
-        self.node.sickness().messages().into_iter().chain(self.node.forwarding_trouble()).collect()
+    /// The sicknesses that make the node unready, and those that are tolerated. A node whose apply is stuck can decide nothing.
+    fn sicknesses(&self) -> (Vec<String>, Vec<String>) {
+        let (sickness, is_tolerant) = (self.node.sickness(), self.node.lacks_sound_leader());
+        let (all, stuck) =
+            (sickness.messages().into_iter().chain(self.node.forwarding_trouble()), sickness.apply_stuck());
+        all.partition(|message| !is_tolerant || Some(message) == stuck.as_ref())
     }
 
     /// What an operator should look at although the node works.
@@ -148,7 +152,7 @@ impl Api {
         let (erasure, leads) = (self.node.erasure(), self.node.is_leader());
         let erasure = erasure.overdue(leads).into_iter().chain(erasure.earlier_backup().filter(|_| leads));
         let storage = super::archive::troubles(&self.node).into_iter().chain(self.node.backup().trouble());
-        let tolerated = if self.node.lacks_sound_leader() { self.sicknesses() } else { Vec::new() };
+        let (_, tolerated) = self.sicknesses();
         let sick = tolerated.into_iter().map(|why| format!("{why}. It keeps serving because no healthy node can lead"));
         let keys = self
             .node

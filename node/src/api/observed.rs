@@ -12,9 +12,9 @@ use prometheus_client::registry::{Metric, Registry};
 use super::archive::storage_check;
 use super::history_metrics::HistoryMetrics;
 use super::in_flight::InFlightRequests;
+use super::tenant_metrics::TenantMetrics;
 use crate::node::Node;
 use crate::store::disk_space::Room;
-use crate::support::diagnosis::Cause;
 
 type Number = Gauge<u64, AtomicU64>;
 type Seconds = Gauge<f64, AtomicU64>;
@@ -95,6 +95,7 @@ pub struct Observed {
     unattested: Number,
     held: Number,
     history: HistoryMetrics,
+    tenants: TenantMetrics,
     erasure_pending: Number,
     erasure_overdue: Number,
     clock_ahead: Seconds,
@@ -144,6 +145,7 @@ impl Observed {
             ),
             unattested: add(r, "attesters_failing", "Witnesses and timestamp authorities whose last request failed"),
             history: HistoryMetrics::new(r),
+            tenants: TenantMetrics::new(r),
             held: add(r, "held", "1 while writes are held until the ledger is compared with its archive"),
             erasure_pending: add(r, "erasure_pending", "1 while erased data may remain in files"),
             erasure_overdue: add(r, "erasure_overdue", "1 while erased data remains in files past its deadline"),
@@ -187,8 +189,8 @@ impl Observed {
             self.sealed_at.set(sealed_at(node, progress.sealed));
             self.anchored_at.set(sealed_at(node, progress.anchored));
         }
-        for cause in Cause::ALL {
-            self.sick.get_or_create(&CauseLabels { cause: cause.name() }).set(u64::from(node.sickness().has(cause)));
+        for (cause, is_sick) in node.sickness().states() {
+            self.sick.get_or_create(&CauseLabels { cause }).set(u64::from(is_sick));
         }
         for (task, has_failed) in node.tasks.states() {
             self.task_failed.get_or_create(&TaskLabels { task }).set(u64::from(has_failed));
@@ -207,6 +209,7 @@ impl Observed {
         self.unattested.set(node.archive().unattested().len() as u64);
         self.held.set(u64::from(!node.gate().is_open()));
         self.history.read(node);
+        self.tenants.read(node);
         self.erasure_pending.set(u64::from(node.is_erasure_pending()));
         self.erasure_overdue.set(u64::from(node.erasure().overdue(node.is_leader()).is_some()));
         self.clock_ahead.set(node.clock().ahead_micros(node.is_leader()) as f64 / 1e6);

@@ -1,8 +1,10 @@
-//! A sick node: its disk hangs, its data is corrupt, or the other nodes cannot dial it. It reports the cause, becomes unready and hands over.
+//! A sick node: its disk hangs, its data is corrupt, its apply is stuck, or the other nodes cannot dial it. It reports the cause, becomes
+//! unready and hands over.
 //!
 //! A sick node still votes and stands for election, because it may have the only current log. A sick leader without a sound successor
 //! keeps leading, and sickness is then only a warning on every node: otherwise a fault that all nodes share would stop what still works.
 
+mod apply;
 pub(crate) mod disk;
 pub(crate) mod disk_space;
 pub(crate) mod reach;
@@ -22,6 +24,7 @@ use crate::store::Store;
 use crate::store::disk_space::Room;
 use crate::support::diagnosis::{Cause, Sickness, TICK};
 use crate::support::runtime::run_blocking;
+use apply::ApplyWatch;
 use disk::{DiskState, DiskWatch};
 
 /// Least time between two handovers. It doubles with each one, so that a fault that follows the leadership cannot keep it moving.
@@ -43,7 +46,7 @@ pub(crate) struct Diagnostics {
 
 /// Keeps the diagnosis up to date.
 pub(crate) async fn diagnose(task: Diagnostics) {
-    let (sickness, mut disk) = (&task.sickness, DiskWatch::default());
+    let (sickness, mut disk, mut apply) = (&task.sickness, DiskWatch::default(), ApplyWatch::default());
     loop {
         sleep(TICK).await;
         // On a full disk the Raft log waits for space, which has its own alert.
@@ -57,6 +60,7 @@ pub(crate) async fn diagnose(task: Diagnostics) {
         });
         sickness.set(Cause::DiskStalled, stalled);
         diagnose_data(&task.store, sickness);
+        diagnose_apply(&task, &mut apply);
         if let Some(unreachable) = task.leadership.is_unreachable() {
             let detail = unreachable.then(|| {
                 let address =
@@ -67,6 +71,22 @@ pub(crate) async fn diagnose(task: Diagnostics) {
         }
         task.network.reach().set_lacks_successor(task.leadership.is_leader() && task.leadership.lacks_sound_leader());
     }
+}
+
+fn diagnose_apply(task: &Diagnostics, watch: &mut ApplyWatch) {
+    let committed = task.leadership.raft_metrics().local_committed.map_or(0, |id| id.index);
+    // openraft's own position is ahead of what is written.
+    let applied = task.store.progress().borrow().applied_index;
+    // An outdated program and a full disk have their own reports.
+    let is_excused = task.store.is_installing() || task.store.outdated().is_up() || !task.room.is_enough_to_follow();
+    task.sickness.set_apply_stuck(watch.tick(committed, applied, is_excused).then(|| {
+        let directory = task.config.data_dir.join("db");
+        format!(
+            "committed entries after Raft index {applied} are not being applied; check the disk and RocksDB's LOG file in {}, \
+             or restart the node",
+            directory.display()
+        )
+    }));
 }
 
 /// Reports damage that the database has found.

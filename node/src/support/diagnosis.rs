@@ -37,23 +37,38 @@ impl Cause {
     }
 }
 
+/// The name of a further cause: committed entries wait, and none is applied. [`Cause`] is released, and cannot get a variant.
+const APPLY_STUCK: &str = "apply_stuck";
+
 /// A node's current diagnosis; clones share it. Reading it never touches the disk.
 #[derive(Clone, Default)]
 pub struct Sickness {
-    causes: Arc<Mutex<BTreeMap<Cause, String>>>,
+    /// The details of each cause, by its name.
+    causes: Arc<Mutex<BTreeMap<&'static str, String>>>,
     disk_suspect: Arc<AtomicBool>,
     /// The writes that probe the database's directory.
     pub(crate) probe: PendingWrites,
 }
 
 impl Sickness {
-    fn causes(&self) -> MutexGuard<'_, BTreeMap<Cause, String>> {
+    fn causes(&self) -> MutexGuard<'_, BTreeMap<&'static str, String>> {
         self.causes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Whether the node is sick for this cause.
     pub fn has(&self, cause: Cause) -> bool {
-        self.causes().contains_key(&cause)
+        self.causes().contains_key(cause.name())
+    }
+
+    /// The name of every cause, and whether the node is sick for it.
+    pub(crate) fn states(&self) -> impl Iterator<Item = (&'static str, bool)> {
+        let names = Cause::ALL.map(Cause::name).into_iter().chain([APPLY_STUCK]);
+        names.map(|name| (name, self.causes().contains_key(name)))
+    }
+
+    /// The message of a node whose apply is stuck.
+    pub(crate) fn apply_stuck(&self) -> Option<String> {
+        self.causes().get(APPLY_STUCK).map(|detail| message(APPLY_STUCK, detail))
     }
 
     /// Whether the node is sick for any cause.
@@ -73,6 +88,13 @@ impl Sickness {
         }
     }
 
+    /// Waits until the disk is suspect or apply is stuck.
+    pub(crate) async fn store_suspected(&self) {
+        while !self.is_disk_suspect() && self.apply_stuck().is_none() {
+            sleep(TICK).await;
+        }
+    }
+
     /// Whether a leader should pass this node over. A suspect disk counts, so that disks that hang together cause no handover.
     pub fn is_poor_successor(&self) -> bool {
         self.is_sick() || self.is_disk_suspect()
@@ -80,22 +102,34 @@ impl Sickness {
 
     /// One message for each cause, with the remedy.
     pub fn messages(&self) -> Vec<String> {
-        self.causes().iter().map(|(cause, detail)| format!("the node is sick ({}): {detail}", cause.name())).collect()
+        self.causes().iter().map(|(cause, detail)| message(cause, detail)).collect()
     }
 
     pub(crate) fn set_disk_suspect(&self, suspect: bool) {
         self.disk_suspect.store(suspect, Ordering::Relaxed);
     }
 
+    pub(crate) fn set_apply_stuck(&self, detail: Option<String>) {
+        self.set_named(APPLY_STUCK, detail);
+    }
+
     pub(crate) fn set(&self, cause: Cause, detail: Option<String>) {
+        self.set_named(cause.name(), detail);
+    }
+
+    fn set_named(&self, cause: &'static str, detail: Option<String>) {
         let before = match &detail {
             Some(detail) => self.causes().insert(cause, detail.clone()),
-            None => self.causes().remove(&cause),
+            None => self.causes().remove(cause),
         };
         match (before, detail) {
-            (None, Some(detail)) => tracing::error!(cause = cause.name(), detail, "this node is sick"),
-            (Some(_), None) => tracing::info!(cause = cause.name(), "this node has recovered"),
+            (None, Some(detail)) => tracing::error!(cause, detail, "this node is sick"),
+            (Some(_), None) => tracing::info!(cause, "this node has recovered"),
             _ => {}
         }
     }
+}
+
+fn message(cause: &str, detail: &str) -> String {
+    format!("the node is sick ({cause}): {detail}")
 }
