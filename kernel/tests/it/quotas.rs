@@ -20,7 +20,7 @@ fn set(of: &str, limits: &[(Quota, Limit)], cleared: &[Quota]) -> CommandBody {
 }
 
 fn refusals_until(of: &str, until: u64, counts: &[(Quota, u64)]) -> CommandBody {
-    let (since, until) = (Time(START_MICROS), Time(until));
+    let (since, until) = (Time(0), Time(until));
     QuotaCommand::RecordRefusals { tenant: tenant(of), since, until, counts: counts.to_vec() }.into()
 }
 
@@ -117,7 +117,7 @@ fn empty_repeated_and_unordered_lists_are_malformed() {
         (node(), refusals("acme", &[])),
         (node(), refusals("acme", &[(Streams, 0)])),
         (node(), refusals("acme", &[(Streams, 1), (Streams, 1)])),
-        (node(), refusals_until("acme", START_MICROS, &[(Streams, 1)])),
+        (node(), refusals_until("acme", 0, &[(Streams, 1)])),
         (node(), refusals_until("acme", u64::MAX, &[(Streams, 1)])),
     ] {
         assert!(matches!(world.refused(caller, body.clone()), Refusal::Malformed { .. }), "{body:?}");

@@ -299,6 +299,12 @@ fn tampered(entries: &[Recorded], at: usize) -> Vec<Vec<Recorded>> {
         other.entry.payloads[0].length += 1;
         ways.push(with(other));
     }
+    // The body of a count is the node's word, so only its tenant can contradict the state.
+    if matches!(genuine.body, Some(EventBody::QuotaExceeded(_))) {
+        let mut other = genuine.clone();
+        other.entry.tenant = tenant("nobody");
+        ways.push(with(other));
+    }
     let mut twice = near.to_vec();
     twice.insert(at, genuine.clone());
     ways.push(twice);

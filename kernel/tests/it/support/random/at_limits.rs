@@ -52,20 +52,16 @@ pub fn world_at_limits(seed: u64, version: u32) -> World {
     world
 }
 
-/// Sets and counts every quota, and then one too many.
+/// Sets and counts every quota.
 fn stretch_quotas(world: &mut World, dice: &mut Dice, version: u32) {
-    for length in [Quota::ALL.len(), Quota::ALL.len() + 1] {
-        let (tenant, quotas) = (tenant("acme"), || Quota::ALL.into_iter().cycle().take(length));
-        let choices = [Limit::AtMost(0), Limit::AtMost(u64::MAX), Limit::Unlimited];
-        let limits = quotas().map(|quota| (quota, dice.pick(&choices))).collect();
-        let counts = quotas().map(|quota| (quota, u64::MAX)).collect();
-        for (caller, body) in [
-            (operator(), QuotaCommand::Set { tenant: tenant.clone(), limits, cleared: Vec::new() }),
-            (node(), QuotaCommand::RecordRefusals { tenant, since: Time(0), until: Time::MAX, counts }),
-        ] {
-            let is_recorded = matches!(world.send(caller, body.into()), CommandAnswer::Recorded { .. });
-            assert_eq!(is_recorded, version >= 13 && length == Quota::ALL.len());
-        }
+    let choices = [Limit::AtMost(0), Limit::AtMost(u64::MAX), Limit::Unlimited];
+    let limits = Quota::ALL.map(|quota| (quota, dice.pick(&choices))).into();
+    let (tenant, counts) = (tenant("acme"), Quota::ALL.map(|quota| (quota, u64::MAX)).into());
+    for (caller, body) in [
+        (operator(), QuotaCommand::Set { tenant: tenant.clone(), limits, cleared: Vec::new() }),
+        (node(), QuotaCommand::RecordRefusals { tenant, since: Time(0), until: Time::MAX, counts }),
+    ] {
+        assert_eq!(matches!(world.send(caller, body.into()), CommandAnswer::Recorded { .. }), version >= 13);
     }
 }
 
