@@ -32,6 +32,8 @@ pub fn tear_database(store: Arc<Store>, data_dir: &Path, dice: &mut Dice, hard: 
                 let more = if hard { 0 } else { dice.below((grown.len() - bytes.len()) as u64 + 1) };
                 fs::write(path, &grown[..bytes.len() + more as usize]).unwrap();
             }
+            // A flush that began a new manifest counts only once `CURRENT` names it.
+            Some(_) if path.ends_with("CURRENT") => fs::write(path, bytes).unwrap(),
             Some(_) => {}
             None => fs::write(path, bytes).unwrap(),
         }
