@@ -12,6 +12,7 @@ use std::time::Duration;
 use assent_chaos_tests::support::health::{self, metric};
 use assent_chaos_tests::support::real_cluster::CALL_MAX;
 use assent_kernel::limits::KERNEL_VERSION;
+use assent_kernel::terms::quota::Quota;
 use assent_proto::v1;
 use assent_sdk::Deadline;
 use assent_testkit::binaries::Binaries;
@@ -198,6 +199,11 @@ async fn opens_and_goes_on(sample: &Path, from_backup: bool) {
     cluster.wait_ready().await.unwrap();
     let door = door(&cluster).await;
     let mut play = play(&cluster, &door);
+
+    let listed = play.ok("State.Credentials", "admin", json!({})).await;
+    let valid = listed["credentials"].as_array().unwrap().iter().filter(|one| one["revoked"] != true).count();
+    let usage = play.ok("State.Usage", "admin", json!({})).await;
+    assert_eq!(usage["tenants"][0]["quotas"][Quota::Credentials.index()]["used"], valid, "{usage}");
 
     // What was decided is there, with what it was about; what is in force decides.
     let receipt = kept["decision"]["receipt"].as_str().unwrap().replace('\\', "");

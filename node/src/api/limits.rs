@@ -20,3 +20,5 @@ pub(super) const LEAF_HASHES_MAX: u32 = 4096;
 pub(super) const PAYLOADS_MAX: usize = 256;
 /// The number of a tenant's newest entries that are searched for a payload whose author does not name its entry.
 pub(super) const AUTHOR_SEARCH_MAX: u64 = 4096;
+/// The number of series of one metric that name a tenant.
+pub(super) const NAMED_SERIES_MAX: usize = 20;

@@ -47,6 +47,7 @@ pub mod peer_service;
 mod process;
 pub mod proofs;
 mod query;
+mod quotas;
 mod recipients;
 mod recovery;
 pub mod resume;
@@ -60,8 +61,10 @@ pub mod signals;
 mod signers;
 pub mod state;
 pub mod status;
+mod tenant_metrics;
 mod tokens;
 mod traced;
+mod usage;
 
 #[doc(hidden)]
 pub use crate::compat::in_api::*;
@@ -93,6 +96,7 @@ pub struct Api {
     forwarder: Forwarder,
     metrics: Arc<Metrics>,
     under_way: InFlightRequests,
+    quotas: quotas::Quotas,
     scan_slots: Slots,
     archive_slots: Slots,
     issuers: Issuers,
@@ -108,8 +112,8 @@ impl Api {
         );
         let (scan_slots, archive_slots) = (Slots::default(), Slots::default());
         let (under_way, issuers) = (InFlightRequests::default(), Issuers::new(&node.config().issuer));
-        let bucket_checks = offboarding::PendingChecks::default();
-        Arc::new(Api { node, forwarder, metrics, under_way, scan_slots, archive_slots, issuers, bucket_checks })
+        let (quotas, bucket_checks) = Default::default();
+        Arc::new(Api { node, forwarder, metrics, under_way, quotas, scan_slots, archive_slots, issuers, bucket_checks })
     }
 
     /// The node behind the services.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use assent_kernel::command::{Caller, Role};
-use assent_kernel::decide::{counting_votes, grant_deadline, is_void, successor};
+use assent_kernel::decide::{counting_votes, default_limits, effective_limits, grant_deadline, is_void, successor};
 use assent_kernel::event::{ANSWER_ROLE, QUESTION_ROLE};
 use assent_kernel::state::keys::{ApprovalDetailsRecord, ApprovalSignaturesRecord, ApprovalStatus, IssuersRecord};
 use assent_kernel::state::{Record, StateKey, StateRead};
@@ -11,7 +11,7 @@ use assent_ledger::ids::{Seq, TenantId};
 use assent_proto::v1;
 use assent_proto::v1::ListRequest;
 use assent_proto::v1::state_server::State;
-use assent_requests::{field, issuer_message};
+use assent_requests::{field, issuer_message, quota_infos};
 use prost::Message;
 use tonic::{Request, Response, Status};
 
@@ -75,7 +75,7 @@ impl<T: Message + 'static> Page<T> {
         let mut page = Page { request, limit, items: Vec::new(), bytes: 0, looked_at: 0, after, is_complete: false };
         while !page.is_complete {
             let step = step.clone();
-            page = scan.slice(move |api| step(api, &mut page).map(|()| page)).await?;
+            page = scan.state_slice(move |api| step(api, &mut page).map(|()| page)).await?;
         }
         Ok((page.items, page.after))
     }
@@ -197,6 +197,22 @@ fn issuers(scan: &Scan, request: &ListRequest) -> Result<v1::IssuersResponse, Ap
     let issuers: Vec<_> = rest.by_ref().take(limit).collect();
     let next_after = rest.next().and(issuers.last()).map(|last| last.name.clone()).unwrap_or_default();
     Ok(v1::IssuersResponse { issuers, next_after })
+}
+
+async fn quotas(scan: &Scan, request: &v1::QuotasRequest) -> Result<v1::QuotasResponse, ApiError> {
+    // The default is no secret: its entries are in the system's chain, which every tenant reads.
+    let system = TenantId::system();
+    let tenant = if request.tenant == system.as_str() { system } else { tenant_of(&request.tenant, &scan.caller)? };
+    scan.api.reach(request.size_min).await?;
+    let view = scan.api.node.store().view();
+    let limits = if tenant.is_system() {
+        default_limits(view.as_ref())
+    } else if view.tenant(&tenant).is_some() {
+        effective_limits(view.as_ref(), &tenant)
+    } else {
+        return Err(ApiError::not_found(format!("tenant {tenant} does not exist")));
+    };
+    Ok(v1::QuotasResponse { tenant: tenant.to_string(), quotas: quota_infos(&limits) })
 }
 
 async fn approvals(scan: &Scan, request: ListRequest) -> Result<v1::ApprovalsResponse, ApiError> {
@@ -374,6 +390,19 @@ impl State for StateService {
     async fn issuers(&self, request: Request<ListRequest>) -> Result<Response<v1::IssuersResponse>, Status> {
         let (scan, request) = self.scan(request).await?;
         issuers(&scan, &request).map(Response::new).map_err(|e| self.api.failed(e))
+    }
+
+    async fn quotas(&self, request: Request<v1::QuotasRequest>) -> Result<Response<v1::QuotasResponse>, Status> {
+        let scan = Scan::current(&self.api, request.metadata()).await.map_err(|e| self.api.failed(e))?;
+        quotas(&scan, request.get_ref()).await.map(Response::new).map_err(|e| self.api.failed(e))
+    }
+
+    async fn usage(&self, request: Request<v1::UsageRequest>) -> Result<Response<v1::UsageResponse>, Status> {
+        let (metadata, _, request) = request.into_parts();
+        let scan = Scan::current(&self.api, &metadata).await.map_err(|e| self.api.failed(e))?;
+        let caller = scan.caller.clone();
+        let page = scan.slice(move |api| super::usage::read(api, &caller, &request)).await;
+        page.map(Response::new).map_err(|e| self.api.failed(e))
     }
 
     async fn principals(&self, request: Request<ListRequest>) -> Result<Response<v1::PrincipalsResponse>, Status> {
