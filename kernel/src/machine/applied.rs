@@ -12,7 +12,7 @@ use crate::event::EventBody;
 use crate::reason::ReasonCode;
 use crate::refusal::Refusal;
 use crate::state::Changes;
-use crate::state::keys::{DecidedRecord, DecisionTerms, RuledRecord};
+use crate::state::keys::{DecidedRecord, DecisionTerms, RequestRecord, RuledRecord};
 use crate::verdict::Verdict;
 
 /// Where a batch stands in the log, and who the cluster is; recorded in seals.
@@ -137,6 +137,11 @@ pub enum CommandAnswer {
 }
 
 impl CommandAnswer {
+    /// The answer to the repetition of a recorded request.
+    pub fn repeated(row: &RequestRecord) -> CommandAnswer {
+        CommandAnswer::of(row.first_seq, row.count, row.decided.as_ref(), row.ruled.as_ref(), true)
+    }
+
     /// The answer to a request that made `count` entries from `first_seq`. A decision is always the last entry of its command.
     pub(crate) fn of(
         first_seq: Seq,

@@ -157,9 +157,7 @@ impl<'a> BatchDecider<'a> {
             Novelty::New | Novelty::Start => guard(command, || decide::decide_read(&self.overlay, command, arguments))?,
         };
         match decision {
-            Decision::Repeat(row) => {
-                Ok(CommandAnswer::of(row.first_seq, row.count, row.decided.as_ref(), row.ruled.as_ref(), true))
-            }
+            Decision::Repeat(row) => Ok(CommandAnswer::repeated(&row)),
             Decision::Events(events) => {
                 check_members(&events, at)?;
                 self.draft((command, reading), is_new, events)
