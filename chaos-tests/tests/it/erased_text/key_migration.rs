@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 use assent_chaos_tests::support::commands::tenant;
 use assent_node::store::columns::Column;
-use assent_node::store::db::Db;
+use assent_node::store::db::{Db, Row};
 
 use super::NOWHERE;
 use super::lone_ledger::{LoneLedger, Payload};
@@ -36,7 +36,7 @@ async fn upgraded(dir: &Path) -> (LoneLedger, Vec<Payload>) {
 }
 
 /// The rows of payloads and of bases that hold their key themselves.
-fn unmoved(db: &Db) -> Vec<(Box<[u8]>, Box<[u8]>)> {
+fn unmoved(db: &Db) -> Vec<Row> {
     db.scan(Column::PayloadKeys, &[], &[]).unwrap().map(Result::unwrap).filter(|(_, row)| row.len() >= 48).collect()
 }
 
