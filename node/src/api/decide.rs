@@ -83,6 +83,8 @@ impl Api {
         for one in request.requests {
             let id = one.request_id.clone();
             queued.push((id, self.queue_evaluation(one, caller.clone())));
+            // A long list must not keep the runtime from other tenants' calls.
+            tokio::task::coop::consume_budget().await;
         }
         let mut results = Vec::with_capacity(queued.len());
         for (id, queued) in queued {
