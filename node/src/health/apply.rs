@@ -34,7 +34,7 @@ mod tests {
     fn only_waiting_entries_without_progress_are_stuck() {
         assert!(gets_stuck(|_| (8, 7, false)));
         assert!(!gets_stuck(|_| (7, 7, false)), "an idle node");
-        assert!(!gets_stuck(|tick| (1_000_000, tick / u64::from(STUCK_TICKS), false)), "a slow catch-up");
+        assert!(!gets_stuck(|tick| (1_000_000, 1 + tick / u64::from(STUCK_TICKS), false)), "a slow catch-up");
         assert!(!gets_stuck(|tick| (1_000_000, 7, tick < 990)), "a snapshot installation");
     }
 }
