@@ -1,6 +1,21 @@
 //! Invariant: a call that a quota refuses does not run, and its caller learns which quota it was.
 
+use std::sync::Mutex;
+
 use super::*;
+
+/// An MCP server that notes the method of each request.
+async fn mcp_server(methods: Arc<Mutex<Vec<Value>>>) -> u16 {
+    let respond = move |body: String| {
+        let message: Value = serde_json::from_str(&body).unwrap();
+        methods.lock().unwrap().push(message["method"].clone());
+        std::future::ready(axum::Json(json!({"jsonrpc": "2.0", "id": message["id"], "result": {"tools": []}})))
+    };
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let port = listener.local_addr().unwrap().port();
+    tokio::spawn(axum::serve(listener, axum::Router::new().fallback(respond)).into_future());
+    port
+}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_short_delay_is_awaited_and_a_long_one_is_a_429() {
@@ -9,9 +24,12 @@ async fn a_short_delay_is_awaited_and_a_long_one_is_a_429() {
     let cluster = Cluster::create(spec, Binaries::find().unwrap()).await.unwrap();
     settle(&cluster, directory.path(), ("prod", POLICY)).await;
     let service = Service::start();
-    let url = format!("url = 'http://127.0.0.1:{}/'", service.port);
-    let gateway =
-        Gateway::with(directory.path(), &format!("tools.web.http = {{method = 'POST', {url}}}\nmcp.prod = {{{url}}}"));
+    let methods = Arc::default();
+    let (web, mcp) = (service.port, mcp_server(Arc::clone(&methods)).await);
+    let settings = format!(
+        "tools.web.http = {{method = 'POST', url = 'http://127.0.0.1:{web}/'}}\nmcp.prod.url = 'http://127.0.0.1:{mcp}/'"
+    );
+    let gateway = Gateway::with(directory.path(), &settings);
     let limit = async |quota: &str, limit| {
         let set = vec![v1::QuotaLimit { quota: quota.to_owned(), limit: Some(limit), unlimited: false }];
         let request = v1::SetQuotasRequest { tenant: TENANT.to_owned(), set, ..Default::default() };
@@ -36,9 +54,9 @@ async fn a_short_delay_is_awaited_and_a_long_one_is_a_429() {
     let (_, text) = send("/v1/data/assent/decision", json!({"input": call(6)})).await;
     assert!(text.contains(r#""allow":false"#) && text.contains("stored_bytes_per_day"), "{text}");
     let params = json!({"name": "web", "arguments": {"mode": "yes"}});
-    let before = service.asked();
     let (_, text) =
         send("/mcp/prod", json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params})).await;
     assert!(text.contains(r#""isError":true"#) && text.contains("stored_bytes_per_day"), "{text}");
-    assert_eq!((before, service.asked()), (5, 5));
+    assert_eq!(service.asked(), 5);
+    assert_eq!(*methods.lock().unwrap(), ["tools/list"]);
 }
