@@ -23,13 +23,7 @@ use crate::support::runtime::run_blocking;
 
 /// The tenant whose quotas apply; `None` for the operator's and the nodes' own commands.
 pub(super) fn tenant_of(command: &Command) -> Option<&TenantId> {
-    let mut tenant = &command.caller.tenant;
-    if let CommandBody::Identity(identity) = &command.body
-        && let IdentityCommand::ExchangeToken(token) = &**identity
-    {
-        tenant = &token.tenant;
-    }
-    Some(tenant).filter(|tenant| !tenant.is_system())
+    Some(command.charged_tenant()).filter(|tenant| !tenant.is_system())
 }
 
 fn key(parts: impl Hash) -> Key {
