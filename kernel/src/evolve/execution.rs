@@ -103,6 +103,7 @@ pub(super) fn requested(state: &mut impl StateWrite, at: &EntryFacts, tenant: &T
     standing::redeemed(state, tenant, body.decision);
     // A decision from before version 13 has no progress.
     record.progress.has_named_executor |= body.audience.is_some() && !record.progress.id.is_empty();
+    record.progress.has_unknown_outcome = false;
     record.redeemed = Some(RedeemedRecord { redeemer: body.redeemer.clone(), seq: at.seq, time: at.time });
     state.put(StateKey::Outstanding(body.decision.0), Record::Outstanding(record));
 }
@@ -122,7 +123,8 @@ pub(super) fn responded(state: &mut impl StateWrite, at: &EntryFacts, event: &Ev
         });
         if body.status == Completion::Suspended {
             suspension::suspended(state, at, body.decision, record);
-        } else if record.progress.suspended_until.take().is_some() {
+        } else if !record.progress.id.is_empty() {
+            (record.progress.suspended_until, record.progress.has_unknown_outcome) = (None, true);
             state.put(StateKey::Outstanding(body.decision.0), Record::Outstanding(record));
         }
         return;

@@ -35,6 +35,8 @@ record! {
         pub executor: Option<String> as Text<NAME_BYTES_MAX>,
         /// Whether it was ever redeemed under an executor's name, as by a gateway.
         pub has_named_executor: bool,
+        /// Whether its outcome was reported as unknown since it was last redeemed.
+        pub has_unknown_outcome: bool,
     }
 
     /// The state of an approval that [`ApprovalRecord`](super::ApprovalRecord) has no field for.

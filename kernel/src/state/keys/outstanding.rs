@@ -97,6 +97,11 @@ impl OutstandingRecord {
         self.redeemed.is_some()
     }
 
+    /// Whether it counts towards the quota `running_calls`: it has started, and has no outcome, not even an unknown one.
+    pub const fn is_running(&self) -> bool {
+        (self.redeemed.is_some() || self.progress.suspensions > 0) && !self.progress.has_unknown_outcome
+    }
+
     /// Whether its executor has suspended it.
     pub const fn is_suspended(&self) -> bool {
         self.progress.suspended_until.is_some()
