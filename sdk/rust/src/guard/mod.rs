@@ -389,12 +389,11 @@ impl Guard {
         let close =
             v1::CloseRunRequest { request_id: Client::request_id()?, run_id: run_id.clone(), subject: subject.clone() };
         let open = v1::OpenRunRequest { request_id: Client::request_id()?, run_id, subject, ..Default::default() };
-        let send = |client: Client, (open, step, close), deadline| async move {
-            client.open_run(open, deadline).await?;
-            client.record_step(step, deadline).await?;
-            client.close_run(close, deadline).await
-        };
-        self.request(&(open, step, close), send).await.map(drop)
+        self.request(&open, |client, open, by| async move { client.open_run(open, by).await }).await?;
+        let recorded = self.request(&step, |client, step, by| async move { client.record_step(step, by).await }).await;
+        // Also after a refused step, because an open run counts against a quota.
+        let closed = self.request(&close, |client, run, by| async move { client.close_run(run, by).await }).await;
+        recorded.and(closed).map(drop)
     }
 }
 
