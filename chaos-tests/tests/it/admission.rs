@@ -7,6 +7,7 @@ mod exemptions;
 use std::collections::BTreeMap;
 
 use assent_chaos_tests::support::commands::POLICY;
+use assent_chaos_tests::support::health::metric;
 use assent_chaos_tests::support::raw_client::{RawClient, with_token};
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call, token_of};
 use assent_ledger::entry::EntryView;
@@ -40,6 +41,10 @@ fn started(call: v1::EvaluateRequest) -> v1::EvaluateRequest {
 fn outcome_of(decision: &v1::EvaluateResponse) -> v1::CompleteRequest {
     let (decision_id, status) = (decision.decision_id.clone(), v1::Completion::Success.into());
     v1::CompleteRequest { request_id: id(), decision_id, seq: decision.seq, status, ..Default::default() }
+}
+
+fn outcome_with(decision: &v1::EvaluateResponse, status: v1::Completion) -> v1::CompleteRequest {
+    v1::CompleteRequest { status: status.into(), ..outcome_of(decision) }
 }
 
 fn kill_switch(target: &str, name: &str, engaged: bool) -> v1::SetKillSwitchRequest {
@@ -89,7 +94,7 @@ async fn connect(real: &RealCluster, node: usize) -> RawClient {
     RawClient::connect(&real.keys_dir(), real.cluster.nodes()[node].ports.client).await.unwrap()
 }
 
-async fn set_quota(real: &RealCluster, quota: &str, limit: u64) {
+pub(crate) async fn set_quota(real: &RealCluster, quota: &str, limit: u64) {
     let set = vec![v1::QuotaLimit { quota: quota.into(), limit: Some(limit), unlimited: false }];
     let request = v1::SetQuotasRequest { tenant: TENANT.into(), set, ..Default::default() };
     real.cluster.client().unwrap().set_quotas(request, deadline()).await.unwrap();
@@ -107,6 +112,12 @@ fn assert_exceeds<T: std::fmt::Debug>(result: Result<T, Status>, quota: &str) ->
     assert_eq!(found, (Code::ResourceExhausted, "QUOTA_EXCEEDED", "not-accepted"), "{status}");
     assert!(status.message().contains(quota) && status.message().contains("retry in"), "{status}");
     metadata(&status, "assent-retry-after-ms").parse().unwrap()
+}
+
+#[track_caller]
+fn assert_code<T: std::fmt::Debug>(result: Result<T, Status>, code: &str) {
+    let status = result.unwrap_err();
+    assert_eq!(metadata(&status, "assent-code"), code, "{status}");
 }
 
 /// A tenant's recorded refusals by quota, and the number of their entries.
@@ -230,6 +241,13 @@ async fn bytes_policies_and_streams_are_limited_for_the_tenant_but_not_for_the_o
         tokio::time::sleep(std::time::Duration::from_millis(50)).await;
     };
     assert_exceeds(ledger.evaluate_stream(calls()).await, "streams");
+
+    let slices = || metric(real.cluster.nodes()[0].ports.http, "assent_scan_slices_total");
+    let before = slices();
+    for number in 0..20 {
+        ledger.check(as_agent(call(number))).await.unwrap();
+    }
+    assert!(slices() >= before + 20, "each check takes one of its tenant's slots");
 
     set_quota(&real, "bytes_per_second", 10).await;
     let large = v1::EvaluateRequest { inputs: format!(r#"{{"n":1{}}}"#, " ".repeat(100_000)).into(), ..call(0) };

@@ -365,3 +365,19 @@ async fn a_token_file_that_is_being_rewritten_is_read_again() {
     let (own, ()) = tokio::join!(pod.whoami(deadline()), rewrite);
     assert_eq!(own.unwrap().claims, [v1::Detail { name: "namespace".into(), value: "prod".into() }]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_quota_refuses_neither_an_admins_exchange_nor_the_one_that_an_outcome_needs() {
+    let rig = Rig::start("issuers-quota", 1, "").await;
+    rig.trust(" --role agent --role tenant-admin").await;
+    let (token, agent) = (rig.token(json!({})), rig.real.agent(TENANT));
+    let redeem = Some(v1::Redemption { request_id: Client::request_id().unwrap(), ..Default::default() });
+    let call = agent.evaluate(v1::EvaluateRequest { redeem, ..allowed_call(0) }, deadline()).await.unwrap().response;
+    crate::admission::set_quota(&rig.real, "requests_per_second", 0).await;
+    rig.exchange_as(&token, "agent").await.unwrap();
+    let (decision_id, status) = (call.decision_id, v1::Completion::Success.into());
+    let outcome = v1::CompleteRequest { decision_id, seq: call.seq, status, ..Default::default() };
+    agent.complete(outcome, deadline()).await.unwrap();
+    assert!(rig.exchange_as(&token, "agent").await.unwrap_err().is_quota_exceeded());
+    rig.exchange_as(&token, "tenant-admin").await.unwrap();
+}

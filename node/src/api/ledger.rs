@@ -79,8 +79,11 @@ impl Ledger for LedgerService {
 
     async fn check(&self, request: Request<EvaluateRequest>) -> Result<Response<CheckResponse>, Status> {
         let (metadata, _, request) = request.into_parts();
-        let checked = match self.api.reader(&metadata).await {
-            Ok(caller) => self.api.check(request, caller),
+        let checked = match Scan::local(&self.api, &metadata).await {
+            Ok(scan) => {
+                let caller = scan.caller.clone();
+                scan.slice(move |api| api.check(request, caller)).await
+            }
             Err(error) => Err(error),
         };
         checked.map(Response::new).map_err(|e| self.api.failed(e))

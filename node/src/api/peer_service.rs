@@ -210,7 +210,18 @@ impl Peer for PeerService {
         let sick = self.node.sickness().is_poor_successor();
         let leader = self.node.raft().server_metrics().borrow_watched().current_leader;
         let dialing = leader.map_or(Dialing::Undecided, |id| self.node.network().reach().dialing(id)).into();
-        Ok(Response::new(RaftMessage { body, clock_micros, declines_to_lead, sick, dialing, ..RaftMessage::default() }))
+        let mut response = Response::new(RaftMessage {
+            body,
+            clock_micros,
+            declines_to_lead,
+            sick,
+            dialing,
+            ..RaftMessage::default()
+        });
+        if self.node.room().is_short_to_follow() {
+            response.metadata_mut().insert(crate::consensus::network::SHORT_OF_SPACE_KEY, 1.into());
+        }
+        Ok(response)
     }
 
     async fn snapshot(&self, request: Request<Streaming<SnapshotChunk>>) -> Result<Response<RaftMessage>, Status> {

@@ -76,6 +76,12 @@ impl Leadership {
         Ok(())
     }
 
+    /// Whether this node has applied an entry of its own current term, and so everything that earlier leaders committed.
+    pub fn has_applied_own_entry(&self) -> bool {
+        let leader = self.raft.metrics().borrow_watched().vote.leader_id;
+        leader.node_id == self.id.0 && self.store.last_written().is_some_and(|entry| entry.leader_id == leader)
+    }
+
     /// The present leader, as this node knows it.
     pub fn leader(&self) -> Option<(NodeId, Member)> {
         let metrics = self.raft_metrics();

@@ -41,6 +41,8 @@ pub const LEDGER_KEY: &str = "assent-ledger";
 pub const TARGET_KEY: &str = "assent-target";
 /// Metadata key with the fingerprint of the caller's storage key.
 pub const FINGERPRINT_KEY: &str = "assent-storage-key-fingerprint";
+/// Metadata key in the responses of a node that is short of disk space.
+pub(crate) const SHORT_OF_SPACE_KEY: &str = "assent-short-of-space";
 /// Largest message between nodes, in bytes: one Raft entry and its frame, with room.
 pub const MESSAGE_BYTES_MAX: usize = 64 << 20;
 /// Bytes of one piece: what a broken connection loses at most.
@@ -189,10 +191,12 @@ impl PeerConnection {
         let calling = tokio::spawn(async move {
             let asked = Instant::now();
             let answer = match tokio::time::timeout(CALL_MAX, client.call(call)).await {
-                Ok(Ok(answer)) => answer.into_inner(),
+                Ok(Ok(answer)) => answer,
                 Ok(Err(status)) => return Err(network.failed(target, Purpose::Calls, unreachable(status.message()))),
                 Err(_) => return Err(network.failed(target, Purpose::Calls, unreachable("no response in time"))),
             };
+            network.peers.set_short_of_space(target, answer.metadata().contains_key(SHORT_OF_SPACE_KEY));
+            let answer = answer.into_inner();
             network.peers.answered(target, Purpose::Calls);
             network.peers.set_declines(target, answer.declines_to_lead);
             network.peers.set_sick(target, answer.sick);

@@ -30,6 +30,7 @@ struct Peer {
     failing: BTreeMap<Purpose, (Instant, bool)>,
     declines: bool,
     sick: bool,
+    is_short_of_space: bool,
     /// The furthest entry that it acknowledged to this node as leader, and the vote under which it did.
     acknowledged: Option<(Vote, LogId)>,
     lost_data: bool,
@@ -94,6 +95,16 @@ impl Peers {
     /// Whether a node has reported that it is sick.
     pub fn is_sick(&self, node: u64) -> bool {
         self.known().peers.get(&node).is_some_and(|peer| peer.sick)
+    }
+
+    pub(crate) fn set_short_of_space(&self, node: u64, is_short: bool) {
+        self.known().peers.entry(node).or_default().is_short_of_space = is_short;
+    }
+
+    /// The nodes that have responded within the last `span`, and are short of disk space.
+    pub(crate) fn short_of_space(&self, span: Duration) -> Vec<u64> {
+        let is_short = |peer: &Peer| peer.is_short_of_space && peer.answered.is_some_and(|at| at.elapsed() <= span);
+        self.known().peers.iter().filter(|(_, peer)| is_short(peer)).map(|(id, _)| *id).collect()
     }
 
     /// A node has acknowledged everything up to an entry, to this node as the leader that `vote` made.

@@ -2,12 +2,14 @@
 
 use assent_kernel::command::{
     Batch, Command, CommandBody, ControlCommand, GrantCommand, IdentityCommand, RetentionCommand, Role, SigningCommand,
+    VerifiedToken,
 };
 use assent_ledger::signing::Change;
 use openraft::EntryPayload;
 
+use super::leadership::Leadership;
 use super::outcome::ApiError;
-use crate::store::disk_space::Room;
+use crate::store::disk_space::{Claim, Room};
 use crate::store::replication::types::Entry;
 
 /// Whether a command engages a kill switch, revokes or erases.
@@ -32,6 +34,24 @@ pub(crate) fn is_protective(body: &CommandBody) -> bool {
     }
 }
 
+/// The token of a token exchange.
+pub(crate) fn exchanged_token(body: &CommandBody) -> Option<&VerifiedToken> {
+    let CommandBody::Identity(command) = body else { return None };
+    if let IdentityCommand::ExchangeToken(token) = &**command { Some(token) } else { None }
+}
+
+/// How much of its tenant's share a command may use; `None` if it may use none.
+pub(crate) fn share_claim(command: &Command) -> Option<Claim> {
+    if let Some(token) = exchanged_token(&command.body) {
+        return (token.role == Role::TenantAdmin).then_some(Claim::AdminExchange);
+    }
+    is_protective(&command.body).then(|| match &command.body {
+        _ if command.caller.role == Role::Agent => Claim::Agent,
+        CommandBody::Control(control) if matches!(**control, ControlCommand::KillSwitch { .. }) => Claim::KillSwitch,
+        _ => Claim::Protective,
+    })
+}
+
 /// Seals advance ledger time and archive the open span, and ticks end the decisions that pruning would have to keep.
 fn enables_pruning(command: &Command) -> bool {
     command.caller.role == Role::Node
@@ -43,7 +63,21 @@ fn enables_pruning(command: &Command) -> bool {
 }
 
 fn may_use_reserve(command: &Command) -> bool {
-    is_protective(&command.body) || enables_pruning(command)
+    share_claim(command).is_some() || enables_pruning(command)
+}
+
+impl Leadership {
+    /// Whether every majority of responding voters includes one that is short of space. An ordinary entry could then block all later ones.
+    pub(crate) fn quorum_lacks_space(&self) -> bool {
+        let (peers, lately) = (self.network.peers(), self.config.raft.lately());
+        let short = peers.short_of_space(lately);
+        if short.is_empty() {
+            return false;
+        }
+        let voters = self.voters();
+        let has_space = |id: &&u64| **id == self.id.0 || (!short.contains(id) && peers.answered_within(**id, lately));
+        short.iter().any(|id| voters.contains_key(id)) && 2 * voters.keys().filter(has_space).count() <= voters.len()
+    }
 }
 
 impl Room {

@@ -16,6 +16,8 @@ const HAND_OVER_EVERY: Duration = Duration::from_secs(30);
 
 /// Watches a node's disk until the node stops. A leader whose disk is full leaves leading to one that may have room.
 pub(crate) async fn watch(room: Arc<Room>, leadership: Arc<Leadership>, shutdown: Shutdown) {
+    let peers = Arc::downgrade(&leadership);
+    room.watch_quorum(move || peers.upgrade().is_some_and(|leadership| leadership.quorum_lacks_space()));
     let mut handed_over: Option<Instant> = None;
     loop {
         if !shutdown.sleep(LOOK_EVERY).await {

@@ -142,6 +142,8 @@ pub struct Store {
     flusher: Mutex<flushing::Flusher>,
     candidates: snapshot::Candidates,
     is_installing: AtomicBool,
+    /// The last Raft entry whose effects can be read.
+    last_written: Mutex<Option<replication::types::LogId>>,
     /// What reading committed batches took.
     pub reading: spent::Spent,
     /// What the serial part of applying took.
@@ -204,6 +206,7 @@ impl Store {
             flusher: Mutex::default(),
             candidates: snapshot::Candidates::default(),
             is_installing: AtomicBool::new(false),
+            last_written: Mutex::default(),
             reading: spent::Spent::default(),
             deciding: spent::Spent::default(),
             recording: spent::Spent::default(),
@@ -292,6 +295,7 @@ impl Store {
         let view = self.view();
         self.bundles.follow(&view);
         self.resident_records.store(loaded.machine.resident_records() as u64, Ordering::Relaxed);
+        *self.last_written.lock().unwrap_or_else(PoisonError::into_inner) = loaded.last_applied;
         let ledger = view.progress().unwrap_or_default();
         self.progress.send_replace(Progress {
             size: loaded.machine.size(),
@@ -301,6 +305,10 @@ impl Store {
             cosigned: ledger.cosigned.map(|c| c.size).unwrap_or_default(),
             anchored: ledger.anchored,
         });
+    }
+
+    pub(crate) fn last_written(&self) -> Option<replication::types::LogId> {
+        *self.last_written.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Whether a received snapshot is being verified. Nothing is applied meanwhile.

@@ -47,7 +47,7 @@ async fn a_burst_opens_no_more_runs_than_the_quota_and_open_runs_keep_working() 
     for run in opened..4 {
         in_run(&format!("late-{run}")).await.unwrap();
     }
-    assert_exceeds(in_run("another").await, "open_runs (limit 5)");
+    assert_exceeds(in_run("another").await, "open_runs (limit 5); close finished runs");
     assert_exceeds(node.evaluate(&token, call(0)).await, "open_runs");
     in_run("shared").await.unwrap();
     let close = v1::CloseRunRequest { request_id: id(), run_id: "shared".into(), subject: SUBJECT.into() };
@@ -84,6 +84,26 @@ async fn an_approval_frees_a_waiting_call_and_an_outcome_a_running_one() {
     assert_exceeds(node.evaluate(&token, first.clone()).await, "running_calls");
     real.agent(TENANT).complete(outcome_of(&running), deadline()).await.unwrap();
     assert_eq!(node.evaluate(&token, first).await.unwrap().redemption.unwrap().verdict(), v1::Verdict::Allow);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_suspended_call_keeps_its_place_and_an_unknown_outcome_frees_it() {
+    let (real, node) = start("admission-resume").await;
+    let (token, agent) = (token_of(TENANT), real.agent(TENANT));
+    let in_run = |number| v1::EvaluateRequest { run_id: "run".into(), ..call(number) };
+    set_quota(&real, "running_calls", 1).await;
+    let first = node.evaluate(&token, started(in_run(0))).await.unwrap();
+    agent.complete(outcome_with(&first, v1::Completion::Suspended), deadline()).await.unwrap();
+    let resumption = in_run(0);
+    node.evaluate(&token, resumption.clone()).await.unwrap();
+    assert_exceeds(node.evaluate(&token, started(in_run(1))).await, "running_calls");
+    let resumed = node.evaluate(&token, started(resumption)).await.unwrap();
+    assert_eq!(resumed.redemption.as_ref().unwrap().verdict(), v1::Verdict::Allow);
+
+    agent.complete(outcome_with(&resumed, v1::Completion::Unknown), deadline()).await.unwrap();
+    node.evaluate(&token, started(in_run(2))).await.unwrap();
+    agent.complete(outcome_of(&resumed), deadline()).await.unwrap();
+    assert_exceeds(node.evaluate(&token, started(in_run(3))).await, "running_calls");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use assent_chaos_tests::support::health::{self, metric};
+use assent_chaos_tests::support::health;
 use assent_chaos_tests::support::hosted_node::HostedNode;
 use assent_sdk::ClientError;
 
@@ -61,9 +61,9 @@ async fn full_nodes_record_and_archive_protective_commands_and_one_clock_prunes_
     hosted.clock.set_ahead(3_600);
 
     admin.set_kill_switch(kill_switch("tenant", "", true), deadline()).await.unwrap();
-    for engaged in [true, false] {
-        assert_disk_full(async |soon| admin.set_kill_switch(kill_switch("tenant", "", engaged), soon).await).await;
-    }
+    let repeated = admin.set_kill_switch(kill_switch("tenant", "", true), deadline()).await.unwrap_err();
+    assert!(repeated.to_string().contains("UNCHANGED"), "{repeated}");
+    assert_disk_full(async |soon| admin.set_kill_switch(kill_switch("tenant", "", false), soon).await).await;
     admin.erase_payload(erasure, deadline()).await.unwrap();
     let last = operator.revoke_credential(revocation("agents"), deadline()).await.unwrap().first_seq;
     let until = Deadline::after(3 * CALL_MAX);
@@ -103,4 +103,48 @@ async fn a_full_node_seals_in_order_to_prune_or_reports_that_it_cannot() {
         }
         hosted.stop().await;
     }
+}
+
+/// Sends new calls to the first node until it refuses one with this message.
+async fn await_refusal(real: &RealCluster, message: &str) -> Status {
+    let (node, until) = (connect(real, 0).await, Deadline::after(3 * CALL_MAX));
+    loop {
+        let status = node.evaluate(&token_of(TENANT), call(0)).await.unwrap_err();
+        if status.message().contains(message) {
+            return status;
+        }
+        assert!(!until.has_passed(), "{status}");
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_with_space_appends_nothing_that_its_full_followers_would_refuse() {
+    let mut real = RealCluster::create("reserve-followers", |_| ()).await;
+    add_admin(&real).await;
+    real.make_leader(0).await;
+    let free = metric(real.cluster.nodes()[0].ports.http, "assent_disk_free_bytes");
+    for node in 1..3 {
+        real.cluster.stop(node).await.unwrap();
+        set_reserve(&real, node, 4 * free);
+        real.cluster.start(node).unwrap();
+        health::wait(real.cluster.nodes()[node].ports.http, "/metrics", "assent_disk_full 1").await;
+    }
+    await_refusal(&real, "too many followers").await;
+    let admin = real.cluster.client().unwrap().with_token(&token_of("admin"), Some(TENANT.into())).unwrap();
+    admin.set_kill_switch(kill_switch("tenant", "", true), deadline()).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_refuses_nothing_before_it_has_applied_an_entry_of_its_term() {
+    let mut real = RealCluster::create("reserve-new-leader", |_| ()).await;
+    real.make_leader(0).await;
+    set_quota(&real, "requests_per_second", 0).await;
+    real.make_leader(1).await;
+    real.cluster.stop(2).await.unwrap();
+    real.cluster.kill(1).unwrap();
+    // This node votes but appends nothing, so the next leader cannot commit its first entry.
+    set_reserve(&real, 2, 1 << 60);
+    real.cluster.start(2).unwrap();
+    assert_eq!(metadata(&await_refusal(&real, "predecessor").await, "assent-code"), "NO_LEADER");
 }

@@ -282,7 +282,7 @@ fn recount_records(store: &Store, tenant: &TenantId) -> [(Quota, u64); 5] {
     };
     let waits = |record: &Record| matches!(record, Record::Approval(it) if it.status == ApprovalStatus::Pending);
     let outstanding = store.outstanding(Seq(0), usize::MAX).unwrap();
-    let running = outstanding.iter().filter(|(_, it)| it.tenant == *tenant && it.is_open_intent());
+    let running = outstanding.iter().filter(|(_, it)| it.tenant == *tenant && it.is_running());
     [
         (Quota::OpenRuns, count(StateKey::Run, &|record| matches!(record, Record::Run(run) if !run.is_closed()))),
         (Quota::WaitingCalls, count(StateKey::Approval, &waits)),

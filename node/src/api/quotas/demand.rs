@@ -3,21 +3,22 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use assent_kernel::command::{
-    Command, CommandBody, ControlCommand, ExecutionCommand, GrantCommand, IdentityCommand, KillTarget, MemoryCommand,
-    MessageCommand,
+    Command, CommandBody, Completion, ControlCommand, ExecutionCommand, GrantCommand, IdentityCommand, KillTarget,
+    MemoryCommand, MessageCommand, Role,
 };
 use assent_kernel::decide::{Decision, EffectiveLimits};
 use assent_kernel::event::{Event, EventBody, PayloadErased};
 use assent_kernel::machine::decide_guarded;
-use assent_kernel::state::{StateKey, StateRead};
+use assent_kernel::state::keys::OutstandingRecord;
+use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_kernel::terms::quota::Quota;
 use assent_kernel::verdict::Verdict;
 use assent_ledger::entry::EntryView;
-use assent_ledger::ids::TenantId;
+use assent_ledger::ids::{Seq, TenantId};
 
 use super::limits::EXEMPT_COMMAND_BYTES_MAX;
 use super::meter::{Demand, Exemption, Key};
-use crate::consensus::reserve::is_protective;
+use crate::consensus::reserve::{exchanged_token, is_protective};
 use crate::store::Store;
 use crate::support::runtime::run_blocking;
 
@@ -117,21 +118,29 @@ pub(super) fn confirm(state: &impl StateRead, commands: &[&Command], demand: &mu
     let mut trials = commands.iter().map(|command| trial(state, command));
     // Evaluating a policy can take milliseconds.
     let events = run_blocking(|| trials.find(|events| !events.is_empty())).unwrap_or_default();
-    demand.adds.retain(|(quota, _)| events.iter().map(|event| change(*quota, &event.body)).sum::<i32>() > 0);
+    demand.adds.retain(|(quota, _)| events.iter().map(|event| change(state, *quota, &event.body)).sum::<i32>() > 0);
     demand.is_confirmed = true;
 }
 
+/// Whether the call of a decision is outstanding and passes a test.
+fn call_is(state: &impl StateRead, decision: Seq, test: impl FnOnce(&OutstandingRecord) -> bool) -> bool {
+    matches!(state.get(&StateKey::Outstanding(decision.0)).as_deref(), Some(Record::Outstanding(call)) if test(call))
+}
+
 /// How an event changes a count.
-fn change(quota: Quota, event: &EventBody) -> i32 {
+fn change(state: &impl StateRead, quota: Quota, event: &EventBody) -> i32 {
+    // A resumed call has been counted since its first redemption.
+    let is_counted = |decision| call_is(state, decision, OutstandingRecord::is_running);
     match (quota, event) {
         (Quota::OpenRuns, EventBody::RunOpened(_))
         | (Quota::WaitingCalls, EventBody::ApprovalRequested(_))
         | (Quota::Credentials, EventBody::CredentialRegistered(_) | EventBody::CredentialExchanged(_)) => 1,
         (Quota::OpenRuns, EventBody::RunClosed(_)) | (Quota::WaitingCalls, EventBody::ApprovalVoid(_)) => -1,
-        (Quota::RunningCalls, EventBody::ToolRequest(redemption)) => (redemption.verdict == Verdict::Allow).into(),
-        // A resumed call has been counted since its first redemption.
+        (Quota::RunningCalls, EventBody::ToolRequest(redemption)) => {
+            (redemption.verdict == Verdict::Allow && !is_counted(redemption.decision)).into()
+        }
         (Quota::RunningCalls, EventBody::Decision(decision)) => {
-            (decision.effects.token_expires.is_some() && decision.effects.resumes.is_none()).into()
+            (decision.effects.token_expires.is_some() && !decision.effects.resumes.is_some_and(is_counted)).into()
         }
         (Quota::MemoryValues, EventBody::MemoryAccess(write)) => {
             write.value.as_ref().is_some_and(|value| value.version == 1 || write.quarantined).into()
@@ -157,21 +166,48 @@ fn outcome_target(command: &ExecutionCommand) -> Option<Key> {
     }
 }
 
+/// Whether a command only stops or removes something. A quota never hides the kernel's refusal of such a command.
+pub(super) fn only_ends(body: &CommandBody) -> bool {
+    is_protective(body) || matches!(body, CommandBody::CloseRun(_))
+}
+
 /// The exemption of a command that would take effect, and its target.
 pub(super) fn exemption(store: &Store, command: &Command, demand: &Demand) -> Option<(Exemption, Key)> {
-    let effect = || trial(store.view().as_ref(), command).into_iter().next();
+    let view = store.view();
+    let effect = || trial(view.as_ref(), command).into_iter().next();
     if let CommandBody::Execution(execution) = &command.body {
         let target = outcome_target(execution)?;
-        let is_accepted = matches!(effect()?.body, EventBody::ToolResponse(it) if it.verdict == Verdict::Allow);
-        return is_accepted.then_some((Exemption::Outcome, target));
+        return Some((outcome_exemption(view.as_ref(), &effect()?.body)?, target));
     }
-    let event = is_protective(&command.body).then(effect).flatten()?;
+    if let Some(token) = exchanged_token(&command.body) {
+        let has_running_calls = || view.usage(&token.tenant).used(Quota::RunningCalls, command.stamp.time) > Some(0);
+        let exemption = match token.role {
+            Role::TenantAdmin => Exemption::AdminExchange,
+            Role::Agent if has_running_calls() => Exemption::AgentExchange,
+            _ => return None,
+        };
+        return effect().map(|_| (exemption, key(token.token_hash.0)));
+    }
+    let event = only_ends(&command.body).then(effect).flatten()?;
     let is_finite = demand.bytes <= EXEMPT_COMMAND_BYTES_MAX && is_finite(store, &event);
-    let target = key((event.body.kind(), event.body.to_value().to_bytes().ok()));
+    let target = key((event.body.kind(), &event.run_id, event.body.to_value().to_bytes().ok()));
     Some((if is_finite { Exemption::Finite } else { Exemption::Allowance }, target))
 }
 
-/// Whether a protective event ends something that an ordinary request created.
+/// An unknown outcome leaves its call outstanding, so only the first is exempt. Resuming a suspended call takes an ordinary request.
+fn outcome_exemption(state: &impl StateRead, event: &EventBody) -> Option<Exemption> {
+    let EventBody::ToolResponse(outcome) = event else { return None };
+    match outcome.status {
+        _ if outcome.verdict != Verdict::Allow => None,
+        Completion::Unknown if call_is(state, outcome.decision, |call| call.progress.has_unknown_outcome) => None,
+        Completion::Unknown if call_is(state, outcome.decision, |call| call.progress.id.is_empty()) => {
+            Some(Exemption::UntrackedOutcome)
+        }
+        _ => Some(Exemption::Outcome),
+    }
+}
+
+/// Whether an event ends something that an ordinary request created.
 fn is_finite(store: &Store, event: &Event) -> bool {
     match &event.body {
         EventBody::KillSwitchSet(switch) => match &switch.target {

@@ -8,7 +8,7 @@ pub(super) const ENTRY_BYTES: u64 = 1 << 10;
 pub(super) const DISABLED_BYTES_PER_DAY: u64 = 1 << 20;
 /// A larger protective command is not exempt without limit.
 pub(super) const EXEMPT_COMMAND_BYTES_MAX: u64 = 4 << 10;
-/// The bytes per day of exempt commands that a tenant could otherwise repeat without end.
+/// The bytes per day of each kind of exempt command that a tenant could otherwise repeat without end.
 pub(super) const ALLOWANCE_BYTES_PER_DAY: u64 = 4 << 20;
 /// The delay when a retry depends on another request ending.
 pub(super) const RETRY_SOON: Duration = Duration::from_secs(1);

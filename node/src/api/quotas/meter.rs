@@ -65,15 +65,21 @@ pub(super) enum Objection {
     Unconfirmed,
 }
 
-/// Why a request passes although it exceeds a quota.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// Why a request passes although it exceeds a quota. Each kind after `Finite` has its own daily allowance.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Exemption {
     /// The outcome of a running call. It is charged, and delays later requests.
     Outcome,
-    /// A protective command that ends something that exists, and so cannot be repeated without ordinary requests.
+    /// A command that ends something that exists, and so cannot be repeated without ordinary requests.
     Finite,
-    /// Any other protective command. It draws on a built-in daily allowance.
+    /// Any other protective command.
     Allowance,
+    /// The token exchange that an admin needs to send protective commands.
+    AdminExchange,
+    /// The token exchange that an agent needs to report an outcome.
+    AgentExchange,
+    /// The unknown outcome of a call from before kernel version 13, whose record cannot show a repetition.
+    UntrackedOutcome,
 }
 
 /// The resources that an admitted request holds until it ends.
@@ -91,7 +97,7 @@ pub(super) struct Meter {
     requests: Bucket,
     bytes: Bucket,
     disabled: Bucket,
-    allowance: Bucket,
+    allowances: BTreeMap<Exemption, Bucket>,
     /// The estimated bytes that in-flight requests will store.
     storing: u64,
     /// What in-flight requests may add, each with the number of those requests.
@@ -133,8 +139,13 @@ impl Meter {
         match exemption {
             Exemption::Outcome => self.charge(terms, demand.commands, demand.bytes),
             Exemption::Finite => {}
-            Exemption::Allowance if self.allowance.wait(ALLOWANCE_RATE, terms.now).is_some() => return None,
-            Exemption::Allowance => self.allowance.take(ALLOWANCE_RATE, demand.stored_bytes(), terms.now),
+            bounded => {
+                let allowance = self.allowances.entry(bounded).or_default();
+                if allowance.wait(ALLOWANCE_RATE, terms.now).is_some() {
+                    return None;
+                }
+                allowance.take(ALLOWANCE_RATE, demand.stored_bytes(), terms.now);
+            }
         }
         self.exempt.insert(target);
         Some(Hold { exempt: Some(target), ..Hold::default() })

@@ -20,7 +20,7 @@ use assent_ledger::ids::TenantId;
 use super::Api;
 use super::in_flight::RequestKey;
 use crate::consensus::outcome::ApiError;
-use crate::consensus::reserve::is_protective;
+use crate::consensus::reserve::share_claim;
 use limits::ENTRY_BYTES;
 use meter::{Exceeded, Hold, Meter, Objection, Terms};
 
@@ -73,15 +73,21 @@ impl Api {
     /// Admits one command, or an evaluation with its redemption.
     pub(super) fn admit<const N: usize>(&self, commands: [&Command; N]) -> Result<Admission<N>, ApiError> {
         let Some(first) = commands.first() else { return Ok(Admission::Granted(Reservation::default())) };
+        // Before the checks, because they must have seen the current state.
+        let is_current = self.node.leadership.has_applied_own_entry();
         let obstacle = match self.check_disk(first).and_then(|()| self.check_quotas(first, &commands)) {
             Ok(reservation) => return Ok(Admission::Granted(reservation)),
             Err(obstacle) => obstacle,
         };
         // A ledger that may be stale answers nothing from its state.
         self.node.gate().admit()?;
+        if !is_current {
+            let message = "the new leader has not applied its predecessor's entries yet";
+            return Err(super::errors::with_message(ApiError::no_leader(), message));
+        }
         // In this order, because a request is recorded before it stops being in flight.
         let is_in_flight = self.under_way.contains(&RequestKey::of(first));
-        if let Some(answers) = self.known_answers(commands) {
+        if let Some(answers) = self.known_answers(commands, is_in_flight) {
             return Ok(Admission::Answered(answers));
         }
         Err(match obstacle {
@@ -101,16 +107,16 @@ impl Api {
         }
     }
 
-    /// Below the disk reserve, passes only a protective command that would take effect and fits its tenant's share.
+    /// Below the disk reserve, passes only a protective command or an admin's token exchange that would take effect and fits its tenant's share.
     fn check_disk<'a>(&self, command: &'a Command) -> Result<(), Obstacle<'a>> {
         let (room, store) = (self.node.room(), self.node.store());
         let Err(full) = room.admit() else { return Ok(()) };
-        if !room.has_reserve()
-            || !is_protective(&command.body)
-            || demand::trial(store.view().as_ref(), command).is_empty()
-        {
+        // A retry of a request that is in flight must not take from the share again.
+        let is_new = || !self.under_way.contains(&RequestKey::of(command));
+        let takes_effect = || is_new() && !demand::trial(store.view().as_ref(), command).is_empty();
+        let Some(claim) = share_claim(command).filter(|_| room.has_reserve() && takes_effect()) else {
             return Err(Obstacle::Disk(full));
-        }
+        };
         let Some(tenant) = demand::tenant_of(command) else { return Ok(()) };
         // Both the Raft log and the store keep the command.
         let bytes = 2 * (command.encode().len() as u64 + ENTRY_BYTES);
@@ -119,7 +125,7 @@ impl Api {
             let tenants = store.tenants("", usize::MAX).map_or(usize::MAX, |tenants| tenants.len());
             tenants.saturating_mul(self.node.leadership.voters().len()) as u64
         };
-        if room.take_share(tenant, bytes, shares) {
+        if room.take_share(tenant, claim, bytes, shares) {
             return Ok(());
         }
         let message =
@@ -153,13 +159,20 @@ impl Api {
             .ok_or(Obstacle::Quota(tenant, exceeded))
     }
 
-    /// The results of commands that would record nothing: they repeat a request, or the kernel refuses their caller or request id.
-    fn known_answers<const N: usize>(&self, commands: [&Command; N]) -> Option<[Box<CommandAnswer>; N]> {
+    /// The results of commands that would record nothing: they repeat a request, or the kernel refuses them without evaluating a policy.
+    fn known_answers<const N: usize>(
+        &self,
+        commands: [&Command; N],
+        is_in_flight: bool,
+    ) -> Option<[Box<CommandAnswer>; N]> {
         let (view, mut answers) = (self.node.store().view(), Vec::new());
         for command in commands {
             let answer = match prepare(view.as_ref(), command) {
                 Ok(Some(row)) => CommandAnswer::repeated(&row),
                 Err(refusal) => CommandAnswer::Refused(refusal),
+                Ok(None) if demand::only_ends(&command.body) && !is_in_flight => {
+                    CommandAnswer::Refused(decide_guarded(view.as_ref(), command).err()?)
+                }
                 Ok(None) if answers.is_empty() => return None,
                 // The redemption of a call that was not allowed left no record.
                 Ok(None) => match decide_guarded(view.as_ref(), command) {
@@ -177,6 +190,7 @@ impl Api {
         let Exceeded { quota, limit, retry_after, is_built_in } = exceeded;
         self.node.count_refusal(tenant, quota);
         let cause = if is_built_in { "is disabled and exceeded the built-in bound on" } else { "exceeded its quota" };
-        ApiError::quota_exceeded(&format!("the tenant {cause} {quota} (limit {limit})"), retry_after)
+        let remedy = if quota == Quota::OpenRuns { "; close finished runs, or set close_idle_runs" } else { "" };
+        ApiError::quota_exceeded(&format!("the tenant {cause} {quota} (limit {limit}){remedy}"), retry_after)
     }
 }

@@ -300,6 +300,11 @@ fn api_error(error: &RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> Api
 impl Room {
     /// Whether a new command may be recorded.
     pub fn admit(&self) -> Result<(), ApiError> {
-        if self.is_enough() { Ok(()) } else { Err(ApiError::disk_full(self.free_bytes(), self.reserve_bytes)) }
+        let full = || ApiError::disk_full(self.free_bytes(), self.reserve_bytes);
+        if !self.is_enough() {
+            return Err(full());
+        }
+        let message = "the disks of too many followers are nearly full; free space on them";
+        if self.quorum_is_short() { Err(super::outcome::with_message(full(), message)) } else { Ok(()) }
     }
 }

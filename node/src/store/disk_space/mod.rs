@@ -9,13 +9,14 @@ mod shares;
 mod trend;
 
 pub use forecast::Forecast;
+pub(crate) use shares::Claim;
 pub(crate) use trend::SAMPLE_EVERY;
 
 use std::fs::{self, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use rustix::fs::statvfs;
 
@@ -33,6 +34,8 @@ pub struct Room {
     /// Used bytes at regular intervals, oldest first.
     samples: Mutex<Vec<u64>>,
     shares: Mutex<Option<Shares>>,
+    /// Says whether too many other voters are short of space.
+    quorum_is_short: Mutex<Box<dyn Fn() -> bool + Send>>,
 }
 
 impl Room {
@@ -40,7 +43,8 @@ impl Room {
     pub fn open(data_dir: &Path, reserve_bytes: u64) -> io::Result<Arc<Room>> {
         let (free_bytes, total_bytes) = (AtomicU64::new(u64::MAX), AtomicU64::new(0));
         let (samples, shares) = (Mutex::new(forecast::load(data_dir)), Mutex::default());
-        let room = Room { data_dir: data_dir.to_owned(), reserve_bytes, free_bytes, total_bytes, samples, shares };
+        let (data_dir, quorum_is_short) = (data_dir.to_owned(), Mutex::new(Box::new(|| false) as Box<_>));
+        let room = Room { data_dir, reserve_bytes, free_bytes, total_bytes, samples, shares, quorum_is_short };
         room.look()?;
         Ok(Arc::new(room))
     }
@@ -64,6 +68,21 @@ impl Room {
     /// follower has to refuse its leader.
     pub fn is_enough_to_follow(&self) -> bool {
         self.free_bytes() >= self.reserve_bytes / 2
+    }
+
+    /// Whether a follower warns its leader. It does so early enough to append the entries that are already in flight.
+    pub(crate) fn is_short_to_follow(&self) -> bool {
+        self.free_bytes() < self.reserve_bytes / 4 * 3
+    }
+
+    /// Sets the source of [`Room::quorum_is_short`].
+    pub(crate) fn watch_quorum(&self, is_short: impl Fn() -> bool + Send + 'static) {
+        *self.quorum_is_short.lock().unwrap_or_else(PoisonError::into_inner) = Box::new(is_short);
+    }
+
+    /// Whether so many other voters are short of space that a leader must act as if its own disk were full.
+    pub(crate) fn quorum_is_short(&self) -> bool {
+        self.quorum_is_short.lock().unwrap_or_else(PoisonError::into_inner)()
     }
 
     /// Measures the free space, and holds back or releases the reserved file. It blocks.
@@ -90,11 +109,11 @@ impl Room {
                     "the disk is nearly full: new entries are rejected until space is freed"
                 );
             }
-            (false, true) => {
-                self.reset_shares();
-                tracing::info!(free, "disk space is available again");
-            }
+            (false, true) => tracing::info!(free, "disk space is available again"),
             _ => {}
+        }
+        if self.is_enough() && !self.quorum_is_short() {
+            self.reset_shares();
         }
         Ok(())
     }

@@ -8,6 +8,15 @@ use assent_ledger::ids::TenantId;
 use super::Room;
 use super::limits::{FOLLOWER_FLOOR_PART, LEADER_FLOOR_PART, SHARE_BYTES_MIN, SHARED_PART};
 
+/// The quarters of a share that a command may fill. Lesser commands thus leave space for an admin to sign in and engage a kill switch.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Claim {
+    Agent = 1,
+    Protective = 2,
+    AdminExchange = 3,
+    KillSwitch = 4,
+}
+
 /// The tenants' use of the reserve since this node's disk became full.
 pub(super) struct Shares {
     share_bytes: u64,
@@ -19,9 +28,9 @@ impl Shares {
         Shares { share_bytes: (reserve_bytes / SHARED_PART / count.max(1)).max(SHARE_BYTES_MIN), used: BTreeMap::new() }
     }
 
-    fn take(&mut self, tenant: &TenantId, bytes: u64) -> bool {
+    fn take(&mut self, tenant: &TenantId, claim: Claim, bytes: u64) -> bool {
         let used = self.used.entry(tenant.clone()).or_default();
-        let fits = used.saturating_add(bytes) <= self.share_bytes;
+        let fits = used.saturating_add(bytes) <= self.share_bytes / Claim::KillSwitch as u64 * claim as u64;
         if fits {
             *used += bytes;
         }
@@ -41,9 +50,9 @@ impl Room {
     }
 
     /// Takes bytes from a tenant's share, if they fit. `count` returns the number of shares, and is called once each time the disk fills.
-    pub(crate) fn take_share(&self, tenant: &TenantId, bytes: u64, count: impl FnOnce() -> u64) -> bool {
+    pub(crate) fn take_share(&self, tenant: &TenantId, claim: Claim, bytes: u64, count: impl FnOnce() -> u64) -> bool {
         let mut shares = self.shares.lock().unwrap_or_else(PoisonError::into_inner);
-        shares.get_or_insert_with(|| Shares::new(self.reserve_bytes, count())).take(tenant, bytes)
+        shares.get_or_insert_with(|| Shares::new(self.reserve_bytes, count())).take(tenant, claim, bytes)
     }
 
     pub(super) fn reset_shares(&self) {
@@ -61,11 +70,19 @@ mod tests {
         let mut shares = Shares::new(reserve, count);
         let mut use_up = |number: u64| {
             let tenant = TenantId::new(format!("t{number}")).unwrap();
-            assert!(!shares.take(&tenant, reserve), "an oversized command takes nothing");
-            (0..).take_while(|_| shares.take(&tenant, 1_000)).count() as u64 * 1_000
+            assert!(!shares.take(&tenant, Claim::KillSwitch, reserve), "an oversized command takes nothing");
+            (0..).take_while(|_| shares.take(&tenant, Claim::KillSwitch, 1_000)).count() as u64 * 1_000
         };
         let used: Vec<u64> = (0..count).map(&mut use_up).collect();
         assert!(used.iter().all(|bytes| *bytes == 33_000), "{used:?}");
         assert!(used.iter().sum::<u64>() <= reserve / SHARED_PART);
+    }
+
+    #[test]
+    fn in_the_smallest_share_each_kind_of_command_leaves_space_for_the_more_urgent_ones() {
+        let (mut shares, tenant) = (Shares::new(0, 1), TenantId::new("acme").unwrap());
+        let passed = [Claim::Agent, Claim::Protective, Claim::AdminExchange, Claim::KillSwitch]
+            .map(|claim| (0..100).filter(|_| shares.take(&tenant, claim, 2_600)).count());
+        assert_eq!(passed, [1, 2, 1, 2]);
     }
 }

@@ -56,7 +56,7 @@ impl Generation {
         }
         let named =
             [StateKey::Run, StateKey::Approval, StateKey::Memory].map(|key| key(TenantId::system(), String::new()));
-        for kind in named.iter().chain([&StateKey::Credential(Hash::default())]) {
+        for kind in named.iter().chain([&StateKey::Credential(Hash::default()), &StateKey::Outstanding(0)]) {
             self.scan(&[kind.number()], &mut |key, record| {
                 update.count_record(key, None, Some(record));
                 true

@@ -44,7 +44,10 @@ impl<'a> Update<'a> {
             if let StateKey::Offboarded(tenant) = key {
                 update.tenants.insert(tenant.clone(), None);
             } else if is_counted(key) {
-                update.count_record(key, generation.get(key).as_deref(), new.as_deref());
+                // A decision of this batch has no earlier record, and looking for one would read the disk.
+                let is_new = matches!(key, StateKey::Outstanding(seq) if *seq >= size - applied.entries.len() as u64);
+                let old = if is_new { None } else { generation.get(key) };
+                update.count_record(key, old.as_deref(), new.as_deref());
             }
         }
         Some(update)
@@ -129,14 +132,21 @@ impl<'a> Update<'a> {
 
 /// Whether [`holdings`] counts records of this kind.
 const fn is_counted(key: &StateKey) -> bool {
-    matches!(key, StateKey::Run(..) | StateKey::Approval(..) | StateKey::Memory(..) | StateKey::Credential(_))
+    matches!(
+        key,
+        StateKey::Run(..)
+            | StateKey::Approval(..)
+            | StateKey::Memory(..)
+            | StateKey::Credential(_)
+            | StateKey::Outstanding(_)
+    )
 }
 
-/// A record's tenant, and what the record adds to each of [`HELD`]. Running calls are counted in their runs, which spares reading their
-/// decisions.
+/// A record's tenant, and what the record adds to each of [`HELD`].
 fn holdings<'r>(key: &'r StateKey, record: &'r Record) -> Option<(&'r TenantId, [u32; HELD.len()])> {
     match record {
-        Record::Run(run) => Some((key.tenant()?, [u32::from(!run.is_closed()), 0, run.open_intents, 0, 0])),
+        Record::Run(run) => Some((key.tenant()?, [u32::from(!run.is_closed()), 0, 0, 0, 0])),
+        Record::Outstanding(call) if call.is_running() => Some((&call.tenant, [0, 0, 1, 0, 0])),
         Record::Approval(known) if known.status == ApprovalStatus::Pending => Some((key.tenant()?, [0, 1, 0, 0, 0])),
         Record::Memory(MemoryRecord::Entry(_)) => Some((key.tenant()?, [0, 0, 0, 1, 0])),
         Record::Credential(known) if !known.revoked => Some((&known.tenant, [0, 0, 0, 0, 1])),
