@@ -17,6 +17,7 @@ mod report;
 mod restore;
 mod spread;
 mod subject;
+mod tenants;
 mod usage;
 
 use std::io::Write;
@@ -70,6 +71,10 @@ async fn run(options: &Options) -> Result<()> {
     }
     if options.overload {
         return write(options, &(report.head(options) + &overload::run(folder.path(), binaries, options).await?));
+    }
+    if let Some(count) = options.tenants {
+        let tables = tenants::run(folder.path(), binaries, options, count.get()).await?;
+        return write(options, &(report.head(options) + &tables));
     }
     if let Some(entries) = options.grow {
         return write(options, &(report.head(options) + &grow::run(folder.path(), binaries, options, entries).await?));

@@ -1,5 +1,6 @@
 //! The command line.
 
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -57,10 +58,16 @@ pub struct Options {
     /// Measure instead what one tenant's flood does to the queue and to a neighbour.
     #[arg(long, group = "instead")]
     pub overload: bool,
+    /// Measure instead the cost of a call with so many tenants, and a quiet tenant's latency beside a noisy one.
+    #[arg(long, value_name = "COUNT", num_args = 0..=1, default_missing_value = "1000", group = "instead")]
+    pub tenants: Option<NonZeroUsize>,
+    /// With `--tenants`: also measure the flood with the programs in this directory.
+    #[arg(long, value_name = "DIRECTORY", requires = "tenants")]
+    pub baseline: Option<PathBuf>,
     /// Measure instead memory, start and speed of a ledger of so many entries. Each takes 2 KB of the disk, and 1.5 KB for every node.
     #[arg(long, value_name = "ENTRIES", group = "instead")]
     pub grow: Option<u64>,
-    /// Rounds of `--beside` and `--grow`.
+    /// Rounds of `--beside`, `--grow` and `--tenants`.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
     pub rounds: u32,
     /// Open loop: so many requests are due each second, and latency counts from then.

@@ -1,0 +1,149 @@
+//! Many tenants on one ledger: what their number costs, and what a noisy one does to a quiet one.
+
+mod noise;
+mod population;
+
+use std::fmt::Write as _;
+use std::path::Path;
+use std::time::Duration;
+
+use assent_testkit::binaries::Binaries;
+use assent_testkit::cluster::Cluster;
+use assent_testkit::error::{HarnessError, Result};
+
+use crate::drive;
+use crate::options::Options;
+use crate::pace::{self, Count, Phase};
+use crate::spread::spread;
+use noise::Noise;
+use population::{Caller, Tenant};
+
+/// The number of tenants that the larger number is compared with.
+const FEW: usize = 10;
+const LOAD: Phase = Phase { clients: 64, batch: 1, rate: None };
+/// An open loop, so that a stall counts for every call that was due during it.
+const QUIET: Phase = Phase { clients: 16, batch: 1, rate: Some(50) };
+
+/// Runs both measurements and returns their tables.
+pub async fn run(folder: &Path, binaries: Binaries, options: &Options, tenants: usize) -> Result<String> {
+    Ok(scale(folder, &binaries, options, tenants).await? + "\n" + &neighbours(folder, &binaries, options).await?)
+}
+
+/// A cluster that purges erased data every 15 seconds.
+async fn start(folder: &Path, binaries: &Binaries, options: &Options) -> Result<Cluster> {
+    let mut cluster = drive::cluster(folder, binaries.clone(), options).await?;
+    for node in 0..options.nodes {
+        cluster.edit_config(node, |text| text + "\n[erasure]\nwithin_minutes = 1\n")?;
+    }
+    restart(&mut cluster).await?;
+    Ok(cluster)
+}
+
+async fn restart(cluster: &mut Cluster) -> Result<()> {
+    cluster.stop_all().await?;
+    cluster.start_all()?;
+    cluster.wait_ready().await
+}
+
+/// A cluster with few tenants and one with many take turns, before and after a restart.
+async fn scale(folder: &Path, binaries: &Binaries, options: &Options, many: usize) -> Result<String> {
+    let mut ledgers = Vec::new();
+    for (name, count) in [("few", FEW), ("many", many)] {
+        let cluster = start(&folder.join(name), binaries, options).await?;
+        let tenants = population::create_many(&cluster, count).await?;
+        ledgers.push((cluster, tenants));
+    }
+    let mut table = format!(
+        "| nodes | CPU µs per call, {FEW} tenants | {many} tenants | ratio | peak MiB of a node, {many} tenants |\n\
+         |---|--:|--:|--:|--:|\n"
+    );
+    for (stage, is_restarted) in [("as set up", false), ("restarted", true)] {
+        let (mut micros, mut peak_mib) = ([Vec::new(), Vec::new()], 0);
+        for round in 0..options.rounds {
+            for ((cluster, tenants), micros) in ledgers.iter_mut().zip(&mut micros) {
+                if is_restarted && round == 0 {
+                    restart(cluster).await?;
+                }
+                let cost = cost_per_call(cluster, tenants, options).await?;
+                micros.push(cost.0);
+                peak_mib = cost.1;
+            }
+        }
+        let [few, many] = micros;
+        let ratio = spread(many.iter().zip(&few).map(|(many, few)| many / few));
+        let _ = writeln!(table, "| {stage} | {} | {} | {ratio} | {peak_mib} |", spread(few), spread(many));
+    }
+    for (cluster, _) in ledgers {
+        drive::remove(cluster).await?;
+    }
+    Ok(table)
+}
+
+/// The CPU time of all nodes per call in microseconds, and the highest peak memory in MiB. The tenants call in rotation.
+async fn cost_per_call(cluster: &mut Cluster, tenants: &[Tenant], options: &Options) -> Result<(f64, u64)> {
+    let share = |client: usize| tenants.iter().skip(client % tenants.len()).step_by(LOAD.clients);
+    let mut callers = (0..LOAD.clients).map(|client| Caller::new(cluster, share(client))).collect::<Result<_>>()?;
+    pace::run(&mut callers, LOAD, options.warm_up()).await?;
+    let cpu = |nodes: &[drive::NodeCost]| nodes.iter().map(|node| node.cpu).sum::<Duration>();
+    let before = cpu(&drive::costs(cluster).await?);
+    let count = pace::run(&mut callers, LOAD, options.measured()).await?;
+    count.check()?;
+    let nodes = drive::costs(cluster).await?;
+    let micros = cpu(&nodes).saturating_sub(before).as_secs_f64() * 1e6 / count.written as f64;
+    Ok((micros, nodes.iter().map(|node| node.peak_kib / 1024).max().unwrap_or(0)))
+}
+
+async fn neighbours(folder: &Path, binaries: &Binaries, options: &Options) -> Result<String> {
+    let mut table =
+        "| noisy tenant | its quota | its operations/s | quiet tenant's p99 ms alone | beside it | ratio | failed |\n\
+         |---|---|--:|--:|--:|--:|--:|\n"
+            .to_owned();
+    let mut cases: Vec<_> = [true, false]
+        .into_iter()
+        .flat_map(|has_quota| Noise::ALL.map(|noise| (noise, has_quota, "", binaries.clone())))
+        .collect();
+    if let Some(baseline) = &options.baseline {
+        let programs = Binaries::in_folder(&baseline.canonicalize().map_err(|e| HarnessError::at(baseline, e))?)?;
+        cases.push((Noise::Flood, false, ", baseline build", programs));
+    }
+    for (noise, has_quota, build, binaries) in cases {
+        let mut rounds = Vec::new();
+        for _ in 0..options.rounds {
+            // A new ledger each time, so that no round pays for the compactions and expiries of another.
+            let cluster = start(&folder.join("neighbours"), &binaries, options).await?;
+            let (quiet, time) = (Tenant::create(&cluster.client()?, "quiet").await?, noise.duration(options));
+            let alone = measure_quiet(&cluster, &quiet, options.warm_up(), time).await?;
+            let noisy = noise.prepare(&cluster, has_quota).await?;
+            let beside = measure_quiet(&cluster, &quiet, options.warm_up(), time);
+            let (beside, rate) = tokio::try_join!(beside, noise.run(&cluster, &noisy, options))?;
+            let failed = alone.failed + alone.not_allowed + beside.failed + beside.not_allowed;
+            rounds
+                .push(([rate, alone.millis(990), beside.millis(990), beside.millis(990) / alone.millis(990)], failed));
+            drive::remove(cluster).await?;
+        }
+        let column = |n: usize| spread(rounds.iter().filter_map(|(figures, _)| figures.get(n).copied()));
+        let (figures, failed) = ([0, 1, 2, 3].map(column).join(" | "), rounds.iter().map(|round| round.1).sum::<u64>());
+        let quota = if has_quota { "yes" } else { "none" };
+        let _ = writeln!(table, "| {}{build} | {quota} | {figures} | {failed} |", noise.name());
+    }
+    Ok(table)
+}
+
+/// The quiet tenant has a runtime of its own, so that its latency does not include waiting for the noisy tenant's tasks.
+async fn measure_quiet(cluster: &Cluster, tenant: &Tenant, warm_up: Duration, measured: Duration) -> Result<Count> {
+    let failed = |error: &dyn std::fmt::Display| HarnessError::new(format!("the quiet tenant's runtime: {error}"));
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
+    let runtime = runtime.map_err(|error| failed(&error))?;
+    let callers = {
+        let _context = runtime.enter();
+        (0..QUIET.clients).map(|_| Caller::new(cluster, [tenant])).collect::<Result<Vec<_>>>()
+    };
+    let measurement = runtime.spawn(async move {
+        let mut callers = callers?;
+        pace::run(&mut callers, QUIET, warm_up).await?;
+        pace::run(&mut callers, QUIET, measured).await
+    });
+    let count = measurement.await;
+    runtime.shutdown_background();
+    count.map_err(|error| failed(&error))?
+}
