@@ -9,6 +9,7 @@ mod doctored;
 mod evidence;
 mod faults;
 mod history;
+mod neighbour;
 mod network;
 mod schedule;
 mod testbed;
@@ -27,6 +28,7 @@ use futures::FutureExt;
 
 use clients::{Clients, Workload};
 use history::{Operation, Recorder};
+use neighbour::Neighbour;
 use schedule::Schedule;
 use testbed::Testbed;
 
@@ -69,14 +71,15 @@ fn run(seed: u64) -> Option<Totals> {
     let result = runtime.block_on(AssertUnwindSafe(execute(&schedule, home.path(), &recorder)).catch_unwind());
     runtime.shutdown_timeout(Duration::from_secs(10));
     let history = recorder.history();
-    let problems = result.unwrap_or_else(|panic| {
+    let (mut totals, problems) = result.unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
-        vec![format!("the run stopped: {}", text.unwrap_or("a panic"))]
+        (Totals::new(), vec![format!("the run stopped: {}", text.unwrap_or("a panic"))])
     });
     if problems.is_empty() {
         let (calls, faults, seconds) = (history.calls.len(), history.faults.len(), started.elapsed().as_secs());
         println!("seed {seed}: {} nodes, {faults} faults, {calls} calls, {seconds} s", schedule.nodes);
-        return Some(history.totals());
+        totals.extend(history.totals());
+        return Some(totals);
     }
     let home = home.keep();
     let mut report = format!("seed {seed} FAILED\n{schedule}{history}problems of seed {seed}:\n");
@@ -87,11 +90,12 @@ fn run(seed: u64) -> Option<Totals> {
     None
 }
 
-/// Injects the faults under load, heals them, and returns what the checker objects to.
-async fn execute(schedule: &Schedule, home: &Path, recorder: &Arc<Recorder>) -> Vec<String> {
+/// Injects the faults under load, heals them, and returns the neighbour's counts and the violations.
+async fn execute(schedule: &Schedule, home: &Path, recorder: &Arc<Recorder>) -> (Totals, Vec<String>) {
     let mut testbed = Testbed::start(schedule, home).await;
     let clients = Clients::new(testbed.channels.clone(), recorder.clone());
     let workload = Workload::start(clients.clone(), schedule.seed);
+    let neighbour = Neighbour::start(testbed.channels.clone(), testbed.operator(), schedule.seed);
     let recovered = faults::run(&mut testbed, schedule, &clients, recorder).await;
     if recovered {
         // On a slow machine the schedule can end before every kind of race has happened.
@@ -104,9 +108,11 @@ async fn execute(schedule: &Schedule, home: &Path, recorder: &Arc<Recorder>) -> 
         println!("seed {}: floors {:?}", schedule.seed, floors());
     }
     workload.stop().await;
+    let (totals, mut problems) = if recovered { neighbour.finish().await } else { Default::default() };
     let history = recorder.history();
     let evidence = evidence::collect(testbed, &history).await;
-    checker::check(&history, &evidence).iter().map(ToString::to_string).collect()
+    problems.extend(checker::check(&history, &evidence).iter().map(ToString::to_string));
+    (totals, problems)
 }
 
 /// Polls until the condition is true; false if the time runs out first.

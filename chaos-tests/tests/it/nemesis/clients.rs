@@ -256,11 +256,11 @@ impl From<v1::RulingResponse> for Answer {
     }
 }
 
-fn new_id() -> String {
+pub fn new_id() -> String {
     Client::request_id().unwrap()
 }
 
-fn new_call(tool: &str, run: &str) -> v1::EvaluateRequest {
+pub fn new_call(tool: &str, run: &str) -> v1::EvaluateRequest {
     let request_id = new_id();
     v1::EvaluateRequest {
         inputs: format!(r#"{{"id":"{request_id}"}}"#).into_bytes().into(),

@@ -1,4 +1,4 @@
-//! A cluster of real nodes behind the proxies, with sealing and anchoring on, and the tenant in which the clients act.
+//! A cluster of real nodes behind the proxies, with sealing and anchoring on, and the tenants in which the clients act.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -19,6 +19,7 @@ use v1::cluster_client::ClusterClient;
 
 use super::PATIENCE;
 use super::clients::{APPROVERS, EXECUTORS, POLICY};
+use super::neighbour::{self, NEIGHBOUR};
 use super::network::{self, Network};
 use super::schedule::Schedule;
 
@@ -60,6 +61,8 @@ impl Testbed {
         };
         for node in 0..schedule.nodes {
             testbed.advertise_proxies(node).await;
+            // Purges start within 15 seconds of an erasure, so that faults interrupt them.
+            testbed.cluster.edit_config(node, |text| text + "\n[erasure]\nwithin_minutes = 1\n").unwrap();
             if schedule.prunes() && node != 2 {
                 testbed.cluster.edit_config(node, |text| text + &crate::pruning::history(1 + 4 * node)).unwrap();
             }
@@ -69,7 +72,11 @@ impl Testbed {
         }
         testbed.processes().for_each(|node| testbed.start_process(node));
         testbed.cluster.found(&spec).await.unwrap();
-        testbed.create_tenant().await;
+        let (executors, approvers) = (EXECUTORS.map(|name| (name, "agent", "")), APPROVERS.map(|n| (n, "approver", n)));
+        testbed.create_tenant(TENANT, &[executors, approvers].concat()).await;
+        testbed
+            .create_tenant(NEIGHBOUR, &[(neighbour::AGENT, "agent", ""), (neighbour::ADMIN, "tenant-admin", "")])
+            .await;
         for node in testbed.cluster.nodes() {
             let client = RawClient::connect(&testbed.cluster.keys_dir(), node.ports.client).await.unwrap();
             testbed.channels.push(client.channel());
@@ -98,9 +105,10 @@ impl Testbed {
         });
     }
 
-    async fn create_tenant(&self) {
+    /// Each credential is a name, a role and a subject.
+    async fn create_tenant(&self, tenant: &str, credentials: &[(&str, &str, &str)]) {
         let operator = self.cluster.client().unwrap();
-        let (tenant, deadline) = (|| TENANT.to_owned(), || Deadline::after(PATIENCE));
+        let (tenant, deadline) = (|| tenant.to_owned(), || Deadline::after(PATIENCE));
         let request = v1::CreateTenantRequest { tenant: tenant(), ..Default::default() };
         operator.create_tenant(request, deadline()).await.unwrap();
         for subject in APPROVERS.into_iter().chain(["agent"]) {
@@ -108,8 +116,7 @@ impl Testbed {
                 v1::RegisterPrincipalRequest { tenant: tenant(), subject: subject.into(), ..Default::default() };
             operator.register_principal(request, deadline()).await.unwrap();
         }
-        let executors = EXECUTORS.map(|name| (name, "agent", ""));
-        for (name, role, subject) in executors.into_iter().chain(APPROVERS.map(|name| (name, "approver", name))) {
+        for &(name, role, subject) in credentials {
             let request = v1::RegisterCredentialRequest {
                 tenant: tenant(),
                 name: name.to_owned(),
@@ -157,7 +164,7 @@ pub struct Operator {
 }
 
 impl Operator {
-    fn request<T>(&self, message: T) -> Request<T> {
+    pub fn request<T>(&self, message: T) -> Request<T> {
         with_token(&self.token, message)
     }
 
