@@ -100,6 +100,26 @@ async fn a_sweep_reads_only_what_has_expired_or_was_spared() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_text_of_a_spared_payload_is_purged_with_its_key() {
+    const TEXT: &str = "rules that outlive their retention";
+    let folder = tempfile::tempdir().unwrap();
+    let mut ledger = LoneLedger::found(folder.path(), KERNEL_VERSION).await;
+    let rules = [ledger.set_runtime_rules(TEXT).await];
+    ledger.opt_in().await;
+    ledger.anchor().await;
+    ledger.wait_minutes(25 * 60).await;
+    ledger.end_retention(&rules).await;
+    ledger.sweep();
+    ledger.assert_destroyed(&rules, &[]);
+    assert_ne!(ledger.files_with_text(TEXT), NOWHERE);
+
+    ledger.set_runtime_rules("their replacement").await;
+    ledger.sweep();
+    ledger.assert_destroyed(&rules, &rules);
+    assert_eq!(ledger.files_with_text(TEXT), NOWHERE);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_daily_copy_compacts_nothing_while_nothing_was_erased() {
     let mut real = RealCluster::create("daily-copy", |spec| (spec.nodes, spec.kernel_version) = (1, Some(12))).await;
     real.cluster.stop_all().await.unwrap();

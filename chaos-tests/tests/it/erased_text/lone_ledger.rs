@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use assent_chaos_tests::support::commands::{Author, origin, tenant};
+use assent_chaos_tests::support::commands::{Author, ENVIRONMENT, origin, tenant};
 use assent_chaos_tests::support::lone_store::{STORAGE_KEY, apply, commands_entry, open_store};
 use assent_kernel::command::{Command, CommandBody, ControlCommand, RequestId, RetentionCommand};
 use assent_ledger::checkpoint::Checkpoint;
@@ -101,6 +101,15 @@ impl LoneLedger {
         payloads
     }
 
+    /// Replaces the runtime rules, and returns their source's payload.
+    pub async fn set_runtime_rules(&mut self, comment: &str) -> Payload {
+        let source =
+            format!("# {comment}\nrules: [{{id: stop, match: {{action: never}}, decision: deny}}]\n").into_bytes();
+        let rules = ControlCommand::SetRuntimeRules { tenant: tenant(), environment: ENVIRONMENT.to_owned(), source };
+        let command = self.author.operator_command(CommandBody::Control(rules.into()));
+        self.commit(vec![command]).await[0]
+    }
+
     pub async fn erase(&mut self, (seq, commitment): Payload) {
         let justification = b"asked".to_vec();
         self.control(ControlCommand::ErasePayload { tenant: tenant(), seq, commitment, justification }).await;
@@ -163,6 +172,11 @@ impl LoneLedger {
     pub fn files_with(&self, payloads: &[Payload]) -> BTreeSet<String> {
         let payloads: Vec<_> = payloads.iter().map(|(_, commitment)| *commitment).collect();
         Search { payloads: &payloads, storage_key: Some(STORAGE_KEY), ..Search::default() }.below(&self.dir)
+    }
+
+    /// The files that hold a text, also under the storage key.
+    pub fn files_with_text(&self, text: &str) -> BTreeSet<String> {
+        Search { texts: &[text], storage_key: Some(STORAGE_KEY), ..Search::default() }.below(&self.dir)
     }
 
     /// After a purge, exactly the destroyed payloads do not open, and no file holds their keys.

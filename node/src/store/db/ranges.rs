@@ -88,7 +88,8 @@ impl Db {
     fn compact_family(&self, family: Family, ranges: Vec<Keys>, old: &mut BTreeSet<PathBuf>) -> Result<(), DbError> {
         let before = self.tables_of(family)?;
         let ranges = join(ranges, &before);
-        let compact = |keys: &Keys, last_level| self.compact_manually(family, Some((&keys.start, &keys.end)), last_level);
+        let compact =
+            |keys: &Keys, last_level| self.compact_manually(family, Some((&keys.start, &keys.end)), last_level);
         ranges.iter().try_for_each(|keys| compact(keys, BottommostLevelCompaction::Skip))?;
         for table in self.tables_of(family)?.into_iter().filter(|table| table.keeps_deletions) {
             if ranges.iter().any(|keys| table.overlaps(keys)) {
@@ -105,7 +106,9 @@ impl Db {
         let live = self.inner.live_files().map_err(|e| wrap(&self.path, e))?;
         let table = |file: rocksdb::LiveFile| Table {
             path: self.path.join(file.name.trim_start_matches('/')),
-            keeps_deletions: file.level == LAST_LEVEL && file.num_deletions > 0,
+            // RocksDB reports 0 entries until it has loaded a table's statistics. In the state, a row's key can be a digest of erased text.
+            keeps_deletions: file.level == LAST_LEVEL
+                && (file.num_deletions > 0 || (file.num_entries == 0 && family != Family::WrappedKeys)),
             first: file.start_key.unwrap_or_default(),
             last: file.end_key.unwrap_or_default(),
         };

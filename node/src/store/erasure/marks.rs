@@ -81,12 +81,15 @@ pub(super) fn release(db: &Db, marks: &BTreeSet<Mark>) -> Result<(), DbError> {
 /// The kinds of a tenant's records that can hold payload text, or a digest that confirms a guess of it.
 fn tenant_kinds() -> impl Iterator<Item = u8> {
     let named = [
+        StateKey::Accumulator,
         StateKey::Approval,
         StateKey::DecisionStatus,
         StateKey::Lease,
         StateKey::Memory,
         StateKey::PendingCall,
+        StateKey::Run,
         StateKey::RuntimeRules,
+        StateKey::SuspendedCalls,
     ];
     let hashed = [StateKey::EndUsers, StateKey::RefusedCall, StateKey::StandingApproval];
     let named = named.map(|key| key(TenantId::system(), String::new()));

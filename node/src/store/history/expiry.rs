@@ -196,9 +196,9 @@ impl KeySweep<'_> {
         let mut expired = Vec::new();
         for (commitment, row) in payloads {
             if let Some(source) = row.source
-                && self.has_expired(&commitment, &row, source)?
+                && let Some(owner) = self.owner_if_expired(&commitment, &row, source)?
             {
-                expired.push((commitment, source));
+                expired.push((commitment, source, owner));
             }
         }
         if expired.is_empty() {
@@ -207,11 +207,13 @@ impl KeySweep<'_> {
         let (loaded, mut batch) = (self.store.applier(), view.db.batch());
         // A key may have moved since it was read, so it is deleted in both places.
         let is_ordered = wrapped_keys::are_ordered(&view);
-        for (commitment, source) in expired {
+        for (commitment, source, owner) in expired {
             batch.delete(Column::PayloadKeys, commitment.as_bytes())?;
             batch.delete(Column::Meta, &kept_payload_key(&commitment))?;
             if is_ordered {
                 wrapped_keys::destroy(&mut batch, &wrapped_keys::of_payload(source, &commitment))?;
+                // The record that kept a spared payload alive has ended only since the purge that followed its retention.
+                Mark::records_of(&owner).put(&mut batch)?;
             }
         }
         batch.put(Column::Meta, meta::UNPURGED, &loaded.last_applied.map_or(1, |id| id.index).to_be_bytes())?;
@@ -237,7 +239,13 @@ impl KeySweep<'_> {
         Ok(batch.write()?)
     }
 
-    fn has_expired(&mut self, commitment: &Hash, row: &KeyRow, source: Source) -> Result<bool, StoreError> {
+    /// The tenant of a payload whose key is to be destroyed.
+    fn owner_if_expired(
+        &mut self,
+        commitment: &Hash,
+        row: &KeyRow,
+        source: Source,
+    ) -> Result<Option<TenantId>, StoreError> {
         let (view, seq) = (self.view.as_ref(), source.entry);
         let keys = TenantKeyring { generation: view, storage_key: &self.store.storage_key, new: &[] };
         let candidates = self.ended.get(&source.tenant).into_iter().flatten();
@@ -250,10 +258,10 @@ impl KeySweep<'_> {
                     || is_held(view, tenant, seq.0..seq.0 + 1)
                     || self.is_active_policy(tenant, seq)?;
                 self.spared.extend(is_spared.then_some(seq.0));
-                return Ok(!is_spared);
+                return Ok((!is_spared).then(|| tenant.clone()));
             }
         }
-        Ok(false)
+        Ok(None)
     }
 
     /// Entries about bundles are never pruned.
