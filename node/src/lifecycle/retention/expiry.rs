@@ -16,18 +16,16 @@ use super::proposal::{RetentionError, next_span, propose, read, span_of};
 use crate::store::StoreError;
 use crate::store::seals::SealRow;
 
-/// The time as of which a tenant's spans expire; `None` if the tenant has taken part in today's round.
+/// The time as of which a tenant's spans expire.
 ///
 /// Each expiry makes every node sweep and purge, so all tenants share one round after midnight UTC. A tenant's first expiry does not wait.
-fn round(now: Time, last: Option<Time>) -> Option<u64> {
-    let midnight = now.0 - now.0 % DAY_MICROS;
-    last.map_or(Some(now.0), |last| (last.0 < midnight).then_some(midnight))
+const fn round(now: Time, has_expired_before: bool) -> u64 {
+    if has_expired_before { now.0 - now.0 % DAY_MICROS } else { now.0 }
 }
 
 /// Records everything that is due in the current round.
 pub(super) async fn record_due(task: &Arc<Retention>, tenant: &TenantId) -> Result<(), RetentionError> {
-    let last = ExpiredRecord::of(task.store.view().as_ref(), tenant).map(|last| last.recorded);
-    let Some(now) = round(task.proposer.now(), last) else { return Ok(()) };
+    let now = round(task.proposer.now(), ExpiredRecord::of(task.store.view().as_ref(), tenant).is_some());
     while let Some(mut due) = read(task, tenant, move |task, tenant| first_due(task, tenant, now)).await? {
         let mut check = BucketCheck::new(tenant.clone(), due.start);
         while check.advance(task, due.end).await? {
@@ -98,12 +96,8 @@ mod tests {
     #[test]
     fn tenants_share_one_round_a_day_whenever_they_last_expired() {
         let at = |hour: u64| Time(hour * DAY_MICROS / 24);
-        for last in 0..24 {
-            assert_eq!(round(at(23), Some(at(last))), None);
-            assert!((24..48).all(|now| round(at(now), Some(at(last))) == Some(DAY_MICROS)));
-        }
-        assert_eq!(round(at(47), Some(at(24))), None);
-        assert_eq!(round(at(30), None), Some(at(30).0));
+        assert!((24..48).all(|now| round(at(now), true) == DAY_MICROS));
+        assert_eq!(round(at(30), false), at(30).0);
     }
 
     #[test]
