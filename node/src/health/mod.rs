@@ -3,6 +3,7 @@
 //!
 //! A sick node still votes and stands for election, because it may have the only current log. A sick leader without a sound successor
 //! keeps leading, and sickness is then only a warning on every node: otherwise a fault that all nodes share would stop what still works.
+//! A stuck apply is the exception, because such a node can serve no call.
 
 mod apply;
 pub(crate) mod disk;
@@ -78,7 +79,7 @@ fn diagnose_apply(task: &Diagnostics, watch: &mut ApplyWatch) {
     // openraft's own position is ahead of what is written.
     let applied = task.store.progress().borrow().applied_index;
     // An outdated program and a full disk have their own reports.
-    let is_excused = task.store.is_installing() || task.store.outdated().is_up() || !task.room.is_enough_to_follow();
+    let is_excused = task.store.is_apply_paused() || task.store.outdated().is_up() || !task.room.is_enough_to_follow();
     task.sickness.set_apply_stuck(watch.tick(committed, applied, is_excused).then(|| {
         let directory = task.config.data_dir.join("db");
         format!(

@@ -12,7 +12,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use assent_kernel::codec::CodecError;
-use assent_kernel::command::{Batch, Command, CommandBody, Role};
+use assent_kernel::command::{Batch, Command, CommandBody, ControlCommand, Role};
 use assent_kernel::machine::{DecidedBatch, Decider, LogPosition, ReadBatch};
 use assent_ledger::checkpoint::Checkpoint;
 use assent_ledger::ids::NodeId;
@@ -77,6 +77,10 @@ pub(super) enum DecidedEntry {
     Skipped,
 }
 
+fn activates_version(command: &Command) -> bool {
+    matches!(&command.body, CommandBody::Control(asked) if matches!(**asked, ControlCommand::ActivateKernelVersion { .. }))
+}
+
 impl Store {
     /// All stages at once. The backlog must be empty.
     pub(crate) fn apply_or_stop(&self, entry: Entry) -> io::Result<BatchAnswer> {
@@ -123,6 +127,9 @@ impl Store {
                     DecidedEntry::Membership(membership)
                 }
                 ParsedEntry::Batch(batch) => {
+                    if batch.commands().iter().any(activates_version) {
+                        self.activation_index.store(log_id.index, Ordering::Relaxed);
+                    }
                     let decided = self.bundles.count_in_apply(|| stage.decide(&batch, &log_id));
                     DecidedEntry::Batch(batch, decided)
                 }

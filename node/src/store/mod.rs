@@ -142,6 +142,8 @@ pub struct Store {
     flusher: Mutex<flushing::Flusher>,
     candidates: snapshot::Candidates,
     is_installing: AtomicBool,
+    /// The Raft index of the newest activation of a kernel version that apply has reached.
+    activation_index: AtomicU64,
     /// The last Raft entry whose effects can be read.
     last_written: Mutex<Option<replication::types::LogId>>,
     /// What reading committed batches took.
@@ -206,6 +208,7 @@ impl Store {
             flusher: Mutex::default(),
             candidates: snapshot::Candidates::default(),
             is_installing: AtomicBool::new(false),
+            activation_index: AtomicU64::new(0),
             last_written: Mutex::default(),
             reading: spent::Spent::default(),
             deciding: spent::Spent::default(),
@@ -311,9 +314,10 @@ impl Store {
         *self.last_written.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether a received snapshot is being verified. Nothing is applied meanwhile.
-    pub(crate) fn is_installing(&self) -> bool {
+    /// Whether apply pauses to verify a received snapshot, or to activate a kernel version, which all nodes do at the same time.
+    pub(crate) fn is_apply_paused(&self) -> bool {
         self.is_installing.load(Ordering::Relaxed)
+            || self.activation_index.load(Ordering::Relaxed) > self.progress().borrow().applied_index
     }
 
     /// Replaces everything by a snapshot's content.

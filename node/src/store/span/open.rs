@@ -82,8 +82,8 @@ impl OpenSpan {
         let sizes = self.sizes();
         let free = OPEN_BYTES_MAX.saturating_sub(sizes.total);
         match (command.caller.role, &command.body) {
-            // Clients cause token exchanges.
-            (Role::Node, Identity(_)) => free > 0,
+            // Tenants' clients cause token exchanges. The operator must be able to sign in.
+            (Role::Node, Identity(_)) if !command.charged_tenant().is_system() => free > 0,
             // Sealing needs these, and so does the repair of a cluster that cannot cosign.
             (Role::Node | Role::Operator, _) => true,
             // An admin can stop the tenant's own flood.
