@@ -101,6 +101,12 @@ impl Peers {
         self.known().peers.entry(node).or_default().is_short_of_space = is_short;
     }
 
+    /// Whether the last call to a node succeeded, within the last `span`, and reported enough disk space.
+    pub(crate) fn has_space(&self, node: u64, span: Duration) -> bool {
+        let has_space = |peer: &Peer| !peer.is_short_of_space && !peer.failing.contains_key(&Purpose::Calls);
+        self.answered_within(node, span) && self.known().peers.get(&node).is_some_and(has_space)
+    }
+
     /// The nodes that have responded within the last `span`, and are short of disk space.
     pub(crate) fn short_of_space(&self, span: Duration) -> Vec<u64> {
         let is_short = |peer: &Peer| peer.is_short_of_space && peer.answered.is_some_and(|at| at.elapsed() <= span);

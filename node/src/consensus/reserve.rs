@@ -75,7 +75,7 @@ impl Leadership {
             return false;
         }
         let voters = self.voters();
-        let has_space = |id: &&u64| **id == self.id.0 || (!short.contains(id) && peers.answered_within(**id, lately));
+        let has_space = |id: &&u64| **id == self.id.0 || peers.has_space(**id, lately);
         short.iter().any(|id| voters.contains_key(id)) && 2 * voters.keys().filter(has_space).count() <= voters.len()
     }
 }
