@@ -15,7 +15,8 @@ async fn prepare(real: &mut RealCluster) -> u64 {
     for number in 0..4 {
         let request = v1::CreateTenantRequest { tenant: format!("t{number}"), ..Default::default() };
         let size = operator.create_tenant(request, deadline()).await.unwrap().first_seq + 2;
-        operator.seal_now(Default::default(), deadline()).await.unwrap();
+        // It is refused if the leader's own seal comes first.
+        drop(operator.seal_now(Default::default(), deadline()).await);
         real.cluster.wait_anchored(size).await.unwrap();
     }
     let free = metric(real.cluster.nodes()[0].ports.http, "assent_disk_free_bytes");
