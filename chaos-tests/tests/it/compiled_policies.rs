@@ -8,7 +8,7 @@ use assent_chaos_tests::support::lone_store::{commands_entry, open_store};
 use assent_chaos_tests::support::real_cluster::RealCluster;
 use assent_chaos_tests::support::transfer::transfer;
 use assent_kernel::bundle::{Meaning, bundle_hash};
-use assent_kernel::command::{Command, CommandBody, ControlCommand, OfferedSource};
+use assent_kernel::command::{Batch, Command, CommandBody, ControlCommand, OfferedSource};
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::TenantId;
 use assent_node::store::Store;
@@ -150,6 +150,20 @@ async fn active_policies_are_compiled_at_a_start_and_with_a_snapshot() {
     drop(restarted.store);
     let mut unprepared = Follower { store: open_store(restarted.folder.path()), misses: 4, ..restarted };
     assert_eq!(unprepared.decide(vec![]).await, 4);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_appended_offer_stays_compiled_until_it_is_applied() {
+    let mut follower = Follower::founded().await;
+    let (bundles, before) = (follower.store.bundles().clone(), follower.store.bundles().compilations());
+    let batch = Batch { commands: vec![follower.author.operator_command(offer(tenant(), &policy("appended")))] };
+    bundles.compile_ahead(&batch.encode());
+    while bundles.compilations() == before {
+        tokio::task::yield_now().await;
+    }
+    // More than the cache of recent policies holds.
+    (0..20).for_each(|number| bundles.prepare(policy(&format!("{number} {}", "x".repeat(1_000_000))).as_bytes()));
+    assert_eq!(follower.apply(vec![batch.commands]).await, 0);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -67,7 +67,9 @@ impl Api {
         let admission = self.admit([&command])?;
         // Compiled before it is proposed, so that no decision waits for that.
         let _policy = match admission {
-            Admission::Granted(_) => Some(self.node.store().bundles().precompile(&command).await),
+            Admission::Granted(_) => {
+                self.node.store().bundles().precompile(&command).await.map_err(|_| ApiError::overloaded())?
+            }
             Admission::Answered(_) => None,
         };
         let queued = self.queue_admitted(&command, admission)?;

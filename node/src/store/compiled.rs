@@ -1,7 +1,7 @@
 //! Compiled bundles and runtime layers, kept apart from apply.
 //!
 //! A policy stays compiled while something holds its [`Slot`]: the generation in which it is active, a command in flight, or the queue of recent
-//! policies, which is bounded in bytes. Compiling is a pure function, so nothing here can change a decision.
+//! policies. The first and the last are bounded in bytes. Compiling is a pure function, so nothing here can change a decision.
 
 mod active;
 mod limits;

@@ -32,6 +32,7 @@ use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use futures::StreamExt;
 use hyper_util::rt::TokioExecutor;
 use hyper_util::server::conn::auto::Builder;
 
@@ -213,27 +214,18 @@ impl Gateway {
     /// A whole body of at most `max` bytes.
     async fn whole(&self, request: Request, max: usize) -> Result<(bytes::Bytes, Reservation), Refused> {
         let length = request.headers().get(header::CONTENT_LENGTH);
-        let length = length.and_then(|value| value.to_str().ok()?.parse::<usize>().ok()).unwrap_or(max);
-        let too_large = || {
-            let message = format!("the body is longer than {max} bytes; send a smaller request");
-            Refused::at_door(StatusCode::PAYLOAD_TOO_LARGE, "TOO_LARGE", message)
-        };
+        let length = length.and_then(|value| value.to_str().ok()?.parse::<usize>().ok());
+        // A body of unknown length gets its room as it arrives.
+        let length = length.unwrap_or(0);
         if length > max {
-            return Err(too_large());
+            return Err(too_large(max));
         }
         let bearer = request.headers().get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
         let token = bearer.and_then(|text| text.strip_prefix(auth::SCHEME)).map(auth::token_hash);
         let credential = token.and_then(|token| self.api.node.store().view().credential(&token));
-        let room = self.room.reserve(credential.map(|credential| credential.tenant), length);
-        let room =
-            room.ok_or_else(|| Refused::AtDoor("OVERLOADED", Box::new(Problem::overloaded().into_response())))?;
-        let reading = axum::body::to_bytes(request.into_body(), max);
-        match tokio::time::timeout(self.patience(), reading).await {
-            Ok(Ok(body)) => Ok((body, room)),
-            Ok(Err(error)) if is_length(&error) => Err(too_large()),
-            Ok(Err(_)) => {
-                Err(Refused::at_door(StatusCode::BAD_REQUEST, "MALFORMED", "the body is incomplete; send it again"))
-            }
+        let mut room = self.room.reserve(room::owner(credential), length).ok_or_else(no_room)?;
+        match tokio::time::timeout(self.patience(), read_body(request.into_body(), max, &mut room)).await {
+            Ok(body) => Ok((body?, room)),
             Err(_) => {
                 let message = "the body did not arrive in time; send it again";
                 Err(Refused::at_door(StatusCode::REQUEST_TIMEOUT, "BODY_TOO_SLOW", message))
@@ -247,16 +239,31 @@ impl Gateway {
     }
 }
 
-/// Whether reading stopped because there was too much to read.
-fn is_length(error: &axum::Error) -> bool {
-    let mut cause: Option<&(dyn std::error::Error + 'static)> = Some(error);
-    while let Some(error) = cause {
-        if error.to_string().contains("length limit exceeded") {
-            return true;
+/// Reads a body of at most `max` bytes, and extends its room where necessary.
+async fn read_body(body: Body, max: usize, room: &mut Reservation) -> Result<bytes::Bytes, Refused> {
+    let incomplete =
+        |_| Refused::at_door(StatusCode::BAD_REQUEST, "MALFORMED", "the body is incomplete; send it again");
+    let (mut parts, mut whole) = (body.into_data_stream(), Vec::new());
+    while let Some(part) = parts.next().await {
+        let part = part.map_err(incomplete)?;
+        if whole.len() + part.len() > max {
+            return Err(too_large(max));
         }
-        cause = error.source();
+        if !room.grow_to(whole.len() + part.len()) {
+            return Err(no_room());
+        }
+        whole.extend_from_slice(&part);
     }
-    false
+    Ok(whole.into_boxed_slice().into())
+}
+
+fn too_large(max: usize) -> Refused {
+    let message = format!("the body is longer than {max} bytes; send a smaller request");
+    Refused::at_door(StatusCode::PAYLOAD_TOO_LARGE, "TOO_LARGE", message)
+}
+
+fn no_room() -> Refused {
+    Refused::AtDoor("OVERLOADED", Box::new(Problem::overloaded().into_response()))
 }
 
 fn query_of(route: &Route, request: &Request) -> Result<Vec<u8>, Refused> {

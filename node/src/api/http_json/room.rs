@@ -3,6 +3,8 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use assent_kernel::command::Role;
+use assent_kernel::state::keys::CredentialRecord;
 use assent_ledger::ids::TenantId;
 
 /// Bytes of bodies that may be in memory at once.
@@ -12,8 +14,14 @@ const REQUEST_BYTES: usize = 1 << 10;
 /// A tenant gets more room while it holds at most this many times what stays free.
 const HELD_PER_FREE: usize = 4;
 
-/// A tenant, or `None` for all callers without a known credential.
-type Owner = Option<TenantId>;
+/// A tenant and whether the caller administers it, or `None` for all callers without a known credential.
+type Owner = Option<(TenantId, bool)>;
+
+/// Administrators are apart from their agents, whose flood they must be able to stop. A revoked credential counts as unknown.
+pub fn owner(credential: Option<CredentialRecord>) -> Owner {
+    let known = credential.filter(|credential| !credential.revoked)?;
+    Some((known.tenant, matches!(known.role, Role::TenantAdmin | Role::Operator)))
+}
 
 #[derive(Default)]
 struct Held {
@@ -39,14 +47,27 @@ impl Room {
 
     /// Reserves room for a body, unless there is none or its owner holds too much.
     pub fn reserve(&self, owner: Owner, body_bytes: usize) -> Option<Reservation> {
-        let (mut held, bytes) = (self.held(), body_bytes + REQUEST_BYTES);
-        let free = ROOM_BYTES.checked_sub(held.total + bytes)?;
-        if held.by_owner.get(&owner).is_some_and(|own| *own > free * HELD_PER_FREE) {
-            return None;
+        let mut reservation = Reservation { room: self.clone(), owner, bytes: 0 };
+        reservation.grow_to(body_bytes).then_some(reservation)
+    }
+}
+
+impl Reservation {
+    /// Extends the room to a body of this length, on the terms of [`Room::reserve`]. Returns whether the body fits.
+    pub fn grow_to(&mut self, body_bytes: usize) -> bool {
+        let more = (body_bytes + REQUEST_BYTES).saturating_sub(self.bytes);
+        if more == 0 {
+            return true;
         }
-        held.total += bytes;
-        *held.by_owner.entry(owner.clone()).or_default() += bytes;
-        Some(Reservation { room: self.clone(), owner, bytes })
+        let mut held = self.room.held();
+        let Some(free) = ROOM_BYTES.checked_sub(held.total + more) else { return false };
+        if held.by_owner.get(&self.owner).is_some_and(|own| own - self.bytes > free * HELD_PER_FREE) {
+            return false;
+        }
+        held.total += more;
+        *held.by_owner.entry(self.owner.clone()).or_default() += more;
+        self.bytes += more;
+        true
     }
 }
 
@@ -65,16 +86,33 @@ impl Drop for Reservation {
 mod tests {
     use super::*;
 
+    fn caller(tenant: &str, role: Role, revoked: bool) -> Owner {
+        let (tenant, name) = (TenantId::new(tenant).ok()?, "name".to_owned());
+        owner(Some(CredentialRecord { tenant, name, role, subject: None, revoked }))
+    }
+
+    fn agent(tenant: &str) -> Owner {
+        caller(tenant, Role::Agent, false)
+    }
+
+    #[test]
+    fn a_flood_of_agents_leaves_room_for_their_administrator() {
+        let room = Room::default();
+        let _flood: Vec<_> = std::iter::from_fn(|| room.reserve(agent("acme"), 1 << 10)).collect();
+        assert!(room.reserve(caller("acme", Role::TenantAdmin, false), 1 << 10).is_some());
+        assert_eq!(caller("acme", Role::TenantAdmin, true), None);
+    }
+
     #[test]
     fn a_flood_leaves_room_for_other_tenants() {
         let room = Room::default();
         let flood = |owner: Owner| -> Vec<Reservation> {
             std::iter::from_fn(|| room.reserve(owner.clone(), (1 << 20) - REQUEST_BYTES)).collect()
         };
-        let floods = [flood(TenantId::new("acme").ok()), flood(None)];
+        let floods = [flood(agent("acme")), flood(None)];
         assert_eq!(floods.each_ref().map(Vec::len), [51, 10]);
-        assert!(room.reserve(TenantId::new("quiet").ok(), 4 << 20).is_none());
-        assert!(room.reserve(TenantId::new("quiet").ok(), 1 << 20).is_some());
+        assert!(room.reserve(agent("quiet"), 4 << 20).is_none());
+        assert!(room.reserve(agent("quiet"), 1 << 20).is_some());
         drop(floods);
         let held = room.held();
         assert!(held.total == 0 && held.by_owner.is_empty());

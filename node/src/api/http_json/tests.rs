@@ -47,12 +47,19 @@ fn only_the_right_media_type_is_taken() {
 }
 
 #[tokio::test]
-async fn a_body_over_its_length_is_told_from_one_that_broke_off() {
-    let error = axum::body::to_bytes(Body::from("12345"), 4).await.unwrap_err();
-    assert!(is_length(&error), "{error:?}");
+async fn a_body_takes_room_as_it_arrives_and_each_failure_has_its_code() {
+    let room = Room::default();
+    let _flood = room.reserve(Some((assent_ledger::ids::TenantId::system(), false)), 63 << 20).unwrap();
+    let read = async |body: Body, max: usize| match read_body(body, max, &mut room.reserve(None, 0).unwrap()).await {
+        Ok(_) => "read",
+        Err(Refused::AtDoor(code, _)) => code,
+        Err(Refused::Service(_)) => "other",
+    };
+    assert_eq!(read(Body::from("12345"), 16 << 20).await, "read");
+    assert_eq!(read(Body::from(vec![b' '; 2 << 20]), 16 << 20).await, "OVERLOADED");
+    assert_eq!(read(Body::from("12345"), 4).await, "TOO_LARGE");
     let parts = futures::stream::iter([Err::<bytes::Bytes, _>(std::io::Error::other("gone"))]);
-    let error = axum::body::to_bytes(Body::from_stream(parts), 4).await.unwrap_err();
-    assert!(!is_length(&error), "{error:?}");
+    assert_eq!(read(Body::from_stream(parts), 4).await, "MALFORMED");
 }
 
 #[test]

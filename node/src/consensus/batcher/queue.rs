@@ -4,7 +4,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use assent_kernel::command::{Batch, Command, CommandBody, ControlCommand, Role};
+use assent_kernel::command::{Batch, Command, CommandBody, ControlCommand, IdentityCommand, Role};
 use assent_kernel::limits::BATCH_BYTES_MAX;
 use assent_ledger::ids::TenantId;
 use assent_telemetry::{Span, call};
@@ -60,7 +60,8 @@ impl Proposal {
 enum Lane {
     /// Sealing, expiry and the operator's kill switches, which go before everything else.
     Urgent,
-    /// The commands with which a tenant's administrator stops an agent, which must not wait behind that agent's flood.
+    /// The commands with which a tenant's administrator stops an agent, which must not wait behind that agent's flood. Its
+    /// registrations wait here too, so that a revocation cannot overtake one.
     Stop(TenantId),
     /// The rest of a tenant's or the system's work.
     Work(TenantId),
@@ -72,9 +73,15 @@ impl Lane {
         let is_switch = matches!(&command.body, Control(asked) if matches!(**asked, ControlCommand::KillSwitch { .. }));
         let is_upkeep = matches!(command.body, Seal { .. } | Cosigned(_) | Anchored(_) | Tick);
         let is_revocation = matches!(command.body, RevokeCredential { .. } | DisablePrincipal { .. });
+        let is_registration = match &command.body {
+            CommandBody::Identity(asked) => matches!(**asked, IdentityCommand::RegisterExpiring { .. }),
+            body => matches!(body, CommandBody::RegisterCredential(_) | CommandBody::RegisterPrincipal { .. }),
+        };
         match command.caller.role {
             Role::Node | Role::Operator if is_switch || is_upkeep => Lane::Urgent,
-            Role::TenantAdmin if is_switch || is_revocation => Lane::Stop(command.caller.tenant.clone()),
+            Role::TenantAdmin if is_switch || is_revocation || is_registration => {
+                Lane::Stop(command.caller.tenant.clone())
+            }
             _ => Lane::Work(command.charged_tenant().clone()),
         }
     }

@@ -3,19 +3,21 @@
 
 use std::cell::RefCell;
 use std::collections::HashMap;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, Weak};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use assent_kernel::bundle::{CompiledBundle, runtime_hash};
-use assent_kernel::command::{Command, CommandBody, policy_commands};
-use assent_kernel::decide::{policy_tenant, precompile};
+use assent_kernel::command::{Command, CommandBody, RequestId, policy_commands};
+use assent_kernel::decide::{policy_tenant, precompile, prepare};
+use assent_kernel::refusal::Refusal;
 use assent_kernel::state::{Compiled, CompiledRuntime, Record, StateKey, StateRead};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::TenantId;
 use openraft::EntryPayload;
-use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, oneshot};
 
-use super::limits::{APPENDED_MAX, THREADS_MIN};
+use super::limits::{APPENDED_BYTES_MAX, APPENDED_HOLD_MAX, APPENDED_MAX, THREADS_MIN, TURN_COMMANDS_MAX};
 use super::{CompiledBundles, PolicyKey, Slot, lock};
 use crate::store::Store;
 use crate::store::generation::Generation;
@@ -25,28 +27,42 @@ use crate::support::runtime::cores;
 /// Bounds concurrent compilations. Only a tenant's oldest command waits for a thread, and threads are given out in order, so tenants take turns.
 pub(super) struct Scheduler {
     pub(super) threads: Arc<Semaphore>,
-    turns: Mutex<HashMap<TenantId, Weak<AsyncMutex<()>>>>,
+    turns: Mutex<HashMap<TurnKey, Weak<AsyncMutex<()>>>>,
     appended: Arc<Semaphore>,
+    appended_bytes: Arc<Semaphore>,
+    /// Appended commands. Dropping a sender releases the command's policies.
+    unapplied: Mutex<HashMap<RequestId, oneshot::Sender<()>>>,
 }
+
+/// The policy's tenant, and whether the caller is the system, whose commands must not wait behind the tenant's own.
+type TurnKey = (TenantId, bool);
+
+/// Too many commands wait for the same turn.
+#[derive(Debug)]
+pub(crate) struct TurnQueueFull;
 
 impl Default for Scheduler {
     fn default() -> Self {
-        let [threads, appended] = [(cores() / 2).max(THREADS_MIN), APPENDED_MAX].map(Semaphore::new).map(Arc::new);
-        Scheduler { threads, turns: Mutex::default(), appended }
+        let permits = [(cores() / 2).max(THREADS_MIN), APPENDED_MAX, APPENDED_BYTES_MAX];
+        let [threads, appended, appended_bytes] = permits.map(Semaphore::new).map(Arc::new);
+        Scheduler { threads, turns: Mutex::default(), appended, appended_bytes, unapplied: Mutex::default() }
     }
 }
 
 impl Scheduler {
-    /// Waits until the tenant's earlier commands are done.
-    pub(super) async fn turn(&self, tenant: &TenantId) -> OwnedMutexGuard<()> {
+    /// Waits until the earlier commands with this key are done.
+    pub(super) async fn turn(&self, tenant: &TenantId, is_system: bool) -> Result<OwnedMutexGuard<()>, TurnQueueFull> {
         let queue = {
-            let mut turns = lock(&self.turns);
+            let (mut turns, key) = (lock(&self.turns), (tenant.clone(), is_system));
             turns.retain(|_, queue| queue.strong_count() > 0);
-            let queue = turns.get(tenant).and_then(Weak::upgrade).unwrap_or_default();
-            turns.insert(tenant.clone(), Arc::downgrade(&queue));
+            let queue = turns.get(&key).and_then(Weak::upgrade).unwrap_or_default();
+            if Arc::strong_count(&queue) > TURN_COMMANDS_MAX {
+                return Err(TurnQueueFull);
+            }
+            turns.insert(key, Arc::downgrade(&queue));
             queue
         };
-        queue.lock_owned().await
+        Ok(queue.lock_owned().await)
     }
 
     async fn thread(&self) -> Option<OwnedSemaphorePermit> {
@@ -56,9 +72,29 @@ impl Scheduler {
 
 /// Guard that keeps the policies of commands compiled. Hold it until the commands are applied.
 pub(crate) struct Precompiled {
-    _slots: Vec<Arc<Slot>>,
-    /// The tenant's next policy command waits for this one, and is therefore compiled against the state that it leaves.
-    _turn: Option<OwnedMutexGuard<()>>,
+    slots: Vec<Arc<Slot>>,
+    _turn: Option<Turn>,
+}
+
+/// The tenant's next policy command waits for this one, and is therefore compiled against the state that it leaves.
+pub(super) struct Turn {
+    pub(super) guard: Option<OwnedMutexGuard<()>>,
+    /// How long the turn lasts after it is dropped.
+    pub(super) pause: Duration,
+}
+
+impl Drop for Turn {
+    fn drop(&mut self) {
+        if !self.pause.is_zero()
+            && let Ok(runtime) = tokio::runtime::Handle::try_current()
+        {
+            let (guard, pause) = (self.guard.take(), self.pause);
+            runtime.spawn(async move {
+                tokio::time::sleep(pause).await;
+                drop(guard);
+            });
+        }
+    }
 }
 
 /// Committed state that holds on to each policy that is requested from it.
@@ -68,10 +104,10 @@ struct HoldingState<'a> {
 }
 
 impl HoldingState<'_> {
-    fn precompile(state: &Generation, commands: &[Command], turn: Option<OwnedMutexGuard<()>>) -> Precompiled {
+    fn precompile(state: &Generation, commands: &[Command]) -> Vec<Arc<Slot>> {
         let holding = HoldingState { state, slots: RefCell::default() };
         precompile(&holding, commands);
-        Precompiled { _slots: holding.slots.into_inner(), _turn: turn }
+        holding.slots.into_inner()
     }
 
     fn hold(&self, key: PolicyKey) -> &Generation {
@@ -113,37 +149,58 @@ impl CompiledBundles {
     }
 
     /// Compiles the policy of a command in its tenant's turn. Returns immediately if the command has none, or if its caller may not send it.
-    pub(crate) async fn precompile(&self, command: &Command) -> Option<Precompiled> {
-        let tenant = || policy_tenant(self.state()?.as_ref(), command);
-        let turn = self.0.scheduler.turn(tenant()?).await;
-        // The command may have been applied meanwhile.
-        tenant()?;
-        let thread = self.0.scheduler.thread().await?;
-        let (bundles, command) = (self.clone(), command.clone());
-        // The thread owns the turn and the permit, so a cancelled request frees neither early.
-        on_thread(move || {
-            let _thread = thread;
-            Some(HoldingState::precompile(bundles.state()?.as_ref(), &[command], Some(turn)))
-        })
-        .await
+    pub(crate) async fn precompile(&self, command: &Command) -> Result<Option<Precompiled>, TurnQueueFull> {
+        self.in_turn(command, !command.caller.tenant.is_system()).await
     }
 
-    /// Begins to compile the policies of an encoded batch, on other threads. Does not wait.
+    /// If `is_paced`, the turn outlasts the result by the time that compiling took, so that slower followers keep up.
+    async fn in_turn(&self, command: &Command, is_paced: bool) -> Result<Option<Precompiled>, TurnQueueFull> {
+        let tenant = || policy_tenant(self.state()?.as_ref(), command);
+        let Some(owner) = tenant() else { return Ok(None) };
+        let guard = Some(self.0.scheduler.turn(owner, command.caller.tenant.is_system()).await?);
+        // The command may have been applied meanwhile.
+        if tenant().is_none() {
+            return Ok(None);
+        }
+        let thread = self.0.scheduler.thread().await;
+        let (bundles, command) = (self.clone(), command.clone());
+        // The thread owns the turn and the permit, so a cancelled request frees neither early.
+        let compile = move || {
+            let (_thread, begun) = (thread, Instant::now());
+            let slots = HoldingState::precompile(bundles.state()?.as_ref(), &[command]);
+            let pause = if is_paced { begun.elapsed() } else { Duration::ZERO };
+            Some(Precompiled { slots, _turn: Some(Turn { guard, pause }) })
+        };
+        Ok(on_thread(compile).await)
+    }
+
+    /// Begins to compile the policies of an encoded batch, on other threads, and holds them until it is applied. Does not wait.
     pub fn compile_ahead(&self, batch: &[u8]) {
         for command in policy_commands(batch) {
             let Ok(waiting) = self.0.scheduler.appended.clone().try_acquire_owned() else { return };
-            let bundles = self.clone();
+            let (sender, applied) = oneshot::channel();
+            let mut unapplied = lock(&self.0.scheduler.unapplied);
+            unapplied.retain(|_, sender| !sender.is_closed());
+            unapplied.insert(command.request_id, sender);
+            let holding = self.clone().hold_appended(command, waiting);
             tokio::spawn(async move {
-                let _waiting = waiting;
-                match command.body {
-                    // A cache outside a store can compile only offers.
-                    CommandBody::OfferBundle(offer) if bundles.state().is_none() => {
-                        drop(tokio::task::spawn_blocking(move || bundles.prepare(&offer.source)).await);
-                    }
-                    _ => drop(bundles.precompile(&command).await),
-                }
+                tokio::select! { _ = applied => {}, _ = holding => {} }
             });
         }
+    }
+
+    async fn hold_appended(self, command: Command, waiting: OwnedSemaphorePermit) -> Option<()> {
+        // A cache outside a store can compile only offers.
+        if self.state().is_none() {
+            let CommandBody::OfferBundle(offer) = command.body else { return None };
+            return tokio::task::spawn_blocking(move || self.prepare(&offer.source)).await.ok();
+        }
+        let Precompiled { slots, _turn: turn } = self.in_turn(&command, false).await.ok()??;
+        drop((turn, command, waiting));
+        let bytes = slots.iter().map(|slot| slot.weight.load(Ordering::Relaxed)).sum::<usize>();
+        let _room = self.0.scheduler.appended_bytes.try_acquire_many(u32::try_from(bytes).ok()?).ok()?;
+        tokio::time::sleep(APPENDED_HOLD_MAX).await;
+        None
     }
 }
 
@@ -158,19 +215,41 @@ impl ApplyPrecompiler {
     /// Waits for the entry's policies, which on a follower may still be compiling. The caller holds the result until the entry is written.
     pub(in crate::store) async fn wait_for(&mut self, store: &Store, entry: &Entry) -> Option<Arc<Precompiled>> {
         let EntryPayload::Normal(batch) = &entry.payload else { return None };
-        let commands = policy_commands(&batch.bytes);
+        let mut commands = policy_commands(&batch.bytes);
         if commands.is_empty() {
             return None;
         }
-        let (begun, view) = (Instant::now(), store.view());
-        // An unwritten entry may have changed a policy, or registered a caller's credential.
-        if self.unwritten.strong_count() > 0 || commands.iter().any(|it| policy_tenant(view.as_ref(), it).is_none()) {
+        // Dropped last, when this function holds the policies itself.
+        let _appended: Vec<_> = {
+            let mut unapplied = lock(&store.bundles.0.scheduler.unapplied);
+            commands.iter().filter_map(|command| unapplied.remove(&command.request_id)).collect()
+        };
+        // An unwritten entry may have changed a policy.
+        let (begun, view, mut must_wait) = (Instant::now(), store.view(), self.unwritten.strong_count() > 0);
+        // Any agent can send repeats and commands that its role forbids, so those must not delay the pipeline.
+        commands.retain(|command| match prepare(view.as_ref(), command) {
+            Ok(repeated) => repeated.is_none(),
+            Err(refusal) => {
+                must_wait |= is_curable(&refusal);
+                is_curable(&refusal)
+            }
+        });
+        if commands.is_empty() {
+            return None;
+        }
+        if must_wait {
             store.written().await;
         }
         // Every tenant waits for this entry, so it takes no turn.
-        let held = Arc::new(on_thread(move || Some(HoldingState::precompile(&view, &commands, None))).await?);
+        let compile = move || Some(Precompiled { slots: HoldingState::precompile(&view, &commands), _turn: None });
+        let held = Arc::new(on_thread(compile).await?);
         store.bundles.0.metrics.apply_wait_seconds.inc_by(begun.elapsed().as_secs_f64());
         self.unwritten = Arc::downgrade(&held);
         Some(held)
     }
+}
+
+/// Whether an unwritten entry may remove the cause of a refusal, for example by registering the caller's credential.
+fn is_curable(refusal: &Refusal) -> bool {
+    matches!(refusal, Refusal::NotCreated | Refusal::NeedsKernel { .. } | Refusal::CredentialNotValid)
 }

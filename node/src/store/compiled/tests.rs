@@ -1,10 +1,14 @@
 //! Policies are compiled once, the inactive ones are bounded, and tenants take turns.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests")]
 
+use super::active::Pins;
+use super::limits::{PINNED_BYTES_MAX, TURN_COMMANDS_MAX};
+use super::precompile::Turn;
 use super::*;
 use assent_kernel::bundle::{Meaning, bundle_hash};
 use assent_kernel::command::{Batch, Caller, Command, CommandBody, OfferedSource, RequestId, Role};
 use assent_kernel::stamp::Stamp;
+use assent_kernel::state::StateKey;
 use assent_ledger::ids::{TenantId, Time};
 use futures::FutureExt;
 
@@ -56,13 +60,66 @@ fn a_held_policy_outlasts_any_number_of_others_and_those_are_bounded() {
 async fn a_tenant_has_one_turn_at_a_time_and_leaves_a_thread_to_others() {
     let scheduler = Scheduler::default();
     let [noisy, quiet] = ["noisy", "quiet"].map(|name| TenantId::new(name).unwrap());
-    let first = scheduler.turn(&noisy).await;
-    let mut second = Box::pin(scheduler.turn(&noisy));
+    let first = scheduler.turn(&noisy, false).await.unwrap();
+    let mut second = Box::pin(scheduler.turn(&noisy, false));
     assert!((&mut second).now_or_never().is_none());
-    assert!(scheduler.turn(&quiet).now_or_never().is_some());
+    assert!(scheduler.turn(&quiet, false).now_or_never().is_some());
     assert!(scheduler.threads.available_permits() > 1);
     drop(first);
     assert!(second.now_or_never().is_some());
+}
+
+#[tokio::test]
+async fn the_queue_for_a_turn_is_bounded_and_the_operator_passes_it() {
+    let (scheduler, noisy) = (Scheduler::default(), TenantId::new("noisy").unwrap());
+    let _first = scheduler.turn(&noisy, false).await.unwrap();
+    let mut waiting: Vec<_> = (1..TURN_COMMANDS_MAX).map(|_| Box::pin(scheduler.turn(&noisy, false))).collect();
+    assert!(waiting.iter_mut().all(|turn| turn.now_or_never().is_none()));
+    assert!(scheduler.turn(&noisy, false).now_or_never().unwrap().is_err());
+    assert!(scheduler.turn(&noisy, true).now_or_never().unwrap().is_ok());
+    waiting.pop();
+    assert!(scheduler.turn(&noisy, false).now_or_never().is_none());
+}
+
+#[tokio::test]
+async fn a_turn_lasts_for_its_pause() {
+    let (scheduler, noisy) = (Scheduler::default(), TenantId::new("noisy").unwrap());
+    drop(Turn { guard: scheduler.turn(&noisy, false).await.ok(), pause: std::time::Duration::from_millis(1) });
+    assert!(scheduler.turn(&noisy, false).now_or_never().is_none());
+    assert!(scheduler.turn(&noisy, false).await.is_ok());
+}
+
+#[test]
+fn only_the_heaviest_tenant_loses_pins() {
+    let (mut pins, mut losers) = (Pins::default(), Vec::new());
+    let mut activate = |tenant: &str, environment: usize, policy: &str, bytes: usize| {
+        let record = StateKey::ActiveBundle(TenantId::new(tenant).unwrap(), environment.to_string());
+        let slot = Arc::new(Slot { weight: bytes.into(), ..Slot::default() });
+        pins.pin(record, PolicyKey::Bundle(bundle_hash(policy.as_bytes())), slot);
+        losers.extend(pins.shed(|| 0));
+    };
+    (0..20).for_each(|n| activate("heavy", n, &n.to_string(), 48 << 20));
+    for name in (0..1000).map(|n| format!("t{n}")) {
+        (0..3).for_each(|environment| activate(&name, environment, &name, 512 << 10));
+    }
+    (20..64).for_each(|n| activate("heavy", n, &n.to_string(), 48 << 20));
+    assert_eq!(losers, vec![TenantId::new("heavy").unwrap(); 5]);
+}
+
+#[test]
+fn patterns_cost_pins_only_if_they_take_the_memory() {
+    let rule = r"{id: r, match: {parameters: {a: {pattern: '\w+@\w'}}}, decision: deny}";
+    let tools = "[{name: t, class: c, action: a, inputs: {a: {type: string}}}]";
+    let source = format!("{{name: n, version: 1, tools: {tools}, rules: [{rule}]}}").into_bytes();
+    let (bundles, hash, tenant) = (CompiledBundles::default(), bundle_hash(&source), TenantId::new("acme").unwrap());
+    let patterns = bundles.get(&hash, &source).unwrap().pattern_bytes();
+    let (mut pins, slot) = (Pins::default(), bundles.slot(PolicyKey::Bundle(hash)));
+    for n in 0..=PINNED_BYTES_MAX / patterns {
+        let policy = PolicyKey::Bundle(bundle_hash(&n.to_be_bytes()));
+        pins.pin(StateKey::ActiveBundle(tenant.clone(), n.to_string()), policy, slot.clone());
+    }
+    assert_eq!(pins.shed(|| bundles.pattern_bytes()), None);
+    assert_eq!(pins.shed(|| PINNED_BYTES_MAX), Some(tenant));
 }
 
 #[test]

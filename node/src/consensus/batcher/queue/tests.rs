@@ -154,6 +154,21 @@ fn token_exchanges_wait_with_their_tenant_and_its_administrators_kill_switch_doe
 }
 
 #[test]
+fn a_revocation_does_not_overtake_its_registration() {
+    let (entrance, mut exit) = queue(&Limits::default());
+    flood(&entrance, &call_of("acme"), 100);
+    let bodies = [
+        CommandBody::RegisterPrincipal { tenant: tenant("acme"), subject: "bot".to_owned(), owner: None },
+        CommandBody::DisablePrincipal { tenant: tenant("acme"), subject: "bot".to_owned() },
+    ];
+    let sent = bodies.map(|body| sent_by("acme", Role::TenantAdmin, body));
+    sent.iter().for_each(|command| enter(&entrance, command).unwrap());
+    let mut left = in_flight(&mut exit).0.concat();
+    left.retain(|command| command.caller.role == Role::TenantAdmin);
+    assert_eq!(left, sent);
+}
+
+#[test]
 fn whatever_is_queued_at_once_leaves_in_order_and_in_batches_that_replicas_read() {
     let limits = Limits { queue_bytes_max: 256 << 20, ..Limits::default() };
     let (entrance, mut exit) = queue(&limits);
