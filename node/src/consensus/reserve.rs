@@ -43,7 +43,7 @@ pub(crate) fn exchanged_token(body: &CommandBody) -> Option<&VerifiedToken> {
 /// How much of its tenant's share a command may use; `None` if it may use none.
 pub(crate) fn share_claim(command: &Command) -> Option<Claim> {
     if let Some(token) = exchanged_token(&command.body) {
-        return (token.role == Role::TenantAdmin).then_some(Claim::AdminExchange);
+        return matches!(token.role, Role::TenantAdmin | Role::Operator).then_some(Claim::AdminExchange);
     }
     is_protective(&command.body).then(|| match &command.body {
         _ if command.caller.role == Role::Agent => Claim::Agent,

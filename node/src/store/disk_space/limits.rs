@@ -2,7 +2,7 @@
 
 /// The file that holds space back from other programs.
 pub(super) const HELD_PART: u64 = 4;
-/// All tenants' shares together.
+/// All tenants' shares together. Their token exchanges may use as much again.
 pub(super) const SHARED_PART: u64 = 8;
 /// With less free space, a leader proposes nothing.
 pub(super) const LEADER_FLOOR_PART: u64 = 16;

@@ -8,19 +8,31 @@ use assent_ledger::ids::TenantId;
 use super::Room;
 use super::limits::{FOLLOWER_FLOOR_PART, LEADER_FLOOR_PART, SHARE_BYTES_MIN, SHARED_PART};
 
-/// The quarters of a share that a command may fill. Lesser commands thus leave space for an admin to sign in and engage a kill switch.
-#[derive(Debug, Clone, Copy)]
+/// A kind of command that may use the reserve.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Claim {
-    Agent = 1,
-    Protective = 2,
-    AdminExchange = 3,
-    KillSwitch = 4,
+    Agent,
+    Protective,
+    AdminExchange,
+    KillSwitch,
+}
+
+impl Claim {
+    /// The part of a share that it may fill, as a divisor. Lesser commands leave space for a kill switch.
+    const fn part(self) -> u64 {
+        match self {
+            Claim::Agent => 4,
+            Claim::Protective => 2,
+            Claim::AdminExchange | Claim::KillSwitch => 1,
+        }
+    }
 }
 
 /// The tenants' use of the reserve since this node's disk became full.
 pub(super) struct Shares {
     share_bytes: u64,
-    used: BTreeMap<TenantId, u64>,
+    /// Token exchanges have a second share, so that routine renewals leave the first to the commands that they are for.
+    used: BTreeMap<(TenantId, bool), u64>,
 }
 
 impl Shares {
@@ -29,8 +41,8 @@ impl Shares {
     }
 
     fn take(&mut self, tenant: &TenantId, claim: Claim, bytes: u64) -> bool {
-        let used = self.used.entry(tenant.clone()).or_default();
-        let fits = used.saturating_add(bytes) <= self.share_bytes / Claim::KillSwitch as u64 * claim as u64;
+        let used = self.used.entry((tenant.clone(), claim == Claim::AdminExchange)).or_default();
+        let fits = used.saturating_add(bytes) <= self.share_bytes / claim.part();
         if fits {
             *used += bytes;
         }
@@ -81,8 +93,8 @@ mod tests {
     #[test]
     fn in_the_smallest_share_each_kind_of_command_leaves_space_for_the_more_urgent_ones() {
         let (mut shares, tenant) = (Shares::new(0, 1), TenantId::new("acme").unwrap());
-        let passed = [Claim::Agent, Claim::Protective, Claim::AdminExchange, Claim::KillSwitch]
+        let passed = [Claim::AdminExchange, Claim::Agent, Claim::Protective, Claim::KillSwitch]
             .map(|claim| (0..100).filter(|_| shares.take(&tenant, claim, 2_600)).count());
-        assert_eq!(passed, [1, 2, 1, 2]);
+        assert_eq!(passed, [6, 1, 2, 3]);
     }
 }
