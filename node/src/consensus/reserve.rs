@@ -1,9 +1,10 @@
 //! The commands that may use the disk reserve: those that stop a tenant or erase its data, and those without which nothing can be pruned.
 
 use assent_kernel::command::{
-    Batch, Command, CommandBody, ControlCommand, GrantCommand, IdentityCommand, RetentionCommand, Role, SigningCommand,
-    VerifiedToken,
+    ApprovalAction, ApprovalCommand, Batch, Command, CommandBody, ControlCommand, GrantCommand, IdentityCommand,
+    MemoryCommand, RetentionCommand, Role, RunCommand, SigningCommand, VerifiedToken,
 };
+use assent_kernel::terms::run::RunMode;
 use assent_ledger::signing::Change;
 use openraft::EntryPayload;
 
@@ -12,9 +13,16 @@ use super::outcome::ApiError;
 use crate::store::disk_space::{Claim, Room};
 use crate::store::replication::types::Entry;
 
-/// Whether a command engages a kill switch, revokes or erases.
+/// Whether a command engages a kill switch, revokes, erases, denies or withdraws an approval, quarantines, or places a legal hold.
 pub(crate) fn is_protective(body: &CommandBody) -> bool {
+    let denies =
+        |vote: &ApprovalCommand| matches!(vote.action, ApprovalAction::Deny | ApprovalAction::DenyWithMessage(_));
     match body {
+        CommandBody::Approval(vote) => denies(vote),
+        CommandBody::Run(command) => {
+            matches!(**command, RunCommand::SetRunMode { mode, .. } if mode != RunMode::Normal)
+        }
+        CommandBody::Memory(command) => matches!(&**command, MemoryCommand::Quarantine(change) if change.quarantined),
         CommandBody::RevokeCredential { .. } | CommandBody::DisablePrincipal { .. } => true,
         CommandBody::Control(command) => matches!(
             **command,
@@ -26,10 +34,14 @@ pub(crate) fn is_protective(body: &CommandBody) -> bool {
         CommandBody::Identity(command) => {
             matches!(**command, IdentityCommand::RemoveIssuer { .. } | IdentityCommand::ExpireCredential { .. })
         }
-        CommandBody::Signing(command) => {
-            matches!(&**command, SigningCommand::ChangeSigners { change, .. } if matches!(change.change, Change::Revoke(_)))
+        CommandBody::Signing(command) => match &**command {
+            SigningCommand::ChangeSigners { change, .. } => matches!(change.change, Change::Revoke(_)),
+            SigningCommand::Vote { vote, .. } => denies(vote),
+            _ => false,
+        },
+        CommandBody::Retention(command) => {
+            matches!(**command, RetentionCommand::Offboard { .. } | RetentionCommand::PlaceHold { .. })
         }
-        CommandBody::Retention(command) => matches!(**command, RetentionCommand::Offboard { .. }),
         _ => false,
     }
 }
@@ -43,7 +55,8 @@ pub(crate) fn exchanged_token(body: &CommandBody) -> Option<&VerifiedToken> {
 /// How much of its tenant's share a command may use; `None` if it may use none.
 pub(crate) fn share_claim(command: &Command) -> Option<Claim> {
     if let Some(token) = exchanged_token(&command.body) {
-        return matches!(token.role, Role::TenantAdmin | Role::Operator).then_some(Claim::AdminExchange);
+        return matches!(token.role, Role::TenantAdmin | Role::Approver | Role::Operator)
+            .then_some(Claim::AdminExchange);
     }
     is_protective(&command.body).then(|| match &command.body {
         _ if command.caller.role == Role::Agent => Claim::Agent,

@@ -87,6 +87,40 @@ async fn an_approval_frees_a_waiting_call_and_an_outcome_a_running_one() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn beyond_a_quota_an_approval_is_withdrawn_a_run_quarantined_and_a_hold_placed() {
+    let (real, node) = start("admission-withdraw").await;
+    let (token, operator) = (token_of(TENANT), real.cluster.client().unwrap());
+    operator.register_credential(credential("ada", "approver"), deadline()).await.unwrap();
+    add_admin(&real).await;
+    let pay = started(v1::EvaluateRequest { tool: "crm.pay".into(), ..call(1) });
+    let approval_id = node.evaluate(&token, pay.clone()).await.unwrap().terms.unwrap().approval_id;
+    node.evaluate(&token, v1::EvaluateRequest { run_id: "suspect".into(), ..call(2) }).await.unwrap();
+    let vote = async |action: v1::ApprovalAction| {
+        let (approval_id, action) = (approval_id.clone(), action.into());
+        let vote = v1::ResolveApprovalRequest { request_id: id(), approval_id, action, ..Default::default() };
+        v1::approvals_client::ApprovalsClient::new(node.channel()).resolve(with_token(&token_of("ada"), vote)).await
+    };
+    vote(v1::ApprovalAction::Approve).await.unwrap();
+    set_quota(&real, "requests_per_second", 0).await;
+
+    vote(v1::ApprovalAction::Deny).await.unwrap();
+    assert!(vote(v1::ApprovalAction::Deny).await.is_err(), "a vote that does not count is not exempt");
+    let mode = |mode: v1::RunMode| {
+        let (tenant, run_id, justification) = (TENANT.into(), "suspect".into(), "incident".into());
+        as_admin(v1::SetRunModeRequest { request_id: id(), tenant, run_id, mode: mode.into(), justification })
+    };
+    let mut runs = v1::runs_client::RunsClient::new(node.channel());
+    assert_exceeds(runs.set_mode(mode(v1::RunMode::Normal)).await, "requests_per_second");
+    runs.set_mode(mode(v1::RunMode::Quarantined)).await.unwrap();
+    let hold =
+        v1::PlaceHoldRequest { request_id: id(), tenant: TENANT.into(), name: "case".into(), ..Default::default() };
+    ControlClient::new(node.channel()).place_hold(as_admin(hold)).await.unwrap();
+
+    set_quota(&real, "requests_per_second", 1_000).await;
+    assert_eq!(node.evaluate(&token, pay).await.unwrap().verdict(), v1::Verdict::Deny);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_suspended_call_keeps_its_place_and_an_unknown_outcome_frees_it() {
     let (real, node) = start("admission-resume").await;
     let (token, agent) = (token_of(TENANT), real.agent(TENANT));

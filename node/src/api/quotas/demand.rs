@@ -182,14 +182,22 @@ pub(super) fn exemption(store: &Store, command: &Command, demand: &Demand) -> Op
     if let Some(token) = exchanged_token(&command.body) {
         let has_running_calls = || view.usage(&token.tenant).used(Quota::RunningCalls, command.stamp.time) > Some(0);
         let exemption = match token.role {
-            Role::TenantAdmin => Exemption::AdminExchange,
+            Role::TenantAdmin | Role::Approver => Exemption::AdminExchange,
             Role::Agent if has_running_calls() => Exemption::AgentExchange,
             _ => return None,
         };
         return effect().map(|_| (exemption, key(token.token_hash.0)));
     }
-    let event = only_ends(&command.body).then(effect).flatten()?;
-    let is_finite = demand.bytes <= EXEMPT_COMMAND_BYTES_MAX && is_finite(store, &event);
+    let events = only_ends(&command.body).then(|| trial(view.as_ref(), command))?;
+    // A vote that does not count is recorded too, and stops nothing.
+    if events.iter().any(|event| matches!(&event.body, EventBody::HitlDecision(vote) if !vote.counted)) {
+        return None;
+    }
+    let event = events.into_iter().next()?;
+    // Holds and quarantines can be placed without end.
+    let is_repeatable =
+        matches!(command.body, CommandBody::Retention(_) | CommandBody::Run(_) | CommandBody::Memory(_));
+    let is_finite = demand.bytes <= EXEMPT_COMMAND_BYTES_MAX && !is_repeatable && is_finite(store, &event);
     let target = key((event.body.kind(), &event.run_id, event.body.to_value().to_bytes().ok()));
     Some((if is_finite { Exemption::Finite } else { Exemption::Allowance }, target))
 }

@@ -74,7 +74,7 @@ pub(super) enum Exemption {
     Finite,
     /// Any other protective command.
     Allowance,
-    /// The token exchange that an admin needs to send protective commands.
+    /// The token exchange that an admin or approver needs to send protective commands.
     AdminExchange,
     /// The token exchange that an agent needs to report an outcome.
     AgentExchange,
