@@ -225,8 +225,9 @@ class RealServer(AnyServer):
     def test_a_large_pack_goes_in_parts_and_is_locked(self):
         self.cluster.seal_seconds = 300
         self.cluster.create()
-        for _ in range(15):
-            self.decide(10, "x" * 240_000)
+        # The last request crosses the size at which the leader seals, and its calls in flight go before that seal.
+        for calls in [10] * 13 + [30]:
+            self.decide(calls, "x" * 240_000)
         heads = [self.s3.head_object(**version) for version in self.assert_everything_arrived_once()]
         [large] = [head for head in heads if head["ContentLength"] > 32 << 20]
         self.assertEqual((large["ObjectLockMode"], large["ETag"][-3:]), ("COMPLIANCE", '-2"'))
