@@ -112,8 +112,12 @@ impl Neighbour {
     }
 }
 
+fn has_code(status: &Status, expected: &str) -> bool {
+    status.metadata().get("assent-code").is_some_and(|code| code == expected)
+}
+
 fn is_quota(status: &Status) -> bool {
-    status.metadata().get("assent-code").is_some_and(|code| code == "QUOTA_EXCEEDED")
+    has_code(status, "QUOTA_EXCEEDED")
 }
 
 fn request<T>(credential: &str, message: T) -> Request<T> {
@@ -175,7 +179,9 @@ impl Actor {
         let set = vec![v1::QuotaLimit { quota: "requests_per_second".to_owned(), limit, unlimited: limit.is_none() }];
         let change = v1::SetQuotasRequest { request_id: new_id(), tenant: NEIGHBOUR.to_owned(), set, clear: vec![] };
         let result = in_time(ControlClient::new(self.channel(node)).set_quotas(self.operator.request(change))).await;
-        self.responses.lock().unwrap().quota_changes += usize::from(result.is_ok());
+        // An earlier attempt with an unknown outcome may have set this limit.
+        let is_set = result.err().is_none_or(|status| has_code(&status, "UNCHANGED"));
+        self.responses.lock().unwrap().quota_changes += usize::from(is_set);
     }
 
     async fn check(&self, node: usize, responses: &Responses) -> Result<(), String> {
