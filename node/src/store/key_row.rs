@@ -1,4 +1,4 @@
-//! A payload's row in `Column::PayloadKeys`: the wrapped key unless it was erased or [lies apart](super::wrapped_keys), and then one of four endings.
+//! A payload's row in `Column::PayloadKeys`: the wrapped key unless it was erased or [is separate](super::wrapped_keys), and then one of four endings.
 //!
 //! | From kernel version | Bytes | Fields, in bits |
 //! |---|---|---|
@@ -58,7 +58,7 @@ pub(super) struct Source {
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct KeyRow {
-    /// Only a key that lies in the row itself.
+    /// Only a key that is in the row itself.
     pub(super) wrapped: Option<[u8; WRAPPED_KEY_BYTES]>,
     pub(super) place: Option<Place>,
     pub(super) source: Option<Source>,

@@ -20,7 +20,7 @@ const TABLE_BYTES: u64 = 64 << 20;
 const KEY_TABLE_BYTES_MIN: u64 = 256 << 10;
 /// A new table of wrapped keys holds at least one in this many of them.
 const KEY_TABLES: u64 = 8_192;
-/// Size of RocksDB's list of tables, in bytes, from which on it is written anew. Unlike a table it differs in every snapshot, so each
+/// Size of RocksDB's list of tables, in bytes, above which it is rewritten. Unlike a table it differs in every snapshot, so each
 /// backup copy uploads it.
 const MANIFEST_BYTES: usize = 16 << 10;
 /// A longer list is rewritten once it has grown by half. RocksDB's default lets it grow sixfold.

@@ -1,7 +1,7 @@
 //! Where wrapped keys are stored, and how they get there.
 //!
 //! Before kernel version 13 a wrapped key is part of its row in `Column::PayloadKeys`, whose order is random. From then on that row holds nothing
-//! secret, and the key lies in a family of small tables in the order of the ledger, so that a purge rewrites only the tables around it.
+//! secret, and the key is in a family of small tables in the order of the ledger, so that a purge rewrites only the tables around it.
 //!
 //! | Key of | Name in that family |
 //! |---|---|
@@ -78,7 +78,7 @@ pub(super) fn of_base(row_key: &[u8]) -> Option<Vec<u8>> {
     Some([(size | BASE_BIT).to_be_bytes().as_slice(), part].concat())
 }
 
-/// A payload's wrapped key, wherever it lies; `None` if it was destroyed.
+/// A payload's wrapped key, wherever it is stored; `None` if it was destroyed.
 pub(super) fn get(db: &Db, commitment: &Hash, row: &KeyRow) -> Result<Option<WrappedKey>, DbError> {
     let (None, Some(source)) = (row.wrapped, row.source) else { return Ok(row.wrapped) };
     Ok(db.wrapped_key(&of_payload(source, commitment))?.and_then(|key| key.try_into().ok()))
