@@ -97,6 +97,8 @@ def test_an_older_node_is_asked_for_its_entries_and_may_cut_them() -> None:
 
     older, endorsed = {"code": "NO_SUCH_PATH", "write": "refused"}, page(*(key["endorsement"] for key in KEYS))
     drive(proving(), older, endorsed, page())
+    with pytest.raises(Undecided, match="upgrade the cluster"):
+        drive(proving(), older, older)
     with pytest.raises(Undecided, match="has not endorsed"):
         drive(proving(), older, endorsed, page(), page(retirement()), older, endorsed, page())
 

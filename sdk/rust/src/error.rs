@@ -12,6 +12,9 @@ use crate::trust::error::TrustError;
 /// The code of a request that a quota of its tenant refuses.
 const QUOTA_EXCEEDED: &str = "QUOTA_EXCEEDED";
 
+/// The explanation of `UNIMPLEMENTED`, which a node sends without a message.
+const OLDER_NODE: &str = "the node runs an older release that lacks this feature; upgrade the cluster";
+
 /// Why a call failed. Every variant says whether the write happened.
 #[derive(Debug, thiserror::Error)]
 pub enum ClientError {
@@ -250,7 +253,12 @@ fn without_outcome(message: &str) -> &str {
 
 /// The status's message with the transport's own cause, which tonic keeps apart.
 fn describe(status: &Status) -> String {
-    with_causes(without_outcome(status.message()).to_owned(), status)
+    let text = with_causes(without_outcome(status.message()).to_owned(), status);
+    match status.code() {
+        Code::Unimplemented if text.is_empty() => OLDER_NODE.to_owned(),
+        Code::Unimplemented => format!("{OLDER_NODE} ({text})"),
+        _ => text,
+    }
 }
 
 /// A text about an error, followed by those of the error's causes that say more.
@@ -333,6 +341,14 @@ mod tests {
         ] {
             assert_eq!(Failure::from_status(&Status::new(Code::Unavailable, said)).message, left);
         }
+    }
+
+    #[test]
+    fn a_missing_method_advises_an_upgrade_and_keeps_its_code() {
+        assert_eq!(Failure::from_status(&Status::unimplemented("")).message, OLDER_NODE);
+        let failure = Failure::from_status(&status(Code::Unimplemented, Some("refused")));
+        assert_eq!((failure.effect, failure.code.as_str()), (Effect::Refused, "SOME_CODE"));
+        assert_eq!(failure.message, format!("{OLDER_NODE} (words)"));
     }
 
     #[test]

@@ -29,7 +29,7 @@ macro_rules! query {
             QueryClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX).$method(message).await
         })
         .await
-        .map_err(explain_older_node)
+        .map_err(normalize_code)
     };
 }
 
@@ -244,10 +244,12 @@ fn is_refusal(error: &ClientError, expected: &str) -> bool {
     matches!(error, ClientError::Refused { code, .. } if code == expected)
 }
 
-fn explain_older_node(error: ClientError) -> ClientError {
-    if !is_refusal(&error, UNIMPLEMENTED) && !is_refusal(&error, "GRPC_UNIMPLEMENTED") {
-        return error;
+/// Gives a missing method the same code, whether or not the node named one.
+fn normalize_code(error: ClientError) -> ClientError {
+    match error {
+        ClientError::Refused { code, message } if code == "GRPC_UNIMPLEMENTED" => {
+            ClientError::Refused { code: UNIMPLEMENTED.to_owned(), message }
+        }
+        error => error,
     }
-    let message = "the node runs an older release that does not support this query; upgrade the node".to_owned();
-    ClientError::Refused { code: UNIMPLEMENTED.to_owned(), message }
 }

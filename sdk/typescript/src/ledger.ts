@@ -390,7 +390,10 @@ class Failure extends Error {
       const { code, write, message, retry_after_ms } = JSON.parse(text) as Problem;
       // One that has too much to do stays the right one: others would only pass the request on to it.
       const stays = status === 429 || (write === "refused" && status !== 401);
-      if (code && write) return new Failure(code, write, message, undefined, retry_after_ms, stays);
+      const explained = ["NO_SUCH_PATH", "UNIMPLEMENTED"].includes(code)
+        ? "the node runs an older release that lacks this feature; upgrade the cluster"
+        : message;
+      if (code && write) return new Failure(code, write, explained, undefined, retry_after_ms, stays);
     } catch {
       // Not a node's words.
     }

@@ -73,5 +73,6 @@ test("an older node is asked for its entries, and may cut them", async () => {
   const page = (...bodies) => ({ entries: bodies.map(body => ({ leaf: `{"body":${body}}` })) });
   const keys = page(...endorsed.map(({ body }) => body));
   await prove(older, keys, page());
+  await assert.rejects(prove(older, older), /upgrade the cluster/);
   await assert.rejects(prove(older, keys, page(), page(retirement()), older, keys, page()), /has not endorsed/);
 });

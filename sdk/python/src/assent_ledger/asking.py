@@ -20,6 +20,8 @@ from .errors import Undecided
 
 PAUSE_FIRST_SECONDS = 0.02
 PAUSE_LONGEST_SECONDS = 0.5
+OLDER_NODE = "the node runs an older release that lacks this feature; upgrade the cluster"
+OLDER_NODE_CODES = ("NO_SUCH_PATH", "UNIMPLEMENTED")
 SEPARATOR = re.compile(r"\s*[{:,]\s*")
 ENCODER = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), sort_keys=True)
 
@@ -129,7 +131,7 @@ def answer(path: str, reply: Reply, exact: Sequence[str] = ()) -> dict[str, Any]
     after = read.get("retry_after_ms", 0)
     return Failure(
         code=str(read.get("code", f"HTTP_{reply.status}")),
-        message=str(read.get("message", "no message")),
+        message=OLDER_NODE if read.get("code") in OLDER_NODE_CODES else str(read.get("message", "no message")),
         is_final=read.get("write") == "refused",
         retry_after=after / 1000 if isinstance(after, int) else 0.0,
     )
