@@ -105,9 +105,18 @@ impl IntoResponse for CallResult {
     }
 }
 
-/// A response with a JSON body.
+/// The delay in seconds that a quota's refusal advises. The SDK's errors carry it only in their message.
+pub fn retry_after_seconds(status: StatusCode, text: &str) -> Option<u64> {
+    if status != StatusCode::TOO_MANY_REQUESTS {
+        return None;
+    }
+    text.split_once("; retry in ")?.1.split_once(" s")?.0.parse().ok()
+}
+
+/// A response with a JSON body, and with `Retry-After` if the body reports a quota's delay.
 pub fn json_response(status: StatusCode, body: String) -> Response {
-    (status, [(header::CONTENT_TYPE, "application/json")], body).into_response()
+    let retry_after = retry_after_seconds(status, &body).map(|seconds| [(header::RETRY_AFTER, seconds.to_string())]);
+    (status, [(header::CONTENT_TYPE, "application/json")], retry_after, body).into_response()
 }
 
 /// The response to a request that the gateway does not accept.

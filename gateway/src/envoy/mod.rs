@@ -8,7 +8,7 @@ use assent_sdk::guard::Rejection;
 use assent_telemetry::{TRACEPARENT, TraceContext};
 use tonic::{Request, Response, Status};
 
-use crate::answer::CallResult;
+use crate::answer::{CallResult, retry_after_seconds};
 use crate::callers::Caller;
 use crate::gateway::Gateway;
 use crate::mcp::headers::decoded;
@@ -92,9 +92,14 @@ fn unauthenticated(error: &AuthenticationError) -> Rejection {
 fn denied(rejection: Rejection) -> CheckResponse {
     let (message, answer) = (rejection.to_string(), CallResult::Rejected(rejection));
     let header = HeaderValue { key: "content-type".to_owned(), value: "application/json".to_owned() };
+    let retry_after = retry_after_seconds(answer.status().0, &message)
+        .map(|seconds| HeaderValue { key: "retry-after".to_owned(), value: seconds.to_string() });
     let response = DeniedHttpResponse {
         status: Some(HttpStatus { code: i32::from(answer.status().0.as_u16()) }),
-        headers: vec![HeaderValueOption { header: Some(header) }],
+        headers: std::iter::once(header)
+            .chain(retry_after)
+            .map(|header| HeaderValueOption { header: Some(header) })
+            .collect(),
         body: answer.to_json(),
     };
     CheckResponse {

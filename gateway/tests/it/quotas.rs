@@ -39,7 +39,11 @@ async fn a_short_delay_is_awaited_and_a_long_one_is_a_429() {
         let client = reqwest::Client::builder().no_proxy().build().unwrap();
         let request = client.post(format!("http://127.0.0.1:{}{path}", gateway.port)).body(body.to_string());
         let response = request.header("content-type", "application/json").send().await.unwrap();
-        (response.status().as_u16(), response.text().await.unwrap())
+        let delay = response.headers().get("retry-after").map(|value| value.to_str().unwrap().to_owned());
+        let (status, text) = (response.status().as_u16(), response.text().await.unwrap());
+        assert_eq!(delay.is_some(), status == 429 && text.contains("retry in"), "{text}");
+        assert!(delay.is_none_or(|seconds| text.contains(&format!("retry in {seconds} s"))), "{text}");
+        (status, text)
     };
     let call = |n: usize| json!({"tool": "web", "arguments": {"mode": "yes", "n": n}});
 
@@ -48,6 +52,12 @@ async fn a_short_delay_is_awaited_and_a_long_one_is_a_429() {
         let (status, text) = send("/v1/call", call(n)).await;
         assert_eq!((status, service.asked()), (200, n + 1), "{text}");
     }
+    // One call uses up this rate for minutes.
+    limit("bytes_per_second", 1).await;
+    send("/v1/data/assent/decision", json!({"input": call(7)})).await;
+    let (status, text) = send("/v1/call", call(8)).await;
+    assert!(status == 429 && text.contains("bytes_per_second (limit 1); retry in"), "{status} {text}");
+    limit("bytes_per_second", 1 << 30).await;
     limit("stored_bytes_per_day", 0).await;
     let (status, text) = send("/v1/call", call(5)).await;
     assert!(status == 429 && text.contains("unasked") && text.contains("stored_bytes_per_day"), "{status} {text}");
