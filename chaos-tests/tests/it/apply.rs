@@ -223,6 +223,7 @@ async fn quotas_are_declared_changed_by_hand_and_pruned() {
     git.expect("tenant quota one --streams -1", 2, &["expected a whole number"]).await;
 
     git.expect("tenant quota one --streams 9 --clear open-runs", 0, &["one: streams 9, open_runs cleared"]).await;
+    git.expect("tenant quota one --streams 9 --clear open-runs", 0, &["open_runs cleared (unchanged)"]).await;
     git.expect("apply -f git", 0, &["# one quota streams: not in the files", "default -> unlimited", "1 change"]).await;
     git.expect("tenant disable one", 0, &[]).await;
     git.write("one.yaml", "tenants: {one: {quotas: {open_runs: unlimited, policy_bytes: default}}}");

@@ -1,7 +1,7 @@
 //! `assent tenant quota`: a tenant's limits, and the default of all tenants.
 
 use assent_sdk::quota::{NAMES, format_limit, is_size, parse_limit};
-use assent_sdk::v1;
+use assent_sdk::{ClientError, v1};
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
 use serde_json::json;
 
@@ -104,8 +104,14 @@ pub async fn run(context: &Context, args: QuotaArgs) -> Result<(), CliError> {
         unlimited: limit.is_none(),
     });
     let request = v1::SetQuotasRequest { request_id: context.request_id(), tenant, set: set.collect(), clear };
-    let answer = context.client()?.set_quotas(request, context.deadline()).await?;
-    recorded(context, &answer, &format!("{owner}: {}", changes.join(", ")))
+    let text = format!("{owner}: {}", changes.join(", "));
+    match context.client()?.set_quotas(request, context.deadline()).await {
+        Err(ClientError::Refused { code, .. }) if code == "UNCHANGED" => {
+            let value = json!({"first_seq": null, "entries": 0, "replayed": false});
+            context.out().emit(&value, || format!("{text} (unchanged)"))
+        }
+        answer => recorded(context, &answer?, &text),
+    }
 }
 
 async fn show(context: &Context, tenant: String) -> Result<(), CliError> {
