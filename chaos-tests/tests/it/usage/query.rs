@@ -47,6 +47,7 @@ async fn usage_is_shown_as_a_table_as_json_as_csv_and_as_metrics() {
         let csv = done(assent(&real, &format!("tenant usage --since 1d --format csv{flags}")).await);
         let lines: Vec<Vec<&str>> = csv.lines().map(|line| line.split(',').collect()).collect();
         assert!(lines.iter().all(|cells| cells.len() == lines[0].len()) && lines[1][0] == "\"'1-2\"", "{csv}");
+        assert_eq!(csv.contains("streams_used_now,streams_limit_now,streams_share_now"), flags.is_empty(), "{csv}");
         let column = lines[0].iter().position(|name| *name == "stored_bytes").unwrap();
         let stored: u64 = lines[1..].iter().map(|cells| cells[column].parse::<u64>().unwrap()).sum();
         assert_eq!(stored, all.iter().map(|row| row["stored_bytes"].as_u64().unwrap()).sum::<u64>(), "{csv}");

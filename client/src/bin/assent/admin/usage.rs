@@ -137,7 +137,7 @@ fn to_json(report: &v1::UsageResponse, usage: &TenantUsage) -> Value {
 
 fn print_csv(out: Out, report: &v1::UsageResponse) -> Result<(), CliError> {
     let first = ["tenant", "from_day", "through_day", "calls", "stored_bytes", "refusals"].map(str::to_owned);
-    let columns = |name| ["used", "limit", "share", "refusals"].map(|column| format!("{name}_{column}"));
+    let columns = |name| ["used_now", "limit_now", "share_now", "refusals"].map(|column| format!("{name}_{column}"));
     csv::print_heading(out, first.into_iter().chain(quota::NAMES.into_iter().flat_map(columns)))?;
     for usage in &report.tenants {
         let mut cells = vec![csv::text(&usage.tenant), csv::date(&report.from_day), csv::date(&report.through_day)];
