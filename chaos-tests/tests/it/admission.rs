@@ -104,14 +104,18 @@ fn metadata<'a>(status: &'a Status, key: &str) -> &'a str {
     status.metadata().get(key).map_or("", |value| value.to_str().unwrap())
 }
 
-/// Asserts a refusal that names this quota and advises a retry, and returns the delay in milliseconds.
+/// Asserts a refusal that names this quota and advises a retry unless the limit is 0, and returns the delay in milliseconds.
 #[track_caller]
 fn assert_exceeds<T: std::fmt::Debug>(result: Result<T, Status>, quota: &str) -> u32 {
     let status = result.unwrap_err();
     let found = (status.code(), metadata(&status, "assent-code"), metadata(&status, "assent-write"));
-    assert_eq!(found, (Code::ResourceExhausted, "QUOTA_EXCEEDED", "not-accepted"), "{status}");
-    assert!(status.message().contains(quota) && status.message().contains("retry in"), "{status}");
-    metadata(&status, "assent-retry-after-ms").parse().unwrap()
+    let is_final = status.message().contains("(limit 0)");
+    let (write, advice) = if is_final { ("refused", "retrying cannot help") } else { ("not-accepted", "retry in") };
+    assert_eq!(found, (Code::ResourceExhausted, "QUOTA_EXCEEDED", write), "{status}");
+    assert!(status.message().contains(quota) && status.message().contains(advice), "{status}");
+    let delay = metadata(&status, "assent-retry-after-ms");
+    assert_eq!(delay.is_empty(), is_final, "{status}");
+    delay.parse().unwrap_or(0)
 }
 
 #[track_caller]
@@ -152,8 +156,8 @@ async fn assert_lists_are_refused(node: &RawClient) -> u64 {
     assert!(batch[1].decision.is_some(), "{batch:?}");
     for result in results.map(|it| it.result).into_iter().chain([batch.remove(0).failure.map(Outcome::Failure)]) {
         let Some(Outcome::Failure(failure)) = result else { panic!("{result:?}") };
-        assert_eq!((failure.code.as_str(), failure.write()), ("QUOTA_EXCEEDED", v1::Write::NotAccepted));
-        assert!(failure.retry_after_ms > 0);
+        assert_eq!((failure.code.as_str(), failure.write()), ("QUOTA_EXCEEDED", v1::Write::Refused));
+        assert_eq!(failure.retry_after_ms, 0);
     }
     3
 }

@@ -70,6 +70,7 @@ impl From<ClientError> for ApiError {
                 "FORBIDDEN" | "ROLE_NOT_PERMITTED" | "OTHER_TENANT" => ApiError::forbidden(message),
                 "MALFORMED" | "TOO_LARGE" => ApiError::bad_request(message),
                 "CERTIFICATE" => ApiError::unavailable(format!("the console cannot connect to the ledger: {message}")),
+                "QUOTA_EXCEEDED" => ApiError::new(StatusCode::TOO_MANY_REQUESTS, "quota_exceeded", message),
                 "UNIMPLEMENTED" => ApiError::unavailable(message),
                 _ if code == "NOT_FOUND" || code.ends_with("_UNKNOWN") => ApiError::not_found(message),
                 _ => ApiError::new(StatusCode::CONFLICT, code.to_ascii_lowercase(), message),

@@ -50,15 +50,19 @@ def test_batched_calls_wait_for_a_rate(node: Node, run_name: str, statuses: list
     assert node.statuses(run_name) == ["success"] * 8
 
 
-def test_a_long_delay_fails_the_next_call_but_not_the_running_one(node: Node, assent: Assent, run_name: str) -> None:
+@pytest.mark.parametrize("limit", ["0", "1"])
+def test_a_used_up_quota_fails_the_next_call_but_not_the_running_one(
+    node: Node, assent: Assent, run_name: str, statuses: list[int], limit: str
+) -> None:
     ran: list[int] = []
 
     @assent.tool(name="look_up")
     def use_up(n: int) -> None:
         ran.append(n)
-        node.run("tenant", "quota", "desk", "--stored-bytes-per-day", "0")
+        node.run("tenant", "quota", "desk", "--stored-bytes-per-day", limit)
 
     use_up(1)
     with pytest.raises(Undecided, match="stored_bytes_per_day") as refused:
         use_up(2)
     assert (refused.value.code, ran, node.statuses(run_name)) == ("QUOTA_EXCEEDED", [1], ["success"])
+    assert statuses.count(429) == 1

@@ -37,7 +37,7 @@ test("batched calls wait for a rate", async t => {
 
 test("a long delay fails the next call at once, but not the running one", async t => {
   const [assent, statuses] = [node.client({ deadlineMs: 5_000 }), watch(t)];
-  const useUp = assent.tool("read_notes", () => quota("--stored-bytes-per-day", "0"));
+  const useUp = assent.tool("read_notes", () => quota("--stored-bytes-per-day", "1"));
   await assent.run("day", async () => {
     await useUp({ id: 1 });
     const refusal = { name: "NotDecided", code: "QUOTA_EXCEEDED", message: /stored_bytes_per_day/ };
@@ -49,9 +49,16 @@ test("a long delay fails the next call at once, but not the running one", async 
 });
 
 test("an aborted call stops waiting for a quota", async t => {
-  await quota("--stored-bytes-per-day", "0");
+  await quota("--stored-bytes-per-day", "1");
   const [assent, controller] = [node.client({ deadlineMs: 2 * 86_400_000 }), new AbortController()];
   watch(t, status => status === 429 && setImmediate(() => controller.abort("stop")));
   const call = assent.call("read_notes", { id: 1 }, assert.fail, { signal: controller.signal });
   assert.equal(await call.catch(String), "stop");
+});
+
+test("a limit of 0 is not retried", async t => {
+  await quota("--requests-per-second", "0");
+  const [assent, statuses] = [node.client({ deadlineMs: 120_000 }), watch(t)];
+  await assert.rejects(assent.call("read_notes", { id: 1 }, assert.fail), /retrying cannot help/);
+  assert.equal(statuses.filter(status => status === 429).length, 1);
 });

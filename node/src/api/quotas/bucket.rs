@@ -4,8 +4,6 @@ use std::time::Duration;
 
 use assent_ledger::ids::Time;
 
-use super::limits::RETRY_LATER;
-
 const SECOND_MICROS: u64 = 1_000_000;
 
 /// An amount per period. The amount is also the largest burst.
@@ -43,7 +41,7 @@ impl Bucket {
         self.refill(rate, now);
         let missing = self.taken.saturating_add(rate.scaled(1)).saturating_sub(rate.scaled(rate.amount));
         match rate.amount {
-            0 => Some(RETRY_LATER),
+            0 => Some(Duration::MAX),
             _ if missing == 0 => None,
             amount => Some(Duration::from_micros(u64::try_from(missing.div_ceil(amount.into())).unwrap_or(u64::MAX))),
         }

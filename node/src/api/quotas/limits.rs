@@ -12,5 +12,3 @@ pub(super) const EXEMPT_COMMAND_BYTES_MAX: u64 = 4 << 10;
 pub(super) const ALLOWANCE_BYTES_PER_DAY: u64 = 4 << 20;
 /// The delay when a retry depends on another request ending.
 pub(super) const RETRY_SOON: Duration = Duration::from_secs(1);
-/// The delay when a retry depends on the operator raising a limit of 0.
-pub(super) const RETRY_LATER: Duration = Duration::from_secs(60);

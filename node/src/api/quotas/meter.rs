@@ -8,7 +8,7 @@ use assent_kernel::terms::quota::Quota;
 use assent_ledger::ids::Time;
 
 use super::bucket::{Bucket, Rate};
-use super::limits::{ALLOWANCE_BYTES_PER_DAY, DISABLED_BYTES_PER_DAY, ENTRY_BYTES, RETRY_LATER, RETRY_SOON};
+use super::limits::{ALLOWANCE_BYTES_PER_DAY, DISABLED_BYTES_PER_DAY, ENTRY_BYTES, RETRY_SOON};
 
 /// Identifies what a command adds or ends, such as a run. In-flight commands with the same key count once.
 pub(super) type Key = u64;
@@ -52,8 +52,9 @@ pub(super) struct Exceeded {
 }
 
 impl Exceeded {
-    const fn new(quota: Quota, limit: u64, retry_after: Duration) -> Self {
-        Exceeded { quota, limit, retry_after: Some(retry_after), is_built_in: false }
+    /// No wait helps against a limit of 0.
+    fn new(quota: Quota, limit: u64, wait: Duration) -> Self {
+        Exceeded { quota, limit, retry_after: (limit > 0).then_some(wait), is_built_in: false }
     }
 }
 
@@ -192,17 +193,18 @@ impl Meter {
             Exceeded { is_built_in: true, ..Exceeded::new(Quota::StoredBytesPerDay, DISABLED_BYTES_PER_DAY, wait) }
         });
         let exceeded = [requests, bytes, disabled, self.exceeds_stored(terms)];
-        exceeded.into_iter().flatten().max_by_key(|exceeded| exceeded.retry_after).map_or(Ok(()), Err)
+        exceeded
+            .into_iter()
+            .flatten()
+            .max_by_key(|exceeded| exceeded.retry_after.unwrap_or(Duration::MAX))
+            .map_or(Ok(()), Err)
     }
 
     fn exceeds_stored(&self, terms: &Terms<'_>) -> Option<Exceeded> {
         let quota = Quota::StoredBytesPerDay;
         let (limit, used) = ((terms.limit)(quota)?, (terms.used)(quota));
-        let wait = match limit {
-            0 => RETRY_LATER,
-            _ if used >= limit => Duration::from_micros(DAY_MICROS - terms.now.0 % DAY_MICROS),
-            _ => RETRY_SOON,
-        };
+        let wait =
+            if used >= limit { Duration::from_micros(DAY_MICROS - terms.now.0 % DAY_MICROS) } else { RETRY_SOON };
         (used.saturating_add(self.storing) >= limit).then(|| Exceeded::new(quota, limit, wait))
     }
 

@@ -190,7 +190,8 @@ impl Api {
         let Exceeded { quota, limit, retry_after, is_built_in } = exceeded;
         self.node.count_refusal(tenant, quota);
         let cause = if is_built_in { "is disabled and exceeded the built-in bound on" } else { "exceeded its quota" };
-        let remedy = if quota == Quota::OpenRuns { "; close finished runs, or set close_idle_runs" } else { "" };
+        let remedy =
+            if quota == Quota::OpenRuns && limit > 0 { "; close finished runs, or set close_idle_runs" } else { "" };
         ApiError::quota_exceeded(&format!("the tenant {cause} {quota} (limit {limit}){remedy}"), retry_after)
     }
 }

@@ -90,8 +90,12 @@ fn a_clock_that_steps_back_neither_refills_nor_blocks() {
 
 #[test]
 fn a_limit_of_zero_admits_nothing_and_the_largest_limit_everything() {
+    let no_retry = |quota| Exceeded { quota, limit: 0, retry_after: None, is_built_in: false };
+    assert_eq!(Meter::default().open_stream(Some(0)).unwrap_err(), no_retry(Quota::Streams));
+    let refusal = Tenant::new(Quota::OpenRuns, 0).admit(&opening(1, true)).unwrap_err();
+    assert_eq!(refusal, Objection::Exceeded(no_retry(Quota::OpenRuns)));
     for quota in [Quota::RequestsPerSecond, Quota::BytesPerSecond, Quota::StoredBytesPerDay] {
-        assert_eq!(Tenant::new(quota, 0).burst(1), (0, exceeded(quota, 0, 60_000)));
+        assert_eq!(Tenant::new(quota, 0).burst(1), (0, no_retry(quota)));
         let mut tenant = Tenant::new(quota, u64::MAX);
         assert!((0..100).all(|_| tenant.admit(&request(1 << 30)).is_ok()));
     }
