@@ -255,6 +255,19 @@ async fn bytes_policies_and_streams_are_limited_for_the_tenant_but_not_for_the_o
 
     set_quota(&real, "bytes_per_second", 10).await;
     let large = v1::EvaluateRequest { inputs: format!(r#"{{"n":1{}}}"#, " ".repeat(100_000)).into(), ..call(0) };
-    node.evaluate(&token, large).await.unwrap();
+    let decision = node.evaluate(&token, large.clone()).await.unwrap();
+    let redemption = || {
+        as_agent(v1::RedeemRequest {
+            request_id: id(),
+            decision_id: decision.decision_id.clone(),
+            seq: decision.seq,
+            call: Some(large.clone()),
+            request_salt: decision.request_salt.clone(),
+            ..Default::default()
+        })
+    };
+    let mut execution = v1::execution_client::ExecutionClient::new(node.channel());
+    assert_eq!(execution.redeem(redemption()).await.unwrap().into_inner().verdict(), v1::Verdict::Allow);
+    assert_exceeds(execution.redeem(redemption()).await, "bytes_per_second");
     assert!(assert_exceeds(node.evaluate(&token, call(1)).await, "bytes_per_second") > 9_000_000);
 }

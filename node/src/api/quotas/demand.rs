@@ -166,6 +166,16 @@ fn outcome_target(command: &ExecutionCommand) -> Option<Key> {
     }
 }
 
+/// The call that a command would start, if it is a redemption that the kernel would allow.
+pub(super) fn redeemed_call(state: &impl StateRead, command: &Command) -> Option<Key> {
+    if !matches!(may_add(command), Some((Quota::RunningCalls, _))) {
+        return None;
+    }
+    let event = trial(state, command).into_iter().next()?;
+    let EventBody::ToolRequest(redemption) = &event.body else { return None };
+    (redemption.verdict == Verdict::Allow).then(|| key(("redeem", redemption.decision.0)))
+}
+
 /// Whether a command only stops or removes something. A quota never hides the kernel's refusal of such a command.
 pub(super) fn only_ends(body: &CommandBody) -> bool {
     is_protective(body) || matches!(body, CommandBody::CloseRun(_))

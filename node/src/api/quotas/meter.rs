@@ -32,6 +32,8 @@ pub(super) struct Demand {
     pub adds: Vec<(Quota, Key)>,
     /// Whether a trial decision has confirmed `adds`.
     pub is_confirmed: bool,
+    /// The allowed call that it would start. The decision expires, so its redemption is charged to the rates without waiting for them.
+    pub redeems: Option<Key>,
 }
 
 impl Demand {
@@ -114,9 +116,10 @@ const ALLOWANCE_RATE: Rate = Rate::per_day(ALLOWANCE_BYTES_PER_DAY);
 impl Meter {
     /// Admits and charges an ordinary request.
     pub fn admit(&mut self, terms: &Terms<'_>, demand: &Demand) -> Result<Hold, Objection> {
-        self.check_volume(terms, demand).map_err(Objection::Exceeded)?;
+        let exempt = demand.redeems.filter(|call| !self.exempt.contains(call));
+        self.check_volume(terms, demand, exempt.is_some()).map_err(Objection::Exceeded)?;
         let counted = self.check_counts(terms, demand);
-        if matches!(counted, Err(Objection::Exceeded(_))) {
+        if exempt.is_none() && matches!(counted, Err(Objection::Exceeded(_))) {
             // The trial decision evaluated a policy, which the request rate must bound too.
             self.charge(terms, demand.commands, 0);
         }
@@ -129,7 +132,8 @@ impl Meter {
         for (quota, key) in &demand.adds {
             *self.adding.entry(*quota).or_default().entry(*key).or_default() += 1;
         }
-        Ok(Hold { stored_bytes: demand.stored_bytes(), adds: demand.adds.clone(), ..Hold::default() })
+        self.exempt.extend(exempt);
+        Ok(Hold { stored_bytes: demand.stored_bytes(), adds: demand.adds.clone(), exempt, ..Hold::default() })
     }
 
     /// Admits a request that exceeds a quota, unless it repeats an in-flight one for the same target or the allowance is used up.
@@ -181,12 +185,12 @@ impl Meter {
     }
 
     /// Of several exceeded quotas it reports the one with the longest wait, so that the advised retry can succeed.
-    fn check_volume(&mut self, terms: &Terms<'_>, demand: &Demand) -> Result<(), Exceeded> {
+    fn check_volume(&mut self, terms: &Terms<'_>, demand: &Demand, skips_wait: bool) -> Result<(), Exceeded> {
         if let Some(limit) = (terms.limit)(Quota::PolicyBytes).filter(|limit| demand.policy_bytes > *limit) {
             return Err(Exceeded { quota: Quota::PolicyBytes, limit, retry_after: None, is_built_in: false });
         }
         let [requests, bytes] = self.rates().map(|(quota, bucket)| {
-            let limit = (terms.limit)(quota)?;
+            let limit = (terms.limit)(quota).filter(|limit| !skips_wait || *limit == 0)?;
             Some(Exceeded::new(quota, limit, bucket.wait(Rate::per_second(limit), terms.now)?))
         });
         let disabled = terms.is_disabled.then(|| self.disabled.wait(DISABLED_RATE, terms.now)).flatten().map(|wait| {

@@ -150,7 +150,11 @@ impl Api {
             match self.quotas.with(tenant, |meter| meter.admit(&terms, &demand)) {
                 Ok(hold) => return Ok(self.quotas.reservation(tenant, hold)),
                 Err(Objection::Unconfirmed) => demand::confirm(view.as_ref(), commands, &mut demand),
-                Err(Objection::Exceeded(exceeded)) => break exceeded,
+                Err(Objection::Exceeded(exceeded)) if demand.redeems.is_some() => break exceeded,
+                Err(Objection::Exceeded(exceeded)) => match demand::redeemed_call(view.as_ref(), first) {
+                    None => break exceeded,
+                    call => demand.redeems = call,
+                },
             }
         };
         demand::exemption(store, first, &demand)

@@ -77,6 +77,21 @@ fn a_request_larger_than_the_rate_passes_and_is_paid_for_afterwards() {
 }
 
 #[test]
+fn a_redemption_is_charged_without_waiting_and_obeys_the_other_limits() {
+    let adds = vec![(Quota::RunningCalls, 1)];
+    let redemption = Demand { redeems: Some(7), adds, is_confirmed: true, ..request(1_000) };
+    let mut tenant = Tenant::new(Quota::BytesPerSecond, 1_000);
+    tenant.burst(250_000);
+    tenant.admit(&redemption).unwrap();
+    let repeated = tenant.admit(&redemption).unwrap_err();
+    assert_eq!(repeated, Objection::Exceeded(exceeded(Quota::BytesPerSecond, 1_000, 250_001)));
+    for (quota, limit) in [(Quota::BytesPerSecond, 0), (Quota::RunningCalls, 1), (Quota::StoredBytesPerDay, 1)] {
+        let mut tenant = Tenant { used: 1, ..Tenant::new(quota, limit) };
+        assert!(tenant.admit(&redemption).is_err(), "{quota}");
+    }
+}
+
+#[test]
 fn a_clock_that_steps_back_neither_refills_nor_blocks() {
     let mut tenant = Tenant::new(Quota::RequestsPerSecond, 10);
     tenant.burst(0);
