@@ -271,3 +271,22 @@ async fn bytes_policies_and_streams_are_limited_for_the_tenant_but_not_for_the_o
     assert_exceeds(execution.redeem(redemption()).await, "bytes_per_second");
     assert!(assert_exceeds(node.evaluate(&token, call(1)).await, "bytes_per_second") > 9_000_000);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_node_reports_the_use_of_rates_and_of_the_policy_size() {
+    let mut real = RealCluster::create("admission-shares", |_| ()).await;
+    add_admin(&real).await;
+    let quotas = ["requests_per_second", "bytes_per_second", "policy_bytes"];
+    for quota in quotas {
+        set_quota(&real, quota, 1_000_000).await;
+    }
+    let size = real.agent(TENANT).evaluate(call(0), deadline()).await.unwrap().response.seq;
+    real.cluster.wait_converged(size).await.unwrap();
+    for node in 0..3 {
+        let mut state = v1::state_client::StateClient::new(connect(&real, node).await.channel());
+        let usage = state.usage(as_admin(v1::UsageRequest::default())).await.unwrap().into_inner().tenants.remove(0);
+        let [requests, bytes, policy] =
+            quotas.map(|quota| usage.quotas.iter().find(|info| info.quota == quota).unwrap().used);
+        assert!(requests == Some(1) && bytes > Some(1) && policy == Some(POLICY.len() as u64), "{usage:?}");
+    }
+}

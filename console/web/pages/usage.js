@@ -121,7 +121,7 @@ function OneTenant({ tenant: { disabled, totals, quotas, days } }) {
     </div>
     <${Card}
       title="Quotas"
-      hint="Current use, and the period's refusals. Rates and policy size are not measured."
+      hint="Current use, and the period's refusals. A limited rate shows the last minute's busiest second."
       flush
     >
       <${Table} label="Quotas" rows=${quotas} rowKey=${(/** @type {Quota} */ row) => row.quota} columns=${QUOTAS} />

@@ -22,3 +22,5 @@ pub(super) const PAYLOADS_MAX: usize = 256;
 pub(super) const AUTHOR_SEARCH_MAX: u64 = 4096;
 /// The number of series of one metric that name a tenant.
 pub(super) const NAMED_SERIES_MAX: usize = 20;
+/// How long a follower's usage query waits for the leader's rates.
+pub(super) const LEADER_RATES_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(2);

@@ -400,9 +400,11 @@ impl State for StateService {
     async fn usage(&self, request: Request<v1::UsageRequest>) -> Result<Response<v1::UsageResponse>, Status> {
         let (metadata, _, request) = request.into_parts();
         let scan = Scan::current(&self.api, &metadata).await.map_err(|e| self.api.failed(e))?;
-        let caller = scan.caller.clone();
-        let page = scan.slice(move |api| super::usage::read(api, &caller, &request)).await;
-        page.map(Response::new).map_err(|e| self.api.failed(e))
+        let (caller, query) = (scan.caller.clone(), request.clone());
+        let page = scan.slice(move |api| super::usage::read(api, &caller, &query)).await;
+        let mut page = page.map_err(|e| self.api.failed(e))?;
+        super::usage::add_leader_rates(&self.api, &metadata, request, &mut page).await;
+        Ok(Response::new(page))
     }
 
     async fn principals(&self, request: Request<ListRequest>) -> Result<Response<v1::PrincipalsResponse>, Status> {

@@ -4,16 +4,20 @@ use std::ops::RangeInclusive;
 
 use assent_kernel::command::{Caller, Role};
 use assent_kernel::decide::{effective_limits, is_offboarded};
+use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_kernel::terms::quota::Quota;
 use assent_ledger::ids::TenantId;
 use assent_proto::v1;
+use assent_proto::v1::state_client::StateClient;
 use assent_requests::quota_infos;
 use prost::Message;
+use tonic::metadata::MetadataMap;
 
-use super::limits::PAGE_BYTES_MAX;
+use super::limits::{LEADER_RATES_TIMEOUT, PAGE_BYTES_MAX};
+use super::route::Route;
 use super::scans::SLICE_ROWS;
 use super::state::{page_size, tenant_of};
-use super::{Api, convert, errors, sees_everything};
+use super::{Api, convert, errors, forward, sees_everything};
 use crate::consensus::outcome::ApiError;
 use crate::store::usage::{Activity, Day, HISTORY_DAYS};
 
@@ -56,6 +60,35 @@ pub(super) fn read(api: &Api, caller: &Caller, request: &v1::UsageRequest) -> Re
     Ok(page)
 }
 
+/// Completes a follower's page with the rates, which only the leader measures. They stay absent if the leader does not respond.
+pub(super) async fn add_leader_rates(
+    api: &Api,
+    metadata: &MetadataMap,
+    request: v1::UsageRequest,
+    page: &mut v1::UsageResponse,
+) {
+    let is_missing = |info: &v1::QuotaInfo| info.limit.is_some() && info.used.is_none();
+    if !page.tenants.iter().any(|usage| usage.quotas.iter().any(is_missing)) {
+        return;
+    }
+    let Some(measured) = leader_page(api, metadata, request).await else { return };
+    for usage in &mut page.tenants {
+        let Some(other) = measured.tenants.iter().find(|other| other.tenant == usage.tenant) else { continue };
+        for (info, other) in usage.quotas.iter_mut().zip(&other.quotas) {
+            info.used = info.used.or(other.used);
+        }
+    }
+}
+
+/// The same tenants on the leader, for today only.
+async fn leader_page(api: &Api, metadata: &MetadataMap, request: v1::UsageRequest) -> Option<v1::UsageResponse> {
+    let Ok(Route::Leader(address)) = api.route().await else { return None };
+    let mut client = StateClient::new(api.forwarder.channel(&address).ok()?);
+    let request = v1::UsageRequest { from_day: String::new(), through_day: String::new(), ..request };
+    let request = forward::onward(request, metadata).ok()?;
+    Some(tokio::time::timeout(LEADER_RATES_TIMEOUT, client.usage(request)).await.ok()?.ok()?.into_inner())
+}
+
 /// The requested days, without those that are too old to be kept.
 fn days(request: &v1::UsageRequest, today: Day) -> Result<RangeInclusive<Day>, ApiError> {
     let parse = |field, text: &str, default| match text {
@@ -81,11 +114,34 @@ fn describe(api: &Api, tenant: &TenantId, days: &RangeInclusive<Day>) -> Result<
     let (usage, now) = (view.usage(tenant), api.node.now());
     let mut quotas = quota_infos(&effective_limits(view.as_ref(), tenant));
     for (info, quota) in quotas.iter_mut().zip(Quota::ALL) {
-        info.used = usage.used(quota, now).or_else(|| api.quotas.used(tenant, quota));
+        info.used = match quota {
+            Quota::PolicyBytes => info.limit.map(|_| largest_policy_bytes(view.as_ref(), tenant)),
+            Quota::RequestsPerSecond | Quota::BytesPerSecond if info.limit.is_none() || !api.node.is_leader() => None,
+            _ => usage.used(quota, now).or_else(|| api.quotas.used(tenant, quota, now)),
+        };
     }
     let days = view.daily_usage(tenant, *days.start(), *days.end()).map_err(errors::storage)?;
     let days = days.iter().map(|(day, activity)| day_message(*day, activity)).collect();
     Ok(Some(v1::TenantUsage { tenant: tenant.to_string(), disabled: record.disabled, days, quotas }))
+}
+
+/// The size of a tenant's largest active bundle or set of runtime rules.
+fn largest_policy_bytes(state: &impl StateRead, tenant: &TenantId) -> u64 {
+    let record = state.get(&StateKey::Environments(tenant.clone()));
+    let Some(Record::Environments(environments)) = record.as_deref() else { return 0 };
+    let keys = environments.names.iter().flat_map(|name| {
+        [StateKey::ActiveBundle(tenant.clone(), name.clone()), StateKey::RuntimeRules(tenant.clone(), name.clone())]
+    });
+    keys.map(|key| source_bytes(state, &key)).max().unwrap_or(0)
+}
+
+fn source_bytes(state: &impl StateRead, key: &StateKey) -> u64 {
+    match state.get(key).as_deref() {
+        Some(Record::ActiveBundle(active)) => source_bytes(state, &StateKey::Bundle(active.bundle)),
+        Some(Record::Bundle(bundle)) => bundle.source.len() as u64,
+        Some(Record::RuntimeRules(rules)) => rules.source.len() as u64,
+        _ => 0,
+    }
 }
 
 fn day_message(day: Day, activity: &Activity) -> v1::DayUsage {

@@ -1,8 +1,11 @@
 //! A token bucket that may go into debt, so that a request larger than the bucket can pass.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use assent_ledger::ids::Time;
+
+use super::limits::PEAK_WINDOW_SECONDS;
 
 const SECOND_MICROS: u64 = 1_000_000;
 
@@ -33,6 +36,8 @@ pub(super) struct Bucket {
     /// Tokens times the rate's period, which makes refilling exact.
     taken: u128,
     refilled: Time,
+    /// The tokens taken in each recent second.
+    recent: BTreeMap<u64, u64>,
 }
 
 impl Bucket {
@@ -51,6 +56,17 @@ impl Bucket {
     pub fn take(&mut self, rate: Rate, tokens: u64, now: Time) {
         self.refill(rate, now);
         self.taken = self.taken.saturating_add(rate.scaled(tokens));
+        let second = now.0 / SECOND_MICROS;
+        if !self.recent.contains_key(&second) {
+            self.recent.retain(|other, _| other.abs_diff(second) < PEAK_WINDOW_SECONDS);
+        }
+        *self.recent.entry(second).or_default() += tokens;
+    }
+
+    /// The most tokens that were taken in one recent second.
+    pub fn peak(&self, now: Time) -> u64 {
+        let first = (now.0 / SECOND_MICROS).saturating_sub(PEAK_WINDOW_SECONDS - 1);
+        self.recent.range(first..).map(|(_, tokens)| *tokens).max().unwrap_or(0)
     }
 
     fn refill(&mut self, rate: Rate, now: Time) {

@@ -12,3 +12,5 @@ pub(super) const EXEMPT_COMMAND_BYTES_MAX: u64 = 4 << 10;
 pub(super) const ALLOWANCE_BYTES_PER_DAY: u64 = 4 << 20;
 /// The delay when a retry depends on another request ending.
 pub(super) const RETRY_SOON: Duration = Duration::from_secs(1);
+/// The period whose busiest second is reported as the use of a rate.
+pub(super) const PEAK_WINDOW_SECONDS: u64 = 60;

@@ -165,8 +165,14 @@ impl Meter {
         Ok(Hold { streams: 1, ..Hold::default() })
     }
 
-    pub const fn streams(&self) -> u64 {
-        self.streams
+    /// The open streams, or the recent peak of a limited rate; `None` for the other quotas.
+    pub fn used(&self, quota: Quota, now: Time) -> Option<u64> {
+        match quota {
+            Quota::RequestsPerSecond => Some(self.requests.peak(now)),
+            Quota::BytesPerSecond => Some(self.bytes.peak(now)),
+            Quota::Streams => Some(self.streams),
+            _ => None,
+        }
     }
 
     /// Ends a request. The recorded usage includes it by then.

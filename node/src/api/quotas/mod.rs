@@ -15,7 +15,7 @@ use assent_kernel::decide::{effective_limits, prepare};
 use assent_kernel::machine::{CommandAnswer, decide_guarded};
 use assent_kernel::refusal::Refusal;
 use assent_kernel::terms::quota::Quota;
-use assent_ledger::ids::TenantId;
+use assent_ledger::ids::{TenantId, Time};
 
 use super::Api;
 use super::in_flight::RequestKey;
@@ -37,9 +37,9 @@ impl Quotas {
         Reservation(Some((self.clone(), tenant.clone(), hold)))
     }
 
-    /// A tenant's use of a quota that the store does not measure: its open streams on this node.
-    pub(super) fn used(&self, tenant: &TenantId, quota: Quota) -> Option<u64> {
-        (quota == Quota::Streams).then(|| self.with(tenant, |meter| meter.streams()))
+    /// A tenant's use of a quota that the store does not measure: its rates and open streams on this node.
+    pub(super) fn used(&self, tenant: &TenantId, quota: Quota, now: Time) -> Option<u64> {
+        self.with(tenant, |meter| meter.used(quota, now))
     }
 }
 

@@ -92,6 +92,17 @@ fn a_redemption_is_charged_without_waiting_and_obeys_the_other_limits() {
 }
 
 #[test]
+fn the_use_of_a_rate_is_its_busiest_second_in_the_last_minute() {
+    let mut tenant = Tenant::new(Quota::BytesPerSecond, 1_000);
+    for (millis, bytes, peak) in [(0, 300, 300), (500, 200, 500), (30_000, 100, 500), (30_000, 0, 100), (30_000, 0, 0)]
+    {
+        tenant.millis += millis;
+        tenant.admit(&request(bytes)).unwrap();
+        assert_eq!(tenant.with(|meter, terms| meter.used(Quota::BytesPerSecond, terms.now)), Some(peak));
+    }
+}
+
+#[test]
 fn a_clock_that_steps_back_neither_refills_nor_blocks() {
     let mut tenant = Tenant::new(Quota::RequestsPerSecond, 10);
     tenant.burst(0);
