@@ -72,9 +72,12 @@ async fn an_auditors_plan_is_completed_after_a_crash_and_its_receipt_is_checked(
 
     // A crash after 10 of 20 erasures were recorded, in the middle of a line.
     let lines: Vec<&str> = plan.split_inclusive('\n').collect();
-    desk.write("receipt", &[&lines[..21], &lines[41..]].concat().concat());
-    desk.ok("admin", erase).await;
-    let recorded: String = desk.read("receipt").split_inclusive('\n').skip(22).take(11).collect();
+    // The receipt also lists an erasure that the ledger lacks, as it does after a restore.
+    let planned: serde_json::Value = serde_json::from_str(lines[1]).unwrap();
+    let lost = json!({"type": "erased", "commitment": planned["commitment"], "erasure_seq": "9999"});
+    desk.write("receipt", &format!("{}{lost}\n", [&lines[..21], &lines[41..]].concat().concat()));
+    assert!(desk.ok("admin", erase).await.out.contains("Erased 20 payloads"));
+    let recorded: String = desk.read("receipt").split_inclusive('\n').skip(23).take(11).collect();
     desk.write("receipt", &format!("{plan}{}", &recorded[..recorded.len() - 9]));
     desk.refused("auditor", "payload check-receipt receipt", "INCOMPLETE: 30 of 40").await;
     assert!(desk.ok("operator", erase).await.out.contains("lists 40 erasures"));
@@ -86,4 +89,6 @@ async fn an_auditors_plan_is_completed_after_a_crash_and_its_receipt_is_checked(
     let [last, other] = [0, 1].map(|n| receipt.rsplit("\"erasure_seq\"").nth(n).unwrap().split('}').next().unwrap());
     desk.write("receipt", &receipt.replace(&format!("\"erasure_seq\"{last}"), &format!("\"erasure_seq\"{other}")));
     desk.refused("auditor", "payload check-receipt receipt", "NOT VALID").await;
+    desk.ok("admin", erase).await;
+    desk.ok("auditor", "payload check-receipt receipt").await;
 }

@@ -15,6 +15,25 @@ use super::reader::parse;
 use super::{Contents, ErasureError, Planned, Reason, Receipt};
 
 impl Receipt {
+    /// Makes the erasures that the ledger does not record pending again, such as those that a restore has lost. The file is not changed.
+    pub async fn reconcile(&mut self, client: &Client, deadline: Deadline) -> Result<(), ErasureError> {
+        let mut unconfirmed: BTreeSet<(Hash, u64)> = self.contents.erased.clone().into_iter().collect();
+        if unconfirmed.is_empty() {
+            return Ok(());
+        }
+        let mut entries =
+            client.reader(&self.contents.tenant, deadline).of_kind(kind::PAYLOAD_ERASED).entries().await?;
+        while !unconfirmed.is_empty()
+            && let Some(record) = entries.next().await?
+        {
+            if let Some((_, commitment)) = erased_payload(&parse(&record)?) {
+                unconfirmed.remove(&(commitment, record.seq));
+            }
+        }
+        self.contents.erased.retain(|commitment, seq| !unconfirmed.contains(&(*commitment, *seq)));
+        Ok(())
+    }
+
     /// Erases the receipt's pending payloads. A crash loses at most the record of erasures, which the next run finds in the ledger.
     /// Each request may take as long as the deadline allows the first.
     pub async fn complete(&mut self, client: &Client, because: &str, deadline: Deadline) -> Result<(), ErasureError> {
@@ -22,7 +41,7 @@ impl Receipt {
         // Matches last, so that even without the receipt a new search finds what is left.
         pending.sort_by_key(|payload| (payload.reason == Reason::Match, payload.seq));
         let tenant = client.reader(&self.contents.tenant, deadline);
-        let mut held = None;
+        let mut skipped = None;
         for chunk in pending.chunks(REQUESTS_MAX) {
             let requests = chunk.iter().map(|payload| v1::ErasePayloadRequest {
                 tenant: self.contents.tenant.clone(),
@@ -37,9 +56,9 @@ impl Receipt {
                 match response {
                     Ok(response) => erasures.push((payload.commitment, response.first_seq)),
                     Err(ClientError::Refused { code, .. }) if code == "UNCHANGED" => {}
-                    // A hold on some entries must not keep the other payloads from being erased.
-                    Err(error) if matches!(&error, ClientError::Refused { code, .. } if code == "LEGAL_HOLD") => {
-                        held = Some(error)
+                    // An entry that is held, or that a restore has lost, must not keep the other payloads from being erased.
+                    Err(ClientError::Refused { code, message }) if code == "LEGAL_HOLD" || code == "MALFORMED" => {
+                        skipped = Some(ClientError::Refused { code, message })
                     }
                     Err(error) => failure = failure.or(Some(error)),
                 }
@@ -47,9 +66,9 @@ impl Receipt {
             self.record(&erasures)?;
             failure.map_or(Ok(()), Err)?;
         }
-        // Held payloads have no erasure to find, so the hold is the cause to report.
+        // Skipped payloads have no erasure to find, so their refusal is the cause to report.
         let recorded = self.record_earlier_erasures(&tenant).await;
-        held.map_or(recorded, |refusal| Err(refusal.into()))
+        skipped.map_or(recorded, |refusal| Err(refusal.into()))
     }
 
     /// Looks up the entries of the payloads that were already erased.

@@ -1,7 +1,7 @@
 //! Finds a person's payloads by their text, erases them, and checks the receipt.
 //!
 //! [`search`] selects the payloads, [`Receipt::plan`] stores that selection, and [`Receipt::complete`] erases it. An interrupted erasure
-//! continues from the receipt alone.
+//! continues from the receipt alone, after [`Receipt::reconcile`] has compared it with the ledger.
 
 mod erase;
 mod error;

@@ -60,7 +60,10 @@ pub async fn erase(context: &Context, tenant: &str, args: &BulkArgs, because: &s
     let (texts, client) = (args.checked_texts(because)?, context.reader(tenant)?);
     tenant_scope::require(context, &client, tenant).await?;
     let origin = client.cluster_info(context.deadline()).await?.origin;
-    let receipt = args.receipt.as_deref().map(|path| Receipt::open(path, &origin, tenant)).transpose()?;
+    let mut receipt = args.receipt.as_deref().map(|path| Receipt::open(path, &origin, tenant)).transpose()?;
+    if let Some(receipt) = &mut receipt {
+        receipt.reconcile(&client, context.deadline()).await?;
+    }
     let findings = match &texts {
         Some(texts) => Some(args.options.search(&client.reader(tenant, context.deadline()), texts).await?),
         None if receipt.as_ref().is_some_and(|receipt| receipt.contents.has_plan) => None,
