@@ -150,6 +150,9 @@ class Backups(BackupCase):
         self.warned("the backup cannot be written")
         self.assent("cluster", "transfer")
         self.anchored()
+        # The new leader reads the last piece before it ships or checks.
+        self.fault = self.forward
+        self.backed_up()
         self.fault = log_unreadable
         self.warned("the backup cannot be checked")
         self.fault = self.forward

@@ -1,6 +1,8 @@
 //! Invariant: a backup that hangs, loses files or is damaged is reported with its cause and repaired. A restore uses what is intact, states
 //! what is lost, and can be repeated.
 
+mod histories;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -47,24 +47,15 @@ pub struct Checker {
 }
 
 impl Checker {
-    /// Checks that the directory restores the Raft entries up to `shipped`. `last_index` returns the end of this node's Raft log.
-    pub async fn check(
-        &mut self,
-        vault: &Vault,
-        shipped: u64,
-        last_index: impl Fn() -> u64,
-    ) -> Result<Report, BackupError> {
+    /// Checks that the directory restores the Raft entries up to `shipped`.
+    pub async fn check(&mut self, vault: &Vault, shipped: u64) -> Result<Report, BackupError> {
         // Index files first: a copy that is completed meanwhile must not appear without its parts.
         let mut found = Vec::new();
         for index in copies::indexes(vault).await? {
             found.push((index, unless_outage(copies::read(vault, index).await)?));
         }
         let parts = vault.list(copies::PARTS, |name| name.parse::<Hash>().ok()).await?;
-        let mut pieces = vault.list(log::DIRECTORY, Piece::parse).await?;
-        let end = last_index();
-        let listed_end = found.iter().map(|(index, _)| *index).chain(pieces.iter().map(|(piece, _)| piece.last)).max();
-        found.retain(|(index, _)| *index <= end);
-        pieces.retain(|(piece, _)| piece.last <= end);
+        let pieces = vault.list(log::DIRECTORY, Piece::parse).await?;
         let listing = parts.iter().map(|(part, stat)| (Object::Part(*part), *stat));
         let listing = listing.chain(pieces.iter().map(|(piece, stat)| (Object::Piece(*piece), *stat)));
         self.scrubber.scrub(vault, listing).await?;
@@ -73,13 +64,6 @@ impl Checker {
         report.parts = parts.into_iter().map(|(part, _)| part).collect();
         let copied = report.inventory.copies.last().map_or(0, |copy| copy.index);
         report.log_bytes = pieces.iter().filter(|(piece, _)| piece.last > copied).map(|(_, stat)| stat.length).sum();
-        if let Some(foreign) = listed_end.filter(|listed| *listed > end) {
-            report.inventory.has_foreign = true;
-            report.defect = Some(format!(
-                "the directory has Raft entries up to {foreign}, but this ledger has only reached {end}; they belong to a different \
-                 history, so move the directory's contents elsewhere"
-            ));
-        }
         Ok(report)
     }
 

@@ -154,7 +154,8 @@ pub async fn put(
     Ok(copy)
 }
 
-async fn names_of_parts(vault: &Vault) -> Result<BTreeSet<Hash>, BackupError> {
+/// The parts in the backup, intact or not.
+pub async fn names_of_parts(vault: &Vault) -> Result<BTreeSet<Hash>, BackupError> {
     Ok(vault.names(PARTS, |name| name.parse::<Hash>().ok()).await?.into_iter().collect())
 }
 

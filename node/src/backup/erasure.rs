@@ -109,7 +109,6 @@ mod tests {
                     inventory.copies.retain(|copy| !copies.contains(&copy.index));
                     inventory.pieces.retain(|piece| !pieces.contains(piece));
                 }
-                Plan::Keep => {}
             }
         }
         (longest, written, inventory.copies.len())

@@ -28,6 +28,8 @@ pub const SAMPLES_MAX: usize = 4096;
 pub const COPIES_KEPT: usize = 2;
 /// A copy that is due by size waits this many times as long as the last copy took.
 pub const COPY_REST_FACTOR: u32 = 4;
+/// Most log pieces, and most parts, that are read to prove whose backup it is.
+pub const OWNERSHIP_FILES_MAX: usize = 8;
 /// Files that a restore or a check fetches concurrently.
 pub const READ_AHEAD: usize = 8;
 /// Most bytes that are read of an object. No node writes a longer one, so it counts as damaged.

@@ -2,15 +2,22 @@
 
 use assent_kernel::codec::{Reader, Writer};
 use assent_kernel::command::Batch;
-use assent_ledger::ids::Time;
+use assent_ledger::hash::Hash;
+use assent_ledger::ids::{Time, TreeSize};
 use openraft::EntryPayload;
 
 use super::BackupError;
 use super::vault::{OVERHEAD_BYTES, Vault};
+use crate::store::Store;
 use crate::store::replication::codec::{put_entry, take_entry};
 use crate::store::replication::types::Entry;
 
+/// The format with a count and the entries.
 const VERSION: u8 = 1;
+/// The format that appends a [`Head`]: index and size, eight bytes each, and the root.
+const CHAINED_VERSION: u8 = 2;
+/// The first kernel version with that format. Until it is active, nodes may be rolled back to a release that cannot read it.
+pub const CHAINED_SINCE_KERNEL: u32 = 13;
 /// The directory of the pieces.
 pub const DIRECTORY: &str = "log";
 /// Most entries in a piece.
@@ -38,6 +45,29 @@ impl Piece {
     }
 }
 
+/// The ledger's size and root after a Raft entry. The root chains a piece to all earlier pieces and to the genesis.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Head {
+    pub index: u64,
+    pub size: TreeSize,
+    pub root: Hash,
+}
+
+impl Head {
+    /// The head after a store's last applied entry.
+    pub fn of(store: &Store) -> Self {
+        let progress = store.progress().borrow().clone();
+        Head { index: progress.applied_index, size: progress.size, root: progress.root }
+    }
+}
+
+/// The contents of a piece.
+pub struct Contents {
+    pub entries: Vec<Entry>,
+    /// The head at the end of the shipment, which may consist of several pieces.
+    pub head: Option<Head>,
+}
+
 /// The pieces that are there, in their order.
 pub async fn pieces(vault: &Vault) -> Result<Vec<Piece>, BackupError> {
     vault.names(DIRECTORY, Piece::parse).await
@@ -63,11 +93,16 @@ pub fn times(entry: &Entry) -> Vec<Time> {
 }
 
 /// Writes entries that follow each other; returns their piece and its length in bytes.
-pub async fn put(vault: &Vault, entries: &[Entry]) -> Result<Option<(Piece, u64)>, BackupError> {
+pub async fn put(vault: &Vault, entries: &[Entry], head: Option<Head>) -> Result<Option<(Piece, u64)>, BackupError> {
     let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return Ok(None) };
-    let mut w = Writer::versioned(VERSION);
+    let mut w = Writer::versioned(if head.is_some() { CHAINED_VERSION } else { VERSION });
     w.count(entries.len());
     entries.iter().for_each(|entry| put_entry(&mut w, entry));
+    if let Some(head) = head {
+        w.u64(head.index);
+        w.u64(head.size.0);
+        w.fixed(head.root.as_bytes());
+    }
     let piece = Piece { first: first.log_id.index, last: last.log_id.index };
     let content = w.finish();
     vault.put(&piece.name(), &content).await?;
@@ -75,15 +110,22 @@ pub async fn put(vault: &Vault, entries: &[Entry]) -> Result<Option<(Piece, u64)
 }
 
 /// Reads a piece.
-pub async fn get(vault: &Vault, piece: Piece) -> Result<Vec<Entry>, BackupError> {
+pub async fn get(vault: &Vault, piece: Piece) -> Result<Contents, BackupError> {
     let name = piece.name();
     let bytes = vault.get(&name).await?;
+    let version = if bytes.first() == Some(&CHAINED_VERSION) { CHAINED_VERSION } else { VERSION };
     let read = || {
-        let mut r = Reader::versioned(&bytes, "a log segment", VERSION)?;
+        let mut r = Reader::versioned(&bytes, "a log segment", version)?;
         let count = r.count("entries", ENTRIES_MAX)?;
         let entries = (0..count).map(|_| take_entry(&mut r)).collect::<Result<Vec<_>, _>>()?;
+        let head = match version {
+            CHAINED_VERSION => {
+                Some(Head { index: r.u64("index")?, size: TreeSize(r.u64("size")?), root: r.hash("root")? })
+            }
+            _ => None,
+        };
         r.finish()?;
-        Ok(entries)
+        Ok(Contents { entries, head })
     };
     read().map_err(|error: assent_kernel::codec::CodecError| BackupError::Malformed { name, reason: error.to_string() })
 }

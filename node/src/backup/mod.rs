@@ -10,7 +10,7 @@
 //! write-once storage, because `erasure` has to delete from it.
 //!
 //! `ship` writes the log. `upkeep` runs `check` on the storage and carries out what `plan` decides. `restore` reads a backup through `recover`.
-//! `vault` encrypts, and `medium` hides whether the storage is a directory or a bucket.
+//! `vault` encrypts, and `medium` hides whether the storage is a directory or a bucket. `ownership` keeps the leader out of another history's backup.
 
 mod check;
 mod copies;
@@ -19,6 +19,7 @@ mod erasure;
 mod limits;
 mod log;
 mod medium;
+mod ownership;
 mod pending;
 mod plan;
 mod recover;

@@ -40,8 +40,6 @@ pub struct Inventory {
     pub damaged_pieces: Vec<Piece>,
     /// Whether a copy was lost or got worse since the newest one was begun.
     pub degraded: bool,
-    /// Whether there are also files with Raft entries that this ledger does not have yet. They belong to another history.
-    pub has_foreign: bool,
 }
 
 /// Why a new copy is due.
@@ -71,8 +69,6 @@ pub enum Plan {
         /// Log pieces.
         pieces: Vec<Piece>,
     },
-    /// Change nothing.
-    Keep,
 }
 
 impl Plan {
@@ -88,9 +84,6 @@ pub fn plan(inventory: &Inventory, now: Time, copy_every: Duration) -> Plan {
     let Some(newest) = newest.filter(|_| !inventory.degraded) else { return Plan::Copy(Reason::Repair) };
     if newest.time.is_none_or(|time| Duration::from_micros(now.0.saturating_sub(time.0)) >= copy_every) {
         return Plan::Copy(Reason::Age);
-    }
-    if inventory.has_foreign {
-        return Plan::Keep;
     }
     // A stranded copy is a better fallback than none. Every sound copy is newer than every stranded one.
     let intact = inventory.copies.iter().rev().filter(|copy| copy.condition != Condition::Damaged);
@@ -127,8 +120,6 @@ mod tests {
         let degraded = Inventory { degraded: true, ..inventory(&[Damaged, Sound]) };
         assert_eq!(plan(&degraded, Time(0), HOUR), Plan::Copy(Reason::Repair));
         assert_eq!(plan(&inventory(&[Sound]), Time(3_600_000_000), HOUR), Plan::Copy(Reason::Age));
-        let foreign = Inventory { has_foreign: true, ..inventory(&[Sound, Sound, Sound]) };
-        assert_eq!(plan(&foreign, Time(0), HOUR), Plan::Keep);
     }
 
     #[test]

@@ -8,7 +8,7 @@ use assent_storage::Location;
 use futures::{Stream, StreamExt, stream};
 
 use super::limits::READ_AHEAD;
-use super::log::{self, Piece};
+use super::log::{self, Contents, Head, Piece};
 use super::medium::Medium;
 use super::pending::Pending;
 use super::source::{Recovered, apply, install};
@@ -16,7 +16,6 @@ use super::vault::Vault;
 use super::{BackupError, copies, unless_outage};
 use crate::config::storage_key::StorageKey;
 use crate::store::Store;
-use crate::store::replication::types::Entry;
 use crate::store::snapshot::SnapshotError;
 
 /// Restores the newest lineage that has a copy.
@@ -92,7 +91,7 @@ fn fetch(
     vault: &Vault,
     pieces: &[Piece],
     first: u64,
-) -> impl Stream<Item = (Piece, Result<Vec<Entry>, BackupError>)> + Unpin {
+) -> impl Stream<Item = (Piece, Result<Contents, BackupError>)> + Unpin {
     let wanted: Vec<Piece> = pieces.iter().copied().filter(|piece| piece.last >= first).collect();
     stream::iter(wanted).map(move |piece| async move { (piece, log::get(vault, piece).await) }).buffered(READ_AHEAD)
 }
@@ -106,19 +105,34 @@ async fn replay(
     warnings: &mut Vec<String>,
 ) -> Result<u64, BackupError> {
     let mut fetched = fetch(vault, pieces, next);
-    while let Some((piece, entries)) = fetched.next().await {
+    while let Some((piece, contents)) = fetched.next().await {
         if piece.first > next {
             break;
         }
         if piece.last >= next {
-            match unless_outage(entries)? {
-                Ok(entries) => next = apply(store, entries, next).await?,
+            match unless_outage(contents)? {
+                Ok(Contents { entries, head }) => {
+                    next = apply(store, entries, next).await?;
+                    check_root(store, piece, head)?;
+                }
                 // An overlapping piece may have the same entries.
                 Err(error) => warnings.push(error.to_string()),
             }
         }
     }
     Ok(next)
+}
+
+/// Fails unless the piece that was just applied has led to the root that its writer had.
+fn check_root(store: &Store, piece: Piece, head: Option<Head>) -> Result<(), BackupError> {
+    let own = Head::of(store);
+    let Some(head) = head.filter(|head| head.index == piece.last && *head != own) else { return Ok(()) };
+    let reason = format!(
+        "it records root {} at size {}, but the restore reached root {} at size {}, so the backup mixes two histories; restore from \
+         another source, or move this piece and all later ones elsewhere",
+        head.root, head.size, own.root, own.size
+    );
+    Err(BackupError::Malformed { name: piece.name(), reason })
 }
 
 /// Describes the Raft entries from `first` to `end`, which cannot be applied.
@@ -132,8 +146,8 @@ async fn describe_loss(
     let (mut next, mut gaps, mut commands) = (first, Vec::new(), 0);
     let mut period: Option<(Time, Time)> = None;
     let mut fetched = fetch(vault, pieces, first);
-    while let Some((piece, entries)) = fetched.next().await {
-        let Ok(entries) = unless_outage(entries)? else { continue };
+    while let Some((piece, contents)) = fetched.next().await {
+        let Ok(Contents { entries, .. }) = unless_outage(contents)? else { continue };
         if piece.first > next {
             gaps.push(format!("{next} to {}", piece.first - 1));
         }

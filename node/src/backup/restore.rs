@@ -98,6 +98,9 @@ async fn check_archive(
                 "{lack}. Entries before {floor} exist only there; if it is lost, set history.allow_lost = true"
             )));
         }
+        Ok(other @ Finding::Other { .. }) => {
+            return Err(failed(format!("{other}, restore from their backup, {}", other.remedy())));
+        }
         Ok(finding) => (None, finding.to_string()),
         Err(error) => (None, format!("cannot read the archive: {error}")),
     })
@@ -118,9 +121,12 @@ pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool
     clear(data_dir)?;
     let identity = kept_or_new_identity(data_dir).map_err(failed)?;
     let fence = Arc::new(Fence::load(data_dir).map_err(failed)?);
-    let store = Store::open(data_dir, config.origin.clone(), key.clone(), fence).map_err(failed)?;
+    let store = Store::open(data_dir, config.origin.clone(), key.clone(), fence.clone()).map_err(failed)?;
     let source::Recovered { from_log, mut warnings, loss } =
         source::read(&from, &config.origin, &key, &store).await.map_err(failed)?;
+    if let Some(reason) = fence.reason() {
+        return Err(failed(format!("the restore did not reach the right root: {reason}; restore from another source")));
+    }
     let is_refused = loss.is_some() && !accept_loss;
     warnings.extend(loss);
     if is_refused {

@@ -63,8 +63,7 @@ mod tests {
             };
             let expected = if copies { Plan::Copy(Reason::Rotation) } else { idle() };
             assert_eq!((old.amend(idle(), applied), old.are_gone(&idle())), (expected, are_gone), "{keys:?} {piece:?}");
-            for first in [Plan::Delete { copies: vec![1], pieces: Vec::new() }, Plan::Copy(Reason::Repair), Plan::Keep]
-            {
+            for first in [Plan::Delete { copies: vec![1], pieces: Vec::new() }, Plan::Copy(Reason::Repair)] {
                 assert!(!old.are_gone(&first));
                 assert_eq!(old.amend(first.clone(), applied), first);
             }

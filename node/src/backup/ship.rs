@@ -3,12 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use assent_kernel::rules::version_in_force;
 use openraft::storage::RaftLogReader;
 use tokio::time::Instant;
 
 use super::BackupStatus;
 use super::limits::{BUCKET_FOLLOW_EVERY, SHIP_EVERY, pause_after};
-use super::log::Piece;
+use super::log::{CHAINED_SINCE_KERNEL, Head, Piece};
+use super::ownership::{History, last_index, refusal};
 use super::status::{Position, Task};
 use super::target::Target;
 use super::{BackupError, copies, log};
@@ -37,18 +39,20 @@ pub(crate) struct LogShipping {
 /// Ships the log while this node leads; runs until the node stops.
 pub(crate) async fn keep_log(task: LogShipping) {
     let Some(backup) = &task.config.backup else { return };
-    let mut shipper = Shipper { target: Target::new(backup.location()), tail: None };
+    let mut shipper = Shipper { target: Target::new(backup.location()), tail: None, refused: None };
     let (mut position, mut next_look) = (None, Instant::now());
     loop {
         if let Some(term) = writing_term(&task.leadership) {
+            if task.backup.take_refusal() {
+                position = None;
+            }
             let shipped = shipper.ship(&task, term, &mut position).await;
             position = position.filter(|_| shipped.is_ok());
             task.backup.report(Task::Ship, shipped.err().map(|error| error.to_string()));
         } else if Instant::now() >= next_look {
             let begun = Instant::now();
             task.backup.report(Task::Follow, shipper.follow(&task).await.err().map(|error| error.to_string()));
-            let wait = if shipper.target.is_bucket() { BUCKET_FOLLOW_EVERY } else { pause_after(begun.elapsed()) };
-            next_look = Instant::now() + wait;
+            next_look = shipper.next_look(begun);
         }
         if !task.shutdown.sleep(SHIP_EVERY).await {
             return;
@@ -80,9 +84,16 @@ struct Shipper {
     target: Target,
     /// The last piece that this node has seen. Listings start there, so that finding the end of a long log takes one request.
     tail: Option<Piece>,
+    /// The last refusal of a foreign backup, and when to examine it again.
+    refused: Option<(String, Instant)>,
 }
 
 impl Shipper {
+    /// When to repeat a listing that started at `begun` and has just ended.
+    fn next_look(&self, begun: Instant) -> Instant {
+        Instant::now() + if self.target.is_bucket() { BUCKET_FOLLOW_EVERY } else { pause_after(begun.elapsed()) }
+    }
+
     /// Ships what was committed since the last call.
     ///
     /// A crash in between leaves the pieces so far. The next leader continues after the last one.
@@ -92,7 +103,9 @@ impl Shipper {
         term: u64,
         position: &mut Option<Position>,
     ) -> Result<(), BackupError> {
-        let committed = applied_index(&task.store);
+        let head = Head::of(&task.store);
+        let committed = head.index;
+        let is_chained = version_in_force(task.store.view().as_ref()) >= CHAINED_SINCE_KERNEL;
         let is_resuming = position.is_none_or(|position| position.term != term);
         let position = match position {
             Some(position) if position.term == term => position,
@@ -112,7 +125,7 @@ impl Shipper {
                 task.backup.backdate(Duration::from_micros(task.clock.now().0.saturating_sub(time.0)));
             }
             let vault = self.target.open(&task.config, &task.backup, &task.storage_key, position.lineage).await?;
-            if !is_purged && let Some((piece, bytes)) = log::put(&vault, &entries).await? {
+            if !is_purged && let Some((piece, bytes)) = log::put(&vault, &entries, is_chained.then_some(head)).await? {
                 (position.index, self.tail) = (piece.last, Some(piece));
                 task.backup.add_shipped_bytes(bytes);
             } else if let Some(copied) =
@@ -133,14 +146,37 @@ impl Shipper {
     }
 
     async fn find_position(&mut self, task: &LogShipping, term: u64, committed: u64) -> Result<Position, BackupError> {
+        let begun = Instant::now();
+        if let Some((why, _)) = self.refused.as_ref().filter(|(_, until)| begun < *until) {
+            return Err(std::io::Error::other(why.clone()).into());
+        }
         let reading = task.backup.pending().begin("reading the ledger's lineage from the archive".to_owned());
         let lineage = task.lineages.number().await.map_err(std::io::Error::other)?;
         drop(reading);
         let end = self.end_of_log(task, lineage).await?;
+        if let Some(why) = self.refusal(task, lineage).await? {
+            self.refused = Some((why.clone(), self.next_look(begun)));
+            return Err(std::io::Error::other(why).into());
+        }
         if end.is_none() {
             task.backup.lacks_entries(committed);
         }
         Ok(Position { term, lineage, index: end.unwrap_or(committed) })
+    }
+
+    /// The reason why this ledger must not extend the backup, whose tail has just been found.
+    async fn refusal(&mut self, task: &LogShipping, lineage: u32) -> Result<Option<String>, BackupError> {
+        let vault = self.target.open(&task.config, &task.backup, &task.storage_key, lineage).await?;
+        if let Some(later) = vault.later_lineage().await? {
+            let cause = format!("it has lineage {later}, but this ledger's archive ends with lineage {lineage}");
+            return Ok(Some(refusal(&vault, &cause)));
+        }
+        let first = self.tail.map_or(0, |tail| tail.first);
+        let pieces = log::pieces_from(&vault, first).await?;
+        let indexes = copies::indexes(&vault).await?;
+        let history = History { store: &task.store, raft_log: &task.raft_log, leadership: &task.leadership };
+        let cause = history.objection(&vault, &indexes, &pieces).await?;
+        Ok(cause.map(|cause| refusal(&vault, &cause)))
     }
 
     /// Notes how far the leader has shipped. Once the directory hangs, a new leader cannot find that out any more.
@@ -184,9 +220,4 @@ pub(super) fn writing_term(leadership: &Leadership) -> Option<u64> {
 
 fn applied_index(store: &Store) -> u64 {
     store.progress().borrow().applied_index
-}
-
-/// The end of this node's Raft log. No leader of this ledger has shipped a later entry than the current leader has.
-pub(super) fn last_index(leadership: &Leadership, store: &Store) -> u64 {
-    leadership.raft_metrics().last_log_index.unwrap_or(0).max(applied_index(store))
 }

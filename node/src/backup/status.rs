@@ -1,6 +1,7 @@
 //! The backup's lag and problems, for the sealer and for operators. All of it is in memory, so it is available while the directory hangs.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -116,12 +117,19 @@ pub struct BackupStatus {
     is_configured: bool,
     state: watch::Sender<State>,
     pending: Pending,
+    /// Set by a check that found a foreign backup, until log shipping has noticed.
+    found_foreign: AtomicBool,
 }
 
 impl BackupStatus {
     /// The status of a node that has just started.
     pub fn new(is_configured: bool) -> Self {
-        BackupStatus { is_configured, state: watch::Sender::default(), pending: Pending::default() }
+        BackupStatus {
+            is_configured,
+            state: watch::Sender::default(),
+            pending: Pending::default(),
+            found_foreign: AtomicBool::new(false),
+        }
     }
 
     /// Changes the state, and logs outside the lock.
@@ -211,6 +219,17 @@ impl BackupStatus {
             };
             state.defect = defect;
         });
+    }
+
+    /// Records that a check found a foreign backup.
+    pub(super) fn refused(&self, shipped: u64, why: String) {
+        self.found_foreign.store(true, Ordering::Relaxed);
+        self.checked(shipped, false, Some(why));
+    }
+
+    /// Whether a check has found a foreign backup since the last call.
+    pub(super) fn take_refusal(&self) -> bool {
+        self.found_foreign.swap(false, Ordering::Relaxed)
     }
 
     /// Records the error of a task's last attempt, or its success.

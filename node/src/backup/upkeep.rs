@@ -16,9 +16,10 @@ use super::limits::{
     CHECK_PAUSE_MIN, COPY_BACKOFF_MAX, COPY_REST_FACTOR, LATE_AFTER, SHIP_EVERY, bucket_pause, pause_after,
 };
 use super::log::Piece;
+use super::ownership::{History, refusal};
 use super::plan::{Condition, Plan, Reason, plan};
 use super::rotation::OldFiles;
-use super::ship::{last_index, writing_term};
+use super::ship::writing_term;
 use super::status::{Position, Task};
 use super::target::Target;
 use super::vault::Vault;
@@ -27,6 +28,7 @@ use crate::config::Backup;
 use crate::config::Config;
 use crate::config::storage_key::StorageKey;
 use crate::consensus::leadership::Leadership;
+use crate::consensus::log_store::RaftLogStore;
 use crate::lifecycle::erasure::ErasureStatus;
 use crate::lifecycle::key_rotation::RotationStatus;
 use crate::store::Store;
@@ -40,6 +42,7 @@ type CopyTask = JoinHandle<Result<CopyRecord, BackupError>>;
 pub(crate) struct Copier {
     pub config: Arc<Config>,
     pub store: Arc<Store>,
+    pub raft_log: RaftLogStore,
     pub leadership: Arc<Leadership>,
     pub clock: LedgerClock,
     pub storage_key: StorageKey,
@@ -160,9 +163,14 @@ impl Upkeep {
         let vault = target.open(&task.config, &task.backup, &task.storage_key, position.lineage).await?;
         // Read before the listing, so that a piece that is shipped during the check is counted.
         let shipped_bytes = task.backup.shipped_bytes();
-        let mut report =
-            self.checker.check(&vault, position.index, || last_index(&task.leadership, &task.store)).await?;
+        let mut report = self.checker.check(&vault, position.index).await?;
+        let objection = objection(task, &vault, &report).await?;
         if writing_term(&task.leadership) != Some(self.term) {
+            return Ok(());
+        }
+        if let Some(cause) = objection {
+            self.checker = Checker::default();
+            task.backup.refused(position.index, refusal(&vault, &cause));
             return Ok(());
         }
         self.fault = self.fault.take().or(report.new_fault.take());
@@ -171,7 +179,7 @@ impl Upkeep {
         let repairing = self.copying.as_ref().and_then(|(_, fault)| fault.clone());
         let fault = self.fault.clone().or(repairing);
         // A new directory has no copy until the first one is written. That is a defect only when it takes too long.
-        let is_new = fault.is_none() && report.inventory.copies.is_empty() && !report.inventory.has_foreign;
+        let is_new = fault.is_none() && report.inventory.copies.is_empty();
         let awaits_first = is_new && self.first_check.get_or_insert_with(Instant::now).elapsed() < LATE_AFTER;
         let defect = report.defect.clone().filter(|_| !awaits_first).or(fault);
         let bytes_left = config.copy_log_bytes.saturating_sub(report.log_bytes);
@@ -300,6 +308,15 @@ impl Upkeep {
         }
         Ok(())
     }
+}
+
+/// The reason to leave the checked files alone. The storage may have been replaced since log shipping accepted it.
+async fn objection(task: &Copier, vault: &Vault, report: &Report) -> Result<Option<String>, BackupError> {
+    let indexes: Vec<u64> = report.inventory.copies.iter().map(|copy| copy.index).collect();
+    // The list is read from its end, so the newest intact piece is tried first.
+    let pieces = [report.inventory.damaged_pieces.as_slice(), report.inventory.pieces.as_slice()].concat();
+    let history = History { store: &task.store, raft_log: &task.raft_log, leadership: &task.leadership };
+    history.objection(vault, &indexes, &pieces).await
 }
 
 /// Removes what no listing of objects shows: unfinished parts, unfinished pieces that begin up to `index`, and old versions.

@@ -53,6 +53,16 @@ impl Vault {
         Ok(earlier.map(|lineage| self.medium.display(&format!("{}/{lineage}", self.ledger))))
     }
 
+    /// The newest lineage, if that is later than this one. A restore would prefer it.
+    pub async fn later_lineage(&self) -> Result<Option<u32>, BackupError> {
+        Ok(self.medium.numbered(&self.ledger).await?.pop_last().filter(|last| *last > self.lineage))
+    }
+
+    /// The ledger's directory, for messages.
+    pub fn location(&self) -> String {
+        self.medium.display(&self.ledger)
+    }
+
     /// The path below the storage's root. The encryption binds nothing else, so a backup can be copied between directories and buckets.
     fn path(&self, name: &str) -> String {
         format!("{}/{}/{name}", self.ledger, self.lineage)

@@ -170,7 +170,7 @@ impl Node {
 
     pub(crate) fn copier(&self) -> Arc<Copier> {
         Arc::new(handles! { self => Copier:
-            config, store, leadership, clock, storage_key, backup, erasure, rotation, shutdown
+            config, store, raft_log, leadership, clock, storage_key, backup, erasure, rotation, shutdown
         })
     }
 }
