@@ -152,6 +152,8 @@ pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool
     let is_this = |it: &Lineage| it.was_begun_by(identity.id) && (it.size, it.root) == (progress.size, progress.root);
     let published = notes.first().is_some_and(|note| is_this(&note.lineage)).then(|| notes.remove(0).lineage);
     let (lost, anchors) = check_archive(config, &archive_of(&anchor, &notes), &store).await?;
+    // A lineage that declares no loss cannot continue an archive that has grown since.
+    let published = published.filter(|lineage| lineage.lost.is_some() || lost.is_none());
     let lineage = published.unwrap_or(Lineage {
         origin: config.origin.clone(),
         number: free_number(&anchor, &notes).await?,
@@ -278,22 +280,45 @@ pub async fn begin_lineage(config: &Config, file: &Path) -> Result<u32, RestoreE
         return Err(wrong(&"it refers to a different restored copy than the one in data_dir"));
     }
     let anchor = AnchorTarget::new(&config.anchor, &config.origin);
-    let there = anchor.begin_lineage(&note).await.map_err(failed)?;
-    if there != note {
-        let text = format!("lineage {} was started by another node: restore again, or join that node", lineage.number);
-        return Err(RestoreError(text));
-    }
-    if lineage.lost.is_some() {
-        let mut before = signed(&anchor, &ledger).await.map_err(failed)?;
-        before.retain(|note| note.lineage.number < lineage.number);
-        let until = last_anchored(&store).map_err(failed)?.map_or(TreeSize(0), |row| row.size);
-        let archive = anchor.of_lineage(lineage.number);
-        archive.begin_with(&archive_of(&anchor, &before), until).await.map_err(failed)?;
-    }
+    let mut before = signed(&anchor, &ledger).await.map_err(failed)?;
+    before.retain(|note| note.lineage.number < lineage.number);
+    publish(config, &anchor, &archive_of(&anchor, &before), &store, &note).await?;
     super::void::outstanding(&store, lineage).await.map_err(failed)?;
     fs::remove_file(data_dir.join(UNFINISHED)).map_err(failed)?;
     files::sync_folder_of(&data_dir.join(UNFINISHED)).map_err(failed)?;
     Ok(lineage.number)
+}
+
+/// Publishes the lineage, which permanently fences the old nodes, unless they have added to `archive` since the first step.
+async fn publish(
+    config: &Config,
+    anchor: &AnchorTarget,
+    archive: &AnchorTarget,
+    store: &Store,
+    note: &LineageNote,
+) -> Result<(), RestoreError> {
+    let (lineage, number) = (&note.lineage, note.lineage.number);
+    let is_published = anchor.lineage(number).await.map_err(failed)?.is_some();
+    if !is_published && check_archive(config, archive, store).await?.0 != lineage.lost {
+        return Err(failed(format!(
+            "the archive has changed since the first step, so the old nodes may still be running; lineage {number} was not started: \
+             keep using those nodes, or stop them and repeat the restore with --from"
+        )));
+    }
+    if anchor.begin_lineage(note).await.map_err(failed)? != *note {
+        return Err(failed(format!("lineage {number} was started by another node: restore again, or join that node")));
+    }
+    if lineage.lost.is_some() {
+        let until = last_anchored(store).map_err(failed)?.map_or(TreeSize(0), |row| row.size);
+        anchor.of_lineage(number).begin_with(archive, until).await.map_err(failed)?;
+    } else if !super::void::is_done(store, lineage) && check_archive(config, archive, store).await?.0.is_some() {
+        // An upload was in flight. The directory stays unfinished, so that the first step accepts it again.
+        return Err(failed(format!(
+            "the old nodes anchored more entries while lineage {number} was being started, and are now fenced; repeat the restore \
+             with --from"
+        )));
+    }
+    Ok(())
 }
 
 /// The lineage's number, if an earlier attempt has begun this lineage with this node.

@@ -34,7 +34,7 @@ impl Lineages {
     }
 
     /// The lineages that took over from an earlier one, the newest first.
-    async fn signed(&self) -> Result<Vec<LineageNote>, AnchorError> {
+    pub(super) async fn signed(&self) -> Result<Vec<LineageNote>, AnchorError> {
         match self.store.view().ledger() {
             Some(ledger) => signed(&self.anchor, &ledger).await,
             None => Ok(Vec::new()),
@@ -62,20 +62,25 @@ pub(crate) async fn watch(lineages: Lineages, leadership: Arc<Leadership>, fence
 /// Of a lineage that took over, every copy knows a founder: as a member, or by its keys, which stay on the record when they
 /// are retired. A note that the root key did not sign says nothing.
 pub(crate) async fn taken_over(lineages: &Lineages, leadership: &Leadership) -> Result<Option<String>, AnchorError> {
-    let Some(LineageNote { lineage, .. }) = lineages.signed().await?.into_iter().next() else { return Ok(None) };
+    Ok(superseded(&lineages.signed().await?, leadership))
+}
+
+/// The same for signed notes that were already read, newest first.
+pub(super) fn superseded(notes: &[LineageNote], leadership: &Leadership) -> Option<String> {
+    let lineage = &notes.first()?.lineage;
     let begun_by = |id: &NodeId| lineage.was_begun_by(*id);
     let follows = begun_by(&leadership.id())
         || leadership.members().keys().any(|id| begun_by(&NodeId(*id)))
         || leadership.ever_endorsed_nodes().iter().any(begun_by);
     let founders = lineage.founders.iter().map(|founder| (founder.node, founder.name.clone()));
-    Ok((!follows).then(|| {
+    (!follows).then(|| {
         format!(
             "the ledger was recovered without this node: lineage {} started at size {} with {}",
             lineage.number,
             lineage.size,
             named(founders)
         )
-    }))
+    })
 }
 
 /// Nodes for people.

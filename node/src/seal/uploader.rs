@@ -26,9 +26,9 @@ use crate::config::Config;
 use crate::config::log_keys::LogKeys;
 use crate::consensus::leadership::Leadership;
 use crate::consensus::proposer::Proposer;
-use crate::seal::lineage::Lineages;
+use crate::seal::lineage::{Lineages, superseded};
 use crate::store::Store;
-use crate::store::anchor::{AnchorTarget, attended};
+use crate::store::anchor::{AnchorTarget, archive_of, attended};
 use crate::store::seals::{CosignedRow, SealRow};
 use crate::store::span;
 use crate::support::shutdown::Shutdown;
@@ -181,7 +181,12 @@ async fn step(task: &Uploader, position: &mut Position) -> Result<bool, SealErro
     let applied = task.store.progress().borrow().applied_index;
     task.backup.has(applied).await;
     Step::Cosigned.done(&task.config.data_dir);
-    let target = task.lineages.archive().await?;
+    let notes = task.lineages.signed().await?;
+    // The fence follows within seconds, but a span that is uploaded meanwhile would also stop the restored ledger.
+    if let Some(why) = superseded(&notes, &task.leadership) {
+        return Err(other(why));
+    }
+    let target = archive_of(&task.lineages.anchor, &notes);
     target.policy().await?;
     ensure_same_archive(task, &target, position).await?;
     advance(task, &target, &row).await?;

@@ -106,3 +106,16 @@ async fn a_backup_continues_across_version_13_and_must_then_reach_its_roots() {
     let output = restore(real.cluster.commands(), real.dir(), &["--from", "backup", "--accept-loss"]).await;
     refused(&output, "mixes two histories");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_lineage_is_refused_when_the_old_nodes_have_anchored_more() {
+    let mut real = create("stale-lineage", 1, &[]).await;
+    assert_restores(&real, shipped(&real, 0).await.0).await;
+    let size = decide(&real).await;
+    real.cluster.wait_anchored(size).await.unwrap();
+    done(assent(&real, "keys lineage --root keys/root.key --out signed restored/lineage").await);
+    let output = restore(real.cluster.commands(), real.dir(), &["--lineage", "signed"]).await;
+    refused(&output, "lineage 1 was not started");
+    let size = decide(&real).await;
+    real.cluster.wait_anchored(size).await.unwrap();
+}
