@@ -163,7 +163,7 @@ fn run(cli: Cli) -> Result<(), String> {
             block_on(serve::run(config))
         }
         Some(Command::Init { config, out }) => init(&config, out.as_deref()),
-        Some(Command::Restore(args)) => runtime::start()?.block_on(restore(&args)),
+        Some(Command::Restore(args)) => block_on(restore(&args)),
         Some(Command::Config { command: ConfigCommand::Check { config } }) => check(&config),
         None if cli.dev.dev => {
             let DevArgs { data, port, idle_exit, detach, .. } = cli.dev;
@@ -193,7 +193,7 @@ fn check(path: &Path) -> Result<(), String> {
     Err(errors.join("\nassentd: "))
 }
 
-fn block_on(work: impl Future<Output = Result<(), assent_node::node::StartError>>) -> Result<(), String> {
+fn block_on<E: ToString>(work: impl Future<Output = Result<(), E>>) -> Result<(), String> {
     let runtime = runtime::start()?;
     let done = runtime.block_on(work).map_err(|e| e.to_string());
     // A read of the archive that hangs, or a write that waits for room on the disk, must not keep the process: what counts is durable by now.

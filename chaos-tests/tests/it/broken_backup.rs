@@ -1,6 +1,8 @@
 //! Invariant: a backup that hangs, loses files or is damaged is reported with its cause and repaired. A restore uses what is intact, states
 //! what is lost, and can be repeated.
 
+#[cfg(target_os = "linux")]
+mod hanging_archive;
 mod histories;
 
 use std::fs;
@@ -123,14 +125,20 @@ async fn assert_restores(real: &RealCluster, size: u64) {
     assert!(restored_size(&output) >= size && !output.out.contains("warning"), "{}", output.out);
 }
 
+/// Builds the library that makes a directory hang; returns its path and that of its flag file.
+#[cfg(target_os = "linux")]
+fn hang_library(dir: &Path) -> (PathBuf, PathBuf) {
+    let (library, mut cc) = (dir.join("hang.so"), Command::new("cc"));
+    cc.args(["-shared", "-fPIC", "-o"]).arg(&library).arg(testdata("hang.c")).arg("-ldl");
+    assert!(cc.status().unwrap().success());
+    (library, dir.join("hang"))
+}
+
 #[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_hanging_directory_is_reported_and_the_lag_survives_a_change_of_leader() {
     let temp = tempfile::tempdir().unwrap();
-    let (library, flag) = (temp.path().join("hang.so"), temp.path().join("hang"));
-    let mut cc = Command::new("cc");
-    cc.args(["-shared", "-fPIC", "-o"]).arg(&library).arg(testdata("hang.c")).arg("-ldl");
-    assert!(cc.status().unwrap().success());
+    let (library, flag) = hang_library(temp.path());
     let environment =
         [("LD_PRELOAD", library.to_str().unwrap()), ("HANG_FLAG", flag.to_str().unwrap()), ("HANG_UNDER", "/backup")];
     let mut real = create("hanging", 3, &environment).await;

@@ -24,3 +24,5 @@ pub(super) const AUTHOR_SEARCH_MAX: u64 = 4096;
 pub(super) const NAMED_SERIES_MAX: usize = 20;
 /// How long a follower's usage query waits for the leader's rates.
 pub(super) const LEADER_RATES_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(2);
+/// Longest time that `cluster resume` waits for the archive. A client cancels each attempt after three seconds by default.
+pub(super) const RESUME_ARCHIVE_WAIT: std::time::Duration = std::time::Duration::from_millis(1500);

@@ -10,6 +10,7 @@ use tonic::metadata::MetadataMap;
 
 use super::errors::{self, CallError};
 use super::in_flight::RequestKey;
+use super::limits::RESUME_ARCHIVE_WAIT;
 use super::route::Route;
 use super::{Api, auth, convert, forward, must_be_operator};
 use crate::consensus::outcome::ApiError;
@@ -69,7 +70,7 @@ impl Api {
         let (span, manifest) =
             (SpanName { start: seal.start, end: seal.size }, seal.cosigned.map(|row| row.manifest).unwrap_or_default());
         let holds = async { self.node.lineages.archive().await?.holds(span, &manifest).await };
-        match tokio::time::timeout(self.request_timeout() / 2, holds).await {
+        match tokio::time::timeout(RESUME_ARCHIVE_WAIT.min(self.request_timeout() / 2), holds).await {
             Ok(Ok(false)) => Err(ApiError::conflict(format!(
                 "entries before {floor} were pruned and exist only in the archive, but this archive lacks span {span}; mount or copy the \
                  ledger's archive, or if it is permanently lost, set history.allow_lost = true on the nodes and resume again"

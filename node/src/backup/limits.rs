@@ -16,6 +16,8 @@ pub const SCRUB_FILES: usize = 128;
 pub const COPY_BACKOFF_MAX: Duration = Duration::from_secs(300);
 /// Time without progress after which a storage operation counts as hanging.
 pub const HANGS_AFTER: Duration = Duration::from_secs(10);
+/// Longest time that a restore waits for the archive to list its lineages.
+pub const ARCHIVE_PROBE_WAIT: Duration = Duration::from_secs(10);
 /// Lag that is reported even when no cause is known.
 pub const LATE_AFTER: Duration = Duration::from_secs(30);
 /// Longest time that a seal waits for the backup.

@@ -15,6 +15,7 @@ use openraft::EntryPayload;
 use openraft::impls::leader_id_adv::LeaderId;
 use openraft::storage::RaftLogStorage;
 
+use super::limits::ARCHIVE_PROBE_WAIT;
 use super::source;
 use crate::config::Config;
 use crate::config::identity::{IdentityError, NodeIdentity};
@@ -72,6 +73,18 @@ pub fn is_unfinished(data_dir: &Path) -> bool {
     data_dir.join(UNFINISHED).exists()
 }
 
+fn not_compared(cause: impl fmt::Display) -> RestoreError {
+    failed(format!("the ledger cannot be compared with its archive ({cause}); fix it and repeat the command"))
+}
+
+/// The archive's storage, if it responds. A bucket's own timeouts take minutes, and a hanging mount has none.
+async fn reachable_anchor(config: &Config) -> Result<AnchorTarget, RestoreError> {
+    let anchor = AnchorTarget::new(&config.anchor, &config.origin);
+    let listed = tokio::time::timeout(ARCHIVE_PROBE_WAIT, anchor.lineages()).await;
+    listed.map_err(|_| not_compared(anchor.silent()))?.map_err(not_compared)?;
+    Ok(anchor)
+}
+
 /// What the restored ledger lacks of the archive, and the comparison in words.
 async fn check_archive(
     config: &Config,
@@ -102,7 +115,7 @@ async fn check_archive(
             return Err(failed(format!("{other}, restore from their backup, {}", other.remedy())));
         }
         Ok(finding) => (None, finding.to_string()),
-        Err(error) => (None, format!("cannot read the archive: {error}")),
+        Err(error) => return Err(not_compared(error)),
     })
 }
 
@@ -118,6 +131,8 @@ pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool
     fs::create_dir_all(data_dir).map_err(failed)?;
     let _folder = files::keep_to_oneself(data_dir).map_err(failed)?;
     let key = key_files::storage_key(&config.keys.storage).map_err(failed)?;
+    // Reading the source may take hours, so the archive is probed both before and after.
+    reachable_anchor(config).await?;
     clear(data_dir)?;
     let identity = kept_or_new_identity(data_dir).map_err(failed)?;
     let fence = Arc::new(Fence::load(data_dir).map_err(failed)?);
@@ -138,7 +153,7 @@ pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool
     let own = own_member(config);
     take_over(&store, &identity, own.clone(), data_dir, &key).await?;
 
-    let anchor = AnchorTarget::new(&config.anchor, &config.origin);
+    let anchor = reachable_anchor(config).await?;
     let progress = store.progress().borrow().clone();
     let founder = Founder {
         node: identity.id,
@@ -279,7 +294,7 @@ pub async fn begin_lineage(config: &Config, file: &Path) -> Result<u32, RestoreE
     if !is_same || !lineage.was_begun_by(identity.id) {
         return Err(wrong(&"it refers to a different restored copy than the one in data_dir"));
     }
-    let anchor = AnchorTarget::new(&config.anchor, &config.origin);
+    let anchor = reachable_anchor(config).await?;
     let mut before = signed(&anchor, &ledger).await.map_err(failed)?;
     before.retain(|note| note.lineage.number < lineage.number);
     publish(config, &anchor, &archive_of(&anchor, &before), &store, &note).await?;
@@ -325,7 +340,7 @@ async fn publish(
 async fn already_begun(config: &Config, note: &LineageNote) -> Result<u32, RestoreError> {
     let number = note.lineage.number;
     let is_founder = NodeIdentity::load(&config.data_dir).is_ok_and(|identity| note.lineage.was_begun_by(identity.id));
-    let anchor = AnchorTarget::new(&config.anchor, &config.origin);
+    let anchor = reachable_anchor(config).await?;
     if is_founder && anchor.lineage(number).await.map_err(failed)?.as_ref() == Some(note) {
         return Ok(number);
     }
