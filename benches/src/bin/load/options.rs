@@ -8,6 +8,7 @@ use assent_testkit::error::HarnessError;
 use clap::{Parser, ValueEnum};
 
 use crate::subject::{Subject, System};
+use crate::tenants::Noise;
 
 /// Starts three nodes on this machine and measures how many decisions per second they commit, and at what cost.
 #[derive(Debug, Parser)]
@@ -64,6 +65,12 @@ pub struct Options {
     /// With `--tenants`: also measure the flood with the programs in this directory.
     #[arg(long, value_name = "DIRECTORY", requires = "tenants")]
     pub baseline: Option<PathBuf>,
+    /// With `--tenants`: measure only beside these kinds of noisy tenant.
+    #[arg(long, value_delimiter = ',', requires = "tenants")]
+    pub noise: Vec<Noise>,
+    /// With `--tenants`: the kinds of noisy tenant that are also measured without a quota.
+    #[arg(long, value_delimiter = ',', default_value = "flood", requires = "tenants")]
+    pub unlimited: Vec<Noise>,
     /// Measure instead memory, start and speed of a ledger of so many entries. Each takes 2 KB of the disk, and 1.5 KB for every node.
     #[arg(long, value_name = "ENTRIES", group = "instead")]
     pub grow: Option<u64>,

@@ -10,12 +10,13 @@ use std::time::Duration;
 use assent_testkit::binaries::Binaries;
 use assent_testkit::cluster::Cluster;
 use assent_testkit::error::{HarnessError, Result};
+use clap::ValueEnum;
 
 use crate::drive;
 use crate::options::Options;
 use crate::pace::{self, Count, Phase};
 use crate::spread::spread;
-use noise::Noise;
+pub use noise::Noise;
 use population::{Caller, Tenant};
 
 /// The number of tenants that the larger number is compared with.
@@ -26,7 +27,12 @@ const QUIET: Phase = Phase { clients: 16, batch: 1, rate: Some(50) };
 
 /// Runs both measurements and returns their tables.
 pub async fn run(folder: &Path, binaries: Binaries, options: &Options, tenants: usize) -> Result<String> {
-    Ok(scale(folder, &binaries, options, tenants).await? + "\n" + &neighbours(folder, &binaries, options).await?)
+    let mut tables = String::new();
+    if options.noise.is_empty() {
+        tables = scale(folder, &binaries, options, tenants).await? + "\n";
+        eprint!("{tables}");
+    }
+    Ok(tables + &neighbours(folder, &binaries, options).await?)
 }
 
 /// A cluster that purges erased data every 15 seconds.
@@ -93,40 +99,64 @@ async fn cost_per_call(cluster: &mut Cluster, tenants: &[Tenant], options: &Opti
     Ok((micros, nodes.iter().map(|node| node.peak_kib / 1024).max().unwrap_or(0)))
 }
 
+/// A noisy tenant on one build, with the figures of each round.
+struct Case {
+    noise: Noise,
+    has_quota: bool,
+    build: &'static str,
+    binaries: Binaries,
+    rounds: Vec<[f64; 5]>,
+    failed: u64,
+}
+
+impl Case {
+    /// Each round has a new ledger, so that none pays for the compactions and expiries of another.
+    async fn measure(&mut self, folder: &Path, options: &Options) -> Result<()> {
+        let cluster = start(folder, &self.binaries, options).await?;
+        let quiet = Tenant::create(&cluster.client()?, "quiet").await?;
+        let alone = measure_quiet(&cluster, &quiet, options.warm_up(), options.measured()).await?;
+        let noisy = self.noise.prepare(&cluster, self.has_quota).await?;
+        let beside = measure_quiet(&cluster, &quiet, options.warm_up(), self.noise.duration(options));
+        let (beside, rate) = tokio::try_join!(beside, self.noise.run(&cluster, &noisy, options))?;
+        self.failed += alone.failed + alone.not_allowed + beside.failed + beside.not_allowed;
+        let (alone, p99) = (alone.millis(990), beside.millis(990));
+        self.rounds.push([rate, beside.millis(500), p99, alone, p99 / alone]);
+        drive::remove(cluster).await
+    }
+
+    fn row(&self) -> String {
+        let column = |n: usize| spread(self.rounds.iter().filter_map(|figures| figures.get(n).copied()));
+        let (figures, quota) = ([0, 1, 2, 3, 4].map(column).join(" | "), if self.has_quota { "yes" } else { "none" });
+        format!("| {}{} | {quota} | {figures} | {} |\n", self.noise.name(), self.build, self.failed)
+    }
+}
+
 async fn neighbours(folder: &Path, binaries: &Binaries, options: &Options) -> Result<String> {
-    let mut table =
-        "| noisy tenant | its quota | its operations/s | quiet tenant's p99 ms alone | beside it | ratio | failed |\n\
-         |---|---|--:|--:|--:|--:|--:|\n"
-            .to_owned();
-    let mut cases: Vec<_> = [true, false]
-        .into_iter()
-        .flat_map(|has_quota| Noise::ALL.map(|noise| (noise, has_quota, "", binaries.clone())))
-        .collect();
+    let case = |noise, has_quota| Case {
+        noise,
+        has_quota,
+        build: "",
+        binaries: binaries.clone(),
+        rounds: Vec::new(),
+        failed: 0,
+    };
+    let limited = Noise::value_variants().iter().map(|noise| case(*noise, true));
+    let mut cases: Vec<_> = limited.chain(options.unlimited.iter().map(|noise| case(*noise, false))).collect();
     if let Some(baseline) = &options.baseline {
-        let programs = Binaries::in_folder(&baseline.canonicalize().map_err(|e| HarnessError::at(baseline, e))?)?;
-        cases.push((Noise::Flood, false, ", baseline build", programs));
+        let binaries = Binaries::in_folder(&baseline.canonicalize().map_err(|e| HarnessError::at(baseline, e))?)?;
+        cases.push(Case { build: ", baseline build", binaries, ..case(Noise::Flood, false) });
     }
-    for (noise, has_quota, build, binaries) in cases {
-        let mut rounds = Vec::new();
-        for _ in 0..options.rounds {
-            // A new ledger each time, so that no round pays for the compactions and expiries of another.
-            let cluster = start(&folder.join("neighbours"), &binaries, options).await?;
-            let (quiet, time) = (Tenant::create(&cluster.client()?, "quiet").await?, noise.duration(options));
-            let alone = measure_quiet(&cluster, &quiet, options.warm_up(), time).await?;
-            let noisy = noise.prepare(&cluster, has_quota).await?;
-            let beside = measure_quiet(&cluster, &quiet, options.warm_up(), time);
-            let (beside, rate) = tokio::try_join!(beside, noise.run(&cluster, &noisy, options))?;
-            let failed = alone.failed + alone.not_allowed + beside.failed + beside.not_allowed;
-            rounds
-                .push(([rate, alone.millis(990), beside.millis(990), beside.millis(990) / alone.millis(990)], failed));
-            drive::remove(cluster).await?;
+    cases.retain(|case| options.noise.is_empty() || options.noise.contains(&case.noise));
+    // Interleaved, because the speed of a shared host drifts.
+    for round in 1..=options.rounds {
+        for case in &mut cases {
+            case.measure(&folder.join("neighbours"), options).await?;
+            eprint!("after round {round}: {}", case.row());
         }
-        let column = |n: usize| spread(rounds.iter().filter_map(|(figures, _)| figures.get(n).copied()));
-        let (figures, failed) = ([0, 1, 2, 3].map(column).join(" | "), rounds.iter().map(|round| round.1).sum::<u64>());
-        let quota = if has_quota { "yes" } else { "none" };
-        let _ = writeln!(table, "| {}{build} | {quota} | {figures} | {failed} |", noise.name());
     }
-    Ok(table)
+    let head = "| noisy tenant | its quota | its operations/s | quiet tenant's p50 ms | p99 ms | p99 ms alone | ratio | failed |\n\
+                |---|---|--:|--:|--:|--:|--:|--:|\n";
+    Ok(cases.iter().fold(head.to_owned(), |table, case| table + &case.row()))
 }
 
 /// The quiet tenant has a runtime of its own, so that its latency does not include waiting for the noisy tenant's tasks.

@@ -26,11 +26,15 @@ const STREAMS: usize = 300;
 /// Requests of [`FLOOD_BATCH`] calls that a tenant has made before it is off-boarded, each call in a run of its own.
 const HISTORY_REQUESTS: usize = 600;
 /// A purge starts 15 seconds after the first erasure.
-const WITH_PURGES: Duration = Duration::from_secs(40);
+const WITH_PURGES: Duration = Duration::from_secs(20);
+/// The deadline of an impatient client.
+const IMPATIENCE: Duration = Duration::from_secs(1);
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
 pub enum Noise {
     Flood,
+    /// A flood whose clients send new calls instead of waiting for the delay that a refusal advises.
+    ImpatientFlood,
     LargePayloads,
     PolicyChurn,
     /// Streams that follow the tenant's entries while one client calls.
@@ -40,12 +44,10 @@ pub enum Noise {
 }
 
 impl Noise {
-    pub const ALL: [Noise; 6] =
-        [Noise::Flood, Noise::LargePayloads, Noise::PolicyChurn, Noise::Streams, Noise::Erasures, Noise::Offboarding];
-
     pub const fn name(self) -> &'static str {
         match self {
             Noise::Flood => "flood",
+            Noise::ImpatientFlood => "flood that ignores the advised delay",
             Noise::LargePayloads => "maximum-size payloads",
             Noise::PolicyChurn => "policy churn",
             Noise::Streams => "300 streams",
@@ -56,7 +58,7 @@ impl Noise {
 
     const fn clients(self) -> usize {
         match self {
-            Noise::Flood => 256,
+            Noise::Flood | Noise::ImpatientFlood => 256,
             Noise::LargePayloads => 16,
             Noise::PolicyChurn | Noise::Erasures => 4,
             Noise::Streams | Noise::Offboarding => 1,
@@ -150,9 +152,17 @@ impl NoisyClient {
     async fn act(&mut self) -> Result<usize> {
         let deadline = Deadline::after(self.end.saturating_duration_since(Instant::now()));
         match self.noise {
-            Noise::Flood => {
+            Noise::Flood | Noise::ImpatientFlood => {
+                let deadline = if self.noise == Noise::Flood { deadline } else { Deadline::after(IMPATIENCE) };
                 let calls = (0..FLOOD_BATCH).map(|_| self.calls.next(TEXT_BYTES)).collect();
-                return Ok(self.agent.evaluate_many(calls, deadline).await?.iter().flatten().count());
+                let results = self.agent.evaluate_many(calls, deadline).await?;
+                // The SDK gives up early only if the advised delay lasts beyond the deadline.
+                if self.noise == Noise::Flood
+                    && results.iter().any(|result| result.as_ref().is_err_and(ClientError::is_quota_exceeded))
+                {
+                    tokio::time::sleep_until(self.end.into()).await;
+                }
+                return Ok(results.iter().flatten().count());
             }
             Noise::LargePayloads => drop(self.agent.evaluate(self.calls.next(LARGE_TEXT_BYTES), deadline).await?),
             Noise::PolicyChurn => {
