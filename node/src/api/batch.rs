@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use assent_ledger::ids::TenantId;
 use assent_proto::v1::batch_client::BatchClient;
 use assent_proto::v1::batch_server::Batch;
 use assent_proto::v1::execution_server::Execution;
@@ -58,9 +59,20 @@ impl BatchService {
         {
             return Ok(response);
         }
+        if let Some(tenant) = self.first_tenant(metadata, &request) {
+            self.api.turns.wait(&tenant).await;
+        }
         // One task queues all commands before it waits, so that they share a Raft entry.
         let runs = request.commands.into_iter().map(|command| Box::pin(self.run_traced(metadata, command)));
         Ok(BatchResponse { results: limit_size(join_all(runs).await, RESULTS_BYTES_MAX) })
+    }
+
+    /// The tenant of the first command with a known credential.
+    fn first_tenant(&self, shared: &MetadataMap, request: &BatchRequest) -> Option<TenantId> {
+        request.commands.iter().find_map(|command| {
+            let token = auth::token_hash_of(&self.metadata(shared, command.authorization.clone()).ok()?).ok()?;
+            Some(self.api.node.store().view().credential(&token)?.tenant)
+        })
     }
 
     /// The leader's response, or `None` if its release has no batches: then each command forwards itself.

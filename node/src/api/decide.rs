@@ -79,6 +79,7 @@ impl Api {
                 return Ok(self.forwarder.answer(client.evaluate_many(request)).await?.into_inner());
             }
         };
+        self.turns.wait(&caller.tenant).await;
         let mut queued = Vec::with_capacity(request.requests.len());
         for one in request.requests {
             let id = one.request_id.clone();

@@ -64,6 +64,7 @@ pub mod status;
 mod tenant_metrics;
 mod tokens;
 mod traced;
+mod turns;
 mod usage;
 
 #[doc(hidden)]
@@ -97,6 +98,7 @@ pub struct Api {
     metrics: Arc<Metrics>,
     under_way: InFlightRequests,
     quotas: quotas::Quotas,
+    turns: turns::Turns,
     scan_slots: Slots,
     archive_slots: Slots,
     issuers: Issuers,
@@ -112,8 +114,19 @@ impl Api {
         );
         let (scan_slots, archive_slots) = (Slots::default(), Slots::default());
         let (under_way, issuers) = (InFlightRequests::default(), Issuers::new(&node.config().issuer));
-        let (quotas, bucket_checks) = Default::default();
-        Arc::new(Api { node, forwarder, metrics, under_way, quotas, scan_slots, archive_slots, issuers, bucket_checks })
+        let (quotas, turns, bucket_checks) = Default::default();
+        Arc::new(Api {
+            node,
+            forwarder,
+            metrics,
+            under_way,
+            quotas,
+            turns,
+            scan_slots,
+            archive_slots,
+            issuers,
+            bucket_checks,
+        })
     }
 
     /// The node behind the services.
