@@ -290,3 +290,37 @@ async fn every_node_reports_the_use_of_rates_and_of_the_policy_size() {
         assert!(requests == Some(1) && bytes > Some(1) && policy == Some(POLICY.len() as u64), "{usage:?}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_policy_quota_bounds_the_memory_of_active_policies() {
+    let real = RealCluster::create("admission-compiled", |spec| spec.nodes = 1).await;
+    add_admin(&real).await;
+    set_quota(&real, "policy_bytes", 10_000).await;
+    let operator = real.cluster.client().unwrap();
+    let admin = operator.with_token(&token_of("admin"), Some(TENANT.into())).unwrap();
+    // Each pattern counts for some hundred kilobytes in each bundle.
+    let activate = async |client: &Client, environment: usize, patterns: usize| {
+        let rule =
+            |n| format!("{{id: r{n}, match: {{parameters: {{a: {{pattern: '\\w+@\\w+x{n}'}}}}}}, decision: deny}},");
+        let rules: String = (0..patterns).map(rule).collect();
+        let tools = "[{name: t, class: c, action: a, inputs: {a: {type: string}}}]";
+        let source = format!("{{name: n, version: 'v{}', tools: {tools}, rules: [{rules}]}}", id()).into();
+        let offer = v1::OfferBundleRequest { request_id: id(), tenant: TENANT.into(), source };
+        let bundle_hash = client.offer_bundle(offer, deadline()).await.unwrap().bundle_hash;
+        let (tenant, environment) = (TENANT.into(), format!("e{environment}"));
+        let request = v1::ActivateBundleRequest { tenant, environment, bundle_hash, ..Default::default() };
+        client.activate_bundle(request, deadline()).await
+    };
+    let mut active = 0;
+    let error = loop {
+        match activate(&admin, active, 16).await {
+            Ok(_) => active += 1,
+            Err(error) => break error,
+        }
+    };
+    assert!(active > 8 && error.is_quota_exceeded() && error.to_string().contains("128 MiB"), "{active}: {error}");
+    activate(&operator, active, 16).await.unwrap();
+    // Above the bound, the tenant can still replace a policy with one that is no larger.
+    activate(&admin, 0, 16).await.unwrap();
+    assert!(activate(&admin, 0, 17).await.unwrap_err().is_quota_exceeded());
+}

@@ -66,12 +66,15 @@ impl Api {
         self.check_issuer(&command)?;
         let admission = self.admit([&command])?;
         // Compiled before it is proposed, so that no decision waits for that.
-        let _policy = match admission {
+        let policy = match admission {
             Admission::Granted(_) => {
                 self.node.store().bundles().precompile(&command).await.map_err(|_| ApiError::overloaded())?
             }
             Admission::Answered(_) => None,
         };
+        if let Some(policy) = &policy {
+            self.admit_compiled(&command, policy)?;
+        }
         let queued = self.queue_admitted(&command, admission)?;
         drop(command);
         Ok(self.settled(queued).await?.1)

@@ -26,8 +26,10 @@ use super::View;
 use super::generation::Generation;
 use crate::support::runtime::run_blocking;
 pub(super) use active::ActivePolicies;
+pub(crate) use limits::TENANT_PINNED_BYTES_MAX;
 use limits::{POLICY_OVERHEAD_BYTES, RECENT_BYTES_MAX, SOURCE_FACTOR};
 pub(super) use precompile::ApplyPrecompiler;
+pub(crate) use precompile::Precompiled;
 use precompile::Scheduler;
 
 thread_local! {

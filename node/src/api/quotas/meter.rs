@@ -8,7 +8,9 @@ use assent_kernel::terms::quota::Quota;
 use assent_ledger::ids::Time;
 
 use super::bucket::{Bucket, Rate};
-use super::limits::{ALLOWANCE_BYTES_PER_DAY, DISABLED_BYTES_PER_DAY, ENTRY_BYTES, RETRY_SOON};
+use super::limits::{
+    ALLOWANCE_BYTES_PER_DAY, DISABLED_BYTES_PER_DAY, ENTRY_BYTES, RETRIES_PER_SECOND, RETRY_BACKLOG_MAX, RETRY_SOON,
+};
 
 /// Identifies what a command adds or ends, such as a run. In-flight commands with the same key count once.
 pub(super) type Key = u64;
@@ -100,6 +102,7 @@ pub(super) struct Meter {
     requests: Bucket,
     bytes: Bucket,
     disabled: Bucket,
+    retries: Bucket,
     allowances: BTreeMap<Exemption, Bucket>,
     /// The estimated bytes that in-flight requests will store.
     storing: u64,
@@ -112,6 +115,7 @@ pub(super) struct Meter {
 
 const DISABLED_RATE: Rate = Rate::per_day(DISABLED_BYTES_PER_DAY);
 const ALLOWANCE_RATE: Rate = Rate::per_day(ALLOWANCE_BYTES_PER_DAY);
+const RETRY_RATE: Rate = Rate::per_second(RETRIES_PER_SECOND);
 
 impl Meter {
     /// Admits and charges an ordinary request.
@@ -163,6 +167,15 @@ impl Meter {
         }
         self.streams += 1;
         Ok(Hold { streams: 1, ..Hold::default() })
+    }
+
+    /// The shortest delay to advise to a refused request. A refusal costs CPU time too, so thousands must not all return for the next token.
+    pub fn schedule_retry(&mut self, now: Time) -> Duration {
+        let delay = self.retries.wait(RETRY_RATE, now).unwrap_or_default();
+        if delay < RETRY_BACKLOG_MAX {
+            self.retries.take(RETRY_RATE, 1, now);
+        }
+        delay.min(RETRY_BACKLOG_MAX)
     }
 
     /// The open streams, or the recent peak of a limited rate; `None` for the other quotas.

@@ -21,6 +21,7 @@ use super::Api;
 use super::in_flight::RequestKey;
 use crate::consensus::outcome::ApiError;
 use crate::consensus::reserve::share_claim;
+use crate::store::compiled::{Precompiled, TENANT_PINNED_BYTES_MAX};
 use limits::ENTRY_BYTES;
 use meter::{Exceeded, Hold, Meter, Objection, Terms};
 
@@ -95,6 +96,22 @@ impl Api {
             Obstacle::Quota(tenant, exceeded) => self.refuse(tenant, exceeded),
             Obstacle::Disk(error) => error,
         })
+    }
+
+    /// Admits a policy once it is compiled. A short source can take much memory, so the quota on sources also bounds that.
+    pub(super) fn admit_compiled(&self, command: &Command, policy: &Precompiled) -> Result<(), ApiError> {
+        let (view, quota) = (self.node.store().view(), Quota::PolicyBytes);
+        let Some(tenant) = demand::tenant_of(command) else { return Ok(()) };
+        if effective_limits(view.as_ref(), tenant).limit(quota).is_none() || !view.outgrows_share(&command.body, policy)
+        {
+            return Ok(());
+        }
+        self.node.count_refusal(tenant, quota);
+        let message = format!(
+            "the tenant's active policies would compile to more than the {} MiB that a {quota} quota allows; use fewer or simpler patterns",
+            TENANT_PINNED_BYTES_MAX >> 20
+        );
+        Err(super::errors::with_message(ApiError::quota_exceeded("", None), message))
     }
 
     /// Admits a stream that stays open on this node.
@@ -193,6 +210,8 @@ impl Api {
     fn refuse(&self, tenant: &TenantId, exceeded: Exceeded) -> ApiError {
         let Exceeded { quota, limit, retry_after, is_built_in } = exceeded;
         self.node.count_refusal(tenant, quota);
+        let now = self.node.now();
+        let retry_after = retry_after.map(|wait| wait.max(self.quotas.with(tenant, |meter| meter.schedule_retry(now))));
         let cause = if is_built_in { "is disabled and exceeded the built-in bound on" } else { "exceeded its quota" };
         let remedy =
             if quota == Quota::OpenRuns && limit > 0 { "; close finished runs, or set close_idle_runs" } else { "" };

@@ -4,11 +4,12 @@ use std::collections::{HashMap, HashSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
+use assent_kernel::command::{CommandBody, ControlCommand};
 use assent_kernel::state::{Record, StateKey, StateRead};
 use assent_ledger::ids::TenantId;
 
-use super::limits::PINNED_BYTES_MAX;
-use super::{PolicyKey, Slot, lock};
+use super::limits::{PINNED_BYTES_MAX, TENANT_PINNED_BYTES_MAX};
+use super::{PolicyKey, Precompiled, Slot, lock};
 use crate::store::db::DbError;
 use crate::store::generation::Generation;
 use crate::support::runtime::cores;
@@ -68,6 +69,15 @@ impl Pins {
         self.policies.remove(&policy).map(|pin| pin.slot)
     }
 
+    /// The weight of the distinct policies of some records, together with `added`.
+    fn weight(&self, is_included: impl Fn(&StateKey) -> bool, added: &[Arc<Slot>]) -> usize {
+        let records = self.by_record.iter().filter(|(record, _)| is_included(record));
+        let slots = records.filter_map(|(_, policy)| Some(&self.policies.get(policy)?.slot)).chain(added);
+        let weights: HashMap<_, _> =
+            slots.map(|slot| (Arc::as_ptr(slot), slot.weight.load(Ordering::Relaxed))).collect();
+        weights.values().sum()
+    }
+
     /// Unpins the heaviest tenant's policies if the budget is exceeded. Baselines stay, because every tenant needs them.
     ///
     /// Weights overstate packed and shared patterns several times, so the measured memory of all patterns must confirm the excess.
@@ -95,6 +105,16 @@ fn tenant_of(record: &StateKey) -> Option<&TenantId> {
         StateKey::ActiveBundle(tenant, _) | StateKey::RuntimeRules(tenant, _) => Some(tenant),
         _ => None,
     }
+}
+
+/// The record in which a command makes a policy active.
+fn record_of(body: &CommandBody) -> Option<StateKey> {
+    if let CommandBody::ActivateBundle { tenant, environment, .. } = body {
+        return Some(StateKey::ActiveBundle(tenant.clone(), environment.clone()));
+    }
+    let CommandBody::Control(control) = body else { return None };
+    let ControlCommand::SetRuntimeRules { tenant, environment, .. } = &**control else { return None };
+    Some(StateKey::RuntimeRules(tenant.clone(), environment.clone()))
 }
 
 fn policy_of(record: &Record) -> Option<PolicyKey> {
@@ -142,6 +162,14 @@ impl Generation {
             compile();
         });
         Ok(found.len())
+    }
+
+    /// Whether a command would grow its tenant's active policies beyond one tenant's part of the budget.
+    pub(crate) fn outgrows_share(&self, body: &CommandBody, policy: &Precompiled) -> bool {
+        let Some(replaced) = record_of(body) else { return false };
+        let (pins, is_own) = (lock(&self.active.0), |record: &StateKey| tenant_of(record) == tenant_of(&replaced));
+        let after = pins.weight(|record| is_own(record) && *record != replaced, &policy.slots);
+        after > TENANT_PINNED_BYTES_MAX && after > pins.weight(is_own, &[])
     }
 
     /// Replaces a record's pin. Returns the tenant that loses its pins to the budget, if any.

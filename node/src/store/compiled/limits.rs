@@ -4,6 +4,8 @@ use std::time::Duration;
 
 /// Bytes of compiled policies beyond which active ones are unpinned.
 pub(super) const PINNED_BYTES_MAX: usize = 1 << 30;
+/// The part of that which a tenant with a `policy_bytes` quota can activate.
+pub(crate) const TENANT_PINNED_BYTES_MAX: usize = PINNED_BYTES_MAX / 8;
 /// Bytes of the policies that stay compiled although they are not pinned.
 pub(super) const RECENT_BYTES_MAX: usize = 128 << 20;
 /// What a policy takes besides its source and its patterns.

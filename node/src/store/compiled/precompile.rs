@@ -72,7 +72,7 @@ impl Scheduler {
 
 /// Guard that keeps the policies of commands compiled. Hold it until the commands are applied.
 pub(crate) struct Precompiled {
-    slots: Vec<Arc<Slot>>,
+    pub(super) slots: Vec<Arc<Slot>>,
     _turn: Option<Turn>,
 }
 

@@ -103,6 +103,14 @@ fn the_use_of_a_rate_is_its_busiest_second_in_the_last_minute() {
 }
 
 #[test]
+fn the_retries_of_a_flood_are_spread_out_until_it_ends() {
+    let mut meter = Meter::default();
+    let delays: Vec<_> = (0..20_000).map(|_| meter.schedule_retry(Time(0)).as_millis()).collect();
+    assert_eq!([499, 500, 999, 19_999].map(|refusal| delays[refusal]), [0, 2, 1_000, 10_000]);
+    assert_eq!(meter.schedule_retry(Time(10_000_000)), Duration::ZERO);
+}
+
+#[test]
 fn a_clock_that_steps_back_neither_refills_nor_blocks() {
     let mut tenant = Tenant::new(Quota::RequestsPerSecond, 10);
     tenant.burst(0);
