@@ -144,6 +144,8 @@ class Backups(BackupCase):
 
         self.create(tables=SHORT_DEADLINE)
         self.backed_up()
+        self.decide(1)
+        self.backed_up()
         self.fault = lambda _: BUSY
         self.decide(5)
         self.assertGreater(max(self.metric("backup_behind_seconds")), 0, "the lag shows at once")
@@ -151,6 +153,9 @@ class Backups(BackupCase):
         self.assent("cluster", "transfer")
         self.anchored()
         # The new leader reads the last piece before it ships or checks.
+        self.fault = log_unreadable
+        self.warned(f"the backup cannot be written: s3://{self.bucket}/{PREFIX}/0/log/0")
+        self.assertNotIn("another ledger", self.warnings())
         self.fault = self.forward
         self.backed_up()
         self.fault = log_unreadable

@@ -64,14 +64,21 @@ impl History<'_> {
             }
             is_proven = true;
         }
-        for &piece in pieces.iter().rev().take(OWNERSHIP_FILES_MAX) {
-            let Ok(contents) = unless_outage(log::get(vault, piece).await)? else { continue };
+        let mut newest = newest_readable(vault, pieces).await?;
+        if newest.is_none() && !pieces.is_empty() {
+            // The caller may have listed only the tail, and a copy from before a fork matches both histories.
+            newest = newest_readable(vault, &log::pieces(vault).await?).await?;
+        }
+        if let Some((piece, contents)) = newest {
             if !self.has_piece(&contents).await? {
                 return Ok(Some(format!("{} does not match this ledger", piece.name())));
             }
-            // A piece proves nothing about unreadable copies: it may have been shipped just after the storage was replaced.
-            is_proven |= indexes.is_empty();
-            break;
+            // One piece proves nothing about unreadable copies: it may have been shipped just after the storage was replaced.
+            is_proven = is_proven
+                || match indexes.first() {
+                    Some(&oldest) => piece.last >= listed && log_starts_by(vault, oldest).await?,
+                    None => true,
+                };
         }
         if is_proven || parts_decrypt(vault).await? {
             return Ok(None);
@@ -109,8 +116,12 @@ impl History<'_> {
         // This reads the archive only if the backup's last entries were pruned while nothing could be shipped.
         let store = Arc::clone(self.store);
         let root = tokio::task::spawn_blocking(move || {
-            root_at::<Store>(&store, head.size)
-                .map_err(|error| io::Error::other(format!("cannot compare the backup with this ledger: {error}")))
+            root_at::<Store>(&store, head.size).map_err(|error| {
+                io::Error::other(format!(
+                    "cannot compare the backup with this ledger: {error}; if those entries are permanently lost, move the backup \
+                     elsewhere"
+                ))
+            })
         });
         Ok(root.await.map_err(io::Error::other)?? == head.root)
     }
@@ -119,6 +130,22 @@ impl History<'_> {
     fn knows_node(&self, id: u64) -> bool {
         self.leadership.members().contains_key(&id) || self.leadership.ever_endorsed_nodes().contains(&NodeId(id))
     }
+}
+
+async fn newest_readable(vault: &Vault, pieces: &[Piece]) -> Result<Option<(Piece, Contents)>, BackupError> {
+    for &piece in pieces.iter().rev().take(OWNERSHIP_FILES_MAX) {
+        if let Ok(contents) = unless_outage(log::get(vault, piece).await)? {
+            return Ok(Some((piece, contents)));
+        }
+    }
+    Ok(None)
+}
+
+/// Whether the oldest piece decrypts, and starts no later than the entry after this copy.
+async fn log_starts_by(vault: &Vault, copy: u64) -> Result<bool, BackupError> {
+    let oldest = log::pieces(vault).await?.first().copied();
+    let Some(oldest) = oldest.filter(|piece| piece.first <= copy + 1) else { return Ok(false) };
+    Ok(unless_outage(vault.get(&oldest.name()).await)?.is_ok())
 }
 
 /// Distinguishes damaged index files from a backup under another storage key.

@@ -18,7 +18,7 @@ use crate::config::Config;
 use crate::config::storage_key::StorageKey;
 use crate::consensus::leadership::Leadership;
 use crate::consensus::log_store::RaftLogStore;
-use crate::seal::lineage::Lineages;
+use crate::seal::lineage::{Lineages, taken_over};
 use crate::store::Store;
 use crate::support::clock::LedgerClock;
 use crate::support::shutdown::Shutdown;
@@ -152,6 +152,12 @@ impl Shipper {
         }
         let reading = task.backup.pending().begin("reading the ledger's lineage from the archive".to_owned());
         let lineage = task.lineages.number().await.map_err(std::io::Error::other)?;
+        // The fence follows within seconds, but a file written meanwhile would make the restored ledger refuse its own backup.
+        if lineage > 0
+            && let Some(why) = taken_over(&task.lineages, &task.leadership).await.map_err(std::io::Error::other)?
+        {
+            return Err(std::io::Error::other(why).into());
+        }
         drop(reading);
         let end = self.end_of_log(task, lineage).await?;
         if let Some(why) = self.refusal(task, lineage).await? {
@@ -189,7 +195,7 @@ impl Shipper {
         Ok(())
     }
 
-    /// The last Raft entry in the backup. Only names are read, so that no damaged file stops the shipping.
+    /// The last Raft entry in the backup. Only names are read.
     async fn end_of_log(&mut self, task: &LogShipping, lineage: u32) -> Result<Option<u64>, BackupError> {
         let vault = self.target.open(&task.config, &task.backup, &task.storage_key, lineage).await?;
         let newest = |pieces: Vec<Piece>| {

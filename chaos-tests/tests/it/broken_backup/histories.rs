@@ -61,12 +61,22 @@ async fn a_ledger_on_rolled_back_disks_does_not_extend_the_backup() {
     disks.iter().for_each(|disk| copy(disk, &disk.with_extension("saved")));
     start(&mut real).await;
     shipped(&real, 0).await;
+    shipped(&real, 0).await;
     real.cluster.stop_all().await.unwrap();
+    // The copy matches both forks, so only the piece before this one distinguishes them.
+    flip(&files(real.dir(), "log").pop().unwrap());
     for disk in &disks {
         fs::remove_dir_all(disk).unwrap();
         fs::rename(disk.with_extension("saved"), disk).unwrap();
     }
     leaves_alone(&mut real, "does not match this ledger").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_log_proves_ownership_when_no_copy_is_readable() {
+    let real = create("unreadable-copies", 1, &[]).await;
+    let damage = |dir: &Path| [files(dir, "copies"), files(dir, "parts")].concat().iter().for_each(|file| flip(file));
+    is_repaired(&real, "cannot decrypt", damage).await;
 }
 
 /// Edits a file's plaintext and encrypts it again.
