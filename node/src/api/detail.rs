@@ -32,6 +32,8 @@ impl Api {
     /// The same for a decision that is at hand.
     pub(super) fn detail_for(&self, denial: &Denial<'_>) -> Option<String> {
         let Some(refusal) = &denial.decision.effects.refusal else {
+            let bundles = [denial.decision.bundle, denial.decision.effects.baseline];
+            let _turn = self.node.store().bundles().try_turn(denial.tenant, &bundles).ok()?;
             return denial.detail(self.node.store().view().as_ref());
         };
         let leaf = self.node.store().entry(refusal.entry).ok().flatten();

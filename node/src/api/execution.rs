@@ -98,6 +98,8 @@ impl Api {
             let Some(EventBody::Decision(decision)) = &found.body else {
                 return Err(ApiError::internal("no decision"));
             };
+            let bundles = self.node.store().bundles();
+            let _turn = bundles.try_turn(&caller.tenant, &[decision.bundle]).map_err(|_| ApiError::overloaded())?;
             let bundle = decision.bundle.and_then(|hash| self.node.store().view().bundle(&hash));
             schema = bundle.and_then(|bundle| bundle.tool(&evaluate.tool).map(|tool| tool.schema_hash()));
             let replaced = decision.effective == Verdict::Compute;

@@ -37,7 +37,7 @@ pub(super) struct Scheduler {
 /// The policy's tenant, and whether the caller is the system, whose commands must not wait behind the tenant's own.
 type TurnKey = (TenantId, bool);
 
-/// Too many commands wait for the same turn.
+/// Too many commands wait for the same turn, or it is taken and the caller cannot wait.
 #[derive(Debug)]
 pub(crate) struct TurnQueueFull;
 
@@ -52,17 +52,19 @@ impl Default for Scheduler {
 impl Scheduler {
     /// Waits until the earlier commands with this key are done.
     pub(super) async fn turn(&self, tenant: &TenantId, is_system: bool) -> Result<OwnedMutexGuard<()>, TurnQueueFull> {
-        let queue = {
-            let (mut turns, key) = (lock(&self.turns), (tenant.clone(), is_system));
-            turns.retain(|_, queue| queue.strong_count() > 0);
-            let queue = turns.get(&key).and_then(Weak::upgrade).unwrap_or_default();
-            if Arc::strong_count(&queue) > TURN_COMMANDS_MAX {
-                return Err(TurnQueueFull);
-            }
-            turns.insert(key, Arc::downgrade(&queue));
-            queue
-        };
+        let queue = self.queue(tenant, is_system)?;
         Ok(queue.lock_owned().await)
+    }
+
+    fn queue(&self, tenant: &TenantId, is_system: bool) -> Result<Arc<AsyncMutex<()>>, TurnQueueFull> {
+        let (mut turns, key) = (lock(&self.turns), (tenant.clone(), is_system));
+        turns.retain(|_, queue| queue.strong_count() > 0);
+        let queue = turns.get(&key).and_then(Weak::upgrade).unwrap_or_default();
+        if Arc::strong_count(&queue) > TURN_COMMANDS_MAX {
+            return Err(TurnQueueFull);
+        }
+        turns.insert(key, Arc::downgrade(&queue));
+        Ok(queue)
     }
 
     async fn thread(&self) -> Option<OwnedSemaphorePermit> {
@@ -151,6 +153,21 @@ impl CompiledBundles {
     /// Compiles the policy of a command in its tenant's turn. Returns immediately if the command has none, or if its caller may not send it.
     pub(crate) async fn precompile(&self, command: &Command) -> Result<Option<Precompiled>, TurnQueueFull> {
         self.in_turn(command, !command.caller.tenant.is_system()).await
+    }
+
+    /// Takes a tenant's turn without waiting, unless all these bundles are compiled. Hold it while reading the bundles of an earlier decision:
+    /// they may have been evicted, and no quota bounds such reads.
+    pub(crate) fn try_turn(
+        &self,
+        tenant: &TenantId,
+        bundles: &[Option<Hash>],
+    ) -> Result<Option<OwnedMutexGuard<()>>, TurnQueueFull> {
+        let is_compiled =
+            |hash: &Hash| self.existing(PolicyKey::Bundle(*hash)).is_some_and(|slot| slot.bundle.get().is_some());
+        if bundles.iter().flatten().all(is_compiled) {
+            return Ok(None);
+        }
+        self.0.scheduler.queue(tenant, false)?.try_lock_owned().map(Some).map_err(|_| TurnQueueFull)
     }
 
     /// If `is_paced`, the turn outlasts the result by the time that compiling took, so that slower followers keep up.

@@ -90,6 +90,20 @@ async fn a_turn_lasts_for_its_pause() {
 }
 
 #[test]
+fn a_tenant_recompiles_one_evicted_bundle_at_a_time() {
+    let bundles = CompiledBundles::default();
+    let [noisy, quiet] = ["noisy", "quiet"].map(|name| TenantId::new(name).unwrap());
+    let [compiled, evicted] = ["compiled", "evicted"].map(|name| bundle_hash(&source(name)));
+    assert!(bundles.get(&compiled, &source("compiled")).is_ok());
+    let turn = bundles.try_turn(&noisy, &[Some(evicted)]).unwrap();
+    assert!(bundles.try_turn(&noisy, &[Some(compiled), Some(evicted)]).is_err());
+    assert!(bundles.try_turn(&noisy, &[Some(compiled), None]).is_ok());
+    assert!(bundles.try_turn(&quiet, &[Some(evicted)]).is_ok());
+    drop(turn);
+    assert!(bundles.try_turn(&noisy, &[Some(evicted)]).is_ok());
+}
+
+#[test]
 fn only_the_heaviest_tenant_loses_pins() {
     let (mut pins, mut losers) = (Pins::default(), Vec::new());
     let mut activate = |tenant: &str, environment: usize, policy: &str, bytes: usize| {
