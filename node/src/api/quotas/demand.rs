@@ -150,11 +150,20 @@ fn change(state: &impl StateRead, quota: Quota, event: &EventBody) -> i32 {
 }
 
 /// The events that a command would record now; none if it is refused or repeats a request.
-pub(super) fn trial(state: &impl StateRead, command: &Command) -> Vec<Event> {
+fn trial(state: &impl StateRead, command: &Command) -> Vec<Event> {
     match decide_guarded(state, command) {
         Ok(Decision::Events(events)) => events,
         _ => Vec::new(),
     }
+}
+
+/// The first event of a command that would take effect. A vote that does not count is recorded too, but changes nothing.
+pub(super) fn first_effect(state: &impl StateRead, command: &Command) -> Option<Event> {
+    let events = trial(state, command);
+    if events.iter().any(|event| matches!(&event.body, EventBody::HitlDecision(vote) if !vote.counted)) {
+        return None;
+    }
+    events.into_iter().next()
 }
 
 /// The call whose outcome a command reports.
@@ -184,7 +193,7 @@ pub(super) fn only_ends(body: &CommandBody) -> bool {
 /// The exemption of a command that would take effect, and its target.
 pub(super) fn exemption(store: &Store, command: &Command, demand: &Demand) -> Option<(Exemption, Key)> {
     let view = store.view();
-    let effect = || trial(view.as_ref(), command).into_iter().next();
+    let effect = || first_effect(view.as_ref(), command);
     if let CommandBody::Execution(execution) = &command.body {
         let target = outcome_target(execution)?;
         return Some((outcome_exemption(view.as_ref(), &effect()?.body)?, target));
@@ -198,18 +207,14 @@ pub(super) fn exemption(store: &Store, command: &Command, demand: &Demand) -> Op
         };
         return effect().map(|_| (exemption, key(token.token_hash.0)));
     }
-    let events = only_ends(&command.body).then(|| trial(view.as_ref(), command))?;
-    // A vote that does not count is recorded too, and stops nothing.
-    if events.iter().any(|event| matches!(&event.body, EventBody::HitlDecision(vote) if !vote.counted)) {
-        return None;
-    }
-    let event = events.into_iter().next()?;
+    let event = only_ends(&command.body).then(effect).flatten()?;
     // Holds and quarantines can be placed without end.
     let is_repeatable =
         matches!(command.body, CommandBody::Retention(_) | CommandBody::Run(_) | CommandBody::Memory(_));
     let is_finite = demand.bytes <= EXEMPT_COMMAND_BYTES_MAX && !is_repeatable && is_finite(store, &event);
     let target = key((event.body.kind(), &event.run_id, event.body.to_value().to_bytes().ok()));
-    Some((if is_finite { Exemption::Finite } else { Exemption::Allowance }, target))
+    let allowance = if command.caller.role == Role::Agent { Exemption::AgentAllowance } else { Exemption::Allowance };
+    Some((if is_finite { Exemption::Finite } else { allowance }, target))
 }
 
 /// An unknown outcome leaves its call outstanding, so only the first is exempt. Resuming a suspended call takes an ordinary request.

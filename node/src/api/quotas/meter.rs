@@ -79,6 +79,8 @@ pub(super) enum Exemption {
     Finite,
     /// Any other protective command.
     Allowance,
+    /// The same from an agent, which must not use up the allowance for the commands that stop it.
+    AgentAllowance,
     /// The token exchange that an admin or approver needs to send protective commands.
     AdminExchange,
     /// The token exchange that an agent needs to report an outcome.

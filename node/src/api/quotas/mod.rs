@@ -130,7 +130,7 @@ impl Api {
         let Err(full) = room.admit() else { return Ok(()) };
         // A retry of a request that is in flight must not take from the share again.
         let is_new = || !self.under_way.contains(&RequestKey::of(command));
-        let takes_effect = || is_new() && !demand::trial(store.view().as_ref(), command).is_empty();
+        let takes_effect = || is_new() && demand::first_effect(store.view().as_ref(), command).is_some();
         let Some(claim) = share_claim(command).filter(|_| room.has_reserve() && takes_effect()) else {
             return Err(Obstacle::Disk(full));
         };
