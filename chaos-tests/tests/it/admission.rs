@@ -301,7 +301,7 @@ async fn a_policy_quota_bounds_the_memory_of_active_policies() {
     // Each pattern counts for some hundred kilobytes in each bundle.
     let activate = async |client: &Client, environment: usize, patterns: usize| {
         let rule =
-            |n| format!("{{id: r{n}, match: {{parameters: {{a: {{pattern: '\\w+@\\w+x{n}'}}}}}}, decision: deny}},");
+            |n| format!("{{id: r{n}, match: {{parameters: {{a: {{pattern: '^\\w\\wx{n}'}}}}}}, decision: deny}},");
         let rules: String = (0..patterns).map(rule).collect();
         let tools = "[{name: t, class: c, action: a, inputs: {a: {type: string}}}]";
         let source = format!("{{name: n, version: 'v{}', tools: {tools}, rules: [{rules}]}}", id()).into();
