@@ -7,6 +7,7 @@ use assent_ledger::cosignature::quorum;
 use assent_ledger::endorse::Keyring;
 use assent_ledger::hash::{Hash, empty_root};
 use assent_ledger::limits;
+use assent_ledger::lineage::Lineage;
 use assent_ledger::note::Note;
 use assent_ledger::saved;
 
@@ -29,6 +30,20 @@ struct Anchor {
 }
 
 impl Anchor {
+    /// The finding for a checkpoint that the archive does not confirm, if its size is inside the lineage's loss.
+    fn inside_loss(&self, lineage: &Lineage) -> Option<Finding> {
+        let (from, lost) = (lineage.size.0, lineage.lost?);
+        let is_inside =
+            (from < self.size && self.size < lost.size.0) || (self.size, self.root) == (lost.size.0, lost.root);
+        let kind = if self.ours.is_some() { Kind::RolledBack } else { Kind::TailCut };
+        let detail = format!(
+            "the known checkpoint of size {} is inside a signed loss: lineage {} continues from size {from} without the entries up to \
+             size {}; compare the checkpoint with the older archive",
+            self.size, lineage.number, lost.size
+        );
+        (is_inside && self.ours != Some(self.root)).then(|| Finding::new(kind, from, detail).until(self.size))
+    }
+
     /// The gap that keeps it from being compared.
     fn gap<'a>(&self, gaps: &'a [Gap]) -> Option<&'a Gap> {
         gaps.iter().find(|gap| self.ours.is_none() && gap.positions.contains(&self.size))
@@ -100,7 +115,13 @@ impl Anchors {
     }
 
     /// Compares all of them with the archive, which has been verified up to `size`; returns the confirmed sizes.
-    pub fn finish(&self, keyring: &Keyring, size: u64, gaps: &[Gap]) -> (Vec<u64>, Vec<Finding>) {
+    pub fn finish(
+        &self,
+        keyring: &Keyring,
+        size: u64,
+        gaps: &[Gap],
+        lineage: Option<&Lineage>,
+    ) -> (Vec<u64>, Vec<Finding>) {
         let (mut confirmed, mut findings) = (Vec::new(), Vec::new());
         for anchor in &self.list {
             let path = anchor.path.display().to_string();
@@ -120,6 +141,10 @@ impl Anchors {
                     findings
                         .push(Finding::new(Kind::CheckpointContradicts, agreed, detail).at(path).until(anchor.size));
                 }
+                continue;
+            }
+            if let Some(finding) = lineage.filter(|it| it.size.0 <= size).and_then(|it| anchor.inside_loss(it)) {
+                findings.push(finding.at(path));
                 continue;
             }
             match anchor.ours {

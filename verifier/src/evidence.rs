@@ -5,12 +5,13 @@
 mod directory;
 mod failure;
 mod lines;
+mod losses;
 pub mod report;
 mod task;
 
 use std::io;
 
-use assent_evidence::{EvidenceError, FORMAT_ELEMENT, PAGE, Proven, Statement};
+use assent_evidence::{EvidenceError, FORMAT_ELEMENT, Loss, PAGE, Proven, Statement};
 use assent_ledger::evidence::Contents;
 
 use self::failure::Failure;
@@ -29,6 +30,7 @@ renders the page again from them, and compares it with index.html.
 
   --root-key FILE|HEX       the ledger's root public key
   --signer FILE|HEX         require that this public key signed the directory
+  --lineage FILE            report the loss that this signed lineage declares, even if the page omits it; repeatable
   --require-page            reject a directory in the older format, whose page cannot be checked
   --witness KEY|FILE        require a cosignature by this witness; repeatable
   --time-authority FILE     require a timestamp by the RFC 3161 authority with this certificate; repeatable
@@ -42,7 +44,7 @@ exit codes  0 VALID     2 usage or I/O error     10 INVALID     12 INCOMPLETE   
 
 const KNOWN: Known = Known {
     single: &["--root-key", "--signer"],
-    repeated: &["--witness", "--time-authority", "--approver-key"],
+    repeated: &["--witness", "--time-authority", "--lineage", "--approver-key"],
     flags: &["--require-page"],
 };
 
@@ -65,27 +67,40 @@ fn check(task: &Task) -> Result<(String, Lines), Failure> {
     if contents.about.iter().any(|(key, format)| key == "page" && format.starts_with("report/")) {
         return Err(io::Error::other("the directory is a report; verify it with `assent-verify report`").into());
     }
-    let files = directory.files(&contents)?;
+    let mut files = directory.files(&contents)?;
     let statement = Statement::parse(&contents.about)?;
+    let declared = match &statement {
+        Some(statement) => Loss::take_declared(statement.format, &mut files)?,
+        None => Vec::new(),
+    };
     let proven = Proven::verify(&contents.origin, &task.root_key, &files)?;
     let page = files.get(PAGE).ok_or_else(|| EvidenceError::Missing(PAGE.to_owned()))?;
+    let (losses, loss_lines) = losses::check(task, &proven, statement.as_ref(), None, &declared)?;
     let (headline, mut lines) = match &statement {
-        Some(statement) => check_page(task, &proven, statement, page)?,
+        Some(statement) => check_page(task, &proven, statement, page, &declared, &losses)?,
         None => check_unversioned(task, &contents, &proven, page)?,
     };
+    lines.extend(loss_lines);
     lines.extend(lines::closing(task, &directory, &contents, &files, &proven, statement.as_ref())?);
     Ok((headline, lines))
 }
 
-fn check_page(task: &Task, proven: &Proven, statement: &Statement, given: &[u8]) -> Result<(String, Lines), Failure> {
-    let page = assent_evidence::render(proven, statement)?;
+fn check_page(
+    task: &Task,
+    proven: &Proven,
+    statement: &Statement,
+    given: &[u8],
+    declared: &[Loss],
+    losses: &[Loss],
+) -> Result<(String, Lines), Failure> {
+    let page = assent_evidence::render_across(proven, statement, declared)?;
     lines::compare_page(&page.html, given)?;
     let mut lines = lines::selector(&statement.selector);
     let included = proven.payloads.len();
     lines.push(("payloads", format!("{included} verified, {} withheld, {} erased", page.withheld, page.erased)));
     lines.extend(lines::signatures(task, &statement.selector.tenant, &page)?);
     lines.push(lines::maker(statement));
-    let (origin, completeness) = (&proven.checkpoint.origin, lines::completeness(page.completeness));
+    let (origin, completeness) = (&proven.checkpoint.origin, lines::completeness(page.completeness, losses));
     Ok((format!("VALID: {} entries of {origin} and their page; {completeness}", page.entries), lines))
 }
 

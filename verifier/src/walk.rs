@@ -270,7 +270,8 @@ impl<'a> Walker<'a> {
         {
             findings.push(Finding::new(Kind::TenantUnknown, 0, "no span contains entries of this tenant").of(id));
         }
-        let (confirmed, mut contradictions) = self.anchors.finish(&self.keyring, size, &self.gaps);
+        let (confirmed, mut contradictions) =
+            self.anchors.finish(&self.keyring, size, &self.gaps, self.ledger.lineage.as_ref());
         self.coverage.anchors = confirmed;
         findings.append(&mut contradictions);
         let end = End { size, sealed_by: self.next_seal_due(), proven: self.anchors.largest(), gaps: &self.gaps };

@@ -23,6 +23,7 @@ mod health_tells_the_truth;
 mod hostile_input;
 mod large_steps_at_once;
 mod last_use;
+mod lost_entries;
 mod lost_majority;
 mod maintenance;
 mod many_tenants;

@@ -8,6 +8,7 @@
 
 mod error;
 mod links;
+mod loss;
 mod proven;
 mod record;
 pub mod report;
@@ -20,6 +21,7 @@ use std::collections::BTreeMap;
 
 pub use error::EvidenceError;
 pub use links::DecisionLinks;
+pub use loss::Loss;
 pub use proven::{Proven, cosignature_claim, file_bytes_max, salts_file};
 pub use record::{Record, kind};
 pub use scope::{Completeness, Selector, Subject};
@@ -64,9 +66,14 @@ pub struct Page {
 
 /// Renders the page, after checking that the statement matches the proven entries.
 pub fn render(proven: &Proven, statement: &Statement) -> Result<Page, EvidenceError> {
+    render_across(proven, statement, &[])
+}
+
+/// Like [`render`], with the losses that the directory declares.
+pub fn render_across(proven: &Proven, statement: &Statement, losses: &[Loss]) -> Result<Page, EvidenceError> {
     proven.check_attestations(statement)?;
     if statement.format.is_report() {
         return Err(EvidenceError::Statement("the directory is a report"));
     }
-    v1::render(proven, statement)
+    v1::render(proven, statement, losses)
 }

@@ -10,11 +10,12 @@ pub mod erasure;
 mod error;
 mod evidence;
 pub mod feed;
+mod losses;
 mod report;
 mod source;
 
 pub use assent_evidence::{Completeness, Files, Page, Selector, Subject};
 pub use error::ExportError;
 pub use evidence::{Evidence, EvidenceRequest, evidence};
-pub use report::{BuiltReport, ReportRequest, ReportSink, report};
+pub use report::{BuiltReport, ReportRequest, ReportSink, report, report_with_losses};
 pub use source::Source;

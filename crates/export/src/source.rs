@@ -11,8 +11,8 @@ use assent_sdk::{CheckedCheckpoint, Client, Deadline, TenantReader, TlogProof, T
 use crate::entries::list;
 use crate::error::ExportError;
 
-/// Interval between polls for a checkpoint.
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Interval between polls for a checkpoint or an anchor entry.
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The clients that an export reads with.
 #[derive(Clone)]

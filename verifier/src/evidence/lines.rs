@@ -1,6 +1,6 @@
 //! The checks and output lines that evidence directories and reports share.
 
-use assent_evidence::{Completeness, EvidenceError, Files, PAGE, Page, Proven, Selector, Statement, Subject};
+use assent_evidence::{Completeness, EvidenceError, Files, Loss, PAGE, Page, Proven, Selector, Statement, Subject};
 use assent_ledger::evidence::Contents;
 use assent_ledger::witness;
 
@@ -29,8 +29,9 @@ pub fn compare_page(rendered: &str, given: &[u8]) -> Result<(), EvidenceError> {
     Err(EvidenceError::file(PAGE, reason))
 }
 
-pub fn completeness(completeness: Completeness) -> String {
+pub fn completeness(completeness: Completeness, losses: &[Loss]) -> String {
     match completeness {
+        _ if !losses.is_empty() => Loss::SUMMARY.to_owned(),
         Completeness::Complete => "complete for the period".to_owned(),
         Completeness::Through { seq, time } => format!("complete only up to entry {seq}, time {time}"),
         Completeness::Unproven => "completeness is not proven, so other entries may exist".to_owned(),

@@ -19,6 +19,7 @@ pub struct Task {
     pub(super) signer: Option<PublicKey>,
     pub(super) require_page: bool,
     pub(super) attesters: Attesters,
+    pub(super) lineages: Vec<PathBuf>,
 }
 
 impl Task {
@@ -30,6 +31,7 @@ impl Task {
             signer: args::key_of(words, "--signer")?,
             require_page: words.has("--require-page"),
             attesters: Attesters::of(words)?,
+            lineages: words.files("--lineage"),
         })
     }
 

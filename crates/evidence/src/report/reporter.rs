@@ -15,6 +15,7 @@ use super::ranking::Totals;
 use super::statement::ReportStatement;
 use super::supporting::Supporting;
 use crate::error::EvidenceError;
+use crate::loss::Loss;
 use crate::proven::Proven;
 use crate::record::{Record, kind};
 use crate::scope::{Completeness, Selector};
@@ -41,6 +42,20 @@ pub struct Report {
     pub findings: u64,
     /// Those that could not be compared, because only the maker or only the reader had the arguments.
     pub unconfirmed: u64,
+}
+
+impl Report {
+    /// Withdraws the claims that a loss in the period defeats. The page and its stated results do not change.
+    pub fn apply_losses(&mut self, losses: &[Loss]) {
+        if losses.is_empty() {
+            return;
+        }
+        self.completeness = Completeness::Unproven;
+        self.predates_tenant = false;
+        for result in &mut self.results {
+            result.is_complete = false;
+        }
+    }
 }
 
 /// The state between a report's chain files. Its size does not depend on the number of entries.
@@ -177,13 +192,23 @@ impl Reporter {
     }
 
     /// Checks the chain against its proof and renders the page.
-    pub fn finish(mut self, proven: &Proven, statement: &ReportStatement) -> Result<Report, EvidenceError> {
+    pub fn finish(self, proven: &Proven, statement: &ReportStatement) -> Result<Report, EvidenceError> {
+        self.finish_across(proven, statement, &[])
+    }
+
+    /// Like [`Self::finish`], with the losses that the directory declares.
+    pub fn finish_across(
+        mut self,
+        proven: &Proven,
+        statement: &ReportStatement,
+        losses: &[Loss],
+    ) -> Result<Report, EvidenceError> {
         proven.check_attestations(&statement.common)?;
         let supporting = Supporting::new(&self.selector.tenant, &self.chain, &proven.records)?;
         self.approvals.take_open().iter().for_each(|call| self.count(call));
         let Reporter { chain, figures, checker, checked_from, .. } = self;
         let has_lead_in = chain.first.is_some_and(|first| first.tseq == 0 || checked_from != Some(first.seq));
-        let completeness = chain.completeness();
+        let completeness = if losses.is_empty() { chain.completeness() } else { Completeness::Unproven };
         let checked = checker.finish(has_lead_in, completeness == Completeness::Complete);
         let html = page::render(&Content {
             statement: &statement.common,
@@ -191,6 +216,7 @@ impl Reporter {
             chain: &chain,
             figures: &figures,
             supporting: &supporting,
+            losses,
             results: &checked.stated,
         });
         Ok(Report {
@@ -198,7 +224,7 @@ impl Reporter {
             entries: chain.entries(),
             calls: figures.by_agent.total.weight(),
             completeness,
-            predates_tenant: chain.predates_tenant(),
+            predates_tenant: chain.predates_tenant() && losses.is_empty(),
             stated: checked.stated,
             results: checked.own,
             findings: checked.findings,

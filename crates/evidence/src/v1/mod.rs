@@ -24,13 +24,14 @@ use self::html::{Facts, block, entry_link, escape, time, value};
 use self::payloads::{Payloads, Presence};
 use self::signatures::Signatures;
 use crate::error::EvidenceError;
+use crate::loss::Loss;
 use crate::proven::Proven;
 use crate::record::{Record, kind};
-use crate::scope::{Scope, Selector, Subject};
+use crate::scope::{Completeness, Scope, Selector, Subject};
 use crate::statement::{PageFormat, Statement};
 use crate::{FORMAT_ELEMENT, Page};
 
-pub fn render(proven: &Proven, statement: &Statement) -> Result<Page, EvidenceError> {
+pub fn render(proven: &Proven, statement: &Statement, losses: &[Loss]) -> Result<Page, EvidenceError> {
     let selector = &statement.selector;
     let is_v4 = statement.format == PageFormat::EvidenceV4;
     let has_keys = proven.records.iter().any(|record| [kind::SIGNERS, kind::SIGNATURE].contains(&&*record.kind));
@@ -50,16 +51,16 @@ pub fn render(proven: &Proven, statement: &Statement) -> Result<Page, EvidenceEr
         entries: scope.timeline.len(),
         withheld: presences().filter(|presence| *presence == Presence::Withheld).count(),
         erased: presences().filter(|presence| matches!(presence, Presence::Erased(_))).count(),
-        completeness: scope.completeness,
+        completeness: if losses.is_empty() { scope.completeness } else { Completeness::Unproven },
         signatures: shows_keys.then(|| signatures.summary.clone()),
         uncompared: signatures.unchecked.clone(),
         altered: signatures.different.clone(),
     };
     let decisions = Decisions::new(statement.format, &scope.timeline);
-    page.html.push_str(&summary::html(selector, &scope, &decisions, &page));
+    page.html.push_str(&summary::html(selector, &scope, &decisions, &page, losses));
     page.html.extend(shows_keys.then(|| signatures.summary_html()));
     page.html.push_str("<h2>What happened</h2>\n");
-    if scope.timeline.is_empty() {
+    if scope.timeline.is_empty() && losses.is_empty() {
         page.html.push_str("<p>The ledger recorded nothing for this tenant in this period.</p>\n");
     }
     page.html.extend(scope.timeline.iter().map(|record| entry(record, selector, &decisions, &payloads, &signatures)));

@@ -7,13 +7,14 @@ use super::events::{caller, is_unenforced, verdict};
 use super::html::{Facts, count, exact_time, time, value};
 use super::lifecycle;
 use crate::Page;
+use crate::loss::{self, Loss};
 use crate::record::Record;
 use crate::scope::{Completeness, Scope, Selector, Subject};
 
 /// With more calls than this, the summary gives only totals.
 const ROWS_MAX: usize = 40;
 
-pub fn html(selector: &Selector, scope: &Scope<'_>, decisions: &Decisions<'_>, page: &Page) -> String {
+pub fn html(selector: &Selector, scope: &Scope<'_>, decisions: &Decisions<'_>, page: &Page, losses: &[Loss]) -> String {
     let calls = decisions.calls(&scope.timeline);
     let mut facts = Facts::default();
     facts
@@ -25,7 +26,7 @@ pub fn html(selector: &Selector, scope: &Scope<'_>, decisions: &Decisions<'_>, p
     format!(
         "<h2>Summary</h2>\n{}{}{}",
         facts.html(),
-        completeness(selector, scope),
+        loss::html(losses).unwrap_or_else(|| completeness(selector, scope)),
         table(&calls, &scope.timeline, decisions)
     )
 }

@@ -5,7 +5,8 @@ mod selection;
 use std::collections::BTreeMap;
 
 use assent_evidence::{
-    Files, PAGE, Page, PageFormat, Proven, Selector, Statement, Subject, file_bytes_max, render, salts_file,
+    Files, Loss, PAGE, Page, PageFormat, Proven, Selector, Statement, Subject, file_bytes_max, render_across,
+    salts_file,
 };
 use assent_ledger::evidence::{CONTENTS, Listed, PAYLOADS, SALTS};
 use assent_ledger::hash::Hash;
@@ -15,6 +16,7 @@ use self::selection::Selection;
 use crate::directory;
 use crate::entries::check_size;
 use crate::error::ExportError;
+use crate::losses;
 use crate::source::Source;
 
 /// The content of an evidence directory to build.
@@ -43,7 +45,7 @@ pub struct Evidence {
     pub payloads: usize,
     /// Size of the checkpoint that proves the entries.
     pub size: u64,
-    /// Optional parts that are absent, and why.
+    /// Optional parts that are absent and why, and losses in the period.
     pub warnings: Vec<String>,
 }
 
@@ -62,7 +64,9 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
     // These are the verifier's own checks, so a directory that would not verify is never returned.
     let (origin, root_key) = source.pinned().await?;
     let proven = Proven::verify(&origin, &root_key, &files)?;
-    let mut page = render(&proven, &statement)?;
+    let losses = losses::affecting(source, &statement.selector).await?;
+    Loss::declare(&losses, &mut files);
+    let mut page = render_across(&proven, &statement, &losses)?;
     files.insert(PAGE.to_owned(), std::mem::take(&mut page.html).into_bytes());
     if let Some((path, _)) = files.iter().find(|(path, bytes)| bytes.len() > file_bytes_max(path)) {
         return Err(ExportError::Request(format!("{path} would be too large to verify; select fewer entries")));
@@ -71,7 +75,8 @@ pub async fn evidence(source: &Source, request: EvidenceRequest, key: &SecretKey
     files.insert(CONTENTS.to_owned(), directory::sign(origin, statement.to_lines(), listed, key)?);
     let (payloads, size) = (proven.payloads.len(), proven.checkpoint.size.0);
     let expired = selection.has_expired.then(|| "some entries of the run have expired and are omitted".to_owned());
-    Ok(Evidence { files, page, payloads, size, warnings: warning.into_iter().chain(expired).collect() })
+    let warnings = warning.into_iter().chain(expired).chain(losses.iter().map(Loss::to_string)).collect();
+    Ok(Evidence { files, page, payloads, size, warnings })
 }
 
 fn statement(request: &EvidenceRequest) -> Result<Statement, ExportError> {

@@ -8,7 +8,7 @@ use assent_evidence::report::limits::{ASSERTIONS_MAX, CHAIN_FILE_BYTES, CHAIN_FI
 use assent_evidence::report::{
     Arguments, Assertion, Report, ReportStatement, Reporter, WantedPayload, chain_path, findings_path,
 };
-use assent_evidence::{Files, PAGE, PageFormat, Proven, Selector, Subject};
+use assent_evidence::{Files, Loss, PAGE, PageFormat, Proven, Selector, Subject};
 use assent_ledger::evidence::{CONTENTS, Listed};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
@@ -18,6 +18,7 @@ use assent_sdk::ClientError;
 use self::bounds::Bounds;
 use crate::directory;
 use crate::error::ExportError;
+use crate::losses;
 use crate::source::Source;
 
 /// The content of a report to build.
@@ -53,7 +54,7 @@ pub struct BuiltReport {
     pub report: Report,
     /// Size of the checkpoint that proves the entries.
     pub size: u64,
-    /// Optional parts that are absent, and why.
+    /// Optional parts that are absent and why, and losses in the period.
     pub warnings: Vec<String>,
 }
 
@@ -64,6 +65,16 @@ pub async fn report(
     key: &SecretKey,
     sink: &mut impl ReportSink,
 ) -> Result<BuiltReport, ExportError> {
+    Ok(report_with_losses(source, request, key, sink).await?.0)
+}
+
+/// Like [`report`], and also returns the losses in the period.
+pub async fn report_with_losses(
+    source: &Source,
+    request: ReportRequest,
+    key: &SecretKey,
+    sink: &mut impl ReportSink,
+) -> Result<(BuiltReport, Vec<Loss>), ExportError> {
     let mut statement = statement(request)?;
     let selector = statement.common.selector.clone();
     let bounds = bounds::find(source, &selector).await?;
@@ -72,19 +83,22 @@ pub async fn report(
     let warning = directory::add_proofs(source, &proved, &mut statement.common, &mut files).await?;
     let (origin, root_key) = source.pinned().await?;
     let proven = Proven::verify_report(&origin, &root_key, &files)?;
+    let losses = losses::affecting(source, &selector).await?;
+    Loss::declare(&losses, &mut files);
 
     let reporter = Reporter::new(&statement, &[]);
     let mut writer = Writer { source, tenant: &selector.tenant, sink, reporter, listed: Vec::new(), refusal: None };
     writer.chain(&bounds).await?;
     let Writer { reporter, mut listed, refusal, .. } = writer;
-    let report = reporter.finish(&proven, &statement)?;
+    let report = reporter.finish_across(&proven, &statement, &losses)?;
     files.insert(PAGE.to_owned(), report.html.clone().into_bytes());
     for (path, bytes) in &files {
         listed.push(store(sink, path, bytes)?);
     }
     store(sink, CONTENTS, &directory::sign(origin, statement.to_lines(), listed, key)?)?;
     let refusal = refusal.map(|error| format!("the assertions cannot read the calls' arguments: {error}"));
-    Ok(BuiltReport { report, size: proven.checkpoint.size.0, warnings: warning.into_iter().chain(refusal).collect() })
+    let warnings = warning.into_iter().chain(refusal).chain(losses.iter().map(Loss::to_string)).collect();
+    Ok((BuiltReport { report, size: proven.checkpoint.size.0, warnings }, losses))
 }
 
 fn statement(request: ReportRequest) -> Result<ReportStatement, ExportError> {

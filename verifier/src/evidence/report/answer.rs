@@ -1,8 +1,7 @@
 //! The answer of `assent-verify report`: its first line, its exit code, and its text or JSON.
 
-use assent_evidence::Completeness;
-use assent_evidence::Selector;
 use assent_evidence::report::{AssertionResult, Report, Status};
+use assent_evidence::{Completeness, Loss, Selector};
 use assent_ledger::json::Value;
 
 use crate::Verdict;
@@ -31,6 +30,7 @@ pub struct Verified {
     pub origin: String,
     pub selector: Selector,
     pub has_payloads: bool,
+    pub losses: Vec<Loss>,
     pub lines: Lines,
 }
 
@@ -76,7 +76,7 @@ impl Verified {
 
     fn headline(&self) -> String {
         let Report { entries, results, findings, unconfirmed, .. } = &self.report;
-        let mut extent = completeness(self.report.completeness);
+        let mut extent = completeness(self.report.completeness, &self.losses);
         if self.report.predates_tenant {
             extent.push_str(", in which the tenant did not exist yet");
         }
@@ -112,7 +112,7 @@ impl Verified {
         let mut text = to_text(&self.headline(), &self.lines);
         for (index, result) in self.report.results.iter().enumerate() {
             let (number, stated) = (index + 1, self.report.stated.get(index));
-            let mut lines = result.to_text(number);
+            let mut lines = result.to_text_across(number, &self.losses);
             if self.is_unchecked(index, result) {
                 lines = format!(
                     "assertion {number} NOT CHECKED: {}\n",
@@ -152,6 +152,8 @@ impl Verified {
             .with("complete", Value::Bool(self.report.completeness == Completeness::Complete))
             .with("not_checked", Value::list(unchecked))
             .with("assertions", Value::list(self.report.results.iter().enumerate().map(assertion)));
+        let losses = Value::list(self.losses.iter().map(|loss| Value::str(loss.to_string())));
+        let value = if self.losses.is_empty() { value } else { value.with("losses", losses) };
         let times = [("since", self.selector.since), ("until", self.selector.until)];
         times
             .into_iter()

@@ -29,6 +29,7 @@ An assertion with a `where` condition requires the calls' arguments, which the r
   --assert ASSERTION        also check your own assertion (see `assent report --help`); repeatable
   --assertions FILE         also check the assertions in this file, one per line
   --signer FILE|HEX         require that this public key signed the directory
+  --lineage FILE            report the loss that this signed lineage declares, even if the page omits it; repeatable
   --witness KEY|FILE        require a cosignature by this witness; repeatable
   --time-authority FILE     require a timestamp by the RFC 3161 authority with this certificate; repeatable
   --json                    print the result as one line of JSON
@@ -42,7 +43,7 @@ exit codes  0 VALID, and every assertion holds      2 usage or I/O error
 
 const KNOWN: Known = Known {
     single: &["--root-key", "--signer", "--payloads", "--payload-keys", "--archive", "--assertions"],
-    repeated: &["--witness", "--time-authority", "--assert"],
+    repeated: &["--witness", "--time-authority", "--lineage", "--assert"],
     flags: &["--json"],
 };
 

@@ -9,7 +9,7 @@ use std::io;
 
 use assent_evidence::report::limits::OTHER_FILES_MAX;
 use assent_evidence::report::{ReportStatement, Reporter, chain_path, findings_path};
-use assent_evidence::{EvidenceError, Files, PAGE, Proven};
+use assent_evidence::{EvidenceError, Files, Loss, PAGE, Proven, Record};
 use assent_ledger::evidence::{Contents, Listed};
 
 pub use self::answer::Answer;
@@ -18,7 +18,7 @@ pub use self::args::{HELP, Task, parse};
 use self::payloads::Payloads;
 use super::directory::Directory;
 use super::failure::Failure;
-use super::lines;
+use super::{lines, losses};
 
 /// Verifies the report. An error means that there is no verdict.
 pub fn run(task: &Task) -> io::Result<Answer> {
@@ -33,7 +33,8 @@ fn check(task: &Task) -> Result<Verified, Failure> {
     let other = || io::Error::other("the directory is not a report; try `assent-verify evidence`");
     let statement = ReportStatement::parse(&contents.about)?.ok_or_else(other)?;
     directory.check_listing(&contents)?;
-    let (chain, files) = split(&directory, &contents)?;
+    let (chain, mut files) = split(&directory, &contents)?;
+    let declared = Loss::take_declared(statement.common.format, &mut files)?;
     let root_key = &task.directory.root_key;
     let proven = Proven::verify_report(&contents.origin, root_key, &files)?;
     let page = files.get(PAGE).ok_or_else(|| EvidenceError::Missing(PAGE.to_owned()))?;
@@ -41,23 +42,30 @@ fn check(task: &Task) -> Result<Verified, Failure> {
     let mut payloads =
         task.payloads.as_ref().map(|files| Payloads::open(files, &contents.origin, root_key)).transpose()?;
     let mut reporter = Reporter::new(&statement, &task.assertions);
+    let mut first: Option<Record> = None;
     for (index, (entries, findings)) in chain.into_iter().enumerate() {
-        reporter.read(&entries.path, &directory.file(entries)?)?;
+        let leaves = directory.file(entries)?;
+        reporter.read(&entries.path, &leaves)?;
+        first = first.or_else(|| Record::parse(leaves.split(|byte| *byte == b'\n').next()?).ok());
+        drop(leaves);
         while let Some((payloads, wanted)) = payloads.as_mut().zip(reporter.wanted()) {
             reporter.supply(&payloads.find(&wanted)?);
         }
         let findings = findings.map(|listed| directory.file(listed)).transpose()?;
         reporter.tally(&findings_path(index), &findings.unwrap_or_default())?;
     }
-    let report = reporter.finish(&proven, &statement)?;
+    let mut report = reporter.finish_across(&proven, &statement, &declared)?;
     lines::compare_page(&report.html, page)?;
 
     let statement = statement.common;
     let mut lines = lines::selector(&statement.selector);
+    let (losses, loss_lines) = losses::check(&task.directory, &proven, Some(&statement), first.as_ref(), &declared)?;
+    report.apply_losses(&losses);
+    lines.extend(loss_lines);
     lines.push(lines::maker(&statement));
     lines.extend(lines::closing(&task.directory, &directory, &contents, &files, &proven, Some(&statement))?);
     let (origin, has_payloads) = (contents.origin.to_string(), payloads.is_some());
-    Ok(Verified { report, origin, selector: statement.selector, has_payloads, lines })
+    Ok(Verified { report, origin, selector: statement.selector, has_payloads, losses, lines })
 }
 
 /// A chain file and its findings.

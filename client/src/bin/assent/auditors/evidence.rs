@@ -4,7 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
-use assent_evidence::PAGE;
+use assent_evidence::{Loss, PAGE};
 use assent_export::{Completeness, Evidence, EvidenceRequest, ExportError, Page, Selector, Source, Subject};
 use assent_ledger::ids::Time;
 use clap::Args;
@@ -79,7 +79,7 @@ pub async fn run(context: &Context, args: EvidenceArgs) -> Result<(), CliError> 
         "withheld": page.withheld, "complete": page.completeness == Completeness::Complete,
         "size": size.to_string(), "signer": key.public().to_string(),
     });
-    context.out().emit(&value, || summary(&args.out, &page, payloads))
+    context.out().emit(&value, || summary(&args.out, &page, payloads, files.contains_key(Loss::FILE)))
 }
 
 /// The clients that read a tenant's entries and payloads.
@@ -98,8 +98,9 @@ impl From<ExportError> for CliError {
     }
 }
 
-fn summary(out: &Path, page: &Page, payloads: usize) -> String {
+fn summary(out: &Path, page: &Page, payloads: usize, has_loss: bool) -> String {
     let completeness = match page.completeness {
+        _ if has_loss => Loss::SUMMARY.to_owned(),
         Completeness::Complete => "complete for the period".to_owned(),
         Completeness::Through { seq, .. } => {
             format!(

@@ -5,8 +5,8 @@ use std::io::{self, BufWriter, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
-use assent_evidence::PAGE;
 use assent_evidence::report::{Assertion, AssertionResult, Report, calendar_name, calendar_period, parse_assertions};
+use assent_evidence::{Loss, PAGE};
 use assent_export::{BuiltReport, Completeness, ReportRequest, ReportSink};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{TenantId, Time};
@@ -96,7 +96,8 @@ pub async fn run(context: &Context, args: ReportArgs) -> Result<(), CliError> {
     let request = ReportRequest { tenant, since, until, assertions, reason, program };
     let payloads = args.save_payloads.as_deref().map(SavedPayloads::create).transpose()?;
     let mut sink = Destination { directory: StagedDirectory::create(&out)?, payloads };
-    let BuiltReport { report, size, warnings } = assent_export::report(&source, request, &key, &mut sink).await?;
+    let (BuiltReport { report, size, warnings }, losses) =
+        assent_export::report_with_losses(&source, request, &key, &mut sink).await?;
     sink.payloads.map(SavedPayloads::keep).transpose()?;
     sink.directory.publish()?;
     warnings.iter().for_each(|warning| warn(warning));
@@ -106,7 +107,7 @@ pub async fn run(context: &Context, args: ReportArgs) -> Result<(), CliError> {
         "complete": report.completeness == Completeness::Complete, "size": size.to_string(),
         "signer": key.public().to_string(), "assertions": report.results.iter().map(result_json).collect::<Vec<_>>(),
     });
-    context.out().emit(&value, || summary(&report, &out, until, args.save_payloads.as_deref()))
+    context.out().emit(&value, || summary(&report, &losses, &out, until, args.save_payloads.as_deref()))
 }
 
 fn read_assertions(path: &Path) -> Result<Vec<Assertion>, CliError> {
@@ -121,13 +122,14 @@ fn result_json(result: &AssertionResult) -> Value {
     serde_json::from_slice(&result.to_json().to_bytes().unwrap_or_default()).unwrap_or_default()
 }
 
-fn summary(report: &Report, out: &Path, until: Option<Time>, payloads: Option<&Path>) -> String {
+fn summary(report: &Report, losses: &[Loss], out: &Path, until: Option<Time>, payloads: Option<&Path>) -> String {
     let cause = match until {
         None => "the period has no end (--until)",
         Some(until) if until > clock::now() => "the period is not over",
         Some(_) => "the period's end is not sealed; that requires a later, sealed entry of the tenant",
     };
     let completeness = match report.completeness {
+        _ if !losses.is_empty() => Loss::SUMMARY.to_owned(),
         Completeness::Complete if report.predates_tenant => "the tenant did not exist in the period".to_owned(),
         Completeness::Complete => "complete for the period".to_owned(),
         Completeness::Through { seq, time } => {
@@ -135,7 +137,8 @@ fn summary(report: &Report, out: &Path, until: Option<Time>, payloads: Option<&P
         }
         Completeness::Unproven => format!("INTERIM, no part of the period is proven: {cause}"),
     };
-    let results: String = report.results.iter().zip(1..).map(|(result, number)| result.to_text(number)).collect();
+    let results: String =
+        report.results.iter().zip(1..).map(|(result, number)| result.to_text_across(number, losses)).collect();
     let option = match payloads {
         _ if report.findings == 0 => String::new(),
         Some(path) => format!(" --payloads {}", path.display()),

@@ -3,6 +3,7 @@
 use assent_ledger::json::Value;
 
 use super::syntax::{Assertion, Quote, Stage};
+use crate::loss::Loss;
 use crate::report::limits::NAMED_MAX;
 use crate::report::wording::{counted, number};
 
@@ -132,7 +133,7 @@ pub struct AssertionResult {
     pub similar_names: Vec<String>,
     /// Whether the report omits earlier decisions that can have run in the period.
     pub starts_late: bool,
-    /// Whether the period's end is proven.
+    /// Whether the period's end is proven, and no restore lost entries in the period.
     pub is_complete: bool,
 }
 
@@ -161,8 +162,13 @@ impl AssertionResult {
 
     /// The answer and its explanation for a terminal.
     pub fn to_text(&self, number: usize) -> String {
+        self.to_text_across(number, &[])
+    }
+
+    /// Like [`Self::to_text`], for a period with these losses.
+    pub fn to_text_across(&self, number: usize, losses: &[Loss]) -> String {
         let quote: Quote = |name| format!("`{name}`");
-        let lines: String = self.explanation(quote).iter().map(|line| format!("  {line}\n")).collect();
+        let lines: String = self.explanation_across(quote, losses).iter().map(|line| format!("  {line}\n")).collect();
         format!("assertion {number} {}: {}\n{lines}", self.label().to_uppercase(), self.assertion.sentence(quote))
     }
 
@@ -199,13 +205,19 @@ impl AssertionResult {
 
     /// The reasons for the answer, one sentence each.
     pub fn explanation(&self, quote: Quote) -> Vec<String> {
+        self.explanation_across(quote, &[])
+    }
+
+    pub(crate) fn explanation_across(&self, quote: Quote, losses: &[Loss]) -> Vec<String> {
         let mut lines = Vec::new();
         if self.violations.count > 0 {
             lines.push(format!("Violated at {}.", self.violations.text()));
         }
         lines.extend(self.undecided.iter().map(|(cause, entries)| format!("{}: {}.", cause.text(), entries.text())));
         if !self.is_complete && self.violations.count == 0 {
-            lines.push("No violation was found, but the end of the period is not sealed.".to_owned());
+            let cause =
+                if losses.is_empty() { "the end of the period is not sealed" } else { "a restore lost entries" };
+            lines.push(format!("No violation was found, but {cause}."));
         }
         if self.starts_late {
             lines.push(

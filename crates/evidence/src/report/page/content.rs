@@ -2,6 +2,7 @@
 
 use assent_ledger::checkpoint::Checkpoint;
 
+use crate::loss::Loss;
 use crate::report::assertion::AssertionResult;
 use crate::report::chain::Chain;
 use crate::report::figures::Figures;
@@ -14,5 +15,6 @@ pub struct Content<'a> {
     pub chain: &'a Chain,
     pub figures: &'a Figures,
     pub supporting: &'a Supporting<'a>,
+    pub losses: &'a [Loss],
     pub results: &'a [AssertionResult],
 }

@@ -19,7 +19,7 @@ pub fn render(content: &Content<'_>) -> String {
     [
         head(content),
         summary::html(content),
-        summary::assertions(content.results),
+        summary::assertions(content.results, content.losses),
         activity::calls(figures),
         activity::oversight(figures),
         activity::executions(&figures.executions),

@@ -2,6 +2,7 @@
 
 use super::content::Content;
 use super::layout::{note, section};
+use crate::loss::{self, Loss};
 use crate::report::assertion::{AssertionResult, Status};
 use crate::report::changes::{KEYS_RECOVERED, OBSERVING, QUARANTINED, SWITCH_ENGAGED};
 use crate::report::figures::Column;
@@ -11,7 +12,8 @@ use crate::scope::Completeness;
 use crate::v1::html::{exact_time, value};
 
 pub fn html(content: &Content<'_>) -> String {
-    format!("<h2>Summary</h2>\n{}{}{}", completeness(content), tiles(content), attention(content))
+    let extent = loss::html(content.losses).unwrap_or_else(|| completeness(content));
+    format!("<h2>Summary</h2>\n{}{}{}", extent, tiles(content), attention(content))
 }
 
 fn completeness(content: &Content<'_>) -> String {
@@ -109,7 +111,7 @@ fn attention(content: &Content<'_>) -> String {
     }
 }
 
-pub fn assertions(results: &[AssertionResult]) -> String {
+pub fn assertions(results: &[AssertionResult], losses: &[Loss]) -> String {
     if results.is_empty() {
         return String::new();
     }
@@ -119,7 +121,7 @@ pub fn assertions(results: &[AssertionResult]) -> String {
         "<p>The preparer chose these assertions. Each sentence is generated from the condition that was checked against every \
          decision in the period.</p>\n",
     );
-    html.extend(results.iter().zip(1..).map(|(result, index)| assertion(result, index)));
+    html.extend(results.iter().zip(1..).map(|(result, index)| assertion(result, index, losses)));
     html + &note(
         "A call <i>ran</i> if an executor redeemed its decision in the period, whatever the outcome. Allowed calls are judged by the tool \
          and arguments that were allowed, after any change by an approver or the policy. Approvers are distinct subjects whose votes \
@@ -127,13 +129,14 @@ pub fn assertions(results: &[AssertionResult]) -> String {
     )
 }
 
-fn assertion(result: &AssertionResult, index: u32) -> String {
+fn assertion(result: &AssertionResult, index: u32, losses: &[Loss]) -> String {
     let class = match result.status() {
         Status::Holds if !result.is_vacuous() => "good",
         Status::Violated => "bad",
         _ => "warn",
     };
-    let lines: String = result.explanation(value).iter().map(|line| format!("<li>{line}</li>\n")).collect();
+    let lines: String =
+        result.explanation_across(value, losses).iter().map(|line| format!("<li>{line}</li>\n")).collect();
     let basis = if result.assertion.reads_arguments() {
         "<p class=\"basis\">This result depends on call arguments, which the report does not contain. It is the preparer&#39;s statement \
          unless you <a href=\"#verify\">verify it with the payloads</a>.</p>\n"
