@@ -101,15 +101,16 @@ impl Room {
 
     /// Whether a follower may append these entries.
     pub(crate) fn admits_entries(&self, entries: &[Entry]) -> bool {
-        let is_reserved = |entry: &Entry| match &entry.payload {
-            EntryPayload::Normal(batch) => {
-                Batch::decode(&batch.bytes).is_ok_and(|batch| batch.commands.iter().all(may_use_reserve))
+        let is_reserved = |batch: Batch| batch.commands.iter().all(may_use_reserve);
+        let ordinary_bytes = |entry: &Entry| match &entry.payload {
+            EntryPayload::Normal(batch) if !Batch::decode(&batch.bytes).is_ok_and(is_reserved) => {
+                batch.bytes.len() as u64
             }
-            // A new leader commits nothing before its first, empty entry.
-            _ => true,
+            // This includes a new leader's first, empty entry, before which it commits nothing.
+            _ => 0,
         };
         entries.is_empty()
             || self.is_enough_to_follow()
-            || (self.has_reserve_to_follow() && entries.iter().all(is_reserved))
+            || (self.has_reserve_to_follow() && self.take_catch_up(entries.iter().map(ordinary_bytes).sum()))
     }
 }

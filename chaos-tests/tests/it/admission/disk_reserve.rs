@@ -10,6 +10,7 @@ use super::*;
 use crate::pruning::history;
 
 /// Seals until some spans could be pruned, stops all nodes, and configures a window of ten minutes. Returns the free bytes.
+/// The third node, if any, lacks the last call.
 async fn prepare(real: &mut RealCluster) -> u64 {
     let operator = real.cluster.client().unwrap();
     for number in 0..4 {
@@ -20,6 +21,10 @@ async fn prepare(real: &mut RealCluster) -> u64 {
         real.cluster.wait_anchored(size).await.unwrap();
     }
     let free = metric(real.cluster.nodes()[0].ports.http, "assent_disk_free_bytes");
+    if real.cluster.nodes().len() > 1 {
+        real.cluster.stop(2).await.unwrap();
+        real.agent(TENANT).evaluate(allowed_call(2), deadline()).await.unwrap();
+    }
     real.cluster.stop_all().await.unwrap();
     (0..real.cluster.nodes().len())
         .for_each(|node| real.cluster.edit_config(node, |text| text + &history(600)).unwrap());
@@ -52,7 +57,7 @@ async fn full_nodes_record_and_archive_protective_commands_and_one_clock_prunes_
     let decided = real.agent(TENANT).evaluate(allowed_call(0), deadline()).await.unwrap().response;
     let erasure = erasure(&real, decided.seq).await;
     let free = prepare(&mut real).await;
-    // Less than half of the reserve is free, so followers refuse ordinary entries too.
+    // Less than half of the reserve is free, so followers need the reserve too.
     (0..3).for_each(|node| set_reserve(&real, node, 4 * free));
     (1..3).for_each(|node| real.cluster.start(node).unwrap());
     let hosted = HostedNode::start(&real.cluster.nodes()[0].config).await;

@@ -8,6 +8,8 @@ pub(super) const SHARED_PART: u64 = 8;
 pub(super) const LEADER_FLOOR_PART: u64 = 16;
 /// With less free space, a follower appends nothing. Where disks are alike, the leader stops first.
 pub(super) const FOLLOWER_FLOOR_PART: u64 = 32;
+/// The ordinary entries that a follower still appends once it has less than half of the reserve.
+pub(super) const CATCH_UP_PART: u64 = 32;
 /// The smallest share, which fits a few commands however many tenants there are.
 pub(super) const SHARE_BYTES_MIN: u64 = 16 << 10;
 

@@ -34,6 +34,8 @@ pub struct Room {
     /// Used bytes at regular intervals, oldest first.
     samples: Mutex<Vec<u64>>,
     shares: Mutex<Option<Shares>>,
+    /// The bytes that [`Room::take_catch_up`] has granted since this process last had space.
+    catch_up_bytes: AtomicU64,
     /// Says whether too many other voters are short of space.
     quorum_is_short: Mutex<Box<dyn Fn() -> bool + Send>>,
 }
@@ -41,10 +43,11 @@ pub struct Room {
 impl Room {
     /// Looks at the disk of `data_dir`, and gives up the room that was held back if there is no other.
     pub fn open(data_dir: &Path, reserve_bytes: u64) -> io::Result<Arc<Room>> {
-        let (free_bytes, total_bytes) = (AtomicU64::new(u64::MAX), AtomicU64::new(0));
+        let [free_bytes, total_bytes, catch_up_bytes] = [u64::MAX, 0, 0].map(AtomicU64::new);
         let (samples, shares) = (Mutex::new(forecast::load(data_dir)), Mutex::default());
         let (data_dir, quorum_is_short) = (data_dir.to_owned(), Mutex::new(Box::new(|| false) as Box<_>));
-        let room = Room { data_dir, reserve_bytes, free_bytes, total_bytes, samples, shares, quorum_is_short };
+        let room =
+            Room { data_dir, reserve_bytes, free_bytes, total_bytes, samples, shares, catch_up_bytes, quorum_is_short };
         room.look()?;
         Ok(Arc::new(room))
     }
@@ -111,6 +114,9 @@ impl Room {
             }
             (false, true) => tracing::info!(free, "disk space is available again"),
             _ => {}
+        }
+        if !self.is_short_to_follow() {
+            self.catch_up_bytes.store(0, Ordering::Relaxed);
         }
         if self.is_enough() && !self.quorum_is_short() {
             self.reset_shares();

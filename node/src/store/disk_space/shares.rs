@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::sync::PoisonError;
+use std::sync::atomic::Ordering;
 
 use assent_ledger::ids::TenantId;
 
 use super::Room;
-use super::limits::{FOLLOWER_FLOOR_PART, LEADER_FLOOR_PART, SHARE_BYTES_MIN, SHARED_PART};
+use super::limits::{CATCH_UP_PART, FOLLOWER_FLOOR_PART, LEADER_FLOOR_PART, SHARE_BYTES_MIN, SHARED_PART};
 
 /// A kind of command that may use the reserve.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -67,6 +68,13 @@ impl Room {
         shares.get_or_insert_with(|| Shares::new(self.reserve_bytes, count())).take(tenant, claim, bytes)
     }
 
+    /// Takes bytes for ordinary entries, if they fit. The log is ordered, so one that was in flight when the disk filled would otherwise
+    /// keep every later kill switch and erasure from this follower.
+    pub(crate) fn take_catch_up(&self, bytes: u64) -> bool {
+        let add = |used: u64| used.checked_add(bytes).filter(|sum| *sum <= self.reserve_bytes / CATCH_UP_PART);
+        self.catch_up_bytes.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok()
+    }
+
     pub(super) fn reset_shares(&self) {
         *self.shares.lock().unwrap_or_else(PoisonError::into_inner) = None;
     }
@@ -88,6 +96,15 @@ mod tests {
         let used: Vec<u64> = (0..count).map(&mut use_up).collect();
         assert!(used.iter().all(|bytes| *bytes == 33_000), "{used:?}");
         assert!(used.iter().sum::<u64>() <= reserve / SHARED_PART);
+    }
+
+    #[test]
+    fn catching_up_is_bounded_until_the_disk_has_space_again() {
+        let directory = tempfile::tempdir().unwrap();
+        let room = Room::open(directory.path(), 1_000 * CATCH_UP_PART).unwrap();
+        assert_eq!([600, 600, 400, 1, 0].map(|bytes| room.take_catch_up(bytes)), [true, false, true, false, true]);
+        room.look().unwrap();
+        assert!(room.take_catch_up(1_000));
     }
 
     #[test]
