@@ -6,8 +6,8 @@ use std::time::Duration;
 pub const COMMAND_COST: usize = 4 << 10;
 /// Limit on regular Raft entries in flight, so that replicating, deciding and recording each have one.
 pub const ENTRIES_IN_FLIGHT_MAX: usize = 4;
-/// The cost that may wait inside the pipeline while tenants share it: about 100 ordinary calls, or two of the largest.
-pub const PIPELINE_BACKLOG_COST: usize = 512 << 10;
+/// The cost that may wait inside the pipeline while tenants share it: about 80 ordinary calls. Two of the largest also pass.
+pub const PIPELINE_BACKLOG_COST: usize = 384 << 10;
 /// How long a tenant counts as active after a command.
 pub const ACTIVE_FOR: Duration = Duration::from_secs(30);
 /// The largest cost of an entry whose latency counts as a plain round trip.

@@ -138,7 +138,7 @@ mod tests {
     #[test]
     fn a_shared_window_is_small_unless_the_nodes_are_distant() {
         assert_eq!(steady_state(1, false), 1024);
-        assert!((100..=120).contains(&steady_state(1, true)), "{}", steady_state(1, true));
+        assert!((75..=95).contains(&steady_state(1, true)), "{}", steady_state(1, true));
         // One round trip takes as long as 400 commands.
         assert!((400..=510).contains(&steady_state(40, true)), "{}", steady_state(40, true));
         assert_eq!(steady_state(200, true), 1024);

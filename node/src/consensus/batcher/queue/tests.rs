@@ -92,7 +92,7 @@ fn a_single_tenant_fills_the_pipeline() {
 
 #[test]
 fn a_quiet_tenant_waits_only_for_two_small_batches() {
-    for (input_bytes, count, ahead) in [(512, 2000, 100..=115), (INPUTS_BYTES_MAX, 50, 2..=2)] {
+    for (input_bytes, count, ahead) in [(512, 2000, 75..=87), (INPUTS_BYTES_MAX, 50, 2..=2)] {
         let (entrance, mut exit) = queue(&Limits::default());
         enter(&entrance, &call_of("quiet")).unwrap();
         next(&mut exit);
