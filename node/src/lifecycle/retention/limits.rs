@@ -18,6 +18,10 @@ pub(super) const SPANS_PER_EXPIRY_MAX: u64 = 16_384;
 pub(super) const HOLDS_PER_CHECK_MAX: usize = 16;
 /// Nodes record no hold for a tenant that has this many, so that people can still place theirs.
 pub(super) const IMPORTED_HOLDS_MAX: usize = assent_kernel::limits::HOLDS_MAX / 2;
+/// The pause after each step that removes an off-boarded tenant's state. It is several times as long as the step.
+pub(super) const SWEEP_PAUSE: Duration = Duration::from_millis(100);
+/// The steps after which the other off-boarded tenants have their turn.
+pub(super) const SWEEP_STEPS_PER_TURN: usize = 100;
 /// State records that are read at once.
 pub(super) const PAGE_ROWS: usize = 256;
 /// The longest ledger time between two searches for a tenant's idle runs.

@@ -95,7 +95,7 @@ async fn sweep(task: &Arc<Retention>) {
         let tenants = records(task, StateKey::Offboarded).await;
         for (tenant, record) in &tenants {
             if matches!(&**record, Record::Offboarded(known) if !known.swept)
-                && let Err(error) = sweep::finish(task, tenant).await
+                && let Err(error) = sweep::advance(task, tenant).await
             {
                 tracing::info!(%tenant, %error, "removing an off-boarded tenant's state is postponed");
             }

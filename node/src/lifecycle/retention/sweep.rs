@@ -8,15 +8,15 @@ use assent_kernel::limits::SWEEP_RECORDS_MAX;
 use assent_ledger::ids::{Seq, TenantId};
 
 use super::Retention;
-use super::limits::PAGE_ROWS;
+use super::limits::{PAGE_ROWS, SWEEP_PAUSE, SWEEP_STEPS_PER_TURN};
 use super::proposal::{RetentionError, propose, read};
 use crate::store::{Store, StoreError};
 
-/// Proposes one step at a time, so that other tenants' commands are applied in between.
-pub(super) async fn finish(task: &Arc<Retention>, tenant: &TenantId) -> Result<(), RetentionError> {
+/// Proposes one turn's steps with pauses, so that most of other tenants' commands wait for none.
+pub(super) async fn advance(task: &Arc<Retention>, tenant: &TenantId) -> Result<(), RetentionError> {
     let end = Seq(task.store.view().progress().unwrap_or_default().size.0);
     let mut from = Seq(0);
-    loop {
+    for _ in 0..SWEEP_STEPS_PER_TURN {
         let find = move |task: &Retention, tenant: &TenantId| {
             let decisions = decisions(&task.store, tenant, from, end)?;
             Ok((decisions.is_empty() && keys_to_sweep(task.store.view().as_ref(), tenant).is_empty(), decisions))
@@ -25,9 +25,11 @@ pub(super) async fn finish(task: &Arc<Retention>, tenant: &TenantId) -> Result<(
         from = decisions.last().map_or(end, |seq| Seq(seq.0 + 1));
         propose(task, RetentionCommand::Sweep { tenant: tenant.clone(), decisions, last }).await?;
         if last {
-            return Ok(());
+            break;
         }
+        tokio::time::sleep(SWEEP_PAUSE).await;
     }
+    Ok(())
 }
 
 /// The tenant's next outstanding decisions. It has none from `end` on.
