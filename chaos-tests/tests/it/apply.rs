@@ -234,3 +234,18 @@ async fn quotas_are_declared_changed_by_hand_and_pruned() {
     let shown = git.expect("tenant quota one", 0, &[]).await;
     assert_eq!((shown.matches("not set").count(), shown.matches("tenant").count()), (9, 1), "{shown}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_rotation_at_the_credentials_quota_names_a_way_that_works() {
+    let git = Repository::create("apply-rotation").await;
+    git.expect("apply -f git", 0, &[]).await;
+    git.expect("tenant quota one --credentials 3", 0, &[]).await;
+    let old = "{name: a, role: agent, subject: a, revoked: true}";
+    let new = "{name: a2, role: agent, subject: a, token_file: keys/a2.token}";
+    git.write("one.yaml", &format!("tenants: {{one: {{credentials: [{old}, {new}]}}}}"));
+    let apply = "--token-file git/keys/admin.token apply -f git";
+    git.expect(apply, 1, &["must first be revoked", "`assent credential revoke`"]).await;
+    git.expect("--token-file git/keys/admin.token credential revoke --tenant one --name a", 0, &[]).await;
+    git.expect(apply, 0, &["1 change applied"]).await;
+    git.ping("a2", "prod", 0).await;
+}

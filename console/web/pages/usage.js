@@ -37,12 +37,12 @@ const ORDERS = [
 ];
 
 /**
- * The used part of a limit, if both are known. A limit of 0 is always used up.
+ * The used part of a limit, if both are known. A limit of 0 counts as 1, as in the metrics.
  * @param {Quota | undefined} quota
  */
 function share(quota) {
   if (!quota || quota.used === null || quota.limit === null) return null;
-  return quota.limit ? quota.used / quota.limit : 1;
+  return quota.used / Math.max(quota.limit, 1);
 }
 
 /** @param {Quota[]} quotas */

@@ -213,8 +213,16 @@ impl Api {
         let now = self.node.now();
         let retry_after = retry_after.map(|wait| wait.max(self.quotas.with(tenant, |meter| meter.schedule_retry(now))));
         let cause = if is_built_in { "is disabled and exceeded the built-in bound on" } else { "exceeded its quota" };
-        let remedy =
-            if quota == Quota::OpenRuns && limit > 0 { "; close finished runs, or set close_idle_runs" } else { "" };
+        let remedy = match quota {
+            _ if limit == 0 || is_built_in => "",
+            Quota::OpenRuns => "; close finished runs, or set close_idle_runs",
+            Quota::Credentials => "; a credential must first be revoked or expire",
+            Quota::MemoryValues => "; forget a value first",
+            Quota::StoredBytesPerDay => {
+                "; it resets at midnight UTC, and approvals may expire before then unless the operator raises it"
+            }
+            _ => "",
+        };
         ApiError::quota_exceeded(&format!("the tenant {cause} {quota} (limit {limit}){remedy}"), retry_after)
     }
 }

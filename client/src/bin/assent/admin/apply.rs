@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use assent_bundles::apply::{self, Declaration, Item, Ledger, Plan};
+use assent_bundles::apply::{self, Action, Declaration, Item, Ledger, Plan};
 use clap::Args;
 use serde_json::json;
 
@@ -58,6 +58,7 @@ pub async fn run(context: &Context, args: ApplyArgs) -> Result<ExitCode, CliErro
     if !conflicts.is_empty() {
         return Err(CliError::Failed(format!("the files have {unresolved} with the ledger; nothing was changed")));
     }
+    let first_removal = changes.iter().position(|change| change.item.action == Action::Remove);
     let mut remaining = changes.into_iter().enumerate();
     while let Some((applied, change)) = remaining.next() {
         let seq = change.step.await.inspect_err(|_| {
@@ -66,6 +67,9 @@ pub async fn run(context: &Context, args: ApplyArgs) -> Result<ExitCode, CliErro
                 warn(&format!("failed: {}", line(&change.item)));
                 remaining.by_ref().for_each(|(_, change)| warn(&format!("not applied: {}", line(&change.item))));
                 warn(&format!("{applied} of {total} changes were applied; fix the cause and repeat the command"));
+                if first_removal.is_some_and(|removal| applied < removal) {
+                    warn("removals come last, so none was applied; `assent credential revoke` works even at a quota");
+                }
             }
         })?;
         print(out, &change.item, Some(seq))?;
