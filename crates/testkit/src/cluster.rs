@@ -401,9 +401,14 @@ impl Cluster {
 
     /// A client with another token, for a tenant's credential; give it a [`Cluster::trust`] to make it verify.
     pub fn client_as(&self, token_file: &Path, tenant: Option<&str>) -> Result<Client> {
+        Ok(Client::new(self.sdk_config(token_file, tenant)?)?)
+    }
+
+    /// The configuration of such a client.
+    pub fn sdk_config(&self, token_file: &Path, tenant: Option<&str>) -> Result<ClientConfig> {
         let keys = self.keys_dir();
         let token = read_text(token_file)?;
-        let config = ClientConfig {
+        Ok(ClientConfig {
             endpoints: self.nodes.iter().map(NodeHandle::endpoint).collect(),
             ca_pem: read(&keys.join("ca.pem"))?,
             cert_pem: read(&keys.join("client.pem"))?,
@@ -412,8 +417,7 @@ impl Cluster {
             domain: None,
             tenant: tenant.map(str::to_owned),
             retry: RetryPolicy::default(),
-        };
-        Ok(Client::new(config)?)
+        })
     }
 
     /// The pinned ledger and root key.

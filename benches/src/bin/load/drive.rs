@@ -80,7 +80,8 @@ pub async fn cluster_of(nodes: usize, folder: &Path, binaries: Binaries, options
         nodes,
         environment: options.node_env.iter().cloned().collect(),
         otlp: options.otlp.clone(),
-        patience: Duration::from_secs(120),
+        // A node compiles every tenant's patterns before it serves.
+        patience: Duration::from_secs(120 + options.tenants.map_or(0, |count| count.get() as u64)),
         ..ClusterSpec::new(folder)
     };
     let cluster = Cluster::create(spec, binaries).await?;

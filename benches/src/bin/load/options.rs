@@ -30,7 +30,7 @@ pub struct Options {
     #[arg(long, default_value_t = 3)]
     pub probe_seconds: u64,
     /// Verify every receipt in the load generator; the nodes make them in any case.
-    #[arg(long)]
+    #[arg(long, conflicts_with = "tenants")]
     pub verify: bool,
     /// Measure instead what offering and activating a bundle of ten thousand rules does to the decisions of one node under load.
     #[arg(long, group = "instead")]

@@ -22,8 +22,8 @@ use population::{Caller, Tenant};
 /// The number of tenants that the larger number is compared with.
 const FEW: usize = 10;
 const LOAD: Phase = Phase { clients: 64, batch: 1, rate: None };
-/// An open loop, so that a stall counts for every call that was due during it.
-const QUIET: Phase = Phase { clients: 16, batch: 1, rate: Some(50) };
+/// An open loop, so that a stall counts for every call that was due during it. The clients suffice for a latency of two seconds.
+const QUIET: Phase = Phase { clients: 100, batch: 1, rate: Some(50) };
 
 /// Runs both measurements and returns their tables.
 pub async fn run(folder: &Path, binaries: Binaries, options: &Options, tenants: usize) -> Result<String> {

@@ -9,7 +9,7 @@ use assent_testkit::cluster::Cluster;
 use assent_testkit::error::{HarnessError, Result};
 use futures::future::try_join_all;
 
-use super::population::{Calls, TEXT_BYTES, Tenant, activate, policy};
+use super::population::{Calls, TEXT_BYTES, Tenant, activate, connect, policy};
 use crate::drive::REQUEST_MAX;
 use crate::options::Options;
 use crate::pace::{self, Count, Phase, Writer};
@@ -109,13 +109,13 @@ impl Noise {
         let time = options.warm_up() + self.duration(options);
         let end = Instant::now() + time;
         let client = |_| {
-            let connection = cluster.client()?;
+            let connection = connect(cluster)?;
             let (agent, admin) = (tenant.client(&connection, "agent")?, tenant.client(&connection, "tenant-admin")?);
             Ok(NoisyClient { noise: self, agent, admin, calls: Calls::new()?, end })
         };
         let mut clients = (0..self.clients()).map(client).collect::<Result<_>>()?;
         let streams = (0..if self == Noise::Streams { STREAMS } else { 0 }).map(|_| async {
-            let admin = tenant.client(&cluster.client()?, "tenant-admin")?;
+            let admin = tenant.client(&connect(cluster)?, "tenant-admin")?;
             Ok(tokio::time::timeout(time, follow(&admin)).await.unwrap_or(Ok(())).or_else(unless_quota)?)
         });
         let phase = Phase { clients: self.clients(), batch: 1, rate: None };

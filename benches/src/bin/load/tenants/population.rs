@@ -61,6 +61,13 @@ impl Tenant {
     }
 }
 
+/// A connection that verifies no receipts, and does not resend a request that waits in a long queue: duplicates would hide the throughput.
+pub fn connect(cluster: &Cluster) -> Result<Client> {
+    let mut config = cluster.sdk_config(&cluster.keys_dir().join("operator.token"), None)?;
+    config.retry.attempt_max = REQUEST_MAX;
+    Ok(Client::new(config)?)
+}
+
 pub async fn create_many(cluster: &Cluster, count: usize) -> Result<Vec<Tenant>> {
     let operator = &cluster.client()?;
     let create = |number| async move { Tenant::create(operator, &format!("tenant-{number}")).await };
@@ -131,7 +138,7 @@ pub struct Caller {
 
 impl Caller {
     pub fn new<'a>(cluster: &Cluster, tenants: impl IntoIterator<Item = &'a Tenant>) -> Result<Caller> {
-        let connection = cluster.client()?;
+        let connection = connect(cluster)?;
         let clients = tenants.into_iter().map(|tenant| tenant.client(&connection, "agent")).collect::<Result<_>>()?;
         Ok(Caller { clients, calls: Calls::new()? })
     }
