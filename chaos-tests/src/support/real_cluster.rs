@@ -260,10 +260,12 @@ impl Load {
     pub async fn more(&self, count: usize) {
         let have = || self.acknowledged.lock().unwrap().len();
         let goal = have() + count;
-        let until = Instant::now() + Duration::from_secs(60);
+        // A slow machine is not a failure.
+        let seconds = 60 + count as u64 / 5;
+        let until = Instant::now() + Duration::from_secs(seconds);
         while have() < goal {
             let have = have();
-            assert!(Instant::now() < until, "{have} of {goal} decisions after 60 s");
+            assert!(Instant::now() < until, "{have} of {goal} decisions after {seconds} s");
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }

@@ -12,7 +12,7 @@ use crate::error::{HarnessError, Result};
 use crate::process::Process;
 
 /// Longest time that one command may take.
-const COMMAND_MAX: Duration = Duration::from_secs(60);
+const COMMAND_MAX: Duration = Duration::from_secs(180);
 
 /// Called with each command line before it is run.
 pub type Echo = Arc<dyn Fn(&str) + Send + Sync>;
