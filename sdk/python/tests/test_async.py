@@ -80,7 +80,7 @@ def test_loops_that_have_ended_leave_no_connections(assent: Assent) -> None:
 
 
 def test_calls_wait_for_their_turn_however_many_there_are(node: Node) -> None:
-    impatient = node.assent(patience=24)
+    impatient = node.assent(patience=8)
 
     @impatient.tool
     async def look_up(n: int) -> int:
