@@ -10,10 +10,7 @@ use assent_node::config::Config;
 use assent_node::host::dev;
 use assent_node::node::Node;
 use assent_node::support::clock::Clock;
-use assent_testkit::ports;
-
-/// Consecutive ports that a development node listens on.
-const PORTS: usize = 4;
+use assent_testkit::dev_node::reserve_ports;
 
 /// A development node that is served over TLS on loopback.
 pub struct DevNode {
@@ -25,7 +22,8 @@ pub struct DevNode {
 impl DevNode {
     /// Starts the node in `dir`, and creates a ledger if there is none. `configure` changes the node's configuration.
     pub async fn start(dir: &Path, clock: Arc<dyn Clock>, configure: impl FnOnce(&mut Config)) -> Self {
-        let node = dev::start_with(dir, four_ports(), clock, configure).await.unwrap_or_else(|e| panic!("{e}"));
+        let port = reserve_ports().unwrap();
+        let node = dev::start_with(dir, port, clock, configure).await.unwrap_or_else(|e| panic!("{e}"));
         let servers = server::start(Api::new(node.clone(), node.tls().clone())).await.unwrap_or_else(|e| panic!("{e}"));
         DevNode { node, servers }
     }
@@ -44,15 +42,4 @@ impl Deref for DevNode {
     fn deref(&self) -> &Arc<Node> {
         &self.node
     }
-}
-
-/// The first of four ports in a row that nobody listens on just now.
-fn four_ports() -> u16 {
-    for _ in 0..100 {
-        let found = ports::free(PORTS).unwrap();
-        if found.windows(2).all(|pair| pair[0] + 1 == pair[1]) {
-            return found[0];
-        }
-    }
-    panic!("no four ports in a row are free");
 }
