@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import os
+import time
 
 import pytest
 from conftest import Node
@@ -91,3 +92,14 @@ def test_calls_wait_for_their_turn_however_many_there_are(node: Node) -> None:
             return await asyncio.gather(*(look_up(n) for n in range(1000)))
 
     assert asyncio.run(main()) == list(range(1000))
+
+
+def test_a_busy_event_loop_does_not_lose_an_outcome(node: Node) -> None:
+    impatient = node.assent(patience=8)
+
+    @impatient.tool
+    async def look_up(n: int) -> int:
+        asyncio.get_running_loop().call_soon(time.sleep, 8.1)
+        return n
+
+    assert asyncio.run(look_up(1)) == 1

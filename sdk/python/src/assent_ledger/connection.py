@@ -193,8 +193,9 @@ class Connection:
                 raise
 
     async def _send_once_async(self, attempt: Attempt, progress: Progress) -> Reply:
+        # Waiting for a busy event loop does not count against patience.
+        begun = time.monotonic() + attempt.pause
         await asyncio.sleep(attempt.pause)
-        begun = time.monotonic()
         target = self._source.now or await asyncio.to_thread(self._source.find)
         until = attempt.until + time.monotonic() - begun
         token: str | Reply = self._token(target) or ""
