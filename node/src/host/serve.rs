@@ -21,8 +21,18 @@ pub async fn run(config: Config) -> Result<(), StartError> {
 
 /// Serves a started node; with `idle_max` it also stops when no client has asked for anything for that long.
 pub async fn serve(node: Arc<Node>, idle_max: Option<Duration>) -> Result<(), StartError> {
+    serve_announced(node, idle_max, || {}).await
+}
+
+/// Like [`serve`], and calls `announce` once the node listens.
+pub(super) async fn serve_announced(
+    node: Arc<Node>,
+    idle_max: Option<Duration>,
+    announce: impl FnOnce(),
+) -> Result<(), StartError> {
     let api = Api::new(node.clone(), node.tls().clone());
     let servers = server::start(api).await.map_err(|e| StartError(e.to_string()))?;
+    announce();
     let idle = async {
         match idle_max {
             Some(long) => servers.idle(long).await,

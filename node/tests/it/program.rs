@@ -114,3 +114,12 @@ fn a_wrong_number_of_threads_is_named() {
         assert!(said.contains(&format!("TOKIO_WORKER_THREADS is \"{wrong}\"; set it to an integer")), "{said}");
     }
 }
+
+#[test]
+fn a_development_node_does_not_announce_a_port_that_is_taken() {
+    let folder = tempfile::tempdir().unwrap();
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = taken.local_addr().unwrap().port().to_string();
+    let output = assentd(folder.path(), &["--dev", "--data", ".", "--port", &port, "--idle-exit", "1"]);
+    assert!(!output.status.success() && !text(&output.stdout).contains("Talk to it"), "{output:?}");
+}

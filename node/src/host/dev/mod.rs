@@ -48,8 +48,8 @@ fn failed(error: impl core::fmt::Display) -> StartError {
 pub async fn run(data: PathBuf, port: u16, idle_max: Option<Duration>) -> Result<(), StartError> {
     let node = start(&data, port, Arc::new(SystemClock)).await?;
     node.is_local.store(true, Ordering::Relaxed);
-    announce(&DevFiles::prepare(&data).map_err(failed)?, &node.config().listen);
-    serve::serve(node, idle_max).await
+    let files = DevFiles::prepare(&data).map_err(failed)?;
+    serve::serve_announced(node.clone(), idle_max, move || announce(&files, &node.config().listen)).await
 }
 
 /// Makes what is missing below `data` (among it `client.toml`, an operator's configuration of a client) and starts the node with a ledger;
