@@ -25,10 +25,11 @@ async fn restore_and_call(real: &mut RealCluster, name: &str) -> String {
     anchored_call(real).await
 }
 
-async fn verify(real: &RealCluster, line: &str, code: i32, expected: &str) {
+async fn verify(real: &RealCluster, line: &str, code: i32, expected: &str) -> String {
     let args: Vec<&str> = line.split(' ').chain(["--root-key", "keys/root.pub"]).collect();
     let output = real.cluster.commands().output(Program::AssentVerify, &args).await.unwrap();
     assert!(output.code == Some(code) && output.out.contains(expected), "{line}: {}{}", output.out, output.err);
+    output.out
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -66,4 +67,8 @@ async fn only_periods_with_a_loss_are_incomplete() {
     }
     verify(&real, "report issued --lineage lossless.signed", 0, "complete for the period").await;
     verify(&real, "report issued --lineage lossy.signed", 21, "lineage 1 lost entries").await;
+    let loss = "lineage 1 lost entries";
+    let declared = verify(&real, "report inside", 21, loss).await;
+    let confirmed = verify(&real, "report inside --lineage lossy.signed", 21, loss).await;
+    assert_eq!(confirmed.matches(loss).count(), declared.matches(loss).count(), "{confirmed}");
 }

@@ -34,6 +34,11 @@ impl Loss {
         Loss { lineage, since: before.map(|record| record.time), until: after.map(|record| record.time) }
     }
 
+    /// The number of the lineage that began with this loss.
+    pub const fn lineage(&self) -> u32 {
+        self.lineage
+    }
+
     /// The lineage that a restore entry begins, or whose archive an anchor entry names. Only a lineage with a loss starts an archive.
     pub fn lineage_of(record: &Record) -> Option<u32> {
         if record.kind == kind::RESTORED {

@@ -45,6 +45,7 @@ pub fn check(
         let after = proven.records.iter().chain(first).filter(|it| it.seq >= size).min_by_key(|it| it.seq);
         let loss = Loss::between(number, before, after);
         if statement.is_none_or(|statement| loss.affects(&statement.selector)) {
+            losses.retain(|declared| declared.lineage() != number);
             losses.push(loss);
         }
     }
