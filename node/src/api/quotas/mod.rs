@@ -216,7 +216,7 @@ impl Api {
         let remedy = match quota {
             _ if limit == 0 || is_built_in => "",
             Quota::OpenRuns => "; close finished runs, or set close_idle_runs",
-            Quota::Credentials => "; a credential must first be revoked or expire",
+            Quota::Credentials => "; a credential must first be revoked, unless an exchanged one expires",
             Quota::MemoryValues => "; forget a value first",
             Quota::StoredBytesPerDay => {
                 "; it resets at midnight UTC, and approvals may expire before then unless the operator raises it"
