@@ -5,7 +5,7 @@
 
 use crate::bundle::Meaning;
 use crate::command::{CommandBody, RunCommand};
-use crate::limits::FIRST_VERSION;
+use crate::limits::{ENVIRONMENTS_MAX, FIRST_VERSION, SWEEP_RECORDS_MAX};
 use crate::refusal::Refusal;
 use crate::state::{Record, StateKey, StateRead};
 
@@ -178,6 +178,12 @@ impl Version {
     /// A token exchange counts towards its tenant's share of request ids. Before version 13 it was the system's, and never refused.
     pub(crate) const fn charges_exchanges(self) -> bool {
         self.0 >= 13
+    }
+
+    /// The records of each kind that one step of an off-boarding removes. Other tenants' commands wait for a step, so from version 13 it is
+    /// the smallest that removes all active bundles at once.
+    pub(crate) const fn sweep_records(self) -> usize {
+        if self.0 >= 13 { ENVIRONMENTS_MAX } else { SWEEP_RECORDS_MAX }
     }
 
     /// Whether a policy can be accepted that needs this version.

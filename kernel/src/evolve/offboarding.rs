@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId};
 
-use crate::limits::SWEEP_RECORDS_MAX;
+use crate::rules::Version;
 use crate::state::{NamedKey, Record, StateKey, StateRead, StateWrite};
 
 /// The kinds that are removed. Principals, credentials, signers, switches, classes and erasure marks repeat only what leaves state, and stay.
@@ -48,12 +48,13 @@ const KINDS: &[NamedKey] = &[
 
 /// The keys that the next step removes; empty when none is left.
 pub fn keys_to_sweep(state: &impl StateRead, tenant: &TenantId) -> Vec<StateKey> {
+    let per_kind = Version::in_force(state).sweep_records();
     let mut keys = Vec::new();
     for kind in KINDS {
         let mut prefix = kind(tenant.clone(), String::new()).encode();
         // The kind's number, the length of the tenant's name, and the name.
         prefix.truncate(2 + tenant.as_str().len());
-        let limit = keys.len() + SWEEP_RECORDS_MAX;
+        let limit = keys.len() + per_kind;
         state.scan(&prefix, &mut |key, _| {
             keys.push(key.clone());
             keys.len() < limit

@@ -260,6 +260,21 @@ fn a_run_with_an_open_intent_stays_open() {
 }
 
 #[test]
+fn version_13_continues_an_offboarding_in_smaller_steps() {
+    let mut world = world();
+    let opens = (0..=SWEEP_RECORDS_MAX).map(|n| world.command(me(), open(&format!("run-{n}")))).collect();
+    world.apply(opens);
+    world.must(operator(), offboard("acme"));
+    let next_runs = |world: &World| {
+        keys_to_sweep(&world.state, &tenant("acme")).iter().filter(|key| matches!(key, StateKey::Run(..))).count()
+    };
+    assert_eq!(next_runs(&world), 256);
+    activate_version(&mut world, 13);
+    assert_eq!(next_runs(&world), 64);
+    assert_eq!(sweep(&mut world, "acme"), 6);
+}
+
+#[test]
 fn offboarding_is_final_and_removes_the_state_in_steps() {
     let mut world = world();
     let opens = (0..=SWEEP_RECORDS_MAX).map(|n| world.command(me(), open(&format!("run-{n}")))).collect();

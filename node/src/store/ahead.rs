@@ -21,6 +21,7 @@ use super::cache::RecordCache;
 use super::columns::Column;
 use super::generation::is_cached;
 use super::outstanding::Outstanding;
+use super::scan_starts::ScanStarts;
 
 /// Fingerprints of requests in memory, of five to ten bytes each.
 const FINGERPRINTS_MAX: usize = 2_000_000;
@@ -34,6 +35,7 @@ pub(super) struct DeciderState {
     /// Absent records too: most of what a decision asks for is not there.
     records: RefCell<RecordCache>,
     outstanding: RefCell<Outstanding>,
+    scan_starts: RefCell<ScanStarts>,
     minutes: BTreeMap<u64, Minute>,
     fingerprints: usize,
     /// Keyed by chance, so that no caller can choose ids with one fingerprint.
@@ -57,6 +59,7 @@ impl DeciderState {
             backlog,
             records,
             outstanding,
+            scan_starts: RefCell::default(),
             minutes,
             fingerprints: 0,
             hasher,
@@ -112,6 +115,8 @@ impl DeciderState {
             }
         }
         self.outstanding.get_mut().take_in(&decided.state);
+        let written = decided.state.iter().filter(|(_, record)| record.is_some());
+        self.scan_starts.get_mut().note_batch(written.map(|(key, _)| key));
         for (key, record) in decided.state.iter().filter(|(key, _)| is_cached(key)) {
             // The generation compiles these from what it reads itself.
             self.is_blind |= matches!(key, StateKey::Bundle(_) | StateKey::RuntimeRules(..));
@@ -160,7 +165,10 @@ impl StateRead for DeciderState {
 
     fn scan(&self, prefix: &[u8], visit: &mut Visitor<'_>) {
         self.backlog.wait_for_decided();
-        self.generation.scan(prefix, visit);
+        // Taken instead of borrowed, so that a visitor can scan too.
+        let mut starts = self.scan_starts.take();
+        starts.scan(&self.generation, prefix, visit);
+        *self.scan_starts.borrow_mut() = starts;
     }
 
     fn compiled(&self, hash: &Hash, source: &[u8]) -> Compiled {
@@ -201,6 +209,30 @@ mod tests {
         let mut batch = db.batch();
         rows.iter().for_each(|(key, record)| batch.put(Column::State, &key.encode(), &record.encode()).unwrap());
         batch.write().unwrap();
+    }
+
+    #[test]
+    fn a_scan_resumes_at_its_first_record_until_a_batch_writes_under_its_prefix() {
+        let folder = tempfile::tempdir().unwrap();
+        let generation = Generation::new(String::new(), Db::open(folder.path(), true).unwrap(), Default::default());
+        let count = |starts: &mut ScanStarts| {
+            let mut count = 0;
+            starts.scan(&generation, &StateKey::request_prefix(7), &mut |_, _| {
+                count += 1;
+                true
+            });
+            count
+        };
+        let mut starts = ScanStarts::default();
+        put(&generation.db, &[request(6, 1), request(8, 1)]);
+        assert_eq!(count(&mut starts), 0);
+        for (earlier, number) in [3, 2, 1].into_iter().enumerate() {
+            put(&generation.db, &[request(7, number)]);
+            starts.note_batch([&request(8, 1).0]);
+            assert_eq!(count(&mut starts), earlier, "the rows before the first known one are not read");
+            starts.note_batch([&request(7, number).0]);
+            assert_eq!(count(&mut starts), earlier + 1);
+        }
     }
 
     #[test]

@@ -78,6 +78,17 @@ impl Generation {
         }
         self.tenant(tenant).map(|t| t.opaque)
     }
+
+    /// Visits a prefix's records from the key `from` on.
+    pub(super) fn scan_from(&self, from: Vec<u8>, prefix: &[u8], visit: &mut Visitor<'_>) {
+        run_blocking(|| {
+            readable(self.db.range(Column::State, from..prefix_range(prefix).end)).map(readable).all(|(key, value)| {
+                let key =
+                    StateKey::decode(&key).unwrap_or_else(|error| stop(&format!("a state key is malformed: {error}")));
+                visit(&key, &decode(&key, &value))
+            })
+        });
+    }
 }
 
 /// Requests and decisions are many, and each is looked up seldom: they are not worth the memory.
@@ -120,13 +131,7 @@ impl StateRead for Generation {
     }
 
     fn scan(&self, prefix: &[u8], visit: &mut Visitor<'_>) {
-        run_blocking(|| {
-            readable(self.db.range(Column::State, prefix_range(prefix))).map(readable).all(|(key, value)| {
-                let key =
-                    StateKey::decode(&key).unwrap_or_else(|error| stop(&format!("a state key is malformed: {error}")));
-                visit(&key, &decode(&key, &value))
-            })
-        });
+        self.scan_from(prefix.to_vec(), prefix, visit);
     }
 
     fn compiled(&self, hash: &Hash, source: &[u8]) -> Compiled {

@@ -31,6 +31,7 @@ mod record_cipher;
 mod records;
 mod rekey;
 pub mod replication;
+mod scan_starts;
 pub mod seals;
 pub mod snapshot;
 pub mod span;

@@ -19,7 +19,9 @@ pub(super) const HOLDS_PER_CHECK_MAX: usize = 16;
 /// Nodes record no hold for a tenant that has this many, so that people can still place theirs.
 pub(super) const IMPORTED_HOLDS_MAX: usize = assent_kernel::limits::HOLDS_MAX / 2;
 /// The pause after each step that removes an off-boarded tenant's state. It is several times as long as the step.
-pub(super) const SWEEP_PAUSE: Duration = Duration::from_millis(100);
+pub(super) const SWEEP_PAUSE: Duration = Duration::from_millis(50);
+/// The outstanding decisions that one such step removes.
+pub(super) const SWEEP_DECISIONS_MAX: usize = 64;
 /// The steps after which the other off-boarded tenants have their turn.
 pub(super) const SWEEP_STEPS_PER_TURN: usize = 100;
 /// State records that are read at once.

@@ -4,11 +4,10 @@ use std::sync::Arc;
 
 use assent_kernel::command::RetentionCommand;
 use assent_kernel::evolve::keys_to_sweep;
-use assent_kernel::limits::SWEEP_RECORDS_MAX;
 use assent_ledger::ids::{Seq, TenantId};
 
 use super::Retention;
-use super::limits::{PAGE_ROWS, SWEEP_PAUSE, SWEEP_STEPS_PER_TURN};
+use super::limits::{SWEEP_DECISIONS_MAX, SWEEP_PAUSE, SWEEP_STEPS_PER_TURN};
 use super::proposal::{RetentionError, propose, read};
 use crate::store::{Store, StoreError};
 
@@ -24,10 +23,10 @@ pub(super) async fn advance(task: &Arc<Retention>, tenant: &TenantId) -> Result<
         let (last, decisions) = read(task, tenant, find).await?;
         from = decisions.last().map_or(end, |seq| Seq(seq.0 + 1));
         propose(task, RetentionCommand::Sweep { tenant: tenant.clone(), decisions, last }).await?;
+        tokio::time::sleep(SWEEP_PAUSE).await;
         if last {
             break;
         }
-        tokio::time::sleep(SWEEP_PAUSE).await;
     }
     Ok(())
 }
@@ -35,11 +34,11 @@ pub(super) async fn advance(task: &Arc<Retention>, tenant: &TenantId) -> Result<
 /// The tenant's next outstanding decisions. It has none from `end` on.
 fn decisions(store: &Store, tenant: &TenantId, mut from: Seq, end: Seq) -> Result<Vec<Seq>, StoreError> {
     let mut found = Vec::new();
-    while from < end && found.len() < SWEEP_RECORDS_MAX {
-        let page = store.outstanding(from, PAGE_ROWS)?;
+    while from < end && found.len() < SWEEP_DECISIONS_MAX {
+        let page = store.outstanding(from, SWEEP_DECISIONS_MAX)?;
         from = page.last().map_or(end, |(seq, _)| Seq(seq.0 + 1));
         found.extend(page.into_iter().filter(|(_, decision)| decision.tenant == *tenant).map(|(seq, _)| seq));
     }
-    found.truncate(SWEEP_RECORDS_MAX);
+    found.truncate(SWEEP_DECISIONS_MAX);
     Ok(found)
 }
