@@ -7,6 +7,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::time::Duration;
 
+use assent_kernel::limits::TOKEN_MICROS;
 use assent_testkit::binaries::Binaries;
 use assent_testkit::cluster::Cluster;
 use assent_testkit::error::{HarnessError, Result};
@@ -51,6 +52,20 @@ async fn restart(cluster: &mut Cluster) -> Result<()> {
     cluster.wait_ready().await
 }
 
+/// Waits until the ledger has not grown for two seconds.
+async fn wait_idle(cluster: &mut Cluster) -> Result<()> {
+    let mut earlier = None;
+    for _ in 0..300 {
+        let leader = cluster.leader().await?;
+        let size = cluster.info(leader).await?.size;
+        if earlier.replace(size) == Some(size) {
+            return Ok(());
+        }
+        tokio::time::sleep(Duration::from_secs(2)).await;
+    }
+    Err(HarnessError::new("the ledger keeps growing without load"))
+}
+
 /// A cluster with few tenants and one with many take turns, before and after a restart.
 async fn scale(folder: &Path, binaries: &Binaries, options: &Options, many: usize) -> Result<String> {
     let mut ledgers = Vec::new();
@@ -65,11 +80,19 @@ async fn scale(folder: &Path, binaries: &Binaries, options: &Options, many: usiz
     );
     for (stage, is_restarted) in [("as set up", false), ("restarted", true)] {
         let (mut micros, mut peak_mib) = ([Vec::new(), Vec::new()], 0);
-        for round in 0..options.rounds {
+        if is_restarted {
+            let expired = tokio::time::Instant::now() + Duration::from_micros(TOKEN_MICROS);
+            for (cluster, _) in &mut ledgers {
+                restart(cluster).await?;
+            }
+            // Otherwise only the ledger that restarts slowly would record the first stage's expired tokens while it is measured.
+            tokio::time::sleep_until(expired).await;
+            for (cluster, _) in &mut ledgers {
+                wait_idle(cluster).await?;
+            }
+        }
+        for _ in 0..options.rounds {
             for ((cluster, tenants), micros) in ledgers.iter_mut().zip(&mut micros) {
-                if is_restarted && round == 0 {
-                    restart(cluster).await?;
-                }
                 let cost = cost_per_call(cluster, tenants, options).await?;
                 micros.push(cost.0);
                 peak_mib = cost.1;
