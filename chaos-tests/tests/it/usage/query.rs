@@ -77,10 +77,15 @@ async fn usage_is_paged_for_the_operator_and_limited_to_a_tenant_for_its_admin()
         ("tenant usage --until 2020-01-01".to_owned(), "usage is kept for 92 days"),
         ("tenant usage --since 9999-01-01".to_owned(), "from_day is 9999-01-01"),
         ("tenant usage --since 1d --until 2d".to_owned(), "--until must be later"),
+        ("tenant usage --since 2030-01-01T01:00:00Z --until 2030-01-01T23:00:00Z".to_owned(), "--until must be later"),
     ] {
         refused(&assent(&real, &line).await, words);
     }
     assert!(done(assent(&real, "tenant usage --since 400d").await).contains("is not kept"));
+    let today = own[0]["through_day"].as_str().unwrap();
+    let before = rows(&real, &format!("tenant usage --until {today}T12:00:00Z")).await;
+    let after = rows(&real, &format!("tenant usage --since {today}T12:00:00Z")).await;
+    assert!(before[0]["through_day"].as_str() < after[0]["from_day"].as_str(), "{before:?} overlaps {after:?}");
 
     let operator = real.cluster.client().unwrap();
     let page = async |after: &str| {

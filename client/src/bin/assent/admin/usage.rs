@@ -3,6 +3,7 @@
 use assent_ledger::ids::Time;
 use assent_sdk::quota::{self, format_limit};
 use assent_sdk::v1::{self, DayUsage, QuotaInfo, TenantUsage};
+use assent_time::ParseError;
 use clap::{Args, ValueEnum};
 use serde_json::{Map, Value, json};
 
@@ -17,10 +18,10 @@ pub struct UsageArgs {
     #[arg(value_name = "TENANT")]
     tenant: Option<String>,
     /// Start with the UTC day of this date or age, such as 2026-01-01 or 30d [default: show one day]
-    #[arg(long, value_name = "TIME", value_parser = clock::time)]
+    #[arg(long, value_name = "TIME", value_parser = start_of_day)]
     since: Option<Time>,
-    /// End before this date [default: include today]
-    #[arg(long, value_name = "TIME", value_parser = clock::time)]
+    /// End before the UTC day of this date or age [default: include today]
+    #[arg(long, value_name = "TIME", value_parser = start_of_day)]
     until: Option<Time>,
     /// Print one row for each tenant and day, instead of totals and quotas
     #[arg(long)]
@@ -41,6 +42,12 @@ enum Format {
     Csv,
 }
 
+/// Both ends of a period are rounded alike, so that consecutive periods never share a day.
+fn start_of_day(text: &str) -> Result<Time, ParseError> {
+    const DAY_MICROS: u64 = 86_400_000_000;
+    clock::time(text).map(|time| Time(time.0 - time.0 % DAY_MICROS))
+}
+
 pub async fn run(context: &Context, args: UsageArgs) -> Result<(), CliError> {
     let out = context.out();
     let format = args.format.unwrap_or(if out.is_json() { Format::Jsonl } else { Format::Table });
@@ -48,7 +55,7 @@ pub async fn run(context: &Context, args: UsageArgs) -> Result<(), CliError> {
         return Err(CliError::Usage("--json contradicts --format".to_owned()));
     }
     if args.since.zip(args.until).is_some_and(|(since, until)| since >= until) {
-        let problem = "--until must be later than --since, and is excluded: for one day, give the next day's date";
+        let problem = "--until must be later than the UTC day of --since: for one day, give the next day's date";
         return Err(CliError::Usage(problem.to_owned()));
     }
     let report = fetch(context, &args).await?;
