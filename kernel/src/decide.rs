@@ -69,7 +69,7 @@ pub use holds::{holds_on, is_held};
 pub use idle_runs::run_digest;
 pub use keys::recorded_keyring;
 pub(crate) use policy::environments;
-pub use precompile::{policy_tenant, precompile};
+pub use precompile::{check_offer, policy_tenant, precompile};
 pub use quotas::{EffectiveLimits, default_limits, effective_limits};
 pub use retention::{class_ranges, expired_ranges, is_offboarded};
 pub use signals::signals_of;

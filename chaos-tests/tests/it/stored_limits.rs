@@ -1,4 +1,5 @@
 //! Invariant: a ledger in which kernel version 12 stored a record beyond its limits serves, also after a restart, and version 13 stores none.
+//! No version's nodes compile an offer that would overflow their stack.
 
 use assent_chaos_tests::support::real_cluster::RealCluster;
 use serde_json::{Value, json};
@@ -54,4 +55,25 @@ async fn a_record_beyond_its_limits_stops_no_node() {
     load.more(3).await;
     let size = load.stop().await;
     real.cluster.wait_converged(size).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_policy_that_is_too_deep_to_compile_stops_no_node() {
+    let real = RealCluster::create("deep-policy", |spec| spec.kernel_version = Some(12)).await;
+    let entrance = door(&real.cluster).await;
+    let mut client = play(&real.cluster, &entrance);
+    client.people().await;
+    let offer = |terms: usize| {
+        let module = format!("package assent\ndecision := {}1 > 0", "1 +\n".repeat(terms));
+        json!({"name": "deep", "version": "1", "rego": {"modules": [{"file": "m.rego", "source": module}]}}).to_string()
+    };
+    for version in [12, 13] {
+        if version == 13 {
+            client.ok("Control.ActivateKernelVersion", "operator", json!({"version": version})).await;
+        }
+        let deep = json!({"tenant": client.own(), "source": offer(15_000)});
+        let message = client.refused("Admin.OfferBundle", "admin", deep, "BUNDLE_INVALID").await;
+        assert!(message.contains("more than 64 levels"), "{message}");
+        client.ok("Admin.OfferBundle", "admin", json!({"tenant": client.own(), "source": offer(48 + version)})).await;
+    }
 }

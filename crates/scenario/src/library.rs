@@ -9,7 +9,7 @@ use assent_kernel::command::{
     Batch, Caller, Command, CommandBody, ControlCommand, ExecutionCommand, Genesis, MemoryCommand, NewCredential,
     NewTenant, OfferedSource, RequestId, Role,
 };
-use assent_kernel::decide::{Decision, denial_after_vote, successor_of_answered};
+use assent_kernel::decide::{Decision, check_offer, denial_after_vote, successor_of_answered};
 use assent_kernel::event::{EventBody, REPLACEMENT_ROLE};
 use assent_kernel::machine::{CommandAnswer, LogPosition, Machine, decide_guarded};
 use assent_kernel::reason::ReasonCode;
@@ -119,6 +119,9 @@ impl Library {
     }
 
     fn apply(&mut self, command: Command) -> Result<CommandAnswer, String> {
+        if let Err(refusal) = check_offer(&self.state, &command) {
+            return Ok(CommandAnswer::Refused(refusal));
+        }
         self.index += 1;
         let at = LogPosition { index: self.index, term: 1, leader: NodeId(1), membership: vec![NodeId(1)] };
         // What a node applies has been through the encoding.

@@ -32,10 +32,21 @@ use crate::state::bounds::BUNDLE_COUNTED_BYTES_MAX;
 ///
 /// Deterministic and without side effects: the same bytes give the same bundle, the same errors and the same lints.
 pub fn compile(source: &[u8]) -> Result<CompiledBundle, Vec<BundleError>> {
+    check_depth(source, Meaning::default())?;
     compile_as(source, Meaning::default())
 }
 
-/// The same with the meaning that the hash names.
+/// Refuses a new source whose compilation could overflow the stack. Stored bundles are exempt: they have compiled, and must keep their meaning.
+pub(crate) fn check_depth(source: &[u8], meaning: Meaning) -> Result<(), Vec<BundleError>> {
+    let (opened, mut ignored, mut d) =
+        (opa::open(source, meaning)?, Diagnostics::of(meaning), Diagnostics::of(meaning));
+    let root = source::parse(&opened.yaml, &mut ignored);
+    let fields = root.as_ref().and_then(|root| Fields::open(root, "a bundle", &KNOWN, &LATER, &mut ignored));
+    section::check_depth(fields.and_then(|fields| fields.get("rego")), &opened.files, &mut d);
+    if d.errors.is_empty() { Ok(()) } else { Err(d.errors) }
+}
+
+/// The same for a stored bundle, with the meaning that the hash names, and without the limit on the depth of Rego expressions.
 pub fn compile_named(hash: &Hash, source: &[u8]) -> Result<CompiledBundle, Vec<BundleError>> {
     compile_as(source, Meaning::named(hash, source).unwrap_or_default())
 }

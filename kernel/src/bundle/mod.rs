@@ -66,6 +66,7 @@ pub use behaviour::{Advance, Behaviour, BehaviourAction, Happening, Limits, What
 pub use budgets::{Budget, Rate};
 pub use call::Call;
 pub use capability::{CapabilityView, LeaseTerms};
+pub(crate) use compile::check_depth;
 pub use compile::{check, compile, compile_as, compile_named, compile_sharing};
 pub use compiled::CompiledBundle;
 pub use constraint::Constraints;

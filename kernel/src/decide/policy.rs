@@ -118,7 +118,7 @@ pub(super) fn set_runtime<S: StateRead>(
     Ok(vec![event])
 }
 
-fn invalid(errors: &[BundleError]) -> Refusal {
+pub(super) fn invalid(errors: &[BundleError]) -> Refusal {
     let mut shown = String::new();
     for error in errors.iter().take(BUNDLE_ERRORS_SHOWN_MAX) {
         let newline = if shown.is_empty() { "" } else { "\n" };

@@ -95,6 +95,7 @@ mod recovery;
 mod refusals;
 mod rego_compatibility;
 mod rego_costs;
+mod rego_depth;
 mod rego_detail;
 mod rego_rate;
 mod release;

@@ -72,8 +72,9 @@ impl Api {
             }
             Admission::Answered(_) => None,
         };
-        if let Some(policy) = &policy {
-            self.admit_compiled(&command, policy)?;
+        match &policy {
+            Some(policy) => self.admit_compiled(&command, policy)?,
+            None => self.node.store().bundles().check_skipped(&command).map_err(|e| errors::refused(&e))?,
         }
         let queued = self.queue_admitted(&command, admission)?;
         drop(command);

@@ -10,6 +10,10 @@ pub const FILE_BYTES_MAX: usize = 256;
 pub const SOURCES_BYTES_MAX: usize = 1 << 20;
 /// Deepest nesting of brackets and braces in a module.
 pub const NESTING_MAX: u32 = 10;
+/// Deepest expression of a new policy. An unoptimized build takes about 19 KiB of a 2 MiB stack for each level.
+pub(super) const EXPRESSION_DEPTH_MAX: u32 = 64;
+/// The levels that a bracket, parenthesis or sign counts as, because it takes twice the stack of an operator.
+pub(super) const NESTED_DEPTH: u32 = 2;
 /// Most tokens of a module, each counted twice for every bracket or brace around it.
 pub const WEIGHT_MAX: u64 = 2_000_000;
 /// Most columns of a source line.

@@ -7,6 +7,7 @@ mod builtins;
 mod casing;
 mod conflicts;
 mod convert;
+mod depth;
 mod error;
 mod fuel;
 mod glob;
@@ -90,6 +91,7 @@ impl RegoPolicy {
         modules: &[(&str, &str)],
         data: Option<&Object>,
     ) -> Result<RegoPolicy, Vec<RegoError>> {
+        modules.iter().try_for_each(|(file, source)| depth::check(file, source)).map_err(|error| vec![error])?;
         RegoPolicy::compile_as(entry, None, modules, data, Meaning::default(), None).map(|(policy, _)| policy)
     }
 

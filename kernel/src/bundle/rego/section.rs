@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::mapping::InputMapping;
-use super::shape::ResultShape;
-use super::{ENTRYPOINT, RegoDecision, RegoInput, RegoPolicy, RegoRun, RegoTool, RegoVote, limits};
+use super::shape::{self, ResultShape};
+use super::{ENTRYPOINT, RegoDecision, RegoError, RegoInput, RegoPolicy, RegoRun, RegoTool, RegoVote, depth, limits};
 use crate::bundle::call::{Call, Seen};
 use crate::bundle::combine::Votes;
 use crate::bundle::compiled::CompiledBundle;
@@ -18,6 +18,8 @@ use crate::bundle::{Facts, Obligation, Replacement, Tool, Work};
 use crate::reason::ReasonCode;
 use crate::value::{Object, Value};
 use crate::verdict::Verdict;
+
+const KEYS: [&str; 6] = ["entrypoint", "modules", "data", "obligations", "result", "input"];
 
 /// Modules and data that come from files beside the bundle's YAML.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -45,8 +47,7 @@ pub(in crate::bundle) fn read(
     let (mut shape, mut mapping) = (None, None);
     if let Some(node) = node {
         at = node.at;
-        let fields =
-            Fields::open(node, "rego", &["entrypoint", "modules", "data", "obligations", "result", "input"], &[], d)?;
+        let fields = Fields::open(node, "rego", &KEYS, &[], d)?;
         if let Some(node) = fields.get("entrypoint") {
             entry = text(node, "entrypoint", d)?;
         }
@@ -78,15 +79,33 @@ pub(in crate::bundle) fn read(
             Some(policy)
         }
         Err(errors) => {
-            for error in errors {
-                let place = format!("{}:{}:{}: {}", error.file, error.line, error.column, error.message);
-                match &error.hint {
-                    Some(hint) => d.error_hint(at, BundleErrorKind::InvalidValue, place, hint),
-                    None => d.error(at, BundleErrorKind::InvalidValue, place),
-                }
-            }
+            errors.iter().for_each(|error| report(error, at, d));
             None
         }
+    }
+}
+
+/// Reports each module that is too deep to compile, and leaves all other errors to [`read`].
+pub(in crate::bundle) fn check_depth(node: Option<&Node>, files: &Files, d: &mut Diagnostics) {
+    let ignored = &mut Diagnostics::of(d.meaning);
+    let fields = node.and_then(|node| Fields::open(node, "rego", &KEYS, &[], ignored));
+    let shape = fields.as_ref().and_then(|fields| ResultShape::read(fields.get("result")?, ignored));
+    let generated = shape.map(|shape| shape.module());
+    let items = fields.map_or(&[][..], |fields| fields.items("modules", limits::MODULES_MAX, ignored));
+    let inline = items.iter().filter_map(|item| read_module(item, ignored));
+    let inline = inline.chain(generated.as_deref().map(|source| (shape::FILE, source)));
+    for (file, source) in files.modules.iter().map(|(file, text)| (&**file, &**text)).chain(inline) {
+        if let Err(error) = depth::check(file, source) {
+            report(&error, node.map_or(Position { line: 1, column: 1 }, |node| node.at), d);
+        }
+    }
+}
+
+fn report(error: &RegoError, at: Position, d: &mut Diagnostics) {
+    let place = format!("{}:{}:{}: {}", error.file, error.line, error.column, error.message);
+    match &error.hint {
+        Some(hint) => d.error_hint(at, BundleErrorKind::InvalidValue, place, hint),
+        None => d.error(at, BundleErrorKind::InvalidValue, place),
     }
 }
 

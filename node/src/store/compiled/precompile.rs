@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use assent_kernel::bundle::{CompiledBundle, runtime_hash};
 use assent_kernel::command::{Command, CommandBody, RequestId, policy_commands};
-use assent_kernel::decide::{policy_tenant, precompile, prepare};
+use assent_kernel::decide::{check_offer, policy_tenant, precompile, prepare};
 use assent_kernel::refusal::Refusal;
 use assent_kernel::state::{Compiled, CompiledRuntime, Record, StateKey, StateRead};
 use assent_ledger::hash::Hash;
@@ -22,7 +22,7 @@ use super::{CompiledBundles, PolicyKey, Slot, lock};
 use crate::store::Store;
 use crate::store::generation::Generation;
 use crate::store::replication::types::Entry;
-use crate::support::runtime::cores;
+use crate::support::runtime::{cores, run_blocking};
 
 /// Bounds concurrent compilations. Only a tenant's oldest command waits for a thread, and threads are given out in order, so tenants take turns.
 pub(super) struct Scheduler {
@@ -150,9 +150,19 @@ impl CompiledBundles {
         lock(&self.0.state).upgrade()
     }
 
-    /// Compiles the policy of a command in its tenant's turn. Returns immediately if the command has none, or if its caller may not send it.
+    /// Compiles the policy of a command in its tenant's turn. Compiles nothing if it has none, if its caller may not send it, or if it is too deep.
     pub(crate) async fn precompile(&self, command: &Command) -> Result<Option<Precompiled>, TurnQueueFull> {
         self.in_turn(command, !command.caller.tenant.is_system()).await
+    }
+
+    /// Refuses an offer that [`Self::precompile`] has skipped, unless it is a repeat or shallow enough. A refusal that made it skip
+    /// the offer is final, because its cause may be gone when the offer is applied.
+    pub(crate) fn check_skipped(&self, command: &Command) -> Result<(), Refusal> {
+        let (CommandBody::OfferBundle(_), Some(state)) = (&command.body, self.state()) else { return Ok(()) };
+        match prepare(state.as_ref(), command)? {
+            Some(_) => Ok(()),
+            None => run_blocking(|| check_offer(state.as_ref(), command)),
+        }
     }
 
     /// Takes a tenant's turn without waiting, unless all these bundles are compiled. Hold it while reading the bundles of an earlier decision:
@@ -184,7 +194,9 @@ impl CompiledBundles {
         // The thread owns the turn and the permit, so a cancelled request frees neither early.
         let compile = move || {
             let (_thread, begun) = (thread, Instant::now());
-            let slots = HoldingState::precompile(bundles.state()?.as_ref(), &[command]);
+            let state = bundles.state()?;
+            check_offer(state.as_ref(), &command).ok()?;
+            let slots = HoldingState::precompile(state.as_ref(), &[command]);
             let pause = if is_paced { begun.elapsed() } else { Duration::ZERO };
             Some(Precompiled { slots, _turn: Some(Turn { guard, pause }) })
         };

@@ -1,0 +1,128 @@
+//! An upper bound of the depth of a module's syntax trees, computed from its tokens.
+//!
+//! regorus parses, compiles and drops expressions recursively, and a stack overflow aborts the process. It limits only plain parentheses.
+
+use super::RegoError;
+use super::limits::{EXPRESSION_DEPTH_MAX, NESTED_DEPTH};
+
+/// The token classes that determine where an expression ends.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Token {
+    /// A name, keyword or literal.
+    Operand,
+    /// A binary operator, a sign or a dot.
+    Operator(char),
+    /// `in`, which can also join the expressions on both sides of a comma.
+    Membership,
+    Open(char),
+    Close,
+    Separator(char),
+}
+
+/// The content of one pair of brackets, or of the module.
+#[derive(Default)]
+struct Level {
+    /// The depth of the enclosing expressions when this level was opened.
+    outer: u32,
+    /// The depth that the current expression's operators add.
+    chain: u32,
+    /// The same for the previous expression, if a comma ended it.
+    before_comma: u32,
+    longest: u32,
+    /// The depth of the deepest closed level inside this one.
+    inner: u32,
+}
+
+impl Level {
+    fn extend(&mut self, depth: u32) {
+        self.chain += depth;
+        self.longest = self.longest.max(self.chain);
+    }
+
+    fn end_expression(&mut self) {
+        (self.chain, self.before_comma) = (0, 0);
+    }
+}
+
+/// Refuses a module in which an expression may be deeper than [`EXPRESSION_DEPTH_MAX`].
+pub(super) fn check(file: &str, source: &str) -> Result<(), RegoError> {
+    let (mut level, mut outer_levels) = (Level::default(), Vec::new());
+    let (mut rest, mut last) = (source, Token::Separator(';'));
+    while let Some((token, after)) = next_token(rest) {
+        let follows_operand = matches!(last, Token::Operand | Token::Close);
+        match token {
+            // A line break does not end an expression, but two operands in a row do.
+            Token::Operand if follows_operand => level.end_expression(),
+            Token::Operand => {}
+            // The second character of a comparison.
+            Token::Operator('=') if matches!(last, Token::Operator(_)) => {}
+            Token::Operator('-') if !follows_operand => level.extend(NESTED_DEPTH),
+            Token::Operator(_) => level.extend(1),
+            Token::Membership => {
+                let joined = core::mem::take(&mut level.before_comma);
+                level.extend(joined + 1);
+            }
+            Token::Separator(',') => level.before_comma = core::mem::take(&mut level.chain),
+            Token::Separator(_) => level.end_expression(),
+            Token::Open(bracket) => {
+                // An index or a call extends the chain; a body follows a complete expression.
+                match (follows_operand, bracket) {
+                    (true, '{') => level.end_expression(),
+                    (true, _) => level.extend(1),
+                    (false, _) => {}
+                }
+                let opened = Level { outer: level.outer + level.chain + NESTED_DEPTH, ..Level::default() };
+                outer_levels.push(core::mem::replace(&mut level, opened));
+            }
+            Token::Close => {
+                if let Some(outer) = outer_levels.pop() {
+                    let closed = core::mem::replace(&mut level, outer);
+                    level.inner = level.inner.max(closed.longest + closed.inner + NESTED_DEPTH);
+                }
+            }
+        }
+        if level.outer + level.chain + level.inner > EXPRESSION_DEPTH_MAX {
+            return Err(too_deep(file, source.strip_suffix(after).unwrap_or_default()));
+        }
+        (rest, last) = (after, token);
+    }
+    Ok(())
+}
+
+/// The first token, and the text after it.
+fn next_token(mut text: &str) -> Option<(Token, &str)> {
+    text = text.trim_start();
+    while text.starts_with('#') {
+        text = text.split_once(['\n', '\0'])?.1.trim_start();
+    }
+    let is_word = |c: char| c.is_alphanumeric() || c == '_';
+    let mut chars = text.chars();
+    let token = match chars.next()? {
+        c if is_word(c) => {
+            let (word, after) = text.split_at(text.find(|c| !is_word(c)).unwrap_or(text.len()));
+            return Some((if word == "in" { Token::Membership } else { Token::Operand }, after));
+        }
+        quote @ ('"' | '`') => {
+            while let Some(c) = chars.next().filter(|c| *c != quote) {
+                if c == '\\' && quote == '"' {
+                    chars.next();
+                }
+            }
+            Token::Operand
+        }
+        bracket @ ('(' | '[' | '{') => Token::Open(bracket),
+        ')' | ']' | '}' => Token::Close,
+        mark @ (',' | ';' | ':') => Token::Separator(mark),
+        other => Token::Operator(other),
+    };
+    Some((token, chars.as_str()))
+}
+
+/// The error for the last token of `read`.
+fn too_deep(file: &str, read: &str) -> RegoError {
+    let number = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
+    let (line, column) = (read.lines().count(), read.lines().last().map_or(1, |line| line.chars().count()));
+    let message = format!("an expression has more than {EXPRESSION_DEPTH_MAX} levels of operators, calls and brackets");
+    let hint = Some("assign parts of it to variables or rules".to_owned());
+    RegoError { hint, ..RegoError::new(file, number(line), number(column), message) }
+}

@@ -1,0 +1,90 @@
+//! Invariant: no new Rego module overflows a thread's stack while it is compiled, and stored ones still compile.
+
+use assent_kernel::bundle::{Meaning, compile, compile_named};
+use proptest::prelude::*;
+use serde_json::json;
+
+/// The text before and after an expression, for each way to make it deeper.
+const WRAPPERS: [(&str, &str); 14] = [
+    ("", "\n+ 1"),
+    ("", " -1\n"),
+    ("", " | input\n"),
+    ("", " == 1\n"),
+    ("", "\nin input"),
+    ("", ".a"),
+    ("", "[\n0]"),
+    ("", "[\n_]"),
+    ("", " # ) ] }\n* count(`)`)"),
+    ("-\n", ""),
+    ("1 + -\n", ""),
+    ("abs(\n", ")"),
+    ("(\n", ", 1 in input)"),
+    ("[\n", "]"),
+];
+
+fn bundle(rules: &str) -> Vec<u8> {
+    let module = json!({"file": "m.rego", "source": format!("package assent\n{rules}\n")});
+    json!({"name": "deep", "version": "1", "rego": {"modules": [module]}}).to_string().into_bytes()
+}
+
+fn is_too_deep(rules: &str) -> bool {
+    compile(&bundle(rules)).is_err_and(|errors| errors.iter().any(|error| error.message.contains("than 64 levels")))
+}
+
+fn wrap(expression: &str, (before, after): (&str, &str), times: usize) -> String {
+    format!("{}{expression}{}", before.repeat(times), after.repeat(times))
+}
+
+#[test]
+fn each_kind_of_depth_is_refused_before_it_overflows_the_stack() {
+    // The compiler also recurses for each loop, as long as it has registers.
+    for loops in [String::new(), "some _ in input\n".repeat(80), "input[_]\n".repeat(80)] {
+        for wrapper in WRAPPERS {
+            let rule = |times| format!("decision if {{\n{loops}x := {}\n}}", wrap("input", wrapper, times));
+            assert!(is_too_deep(&rule(5_000)), "{wrapper:?}");
+            let deepest = (1..=64).rev().find(|times| !is_too_deep(&rule(*times)));
+            assert!(deepest >= Some(15), "{wrapper:?}: {deepest:?}");
+        }
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(64))]
+
+    #[test]
+    fn a_mixture_is_refused_before_it_overflows_the_stack(
+        layers in prop::collection::vec((prop::sample::select(&WRAPPERS[..]), 1..24_usize), 70),
+    ) {
+        let mut expression = "input".to_owned();
+        let is_refused = layers.into_iter().any(|(wrapper, times)| {
+            expression = wrap(&expression, wrapper, times);
+            is_too_deep(&format!("decision := {expression}"))
+        });
+        prop_assert!(is_refused);
+    }
+}
+
+#[test]
+fn the_path_of_a_declared_result_counts_too() {
+    let modules = json!([{"file": "m.rego", "source": "package assent\na := input"}]);
+    let rego = json!({"modules": modules, "result": {"allow": format!("data.assent{}", ".a".repeat(120))}});
+    let errors = compile(json!({"name": "deep", "version": "1", "rego": rego}).to_string().as_bytes()).unwrap_err();
+    assert!(errors[0].message.contains("than 64 levels"), "{errors:?}");
+}
+
+#[test]
+fn a_long_policy_is_not_deep() {
+    let rule =
+        "r if {\n  some x in input.args.items\n  not x.id in {1, -2}\n  y := count(x.a.b[0]) + 1\n  y <= 10\n}\n";
+    let table = format!("table := [{}]", "-1.5, \"a + b\",\n".repeat(50));
+    let members = format!("s if {{\n{}}}", "1 in input.args.items\n".repeat(100));
+    compile(&bundle(&format!("decision := true\n{}{table}\n{members}", rule.repeat(200)))).unwrap();
+}
+
+#[test]
+fn a_stored_policy_beyond_the_limit_still_compiles() {
+    let rule = |terms| format!("decision := {}", wrap("1", WRAPPERS[0], terms));
+    assert!(!is_too_deep(&rule(63)) && is_too_deep(&rule(64)));
+    let stored = bundle(&rule(80));
+    compile_named(&Meaning::default().hash(&stored), &stored).unwrap();
+}
