@@ -180,6 +180,11 @@ impl Version {
         self.0 >= 13
     }
 
+    /// Observe mode does not soften the baseline's replacement of a call. Before version 13 the original call ran.
+    pub(crate) const fn enforces_baseline_replacements(self) -> bool {
+        self.0 >= 13
+    }
+
     /// The records of each kind that one step of an off-boarding removes. Other tenants' commands wait for a step, so from version 13 it is
     /// the smallest that removes all active bundles at once.
     pub(crate) const fn sweep_records(self) -> usize {

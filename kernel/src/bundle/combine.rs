@@ -50,6 +50,8 @@ pub(super) struct Votes<'a> {
     least_approvers: u32,
     /// What the operator's baseline said by itself.
     baseline: Verdict,
+    /// What remains of that once people have agreed.
+    approved_baseline: Verdict,
     /// Whether a compute rule was asked about what is a replacement itself.
     pub(super) computed: bool,
 }
@@ -80,6 +82,7 @@ impl<'a> Votes<'a> {
             least_threshold_milli: 0,
             least_approvers: 0,
             baseline: Verdict::Allow,
+            approved_baseline: Verdict::Allow,
             computed: false,
         }
     }
@@ -238,6 +241,7 @@ impl<'a> Votes<'a> {
             }
             self.codes.extend(baseline.codes.iter().filter(|code| code.is_compute()));
             self.replacement = Some(replacement);
+            self.approved_baseline = Verdict::Compute;
         }
         self.against.extend(baseline.against);
         self.matched.extend(baseline.matched);
@@ -298,8 +302,8 @@ impl<'a> Votes<'a> {
         self.close_contract();
         let granted = self.close_approval();
         if granted.is_some() && self.baseline == Verdict::Escalate {
-            // The people that the baseline asks for have agreed: it stands against nothing any more.
-            self.baseline = Verdict::Allow;
+            // The people that the baseline asks for have agreed.
+            self.baseline = self.approved_baseline;
         }
         if !self.agreed && !self.codes.iter().any(|code| code.is_deny()) {
             self.codes.push(ReasonCode::NoMatchingRule);

@@ -177,8 +177,7 @@ fn settle<S: StateRead>(
     judged.effects.shadow.extend(judged.outcome.shadow.iter().take(room).map(shadow));
     charges::settle(judged);
     let effective = judged.effective();
-    if effective == Verdict::Deny || judged.observe {
-        // What was not enforced is not replaced either: the original runs.
+    if effective == Verdict::Deny {
         judged.replacement = None;
     }
     if effective == Verdict::Deny {

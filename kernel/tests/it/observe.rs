@@ -1,5 +1,6 @@
 //! Observe mode: what it softens, what it does not, and that what runs is counted as what runs.
 
+use crate::call_lifecycle::upgrade;
 use crate::support::calls::*;
 use crate::support::*;
 use assent_kernel::command::{CallContext, ControlCommand, Evaluate, KillTarget};
@@ -80,6 +81,25 @@ fn observing_softens_the_tenants_policy_and_not_the_operators() {
     softened(&page(&mut world, "https://ok.example/"), &[BudgetExceeded]);
     denied(&page(&mut world, "https://evil.example/"), &[BudgetExceeded, BaselineDenied]);
     denied(&ask(&mut world, "shell.run", "{}"), &[RunRestricted, CapabilityMissing, BaselineDenied]);
+}
+
+#[test]
+fn a_call_that_the_baseline_replaces_never_runs_unchanged() {
+    let mut world = world_under(&SOURCE.replace("limit: 3,", "limit: 30,"));
+    let rule =
+        "{id: proxy, match: {parameters: {url: {pattern: '^https'}}}, decision: compute, compute: {set: {url: proxy}}}";
+    activate_baseline(&mut world, &format!("{{name: baseline, version: 1, rules: [{rule}]}}"));
+    assert_eq!(page(&mut world, "https://ok.example/").effective, Verdict::Allow, "as before version 13");
+    upgrade(&mut world, 13);
+    let replaced = page(&mut world, "https://ok.example/");
+    assert_eq!((replaced.observe, replaced.effective), (true, Verdict::Compute));
+    assert!(replaced.effects.replacement.is_some(), "{replaced:?}");
+    // Softening these denials would run the original.
+    denied(&page(&mut world, "https://bad.example/"), &[RuleDenied]);
+    denied(&ask(&mut world, "undeclared", r#"{"url":"https://ok.example/"}"#), &[UnknownTool]);
+    // Other calls are only observed, as is the tenant's own replacement.
+    let own = ask(&mut world, "pay", r#"{"amount":600}"#);
+    assert_eq!((own.verdict, own.effective, own.effects.replacement), (Verdict::Compute, Verdict::Allow, None));
 }
 
 #[test]

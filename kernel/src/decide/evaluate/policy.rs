@@ -99,7 +99,7 @@ impl<S: StateRead> Facts for EvaluationContext<'_, S> {
 }
 
 /// What policy says about a call that rests on this capability; with a verdict of compute, also what is to run in its place. In
-/// observe mode the call itself runs: what it adds up and what the baseline says about it is then what counts.
+/// observe mode the call itself runs, unless the baseline replaces it: what it adds up and what the baseline says about it is then what counts.
 pub(super) fn vote<S: StateRead>(
     ctx: &Context<'_, S>,
     asked: &CallRequest<'_>,
@@ -130,6 +130,7 @@ pub(super) fn vote<S: StateRead>(
     let call = Call { subject: called.subject, tool: called.tool, args: called.args };
     let mut outcome = called.layers.evaluate(called.bundle, &call, &facts, called.work);
     let Some(replacement) = outcome.replacement.take() else { return (outcome, None, lease) };
+    let runs_unchanged = observe && !is_replaced_by_baseline(ctx, &outcome);
     let original = (outcome.accumulate.clone(), outcome.baseline);
     let (mut outcome, replaced, used) = match second_pass(asked, called, &mut facts, &replacement, cover_of) {
         Ok((second, replaced)) => (combine(outcome, second, called.rules), Some(replaced), facts.cover.lease),
@@ -139,11 +140,16 @@ pub(super) fn vote<S: StateRead>(
         // The replacement was denied, but in observe mode the call runs and its obligations are stored.
         outcome = rejected(Outcome { obligations: Vec::new(), ..outcome }, ReasonCode::PolicyError);
     }
-    if observe {
+    if runs_unchanged {
         (outcome.accumulate, outcome.baseline) = original;
         return (outcome, None, lease);
     }
     (outcome, replaced, used)
+}
+
+/// Whether the original call must not run, even in observe mode.
+pub(super) fn is_replaced_by_baseline<S: StateRead>(ctx: &Context<'_, S>, outcome: &Outcome) -> bool {
+    outcome.baseline == Verdict::Compute && Version::in_force(ctx.state).enforces_baseline_replacements()
 }
 
 /// What the operator's baseline says about a call of a tool that the tenant's bundle does not declare.

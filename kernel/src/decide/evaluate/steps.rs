@@ -90,7 +90,7 @@ fn checked<S: StateRead>(
         Ok(capability) => {
             vote(ctx, asked, called, capability, judged);
             keep_waiting(asked, judged);
-            if !judged.observe && !meets_conditions(asked, judged) {
+            if !meets_conditions(asked, judged) {
                 judged.outcome = Outcome::deny(ReasonCode::ApprovalDenied);
             }
             uphold_refusal(ctx, asked, called.subject, judged);
@@ -190,9 +190,8 @@ fn vote<S: StateRead>(
     let voted = policy::vote(ctx, asked, called, capability.unwrap_or_default(), judged.observe);
     (judged.outcome, judged.replacement, judged.effects.lease) = voted;
     reasons.into_iter().for_each(|code| against(&mut judged.outcome, code));
-    if judged.observe {
-        // The original runs, and is what is charged.
-        return;
+    if judged.observe && (judged.replacement.is_some() || policy::is_replaced_by_baseline(ctx, &judged.outcome)) {
+        judged.soft = false;
     }
     // Only the replacement is charged, if it is another tool.
     let other = judged.replacement.as_ref().and_then(|replaced| called.bundle.tool(&replaced.evaluate.tool));

@@ -43,6 +43,8 @@ pub(super) fn observe<S: StateRead>(
         Some(baseline) => policy::undeclared(ctx, asked, who, (baseline, &args), work),
         None => Outcome::deny(ReasonCode::UnknownTool),
     };
+    // Only a declared tool can be replaced.
+    judged.soft &= !policy::is_replaced_by_baseline(ctx, &judged.outcome);
     judged.effects.rego_units = work.rego_spent();
     if let Err(code) = charged {
         against(&mut judged.outcome, code);
