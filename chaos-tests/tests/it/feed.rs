@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use assent_chaos_tests::support::health;
 use assent_chaos_tests::support::real_cluster::{CALL_MAX, RealCluster, TENANT, allowed_call};
 use assent_sdk::{Deadline, v1};
+use assent_testkit::cluster::ClusterSpec;
 use assent_testkit::commands::{Output, Program};
 use assent_testkit::process::Process;
 use assent_testkit::{forge, ports};
@@ -23,7 +24,10 @@ const PATIENCE: Duration = Duration::from_secs(90);
 const FEED: &str = "--token-file auditor.token feed --tenant acme";
 
 async fn cluster(name: &str, nodes: usize) -> RealCluster {
-    let real = RealCluster::create(name, |spec| spec.nodes = nodes).await;
+    with_auditor(RealCluster::create(name, |spec| spec.nodes = nodes).await).await
+}
+
+async fn with_auditor(real: RealCluster) -> RealCluster {
     done(assent(&real, "credential issue --tenant acme --name auditor --role auditor --out auditor.token").await);
     real
 }
@@ -179,7 +183,11 @@ async fn payloads_are_a_choice_and_another_scope_or_history_is_refused() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_feed_of_all_tenants_has_not_caught_up_when_a_tenants_token_lists_nothing() {
-    let real = cluster("feed-narrow-token", 1).await;
+    // Every tenant can list seals and anchors, so none may follow the other tenant's entries. Only the first seal does not wait for the interval.
+    let rare_seals =
+        |spec: &mut ClusterSpec| (spec.nodes, spec.seal_seconds, spec.interval_max_seconds) = (1, 600, 1200);
+    let mut real = with_auditor(RealCluster::create("feed-narrow-token", rare_seals).await).await;
+    real.cluster.wait_anchored(1).await.unwrap();
     real.settle_tenant("other").await;
     let feed = "feed --all-tenants --once --state state";
     done(assent(&real, feed).await);
