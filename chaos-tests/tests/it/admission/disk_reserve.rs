@@ -154,3 +154,21 @@ async fn a_leader_refuses_nothing_before_it_has_applied_an_entry_of_its_term() {
     real.cluster.start(2).unwrap();
     assert_eq!(metadata(&await_refusal(&real, "predecessor").await, "assent-code"), "NO_LEADER");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_full_leader_that_cannot_commit_its_first_entry_names_its_disk() {
+    let mut real = RealCluster::create("reserve-full-election", |_| ()).await;
+    let free = metric(real.cluster.nodes()[0].ports.http, "assent_disk_free_bytes");
+    real.cluster.stop(0).await.unwrap();
+    // This node is full, but still follows.
+    set_reserve(&real, 0, free / 8 * 9);
+    real.cluster.start(0).unwrap();
+    real.make_leader(1).await;
+    real.cluster.stop(2).await.unwrap();
+    // Only node 0 gets this entry, so it wins the next election.
+    real.agent(TENANT).evaluate(call(1), deadline()).await.unwrap();
+    real.cluster.kill(1).unwrap();
+    set_reserve(&real, 2, 1 << 60);
+    real.cluster.start(2).unwrap();
+    assert_eq!(metadata(&await_refusal(&real, "disk").await, "assent-code"), "DISK_FULL");
+}

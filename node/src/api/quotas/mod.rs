@@ -84,7 +84,11 @@ impl Api {
         self.node.gate().admit()?;
         if !is_current {
             let message = "the new leader has not applied its predecessor's entries yet";
-            return Err(super::errors::with_message(ApiError::no_leader(), message));
+            return Err(match obstacle {
+                // While all disks are full, a new leader may never commit its first entry.
+                Obstacle::Disk(error) if !self.node.room().is_enough() => error,
+                _ => super::errors::with_message(ApiError::no_leader(), message),
+            });
         }
         // In this order, because a request is recorded before it stops being in flight.
         let is_in_flight = self.under_way.contains(&RequestKey::of(first));
