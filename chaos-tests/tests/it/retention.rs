@@ -94,6 +94,9 @@ async fn live_data(play: &mut Play<'_>, node: &Node) -> ([(u64, Hash); 3], Value
 async fn expiry_spares_what_is_live_held_or_of_another_class() {
     let (real, hosted) = hosted("retention", "").await;
     let (door, node) = (door(&real.cluster).await, &hosted.node);
+    // Expiry works in rounds that start at midnight UTC, so no midnight may fall between 24 and 25 hours from now.
+    let start = if node.now().0 / 1_000_000 / HOUR % 24 >= 22 { 2 * HOUR } else { 0 };
+    hosted.clock.set_ahead(start);
     let mut play = play(&real.cluster, &door);
     let (live, approval) = live_data(&mut play, node).await;
     let (name, tenant) = (play.own(), TenantId::new(play.own()).unwrap());
@@ -117,7 +120,7 @@ async fn expiry_spares_what_is_live_held_or_of_another_class() {
         let record = node.store().view().get(&StateKey::Run(tenant.clone(), run.to_owned()));
         matches!(record.as_deref(), Some(Record::Run(run)) if run.is_closed())
     };
-    hosted.clock.set_ahead(25 * HOUR);
+    hosted.clock.set_ahead(start + 25 * HOUR);
     span_with_call(&mut play, node, "busy").await;
     assert!(!is_expired(early) && !is_closed("abandoned"), "nothing ends without the opt-in");
     let opt_in = json!({"tenant": name, "destroy_expired": true, "close_idle_seconds": HOUR});
@@ -137,8 +140,8 @@ async fn expiry_spares_what_is_live_held_or_of_another_class() {
 
     play.ok("Control.ReleaseHold", "operator", dated(node, json!({"tenant": name, "name": "case"}))).await;
     span_with_call(&mut play, node, "busy").await;
-    assert!(!is_expired(held), "a tenant has one expiry a day");
-    hosted.clock.set_ahead(50 * HOUR);
+    assert!(!is_expired(held), "the span waits for the next round");
+    hosted.clock.set_ahead(start + 50 * HOUR);
     until("the released span to expire", || !has_key(held) && is_closed("busy")).await;
     assert!(has_key(long));
     let read = play.ruled("Memory.Read", "agents", dated(node, json!({"act": notes(), "key": "k"})), "allow").await;

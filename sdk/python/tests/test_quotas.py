@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -54,6 +55,9 @@ def test_batched_calls_wait_for_a_rate(node: Node, run_name: str, statuses: list
 def test_a_used_up_quota_fails_the_next_call_but_not_the_running_one(
     node: Node, assent: Assent, run_name: str, statuses: list[int], limit: str
 ) -> None:
+    # The quota resets at midnight UTC, which must not pass during the test.
+    if (until_midnight := -time.time() % 86_400) < 60:
+        time.sleep(until_midnight)
     ran: list[int] = []
 
     @assent.tool(name="look_up")

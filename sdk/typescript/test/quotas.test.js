@@ -2,11 +2,15 @@
 
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Batcher } from "../dist/batching.js";
 import { TestNode } from "./support/node.js";
 
 let node;
 before(async () => {
+  // A daily quota resets at midnight UTC, which must not pass during these tests.
+  const untilMidnight = 86_400_000 - (Date.now() % 86_400_000);
+  if (untilMidnight < 60_000) await sleep(untilMidnight);
   node = await TestNode.start();
 });
 after(() => node.remove());
