@@ -171,4 +171,10 @@ async fn a_full_leader_that_cannot_commit_its_first_entry_names_its_disk() {
     set_reserve(&real, 2, 1 << 60);
     real.cluster.start(2).unwrap();
     assert_eq!(metadata(&await_refusal(&real, "disk").await, "assent-code"), "DISK_FULL");
+    // After a restart, it cannot compare its ledger with the archive either.
+    real.cluster.kill(0).unwrap();
+    set_reserve(&real, 0, 1 << 60);
+    real.cluster.start(0).unwrap();
+    health::wait(real.cluster.nodes()[0].ports.http, "/metrics", "assent_disk_full 1").await;
+    assert_eq!(metadata(&await_refusal(&real, "disk").await, "assent-code"), "DISK_FULL");
 }

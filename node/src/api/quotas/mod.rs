@@ -70,6 +70,10 @@ enum Obstacle<'a> {
     Disk(ApiError),
 }
 
+fn behind() -> ApiError {
+    super::errors::with_message(ApiError::no_leader(), "the new leader has not applied its predecessor's entries yet")
+}
+
 impl Api {
     /// Admits one command, or an evaluation with its redemption.
     pub(super) fn admit<const N: usize>(&self, commands: [&Command; N]) -> Result<Admission<N>, ApiError> {
@@ -81,13 +85,11 @@ impl Api {
             Err(obstacle) => obstacle,
         };
         // A ledger that may be stale answers nothing from its state.
-        self.node.gate().admit()?;
-        if !is_current {
-            let message = "the new leader has not applied its predecessor's entries yet";
+        if let Err(stale) = self.node.gate().admit().and_then(|()| is_current.then_some(()).ok_or_else(behind)) {
             return Err(match obstacle {
-                // While all disks are full, a new leader may never commit its first entry.
-                Obstacle::Disk(error) if !self.node.room().is_enough() => error,
-                _ => super::errors::with_message(ApiError::no_leader(), message),
+                // While all disks are full, a new leader may never commit its first entry, nor compare its ledger.
+                Obstacle::Disk(error) if !self.node.room().is_enough() && self.node.gate().held().is_none() => error,
+                _ => stale,
             });
         }
         // In this order, because a request is recorded before it stops being in flight.
