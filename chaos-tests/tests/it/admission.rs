@@ -90,6 +90,20 @@ fn as_admin<T>(message: T) -> Request<T> {
 }
 
 /// A connection that neither retries nor changes nodes.
+/// A cluster in which a short stall of the machine starts no election, for tests whose calls are not retried.
+async fn with_stable_leader(name: &str) -> RealCluster {
+    let mut real = RealCluster::create(name, |_| ()).await;
+    real.cluster.stop_all().await.unwrap();
+    for node in 0..3 {
+        real.cluster
+            .edit_config(node, |text| text + "\n[raft]\nelection_ms_min = 2000\nelection_ms_max = 4000\n")
+            .unwrap();
+    }
+    real.cluster.start_all().unwrap();
+    real.cluster.wait_ready().await.unwrap();
+    real
+}
+
 async fn connect(real: &RealCluster, node: usize) -> RawClient {
     RawClient::connect(&real.keys_dir(), real.cluster.nodes()[node].ports.client).await.unwrap()
 }
@@ -164,7 +178,7 @@ async fn assert_lists_are_refused(node: &RawClient) -> u64 {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_quota_holds_on_every_path_across_a_leader_change_and_a_restart() {
-    let mut real = RealCluster::create("admission", |_| ()).await;
+    let mut real = with_stable_leader("admission").await;
     real.settle_tenant("quiet").await;
     real.make_leader(0).await;
     let (token, quota) = (token_of(TENANT), "stored_bytes_per_day");
@@ -274,7 +288,7 @@ async fn bytes_policies_and_streams_are_limited_for_the_tenant_but_not_for_the_o
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_node_reports_the_use_of_rates_and_of_the_policy_size() {
-    let mut real = RealCluster::create("admission-shares", |_| ()).await;
+    let mut real = with_stable_leader("admission-shares").await;
     add_admin(&real).await;
     let quotas = ["requests_per_second", "bytes_per_second", "policy_bytes"];
     for quota in quotas {
