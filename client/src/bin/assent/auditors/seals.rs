@@ -68,8 +68,14 @@ pub async fn list(context: &Context, args: SealsArgs) -> Result<(), CliError> {
 
 pub async fn seal(context: &Context, _: SealArgs) -> Result<(), CliError> {
     let request = v1::SealNowRequest { request_id: context.request_id() };
-    let client = context.client()?;
-    let answer = client.seal_now(request, context.deadline()).await?;
+    let (client, deadline) = (context.client()?, context.deadline());
+    let answer = loop {
+        match client.seal_now(request.clone(), deadline).await {
+            // The leader's own seal came first. The retry seals the next span.
+            Err(ClientError::Refused { code, .. }) if code == "STALE_SEAL" && !deadline.has_passed() => {}
+            answer => break answer?,
+        }
+    };
     if !is_cosigned(context, &client, answer.first_seq).await? {
         warn("no quorum has cosigned the seal yet; `assent seals` shows when it has");
     }
