@@ -5,10 +5,10 @@ mod cycles;
 mod dead;
 mod deps;
 mod files;
-mod http_clients;
 mod kinds;
 mod layers;
 mod links;
+mod plumbing;
 mod text;
 
 use std::error::Error;
@@ -16,7 +16,7 @@ use std::process::ExitCode;
 
 const USAGE: &str = "usage: cargo xtask <command>
 
-  tidy    headers, long files, dead files, markers, white space, links, JSON, entry types as strings, HTTP client builders
+  tidy    headers, long files, dead files, markers, white space, links, JSON, entry types as strings, copies of shared plumbing
   deps    dependency rules between crates, forbidden dependencies of the pure crates, import cycles, the node's layers
           (also spelled walls)";
 
@@ -50,7 +50,7 @@ fn tidy() -> Findings {
         text::check(&files),
         links::check(&files),
         kinds::check(&files),
-        http_clients::check(&files),
+        plumbing::check(&files),
         dead::check(&files, &targets),
     ]
     .concat())

@@ -139,8 +139,7 @@ impl SnapshotStore {
         let replaced = self.root.join("replaced.making");
         remove_folder(&replaced)?;
         if path.exists() {
-            // The sync after the next rename covers this one.
-            fs::rename(&path, &replaced).map_err(io_error(&path))?;
+            assent_platform::files::rename(&path, &replaced).map_err(io_error(&path))?;
         }
         assent_platform::files::rename_strictly(made, &path).map_err(io_error(&path))?;
         remove_folder(&replaced)?;

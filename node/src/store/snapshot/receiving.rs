@@ -198,8 +198,7 @@ impl Receiving {
             return Err(SnapshotError::Damaged { name: file.name.clone() });
         }
         File::open(&part).and_then(|f| f.sync_all()).map_err(io_error(&part))?;
-        // The directory is not synced for each file: a lost rename only repeats the check or the transfer.
-        fs::rename(&part, &whole).map_err(io_error(&whole))
+        assent_platform::files::rename(&part, &whole).map_err(io_error(&whole))
     }
 
     /// Sees to it that `missing` bytes fit. Files of earlier offers stay, for their sender may come back, as long as there is room and they
