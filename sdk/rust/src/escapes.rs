@@ -131,11 +131,22 @@ fn find_escaped(text: &str, layers: usize, find: &impl Fn(&str) -> Vec<Range<usi
 
 /// Replaces what `find` finds in the [`unescaped`] text, through up to three layers; the rest keeps its escapes. `None` if it finds nothing.
 pub fn replace_escaped(text: &str, replacement: &str, find: impl Fn(&str) -> Vec<Range<usize>>) -> Option<String> {
+    replace_ranges(text, replacement, escaped_ranges(text, find))
+}
+
+/// The ranges that [`replace_escaped`] replaces.
+pub(crate) fn escaped_ranges(text: &str, find: impl Fn(&str) -> Vec<Range<usize>>) -> Vec<Range<usize>> {
+    find_escaped(text, LAYERS_MAX, &find)
+}
+
+/// Replaces ranges that are sorted by their starts; overlapping ones share a replacement. `None` if there are none.
+pub(crate) fn replace_ranges(text: &str, replacement: &str, ranges: Vec<Range<usize>>) -> Option<String> {
     let (mut replaced, mut copied) = (String::new(), 0);
-    for range in Some(find_escaped(text, LAYERS_MAX, &find)).filter(|ranges| !ranges.is_empty())? {
-        replaced.push_str(text.get(copied..range.start).unwrap_or_default());
-        replaced.push_str(replacement);
-        copied = range.end;
+    for range in Some(ranges).filter(|ranges| !ranges.is_empty())? {
+        if let Some(kept) = text.get(copied..range.start) {
+            replaced.extend([kept, replacement]);
+        }
+        copied = copied.max(range.end);
     }
     Some(replaced + text.get(copied..).unwrap_or_default())
 }

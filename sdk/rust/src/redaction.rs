@@ -7,7 +7,7 @@ use assent_ledger::hash::sha256;
 use assent_proto::v1;
 use regex::Regex;
 
-use crate::escapes::replace_escaped;
+use crate::escapes::{escaped_ranges, replace_ranges};
 use crate::json::{self, TokenKind};
 
 /// What the obligation is called.
@@ -92,19 +92,14 @@ impl Redaction {
     }
 
     fn text<'a>(&self, text: &'a str) -> Cow<'a, str> {
-        if self.all {
-            return IN_ITS_PLACE.into();
-        }
-        let without = |text: Cow<'a, str>, pattern: &Regex| {
-            // A match as written may overlap an escape, so that reading goes first, and the other sees only the text between its matches.
-            let find = |plain: &str| pattern.find_iter(plain).map(|found| found.range()).collect();
-            let parts = pattern
-                .split(&text)
-                .map(|part| replace_escaped(part, IN_ITS_PLACE, find).map_or(Cow::Borrowed(part), Cow::Owned));
-            let redacted = parts.collect::<Vec<_>>().join(IN_ITS_PLACE);
-            if redacted == text { text } else { redacted.into() }
-        };
-        self.patterns.iter().fold(text.into(), without)
+        if self.all { IN_ITS_PLACE.into() } else { self.without_matches(text).map_or(text.into(), Cow::Owned) }
+    }
+
+    /// Every pattern reads the original text. Otherwise a tenant's pattern could break up what the operator's would match.
+    fn without_matches(&self, text: &str) -> Option<String> {
+        let mut ranges: Vec<_> = self.patterns.iter().flat_map(|pattern| matches(pattern, text)).collect();
+        ranges.sort_unstable_by_key(|range| range.start);
+        replace_ranges(text, IN_ITS_PLACE, ranges)
     }
 
     /// Redacts the strings, numbers and member names of a JSON text, except those that a client needs to read the rest.
@@ -120,9 +115,9 @@ impl Redaction {
                 }
                 TokenKind::Name => {
                     name = token.string();
-                    let is_kept = self.all || depth == 1 || STRUCTURE.contains(&name.as_str());
+                    let is_kept = depth == 1 || STRUCTURE.contains(&name.as_str());
                     // The counter keeps the names of an object distinct.
-                    self.changed(&name).filter(|_| !is_kept).map(|redacted| {
+                    self.without_matches(&name).filter(|_| !is_kept).map(|redacted| {
                         renamed += 1;
                         format!("{redacted} {renamed}")
                     })
@@ -153,6 +148,21 @@ impl PartialEq for Redaction {
     fn eq(&self, other: &Redaction) -> bool {
         self.all == other.all && self.patterns.iter().map(Regex::as_str).eq(other.patterns.iter().map(Regex::as_str))
     }
+}
+
+/// Where a pattern matches, as written or behind escapes.
+fn matches(pattern: &Regex, text: &str) -> Vec<Range<usize>> {
+    let find = |plain: &str| -> Vec<_> {
+        pattern.find_iter(plain).filter(|found| !found.is_empty()).map(|found| found.range()).collect()
+    };
+    // A match as written may overlap an escape, so that reading goes first, and the other sees only the text between its matches.
+    let (mut ranges, mut start) = (find(text), 0);
+    for written in ranges.clone().into_iter().chain(std::iter::once(text.len()..text.len())) {
+        let escaped = escaped_ranges(text.get(start..written.start).unwrap_or_default(), find);
+        ranges.extend(escaped.into_iter().map(|range| start + range.start..start + range.end));
+        start = written.end;
+    }
+    ranges
 }
 
 /// JSON without the binary content that no pattern can read: the gateway's `base64`, and the images, audio and blobs of MCP.
@@ -214,6 +224,15 @@ mod tests {
         assert_eq!(shown(&["4[0-9]{3}"], output).unwrap(), expected);
         assert_eq!(shown(&["4[0-9]{3}", "x+"], "it broke at 4111 xx").unwrap(), "it broke at [redacted] [redacted]");
         assert_eq!(Redaction::default().shown(output), None);
+    }
+
+    #[test]
+    fn no_pattern_hides_a_match_from_another() {
+        for patterns in [[r"\b4", r"\b4[0-9]{3}\b"], [r"\b4[0-9]{3}\b", "11"], ["x*", "4[0-9]{3}"]] {
+            assert_eq!(shown(&patterns, r"a 4111, 4\u003112 b").unwrap(), "a [redacted], [redacted] b");
+        }
+        assert_eq!(shown(&["ab", "bc"], "abc").unwrap(), "[redacted]");
+        assert_eq!(shown(&["(", "4[0-9]{3}"], r#"{"a":{"4111":null}}"#).unwrap(), r#"{"a":{"[redacted] 1":null}}"#);
     }
 
     #[test]
