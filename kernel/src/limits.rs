@@ -224,7 +224,7 @@ pub const RUN_IDLE_SECONDS_MAX: u32 = 3_650 * 86_400;
 pub const HOLDS_MAX: usize = 256;
 /// Most separate ranges in which a tenant's retention has ended.
 pub const EXPIRED_RANGES_MAX: usize = 4_096;
-/// Most records of each kind that one step of an off-boarding removes.
+/// Most records of each kind that one step of an off-boarding removes before version 13.
 pub const SWEEP_RECORDS_MAX: usize = 256;
 
 /// An implicit run that was idle for longer is closed and a new one opened, in microseconds.

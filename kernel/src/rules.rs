@@ -180,8 +180,13 @@ impl Version {
         self.0 >= 13
     }
 
-    /// Observe mode does not soften the baseline's replacement of a call. Before version 13 the original call ran.
-    pub(crate) const fn enforces_baseline_replacements(self) -> bool {
+    /// Observe mode softens neither the baseline's replacement of a call nor its required obligations. Before version 13 the call ran as it was.
+    pub(crate) const fn enforces_whole_baseline(self) -> bool {
+        self.0 >= 13
+    }
+
+    /// An argument that a Rego built-in cannot handle fails the evaluation. Before version 13 some were undefined, so that a deny rule did not fire.
+    pub(crate) const fn rejects_unsupported_arguments(self) -> bool {
         self.0 >= 13
     }
 

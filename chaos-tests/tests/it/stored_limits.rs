@@ -31,6 +31,7 @@ fn obligations(decision: &Value) -> usize {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_record_beyond_its_limits_stops_no_node() {
     let mut real = RealCluster::create("stored-limits", |spec| spec.kernel_version = Some(12)).await;
+    real.make_leader(0).await;
     let raw = || with_id(call("work", json!({"text": "raw"})));
     let (poison, before) = (raw(), door(&real.cluster).await);
     let mut first = play(&real.cluster, &before);
@@ -49,7 +50,7 @@ async fn a_record_beyond_its_limits_stops_no_node() {
     // The repeat reads the stored record.
     assert_eq!(second.ok("Ledger.Evaluate", "agents", poison).await["terms"], decided["terms"]);
     second.ok("Control.ActivateKernelVersion", "operator", json!({"version": 13})).await;
-    assert_eq!(obligations(&second.ok("Ledger.Evaluate", "agents", raw()).await), 0);
+    assert_eq!(obligations(&second.ok("Ledger.Evaluate", "agents", raw()).await), 9);
 
     let load = real.load(1);
     load.more(3).await;
@@ -60,6 +61,7 @@ async fn a_record_beyond_its_limits_stops_no_node() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_policy_that_is_too_deep_to_compile_stops_no_node() {
     let real = RealCluster::create("deep-policy", |spec| spec.kernel_version = Some(12)).await;
+    real.make_leader(0).await;
     let entrance = door(&real.cluster).await;
     let mut client = play(&real.cluster, &entrance);
     client.people().await;

@@ -52,6 +52,10 @@ pub(super) struct Votes<'a> {
     baseline: Verdict,
     /// What remains of that once people have agreed.
     approved_baseline: Verdict,
+    /// Whether the call must not run without the baseline's obligations, even in observe mode.
+    baseline_obliges: bool,
+    /// Whether the enforcement point cannot fulfil one of them.
+    is_unfulfilled: bool,
     /// Whether a compute rule was asked about what is a replacement itself.
     pub(super) computed: bool,
 }
@@ -83,6 +87,8 @@ impl<'a> Votes<'a> {
             least_approvers: 0,
             baseline: Verdict::Allow,
             approved_baseline: Verdict::Allow,
+            baseline_obliges: false,
+            is_unfulfilled: false,
             computed: false,
         }
     }
@@ -216,7 +222,7 @@ impl<'a> Votes<'a> {
     }
 
     /// What the operator's baseline says: it can deny, ask and replace, never allow.
-    pub(super) fn baseline(&mut self, mut baseline: Votes<'a>) {
+    pub(super) fn baseline(&mut self, mut baseline: Votes<'a>, facts: &impl Facts) {
         baseline.close_contract();
         let denied = baseline.codes.iter().any(|code| code.is_deny());
         self.baseline = match (denied, &baseline.approval, &baseline.replacement) {
@@ -231,6 +237,9 @@ impl<'a> Votes<'a> {
         } else if denied {
             self.codes.push(ReasonCode::BaselineDenied);
         }
+        let required = || baseline.obligations.iter().copied().chain(&baseline.made).filter(|known| known.required);
+        self.baseline_obliges = !denied && facts.enforces_baseline_obligations() && required().next().is_some();
+        self.is_unfulfilled = self.baseline_obliges && required().any(|known| !facts.can_fulfil(&known.kind));
         if let Some(need) = baseline.approval {
             self.escalate(ReasonCode::ApprovalRequiredByBaseline, need);
         }
@@ -308,6 +317,10 @@ impl<'a> Votes<'a> {
         if !self.agreed && !self.codes.iter().any(|code| code.is_deny()) {
             self.codes.push(ReasonCode::NoMatchingRule);
         }
+        if self.is_unfulfilled {
+            self.baseline = Verdict::Deny;
+            self.codes.push(ReasonCode::ObligationUnsupported);
+        }
         let any = |is: fn(ReasonCode) -> bool| self.codes.iter().any(|code| is(*code));
         let (verdict, in_band): (Verdict, fn(ReasonCode) -> bool) = if any(ReasonCode::is_deny) {
             (Verdict::Deny, ReasonCode::is_deny)
@@ -346,7 +359,8 @@ impl<'a> Votes<'a> {
         };
         // An obligation that cannot be passed on must not be forgotten silently. Where that is only observed the call runs, and is added up.
         if outcome.obligations.len() > OBLIGATIONS_MAX {
-            let Outcome { rules, reasons, baseline, accumulate, .. } = outcome;
+            let Outcome { rules, reasons, accumulate, .. } = outcome;
+            let baseline = if self.baseline_obliges { Verdict::Deny } else { self.baseline };
             outcome = Outcome { rules, reasons, baseline, accumulate, ..Outcome::deny(ReasonCode::PolicyError) };
         }
         outcome

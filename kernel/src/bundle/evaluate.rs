@@ -65,7 +65,7 @@ impl CompiledBundle {
         }
         if let Some(baseline) = baseline {
             let seen = of_baseline.as_ref().unwrap_or(&own);
-            votes.baseline(baseline.baseline_votes(seen, facts, &situation, &memo));
+            votes.baseline(baseline.baseline_votes(seen, facts, &situation, &memo), facts);
         }
         let contracts = call.tool.contracts.iter().filter_map(|p| at(&self.contracts, *p));
         contract_votes(contracts, &own.compared(), facts, &memo, &mut votes);

@@ -97,6 +97,21 @@ pub trait Facts {
         true
     }
 
+    /// Whether every argument that a Rego built-in cannot handle fails the evaluation, as it does from kernel version 13 on.
+    fn rejects_unsupported_arguments(&self) -> bool {
+        true
+    }
+
+    /// Whether the baseline denies a call that would run without one of its required obligations, as it does from kernel version 13 on.
+    fn enforces_baseline_obligations(&self) -> bool {
+        true
+    }
+
+    /// Whether the ledger or the call's enforcement point fulfils obligations of this kind.
+    fn can_fulfil(&self, _kind: &str) -> bool {
+        true
+    }
+
     /// Whether the votes of [`Situation::granted`] had to be signed.
     fn votes_are_signed(&self) -> bool {
         false

@@ -174,6 +174,10 @@ impl<F: Facts> Facts for BaselineFacts<'_, F> {
     fn ignores_negative_amounts(&self) -> bool {
         self.0.ignores_negative_amounts()
     }
+
+    fn rejects_unsupported_arguments(&self) -> bool {
+        self.0.rejects_unsupported_arguments()
+    }
 }
 
 /// The key of a baseline's sums. No id contains the mark, so that no tenant's key is the same.
@@ -221,7 +225,7 @@ impl CompiledBundle {
         let memo = Scratch::new(work);
         let situation = facts.situation();
         let mut votes = Votes::new(&situation, facts);
-        votes.baseline(self.baseline_votes(&seen, facts, &situation, &memo));
+        votes.baseline(self.baseline_votes(&seen, facts, &situation, &memo), facts);
         if work.is_exhausted() {
             votes.deny(ReasonCode::PolicyBudget);
         }

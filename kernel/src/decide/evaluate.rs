@@ -179,8 +179,6 @@ fn settle<S: StateRead>(
     let effective = judged.effective();
     if effective == Verdict::Deny {
         judged.replacement = None;
-    }
-    if effective == Verdict::Deny {
         judged.effects.lease = None;
         return;
     }

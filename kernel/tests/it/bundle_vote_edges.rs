@@ -155,8 +155,15 @@ fn a_decision_holds_so_many_obligations_and_forgets_none_silently() {
     let ids: Vec<&str> = over.rules.iter().map(|id| &**id).collect();
     assert!(ids.contains(&"own"), "what matched is still said: {ids:?}");
     let asks = baseline(&rule("base", half, "").replace("decision: allow", "decision: escalate"));
-    let over = layered(&rule("own", half + 1, ""), Some(&asks), "{}", &Situation::default());
-    assert_eq!((over.verdict, over.baseline), (Verdict::Deny, Verdict::Escalate));
+    let optional = baseline(
+        &rule("base", half, "")
+            .replace("decision: allow", "decision: escalate")
+            .replace("{type:", "{required: false, type:"),
+    );
+    for (asks, verdict) in [(asks, Verdict::Deny), (optional, Verdict::Escalate)] {
+        let over = layered(&rule("own", half + 1, ""), Some(&asks), "{}", &Situation::default());
+        assert_eq!((over.verdict, over.baseline), (Verdict::Deny, verdict));
+    }
 }
 
 #[test]

@@ -339,6 +339,8 @@ fn a_new_policy_stops_a_resume_only_if_it_forbids_the_call() {
         ("value: 1500", "value: 250", true),
         ("value: 1500", "value: 1", false),
         ("min: 300", "min: 1", true),
+        ("decision: allow", "decision: allow, obligations: [redact]", false),
+        ("decision: allow", "decision: allow, obligations: [{type: redact, required: false}]", true),
     ];
     for (old, new, resumes) in changes {
         let changed = source.replace(old, new);
@@ -349,6 +351,25 @@ fn a_new_policy_stops_a_resume_only_if_it_forbids_the_call() {
         activate_source(&mut world, &changed);
         assert_eq!(runs(&mut world, call, Completion::Success), resumes, "{changed}");
         replays(&world);
+    }
+}
+
+#[test]
+fn a_call_resumes_only_with_the_obligations_that_rego_now_requires() {
+    let source = |level: &str| {
+        let obligation =
+            format!("{{\"type\": \"audit_log\", \"required\": true, \"params\": {{\"level\": \"{level}\"}}}}");
+        let module =
+            format!("package assent\ndecision := {{\"decision\": \"allow\", \"obligations\": [{obligation}]}}");
+        format!("{SOURCE}rego: {{modules: [{}]}}\n", serde_json::json!({"file": "p.rego", "source": module}))
+    };
+    for (level, resumes) in [("low", true), ("high", false)] {
+        let mut world = world_at(13, &source("low"));
+        let mut call = pay(200);
+        call.context.idempotency_key = Some("key".into());
+        assert!(runs(&mut world, call.clone(), Completion::Suspended));
+        activate_source(&mut world, &source(level).replace("version: 1", "version: 2"));
+        assert_eq!(runs(&mut world, call, Completion::Success), resumes, "{level}");
     }
 }
 

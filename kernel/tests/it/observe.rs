@@ -103,6 +103,49 @@ fn a_call_that_the_baseline_replaces_never_runs_unchanged() {
 }
 
 #[test]
+fn a_call_never_runs_without_an_obligation_that_the_baseline_requires() {
+    let optional = |numbers: std::ops::Range<u8>| {
+        numbers.map(|n| format!("{{type: x-{n}, required: false}}")).collect::<Vec<_>>().join(", ")
+    };
+    let rules = format!(
+        "rules:
+  - {{id: many, priority: 0, match: {{tool: pay, parameters: {{amount: {{min: 1, max: 1}}}}}}, decision: allow, obligations: [{}]}}
+  - {{id: first, priority: 0, match: {{tool: pay, parameters: {{amount: {{min: 2, max: 2}}}}}}, decision: compute, compute: {{set: {{amount: 3}}}}, obligations: [{}]}}
+  - {{id: second, priority: 0, match: {{tool: pay, parameters: {{amount: {{min: 3, max: 3}}}}}}, decision: allow, obligations: [{}]}}
+  - {{id: own, priority: 0, match: {{tool: pay, parameters: {{amount: {{min: 4, max: 4}}}}}}, decision: allow, obligations: [{{type: sandbox}}]}}",
+        optional(0..16),
+        optional(0..8),
+        optional(8..16),
+    );
+    let mut world = world_under(&SOURCE.replace("rules:", &rules).replace("strikes: 3", "strikes: 30"));
+    activate_baseline(
+        &mut world,
+        "{name: baseline, version: 1, rules: [{id: mask, match: {}, decision: allow, obligations: [{type: redact}]}]}",
+    );
+    assert_eq!(page(&mut world, "https://ok.example/").effective, Verdict::Allow, "as before version 13");
+    upgrade(&mut world, 13);
+    denied(&page(&mut world, "https://ok.example/"), &[ObligationUnsupported]);
+    denied(&page(&mut world, "https://bad.example/"), &[RuleDenied, ObligationUnsupported]);
+    denied(&ask(&mut world, "undeclared", "{}"), &[UnknownTool, ObligationUnsupported]);
+
+    let mut pay = |amount: u8| {
+        let context = CallContext { fulfils: Some(vec!["redact".into()]), ..CallContext::default() };
+        decide(
+            &mut world,
+            Evaluate { context: context.into(), ..in_run("pay", &format!(r#"{{"amount":{amount}}}"#), "run-1") },
+        )
+    };
+    // A tenant cannot crowd the obligation out with its own, in one pass or in two.
+    denied(&pay(1), &[PolicyError]);
+    // The tenant's own obligations are only observed.
+    for (amount, code) in [(2, PolicyError), (4, ObligationUnsupported)] {
+        let decision = pay(amount);
+        softened(&decision, &[code]);
+        assert!(decision.effects.obligations.iter().any(|known| known.kind == "redact"), "{decision:?}");
+    }
+}
+
+#[test]
 fn a_tool_that_nobody_declares_is_asked_all_that_takes_no_declaration() {
     let mut world = world();
     let decision = ask(&mut world, "nobody.knows", r#"{"x":1}"#);

@@ -1,10 +1,14 @@
 //! Rego written for OPA: declared results, input mappings, `glob.match`, warnings and explanations.
 
 use assent_kernel::bundle::{Call, NoFacts, check, compile};
+use assent_kernel::reason::ReasonCode;
 use assent_kernel::value::parse_object;
+use assent_kernel::verdict::Verdict;
 use serde_json::json;
 
 use crate::bundle_opa::{gzip, tar};
+use crate::call_lifecycle::{upgrade, world_at};
+use crate::support::calls::{activate_baseline, ask, denied};
 
 const ALLOW: &str = "result: {allow: data.assent.allow}";
 const DENY: &str = "result: {deny: data.assent.deny}";
@@ -115,6 +119,40 @@ fn patterns_match_as_in_opa() {
     );
 }
 
+/// OPA accepts it, but it is past the limit here.
+fn nested_pattern() -> String {
+    format!("{}x{}", "(".repeat(65), ")".repeat(65))
+}
+
+#[test]
+fn an_unsupported_argument_denies_the_call_instead_of_disabling_its_rule() {
+    let nested = nested_pattern();
+    for (is_declared, condition, text, cause) in [
+        (true, format!("regex.match(`{nested}`, s)"), "x", "invalid pattern"),
+        (false, format!("regex.match(concat(\"\", [`{nested}`, \"\"]), s)"), "x", "invalid pattern"),
+        (true, "regex.match(`(?!y)x`, s)".to_owned(), "x", "look-around"),
+        (true, "base64.decode(s) == \"a\"".to_owned(), "YR==", "trailing bits"),
+        (false, "to_number(s) > 1".to_owned(), "1e65", "cannot be represented"),
+        (false, "to_number(s) > 1".to_owned(), "+5", "JSON's syntax"),
+        (false, "json.unmarshal(s).a".to_owned(), r#"{"a": true, "b": 1e65}"#, "inexact number"),
+    ] {
+        let keys = if is_declared { DENY } else { "" };
+        let rules = format!("deny contains 1 if {{ s := input.args.s; {condition} }}\ndecision := count(deny) == 0");
+        assert!(explain(keys, &rules, text).contains(cause), "{condition}");
+        let policy = source(keys, &rules).replace("subject: a,", "subject: agent-1,");
+        let open = source(ALLOW, "allow := true").replace("subject: a,", "subject: agent-1,");
+        let (tenant, mut operator) = (world_at(12, &policy), world_at(12, &open));
+        let baseline = policy.lines().filter(|line| !line.starts_with("principals"));
+        activate_baseline(&mut operator, &baseline.collect::<Vec<_>>().join("\n"));
+        for mut world in [tenant, operator] {
+            let inputs = json!({"s": text}).to_string();
+            assert_eq!(ask(&mut world, "t", &inputs).effective, Verdict::Allow, "{condition} before version 13");
+            upgrade(&mut world, 13);
+            denied(&ask(&mut world, "t", &inputs), &[ReasonCode::PolicyError]);
+        }
+    }
+}
+
 /// The expected verdicts are those of OPA 1.17. The argument `z` is absent.
 #[test]
 fn undefined_values_stop_a_body_as_in_opa() {
@@ -159,6 +197,11 @@ fn built_ins_convert_as_in_opa_or_fail() {
         ("to_number(s) > 1", "50000.0000000000000000001", "cannot be represented"),
         ("to_number(s) > 1", "0x1p9", "POLICY_ERROR"),
         ("base64.decode(s)", "YQ==\n", "a line break"),
+        ("base64.decode(s)", "YR==", "trailing bits"),
+        ("base64.is_valid(s)", "Hello,\nworld!", "REGO_ALLOWED"),
+        ("to_number(s)", "12E", "REGO_ALLOWED"),
+        ("to_number(s)", "0xAB-prod", "REGO_ALLOWED"),
+        ("semver.is_valid(s)", "v2 api", "REGO_ALLOWED"),
         ("semver.compare(\"1.0.0\", s) < 0", "v2.0.0", "starts with `v`"),
         ("json.unmarshal(s).a", "{\"a\": 1, \"a\": 2}", "duplicate key"),
         ("json.unmarshal(s).a", "{\"a\"", "REGO_ALLOWED"),
@@ -206,6 +249,8 @@ fn obstacles_and_dead_rules_are_named() {
         (DENY, "deny contains sprintf(\"%q\", [1]) if true", "supports only"),
         ("", "decision if every r in [1] { input.taint[r] }", "`every` can hold wrongly"),
         ("", "decision if regex.match(`\\d`, input.args.s)", "Unicode"),
+        ("", "decision if regex.match(`\\p{Unknown}`, input.args.s)", "invalid pattern"),
+        ("", &format!("decision if regex.match(`{}`, input.args.s)", nested_pattern()), "invalid pattern"),
     ] {
         let found = format!("{:?}", check(source(keys, rules).as_bytes()));
         assert!(found.contains(expected), "{rules}\n{found}");

@@ -105,7 +105,7 @@ fn too_many_obligations_of_a_denied_replacement_are_a_policy_error() {
     let mut world = world_with_17_obligations(13, "observe");
     let decision = ask(&mut world, "work", RAW);
     softened(&decision, &codes);
-    assert_eq!(decision.effects.obligations, []);
+    assert_eq!(decision.effects.obligations.len(), 9, "those of the call that runs");
     replays(&world);
 }
 

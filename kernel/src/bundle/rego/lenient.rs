@@ -1,12 +1,14 @@
-//! Arguments that OPA's built-ins accept and the ones here do not, for policies with a declared result.
+//! Arguments that OPA's built-ins accept and the ones here do not.
 //!
 //! A built-in that rejects its argument is undefined, so a deny rule that fires in OPA would not fire.
 
+use base64::Engine as _;
+use base64::alphabet;
+use base64::engine::general_purpose::{GeneralPurpose, PAD, STANDARD};
 use regorus::Value as Rego;
-use regorus::rvm::Program;
 use regorus::rvm::instructions::Instruction;
 
-use super::convert;
+use super::{RegoPolicy, convert};
 use crate::value::{self, ValueError};
 
 /// Converts text as OPA's `to_number` does, which also accepts `+5`, `05`, `5.` and `.5`.
@@ -23,16 +25,35 @@ pub(super) fn number(text: &str) -> Option<Rego> {
     convert::number_text(&format!("{sign}{whole}.{fraction}0e{exponent}"))
 }
 
-/// Why the evaluation must fail, if `instruction` calls a built-in with such an argument.
-pub(super) fn fault(program: &Program, instruction: &Instruction, registers: &[Rego]) -> Option<String> {
+/// Why the evaluation must fail, if `instruction` calls a built-in with such an argument. Unless `is_strict`, only policies with a
+/// declared result fail.
+pub(super) fn fault(
+    policy: &RegoPolicy,
+    is_strict: bool,
+    instruction: &Instruction,
+    registers: &[Rego],
+) -> Option<String> {
     let Instruction::BuiltinCall { params_index } = instruction else { return None };
+    let to_number = match policy.shape {
+        Some(_) => number,
+        None if is_strict => convert::number_text,
+        None => return None,
+    };
+    let program = &policy.program;
     let params = program.instruction_data.builtin_call_params.get(usize::from(*params_index))?;
     let name = program.builtin_info_table.get(usize::from(params.builtin_index))?.name.as_str();
     let arguments = params.args.iter().take(usize::from(params.num_args));
     let mut texts = arguments.filter_map(|register| registers.get(usize::from(*register))?.as_string().ok());
     let cause = texts.find_map(|text| match name {
-        "to_number" if number(text).is_none() && is_float(text) => Some("a number that cannot be represented exactly"),
+        _ if is_strict && is_rejected_by_opa(name, text) => None,
+        "to_number" if to_number(text).is_none() && is_float(text) => Some(match number(text) {
+            Some(_) => "a number that is not in JSON's syntax",
+            None => "a number that cannot be represented exactly",
+        }),
         "base64.decode" | "base64.is_valid" if text.contains(['\r', '\n']) => Some("a line break"),
+        "base64.decode" | "base64.is_valid" if is_strict && STANDARD.decode(text.as_bytes()).is_err() => {
+            Some("trailing bits that are not zero")
+        }
         "semver.compare" | "semver.is_valid" if is_prefixed_version(text) => Some("a version that starts with `v`"),
         "json.unmarshal" => match value::parse(text.as_bytes()) {
             Err(ValueError::Syntax { .. }) => None,
@@ -54,6 +75,18 @@ fn is_float(text: &str) -> bool {
         && unsigned.split(['e', 'E']).next().is_some_and(|digits| !digits.contains(['+', '-']))
         && unsigned.matches('.').count() <= 1;
     is_decimal || (is_hexadecimal && unsigned.contains(['p', 'P']))
+}
+
+/// Whether a text is certainly invalid in OPA too. The call is then undefined in both.
+fn is_rejected_by_opa(name: &str, text: &str) -> bool {
+    const AS_GO: GeneralPurpose = GeneralPurpose::new(&alphabet::STANDARD, PAD.with_decode_allow_trailing_bits(true));
+    let has_binary_exponent = || text.contains(['p', 'P']) && text.ends_with(|c: char| c.is_ascii_digit());
+    match name {
+        "to_number" => text.replace('_', "").parse::<f64>().is_err() && !has_binary_exponent(),
+        "base64.decode" | "base64.is_valid" => AS_GO.decode(text.replace(['\r', '\n'], "")).is_err(),
+        "semver.compare" | "semver.is_valid" => text.contains(' ') || !text.contains('.'),
+        _ => false,
+    }
 }
 
 fn is_prefixed_version(text: &str) -> bool {

@@ -61,8 +61,19 @@ pub(super) fn lint(policy: &RegoPolicy, survey: &Survey, tools: &Tools, at: Posi
         });
         heads.chain(loops).take(ERRORS_MAX).for_each(|message| d.lint(at, LintKind::RegoDifference, message));
     }
+    lint_calls(policy, survey, at, d);
+}
+
+fn lint_calls(policy: &RegoPolicy, survey: &Survey, at: Position, d: &mut Diagnostics) {
+    // Only a pattern that failed to compile is compiled again, and only once.
+    let mut failed = BTreeSet::new();
     for call in &survey.calls {
-        if let Some(fault) = call_fault(call, policy.shape.is_some()) {
+        let pattern = call.first.as_deref().filter(|_| call.name == "regex.match" && failed.len() < ERRORS_MAX);
+        let invalid = pattern
+            .filter(|pattern| !policy.patterns.contains(pattern) && failed.insert(*pattern))
+            .and_then(|pattern| policy.patterns.syntax_error(pattern))
+            .map(|cause| format!("has an invalid pattern, so every call that reaches it is denied: {cause}"));
+        if let Some(fault) = invalid.as_deref().or_else(|| call_fault(call, policy.shape.is_some())) {
             d.lint(at, LintKind::RegoDifference, format!("{}: `{}` {fault}", call.at, call.name));
         }
     }
@@ -122,15 +133,9 @@ fn call_fault(call: &BuiltinUse, is_declared: bool) -> Option<&'static str> {
         ("glob.match", Some(pattern)) if !glob::is_valid(pattern) => {
             Some("has an invalid pattern, so it is undefined (a class is one range or a list of characters)")
         }
-        ("regex.match", Some(pattern)) => {
-            let read = if is_declared { re2::translate(pattern) } else { pattern.to_owned() };
-            if regex_syntax::ast::parse::Parser::new().parse(&read).is_err() {
-                return Some("has an invalid pattern, so it is undefined");
-            }
-            (!is_declared && re2::has_perl_class(pattern)).then_some(
-                r"reads \w, \d and \s as Unicode classes, but OPA as ASCII (declare `rego.result`, or write the class out)",
-            )
-        }
+        ("regex.match", Some(pattern)) if !is_declared && re2::has_perl_class(pattern) => Some(
+            r"reads \w, \d and \s as Unicode classes, but OPA as ASCII (declare `rego.result`, or write the class out)",
+        ),
         _ => None,
     }
 }

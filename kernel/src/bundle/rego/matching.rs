@@ -11,6 +11,9 @@ use super::survey::Survey;
 use crate::bundle::limits::PATTERN_BYTES_MAX;
 use crate::bundle::pattern::{Pattern, PatternError, PatternSize, Patterns};
 
+/// The result of a call, or the syntax error of its pattern.
+type Match = Result<Rego, String>;
+
 /// The patterns of a policy, by their text. Those that do not compile are not among them.
 #[derive(Debug, Default)]
 pub(super) struct Written {
@@ -35,22 +38,37 @@ impl Written {
         self.bytes
     }
 
-    /// Whether there is a match in the text. Undefined when one of the two is no text or the pattern is none, as in OPA.
+    pub(super) fn contains(&self, source: &str) -> bool {
+        self.patterns.contains_key(source)
+    }
+
+    /// The syntax error that [`Self::matches`] would find in a pattern.
+    pub(super) fn syntax_error(&self, source: &str) -> Option<String> {
+        if source.len() > PATTERN_BYTES_MAX {
+            return None;
+        }
+        match Pattern::compile(&dialect(source, self.is_re2), PatternSize::ONCE, 0) {
+            Err(PatternError::Syntax(cause)) => Some(cause),
+            _ => None,
+        }
+    }
+
+    /// Whether there is a match in the text, or why the pattern is invalid. Undefined when one of the two is no text, as in OPA.
     ///
     /// # Errors
     /// The budget is spent, or the pattern is too large to be compiled here.
-    pub(super) fn matches(&self, pattern: &Rego, text: &Rego, fuel: &mut Fuel) -> Result<Rego, Exhausted> {
-        let (Rego::String(source), Rego::String(text)) = (pattern, text) else { return Ok(Rego::Undefined) };
+    pub(super) fn matches(&self, pattern: &Rego, text: &Rego, fuel: &mut Fuel) -> Result<Match, Exhausted> {
+        let (Rego::String(source), Rego::String(text)) = (pattern, text) else { return Ok(Ok(Rego::Undefined)) };
         if let Some(known) = self.patterns.get(source.as_ref()) {
-            return find(known, text, fuel);
+            return find(known, text, fuel).map(Ok);
         }
         if source.len() > PATTERN_BYTES_MAX {
             return Err(Exhausted);
         }
         fuel.compile_pattern(source)?;
         match Pattern::compile(&dialect(source, self.is_re2), PatternSize::ONCE, 0) {
-            Ok(pattern) => find(&pattern, text, fuel),
-            Err(PatternError::Syntax(_)) => Ok(Rego::Undefined),
+            Ok(pattern) => find(&pattern, text, fuel).map(Ok),
+            Err(PatternError::Syntax(cause)) => Ok(Err(cause)),
             Err(PatternError::TooLarge(_) | PatternError::TooWide) => Err(Exhausted),
         }
     }

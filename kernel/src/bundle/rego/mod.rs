@@ -37,7 +37,7 @@ use regorus::rvm::Program;
 use regorus::rvm::instructions::Instruction;
 use regorus::{Engine, Rc, Value as Rego};
 
-use crate::bundle::Situation;
+use crate::bundle::facts::{Facts, NoFacts};
 use crate::bundle::meaning::Meaning;
 use crate::bundle::pattern::{Patterns, SharedPatterns};
 use crate::value::Object;
@@ -162,12 +162,12 @@ impl RegoPolicy {
 
     /// [`RegoPolicy::eval`], and how many units it took. These may be somewhat more than the budget: a loop counts with all of its rounds.
     pub fn eval_counted(&self, input: &RegoInput<'_>, budget: u64) -> (RegoVote, u64) {
-        self.eval_as(input, &Situation::default(), budget)
+        self.eval_as(input, &NoFacts, budget)
     }
 
     /// [`RegoPolicy::eval_counted`] with `input.identity` and `input.end_user`.
-    fn eval_as(&self, input: &RegoInput<'_>, situation: &Situation<'_>, budget: u64) -> (RegoVote, u64) {
-        let (end, spent) = self.evaluate(input, situation, budget);
+    fn eval_as(&self, input: &RegoInput<'_>, facts: &impl Facts, budget: u64) -> (RegoVote, u64) {
+        let (end, spent) = self.evaluate(input, facts, budget);
         (self.vote(&end), spent)
     }
 
@@ -181,8 +181,8 @@ impl RegoPolicy {
     }
 
     /// What the policy returns for a call and, if that is not a decision, why not.
-    fn explain(&self, input: &RegoInput<'_>, situation: &Situation<'_>, budget: u64) -> Vec<String> {
-        let (end, entry) = (self.evaluate(input, situation, budget).0, &self.entry);
+    fn explain(&self, input: &RegoInput<'_>, facts: &impl Facts, budget: u64) -> Vec<String> {
+        let (end, entry) = (self.evaluate(input, facts, budget).0, &self.entry);
         let line = match (&end, &self.shape) {
             (run::End::Value(value), Some(shape)) => return shape.explain(value),
             (run::End::Value(Rego::Undefined), None) => {
@@ -198,7 +198,8 @@ impl RegoPolicy {
         vec![format!("rego: {line}")]
     }
 
-    fn evaluate(&self, input: &RegoInput<'_>, situation: &Situation<'_>, budget: u64) -> (run::End, u64) {
+    fn evaluate(&self, input: &RegoInput<'_>, facts: &impl Facts, budget: u64) -> (run::End, u64) {
+        let situation = &facts.situation();
         let told = input::nodes(input, situation);
         let mut fuel = fuel::Fuel::new(budget.min(BUDGET_MAX), told.saturating_add(self.data_nodes));
         if fuel.told(told).is_err() {
@@ -214,7 +215,7 @@ impl RegoPolicy {
                 return (run::End::Exhausted, fuel.spent());
             }
         }
-        (run::run(self, document, &mut fuel), fuel.spent())
+        (run::run(self, document, facts.rejects_unsupported_arguments(), &mut fuel), fuel.spent())
     }
 }
 

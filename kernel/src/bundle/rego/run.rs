@@ -23,8 +23,8 @@ pub(super) enum End {
 /// Evaluates the entry point of an instrumented program.
 ///
 /// The machine runs in its suspendable mode, in which rules do not recurse on this thread's stack, and stops before each
-/// instruction that looks into values.
-pub(super) fn run(policy: &RegoPolicy, input: Rego, fuel: &mut Fuel) -> End {
+/// instruction that looks into values. `is_strict` is [`Facts::rejects_unsupported_arguments`](crate::bundle::Facts).
+pub(super) fn run(policy: &RegoPolicy, input: Rego, is_strict: bool, fuel: &mut Fuel) -> End {
     let mut vm = RegoVM::new();
     vm.load_program(policy.program.clone());
     if let Err(error) = vm.set_data(policy.data.clone()) {
@@ -48,11 +48,17 @@ pub(super) fn run(policy: &RegoPolicy, input: Rego, fuel: &mut Fuel) -> End {
                 }
                 fuel.stopped(&policy.stops, *pc);
                 let answer = if policy.stops.is_match(*pc) {
-                    policy.patterns.matches(identifier, argument, fuel)
+                    match policy.patterns.matches(identifier, argument, fuel) {
+                        // OPA accepts some patterns that are invalid here, and their deny rules fire there.
+                        Ok(Err(cause)) if is_strict => {
+                            return End::Failed(format!("regex.match was given an invalid pattern: {cause}"));
+                        }
+                        found => found.map(|found| found.unwrap_or(Rego::Undefined)),
+                    }
                 } else if policy.stops.is_glob(*pc) {
                     super::glob::matches(argument, fuel)
                 } else {
-                    match prepare(&vm, policy, *pc, fuel, &mut produced) {
+                    match prepare(&vm, (policy, is_strict), *pc, fuel, &mut produced) {
                         Ok(()) => Ok(argument.clone()),
                         Err(end) => return end,
                     }
@@ -74,7 +80,13 @@ const fn is_limit(error: &VmError) -> bool {
 }
 
 /// Pays for the instruction after the stop at `pc`, and fails where regorus would silently differ from OPA.
-fn prepare(vm: &RegoVM, policy: &RegoPolicy, pc: usize, fuel: &mut Fuel, produced: &mut Produced) -> Result<(), End> {
+fn prepare(
+    vm: &RegoVM,
+    (policy, is_strict): (&RegoPolicy, bool),
+    pc: usize,
+    fuel: &mut Fuel,
+    produced: &mut Produced,
+) -> Result<(), End> {
     let (program, rule) = (&*policy.program, policy.stops.producer(pc));
     let next = pc.checked_add(1).and_then(|next| program.instructions.get(next)).ok_or(End::Exhausted)?;
     fuel.pay(program, &policy.stops, next, vm.get_registers()).map_err(|Exhausted| End::Exhausted)?;
@@ -84,6 +96,6 @@ fn prepare(vm: &RegoVM, policy: &RegoPolicy, pc: usize, fuel: &mut Fuel, produce
             "{name} has two conflicting values; make its conditions exclusive, or use `else`"
         )));
     }
-    let fault = policy.shape.as_ref().and_then(|_| super::lenient::fault(program, next, vm.get_registers()));
+    let fault = super::lenient::fault(policy, is_strict, next, vm.get_registers());
     fault.map_or(Ok(()), |cause| Err(End::Failed(cause)))
 }

@@ -143,7 +143,7 @@ impl CompiledBundle {
         if work.rego() == 0 {
             return RegoVote::BudgetExhausted;
         }
-        let (vote, spent) = with_input(call, facts, |input| policy.eval_as(input, &facts.situation(), work.rego()));
+        let (vote, spent) = with_input(call, facts, |input| policy.eval_as(input, facts, work.rego()));
         work.spend_rego(spent);
         vote
     }
@@ -156,8 +156,7 @@ impl CompiledBundle {
     /// What the policy returns for a call, in lines for `explain`.
     pub(in crate::bundle) fn explain_rego(&self, call: &Call<'_>, facts: &impl Facts) -> Vec<String> {
         let Some(policy) = &self.rego else { return Vec::new() };
-        let mut lines =
-            with_input(call, facts, |input| policy.explain(input, &facts.situation(), limits::BUDGET_DEFAULT));
+        let mut lines = with_input(call, facts, |input| policy.explain(input, facts, limits::BUDGET_DEFAULT));
         if let RegoVote::Vote(decision) = self.rego_vote(call, facts, &Work::default()) {
             for obligation in &decision.obligations {
                 let fault = match params(&obligation.params) {

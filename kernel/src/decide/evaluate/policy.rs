@@ -7,7 +7,7 @@ use assent_ledger::hash::Hash;
 use assent_ledger::ids::Time;
 
 use super::judgement::{ActingSubject, CheckedCall, ReplacementCall};
-use super::{called, orchestration, run_mode};
+use super::{called, obligations, orchestration, run_mode};
 use crate::accumulator::Scope;
 use crate::bundle::limits::{OBLIGATIONS_MAX, SHADOW_MAX};
 use crate::bundle::{
@@ -85,6 +85,18 @@ impl<S: StateRead> Facts for EvaluationContext<'_, S> {
         Version::in_force(self.state).has_safe_sums()
     }
 
+    fn rejects_unsupported_arguments(&self) -> bool {
+        Version::in_force(self.state).rejects_unsupported_arguments()
+    }
+
+    fn enforces_baseline_obligations(&self) -> bool {
+        Version::in_force(self.state).enforces_whole_baseline()
+    }
+
+    fn can_fulfil(&self, kind: &str) -> bool {
+        obligations::can_fulfil(self.asked, kind)
+    }
+
     fn written(&self) -> Option<&Object> {
         Some(&self.written)
     }
@@ -131,7 +143,7 @@ pub(super) fn vote<S: StateRead>(
     let mut outcome = called.layers.evaluate(called.bundle, &call, &facts, called.work);
     let Some(replacement) = outcome.replacement.take() else { return (outcome, None, lease) };
     let runs_unchanged = observe && !is_replaced_by_baseline(ctx, &outcome);
-    let original = (outcome.accumulate.clone(), outcome.baseline);
+    let (original, obliged) = ((outcome.accumulate.clone(), outcome.baseline), outcome.obligations.clone());
     let (mut outcome, replaced, used) = match second_pass(asked, called, &mut facts, &replacement, cover_of) {
         Ok((second, replaced)) => (combine(outcome, second, called.rules), Some(replaced), facts.cover.lease),
         Err(code) => (rejected(outcome, code), None, None),
@@ -142,6 +154,10 @@ pub(super) fn vote<S: StateRead>(
     }
     if runs_unchanged {
         (outcome.accumulate, outcome.baseline) = original;
+        if outcome.obligations.is_empty() && Version::in_force(ctx.state).enforces_whole_baseline() {
+            // Both passes together had too many. The original call keeps its own, which include the baseline's.
+            outcome.obligations = obliged;
+        }
         return (outcome, None, lease);
     }
     (outcome, replaced, used)
@@ -149,7 +165,7 @@ pub(super) fn vote<S: StateRead>(
 
 /// Whether the original call must not run, even in observe mode.
 pub(super) fn is_replaced_by_baseline<S: StateRead>(ctx: &Context<'_, S>, outcome: &Outcome) -> bool {
-    outcome.baseline == Verdict::Compute && Version::in_force(ctx.state).enforces_baseline_replacements()
+    outcome.baseline == Verdict::Compute && Version::in_force(ctx.state).enforces_whole_baseline()
 }
 
 /// What the operator's baseline says about a call of a tool that the tenant's bundle does not declare.

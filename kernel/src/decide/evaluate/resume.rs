@@ -11,7 +11,9 @@ use crate::decide::call::{CallRequest, EarlierAttempt};
 use crate::decide::context::Context;
 use crate::decide::digest_of_effect;
 use crate::decide::execution::may_continue;
-use crate::event::{CONDITIONS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, Event, PayloadIntent, REPLACEMENT_ROLE};
+use crate::event::{
+    CONDITIONS_ROLE, CONTEXT_ROLE, DETAIL_ROLE, END_USER_ROLE, Event, PayloadIntent, PolicyDetail, REPLACEMENT_ROLE,
+};
 use crate::evolve::digest_of_inputs;
 use crate::limits::TOKEN_MICROS;
 use crate::reason::ReasonCode;
@@ -112,8 +114,8 @@ fn replaced(requested: &Evaluate, known: &OutstandingRecord) -> Option<Evaluate>
     Some(Evaluate { tool: known.tool.clone(), inputs, ..requested.clone() })
 }
 
-/// Whether the policy has changed since the suspension, and now forbids the call. An unchanged one is not asked, because the call's own
-/// taint could deny it.
+/// Whether the policy has changed since the suspension, and now forbids the call on its old terms. An unchanged one is not asked, because the
+/// call's own taint could deny it.
 fn is_forbidden<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, known: &OutstandingRecord) -> bool {
     if known.progress.policy == Some(policy_hash(ctx.state, &known.tenant, &known.environment)) {
         return false;
@@ -124,8 +126,28 @@ fn is_forbidden<S: StateRead>(ctx: &Context<'_, S>, asked: &CallRequest<'_>, kno
     try_call(ctx, &CallRequest { evaluate: &evaluate, arguments: None, again, ..*asked }).is_some_and(
         |(effective, outcome)| {
             // The contract saw this call alone.
-            effective == Verdict::Deny
-                && (is_forbidding(&outcome.codes) || outcome.codes.contains(&ReasonCode::ContractViolated))
+            let also = [ReasonCode::ContractViolated, ReasonCode::PolicyError, ReasonCode::PolicyBudget];
+            let is_denied = is_forbidding(&outcome.codes) || also.iter().any(|code| outcome.codes.contains(code));
+            (effective == Verdict::Deny && is_denied) || requires_more(&outcome, known)
         },
     )
+}
+
+/// Whether an outcome requires an obligation that the suspended call does not have, with the same parameters.
+fn requires_more(outcome: &Outcome, known: &OutstandingRecord) -> bool {
+    let detail = known.progress.payload(DETAIL_ROLE).and_then(PolicyDetail::read).unwrap_or_default();
+    let mut had = known.obligations.clone();
+    for (at, params) in detail.params {
+        if let Some(made) = had.get_mut(at) {
+            made.params = params;
+        }
+    }
+    outcome.obligations.iter().filter(|new| new.required).any(|new| {
+        let params = || new.params.iter().map(|(name, text)| (&**name, &**text));
+        !had.iter().any(|old| {
+            old.required
+                && *old.kind == *new.kind
+                && old.params.iter().map(|(name, text)| (&**name, &**text)).eq(params())
+        })
+    })
 }
