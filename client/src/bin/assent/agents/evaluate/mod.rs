@@ -45,8 +45,8 @@ pub struct Evaluate {
     /// Media type of the inputs [default: application/json]
     #[arg(long, value_name = "TYPE", default_value = "", hide_default_value = true)]
     content_type: String,
-    /// File with one JSON request per line: tool, inputs, environment, run_id, trace_id, subject, agent, request_id, end_user
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["tool", "receipt_out", "user"])]
+    /// File with one JSON request per line: tool, inputs, environment, run_id, trace_id, subject, agent, request_id, end_user. Options for the scope, agent and envelope apply to every line
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["tool", "receipt_out", "user", "approval", "idempotency_key"])]
     many: Option<PathBuf>,
     /// Redeem the decision in the same request if the call is allowed
     #[arg(long, conflicts_with = "many")]
@@ -110,9 +110,10 @@ struct LineAgent {
 }
 
 pub async fn run(context: &Context, args: Evaluate) -> Result<ExitCode, CliError> {
-    if let Some(file) = &args.many {
+    if let Some(file) = args.many.clone() {
         context.must_be_fresh("each line of the file is a separate request with an optional request_id")?;
-        return many(context, file, &args.scope.environment).await;
+        let defaults = request(context, Evaluate { tool: Some(String::new()), ..args })?;
+        return many(context, &file, &defaults).await;
     }
     if let Some(path) = &args.receipt_out {
         files::refuse_existing([path.as_path()])?;
@@ -197,9 +198,9 @@ fn agent(instance_id: String, name: String, version: String) -> Option<v1::Agent
     (!empty).then_some(v1::Agent { instance_id, name, version })
 }
 
-async fn many(context: &Context, file: &Path, environment: &str) -> Result<ExitCode, CliError> {
+async fn many(context: &Context, file: &Path, defaults: &v1::EvaluateRequest) -> Result<ExitCode, CliError> {
     let text = files::read_text(file)?;
-    let requests = parse_lines(&text, environment)?;
+    let requests = parse_lines(&text, defaults)?;
     let client = context.client_as(LocalRole::Agent, "")?;
     let (mut allowed, mut other, mut failed) = (0usize, 0usize, 0usize);
     for chunk in requests.chunks(CHUNK) {
@@ -234,23 +235,33 @@ async fn many(context: &Context, file: &Path, environment: &str) -> Result<ExitC
 }
 
 /// Reads the lines of a file of requests; inputs keep their exact bytes.
-fn parse_lines(text: &str, environment: &str) -> Result<Vec<v1::EvaluateRequest>, CliError> {
+fn parse_lines(text: &str, defaults: &v1::EvaluateRequest) -> Result<Vec<v1::EvaluateRequest>, CliError> {
+    let or = |own: String, default: &String| if own.is_empty() { default.clone() } else { own };
+    let known = defaults.agent.clone().unwrap_or_default();
     let mut requests = Vec::new();
     for (number, line) in text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty()) {
         let line: Line<'_> =
             serde_json::from_str(line).map_err(|e| CliError::Usage(format!("line {}: {e}", number + 1)))?;
         requests.push(v1::EvaluateRequest {
             request_id: if line.request_id.is_empty() { Client::request_id()? } else { line.request_id },
-            environment: if line.environment.is_empty() { environment.to_owned() } else { line.environment },
-            run_id: line.run_id,
-            trace_id: line.trace_id,
-            agent: agent(line.agent.instance_id, line.agent.name, line.agent.version),
-            subject: line.subject,
+            environment: or(line.environment, &defaults.environment),
+            run_id: or(line.run_id, &defaults.run_id),
+            trace_id: or(line.trace_id, &defaults.trace_id),
+            agent: agent(
+                or(line.agent.instance_id, &known.instance_id),
+                or(line.agent.name, &known.name),
+                or(line.agent.version, &known.version),
+            ),
+            subject: or(line.subject, &defaults.subject),
             tool: line.tool,
-            content_type: line.content_type,
+            content_type: or(line.content_type, &defaults.content_type),
             inputs: line.inputs.get().as_bytes().to_vec().into(),
-            context: (!line.end_user.is_empty())
-                .then(|| v1::CallContext { end_user: line.end_user, ..Default::default() }),
+            context: match line.end_user.is_empty() {
+                true => defaults.context.clone(),
+                false => {
+                    Some(v1::CallContext { end_user: line.end_user, ..defaults.context.clone().unwrap_or_default() })
+                }
+            },
             ..v1::EvaluateRequest::default()
         });
     }
@@ -320,11 +331,26 @@ mod tests {
     #[test]
     fn inputs_keep_their_bytes() {
         let line = r#"{"tool":"t","inputs":{"b": 1.50, "a":"é"},"agent":{"agent_instance_id":"x"},"expect":"allow"}"#;
-        let requests = parse_lines(&format!("{line}\n\n"), "prod").unwrap();
+        let defaults = v1::EvaluateRequest { environment: "prod".into(), ..Default::default() };
+        let requests = parse_lines(&format!("{line}\n\n"), &defaults).unwrap();
         assert_eq!(requests.len(), 1);
         assert_eq!(requests[0].inputs.as_ref(), r#"{"b": 1.50, "a":"é"}"#.as_bytes());
         assert_eq!(requests[0].environment, "prod");
         assert_eq!(requests[0].agent.as_ref().unwrap().instance_id, "x");
-        assert!(parse_lines("{\"tool\":1}", "prod").is_err());
+        assert!(parse_lines("{\"tool\":1}", &defaults).is_err());
+    }
+
+    #[test]
+    fn options_apply_to_lines_that_do_not_override_them() {
+        let context = v1::CallContext { orm_risk_score_milli: Some(900), ..Default::default() };
+        let defaults = v1::EvaluateRequest { run_id: "all".into(), context: Some(context), ..Default::default() };
+        let lines =
+            "{\"tool\":\"t\",\"inputs\":{}}\n{\"tool\":\"t\",\"inputs\":{},\"run_id\":\"own\",\"end_user\":\"ann\"}";
+        let requests = parse_lines(lines, &defaults).unwrap();
+        for (request, expected) in requests.iter().zip([("all", ""), ("own", "ann")]) {
+            let context = request.context.as_ref().unwrap();
+            assert_eq!((request.run_id.as_str(), context.end_user.as_str()), expected);
+            assert_eq!(context.orm_risk_score_milli, Some(900));
+        }
     }
 }
