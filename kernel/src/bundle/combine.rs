@@ -52,9 +52,9 @@ pub(super) struct Votes<'a> {
     baseline: Verdict,
     /// What remains of that once people have agreed.
     approved_baseline: Verdict,
-    /// Whether the call must not run without the baseline's obligations, even in observe mode.
+    /// Whether the baseline has obligations, which even observe mode must not drop.
     baseline_obliges: bool,
-    /// Whether the enforcement point cannot fulfil one of them.
+    /// Whether the enforcement point cannot fulfil a required one.
     is_unfulfilled: bool,
     /// Whether a compute rule was asked about what is a replacement itself.
     pub(super) computed: bool,
@@ -238,7 +238,8 @@ impl<'a> Votes<'a> {
             self.codes.push(ReasonCode::BaselineDenied);
         }
         let required = || baseline.obligations.iter().copied().chain(&baseline.made).filter(|known| known.required);
-        self.baseline_obliges = !denied && facts.enforces_baseline_obligations() && required().next().is_some();
+        let has_obligations = !baseline.obligations.is_empty() || !baseline.made.is_empty();
+        self.baseline_obliges = !denied && has_obligations && facts.enforces_baseline_obligations();
         self.is_unfulfilled = self.baseline_obliges && required().any(|known| !facts.can_fulfil(&known.kind));
         if let Some(need) = baseline.approval {
             self.escalate(ReasonCode::ApprovalRequiredByBaseline, need);

@@ -160,9 +160,9 @@ fn a_decision_holds_so_many_obligations_and_forgets_none_silently() {
             .replace("decision: allow", "decision: escalate")
             .replace("{type:", "{required: false, type:"),
     );
-    for (asks, verdict) in [(asks, Verdict::Deny), (optional, Verdict::Escalate)] {
+    for asks in [asks, optional] {
         let over = layered(&rule("own", half + 1, ""), Some(&asks), "{}", &Situation::default());
-        assert_eq!((over.verdict, over.baseline), (Verdict::Deny, verdict));
+        assert_eq!((over.verdict, over.baseline), (Verdict::Deny, Verdict::Deny), "observe mode would drop them");
     }
 }
 

@@ -87,7 +87,7 @@ fn conflicting_values_are_an_error_as_in_opa() {
     }
 }
 
-/// The expected values are those of OPA 1.17.
+/// The expected values are those of OPA 1.17, where an invalid pattern is undefined.
 #[test]
 fn patterns_match_as_in_opa() {
     let glob = |pattern: &str, delimiters: &str| format!("glob.match(`{pattern}`, {delimiters}, input.args.s)");
@@ -100,7 +100,7 @@ fn patterns_match_as_in_opa() {
         (glob("a/**/b", "[\"/\"]"), "a/b", "returned true"),
         (glob("{a,b{c,d}}?[!x-z]", "[]"), "bd1w", "returned true"),
         (glob("a*a", "[]"), "a", "returned false"),
-        (glob("[a-c0-9]", "[]"), "a", "is undefined"),
+        (glob("[a-c0-9]", "[]"), "a", "invalid pattern"),
         (glob("*", "[\"ab\"]"), "a", "is undefined"),
         (glob("*", "input.args.z"), "a", "is undefined"),
         (glob(&"*a".repeat(200), "[]"), &"a".repeat(1_000), "POLICY_BUDGET"),
@@ -131,6 +131,7 @@ fn an_unsupported_argument_denies_the_call_instead_of_disabling_its_rule() {
         (true, format!("regex.match(`{nested}`, s)"), "x", "invalid pattern"),
         (false, format!("regex.match(concat(\"\", [`{nested}`, \"\"]), s)"), "x", "invalid pattern"),
         (true, "regex.match(`(?!y)x`, s)".to_owned(), "x", "look-around"),
+        (true, "glob.match(`[x`, [], s)".to_owned(), "x", "invalid pattern"),
         (true, "base64.decode(s) == \"a\"".to_owned(), "YR==", "trailing bits"),
         (false, "to_number(s) > 1".to_owned(), "1e65", "cannot be represented"),
         (false, "to_number(s) > 1".to_owned(), "+5", "JSON's syntax"),
@@ -199,6 +200,10 @@ fn built_ins_convert_as_in_opa_or_fail() {
         ("base64.decode(s)", "YQ==\n", "a line break"),
         ("base64.decode(s)", "YR==", "trailing bits"),
         ("base64.is_valid(s)", "Hello,\nworld!", "REGO_ALLOWED"),
+        ("json.unmarshal(s).a", "12345678901234567890123 is my order", "REGO_ALLOWED"),
+        ("json.unmarshal(s).a", "{\"a\": 1, \"a\": 2} x", "REGO_ALLOWED"),
+        ("json.unmarshal(s).a", &format!("{}{}", "[".repeat(200), "]".repeat(200)), "POLICY_ERROR"),
+        ("json.unmarshal(s).a", "{\"a\": 1} null", "followed by `null`"),
         ("to_number(s)", "12E", "REGO_ALLOWED"),
         ("to_number(s)", "0xAB-prod", "REGO_ALLOWED"),
         ("semver.is_valid(s)", "v2 api", "REGO_ALLOWED"),
@@ -249,6 +254,7 @@ fn obstacles_and_dead_rules_are_named() {
         (DENY, "deny contains sprintf(\"%q\", [1]) if true", "supports only"),
         ("", "decision if every r in [1] { input.taint[r] }", "`every` can hold wrongly"),
         ("", "decision if regex.match(`\\d`, input.args.s)", "Unicode"),
+        ("", "decision if regex.match(`(a{1000}){1000}`, input.args.s)", "compiles to more than"),
         ("", "decision if regex.match(`\\p{Unknown}`, input.args.s)", "invalid pattern"),
         ("", &format!("decision if regex.match(`{}`, input.args.s)", nested_pattern()), "invalid pattern"),
     ] {

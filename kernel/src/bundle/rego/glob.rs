@@ -6,9 +6,12 @@ use core::str::Chars;
 use regorus::Value as Rego;
 
 use super::fuel::{Exhausted, Fuel};
+use super::matching::Match;
 
 /// The built-in's name.
 pub(super) const NAME: &str = "glob.match";
+/// The only rule that a pattern can break.
+pub(super) const SYNTAX: &str = "a class is one range or a list of characters";
 
 #[derive(PartialEq, Eq)]
 enum Token {
@@ -28,15 +31,18 @@ enum Token {
     Close,
 }
 
-/// Evaluates a call, given its arguments as an array. Invalid arguments are undefined, as in OPA.
-pub(super) fn matches(args: &Rego, fuel: &mut Fuel) -> Result<Rego, Exhausted> {
-    let Rego::Array(args) = args else { return Ok(Rego::Undefined) };
+/// Evaluates a call, given its arguments as an array. Arguments of other types are undefined, as in OPA.
+pub(super) fn matches(args: &Rego, fuel: &mut Fuel) -> Result<Match, Exhausted> {
+    let Rego::Array(args) = args else { return Ok(Ok(Rego::Undefined)) };
     let args: Vec<&Rego> = args.iter().collect();
-    let [Rego::String(pattern), delimiters, Rego::String(text)] = args.as_slice() else { return Ok(Rego::Undefined) };
-    let Some(delimiters) = read_delimiters(delimiters) else { return Ok(Rego::Undefined) };
+    let [Rego::String(pattern), delimiters, Rego::String(text)] = args.as_slice() else {
+        return Ok(Ok(Rego::Undefined));
+    };
+    let Some(delimiters) = read_delimiters(delimiters) else { return Ok(Ok(Rego::Undefined)) };
     let steps = pattern.len().saturating_add(delimiters.len()).saturating_add(1);
     fuel.match_pattern(steps.saturating_mul(text.len().saturating_add(16)))?;
-    Ok(tokens(pattern).map_or(Rego::Undefined, |tokens| Rego::Bool(is_match(&tokens, &delimiters, text))))
+    let tokens = tokens(pattern).ok_or_else(|| SYNTAX.to_owned());
+    Ok(tokens.map(|tokens| Rego::Bool(is_match(&tokens, &delimiters, text))))
 }
 
 /// Whether the pattern is well formed.

@@ -7,6 +7,7 @@ use base64::alphabet;
 use base64::engine::general_purpose::{GeneralPurpose, PAD, STANDARD};
 use regorus::Value as Rego;
 use regorus::rvm::instructions::Instruction;
+use serde::de::IgnoredAny;
 
 use super::{RegoPolicy, convert};
 use crate::value::{self, ValueError};
@@ -45,6 +46,7 @@ pub(super) fn fault(
     let arguments = params.args.iter().take(usize::from(params.num_args));
     let mut texts = arguments.filter_map(|register| registers.get(usize::from(*register))?.as_string().ok());
     let cause = texts.find_map(|text| match name {
+        "json.unmarshal" if is_strict && is_followed_by_null(text) => Some("JSON that is followed by `null`"),
         _ if is_strict && is_rejected_by_opa(name, text) => None,
         "to_number" if to_number(text).is_none() && is_float(text) => Some(match number(text) {
             Some(_) => "a number that is not in JSON's syntax",
@@ -85,8 +87,16 @@ fn is_rejected_by_opa(name: &str, text: &str) -> bool {
         "to_number" => text.replace('_', "").parse::<f64>().is_err() && !has_binary_exponent(),
         "base64.decode" | "base64.is_valid" => AS_GO.decode(text.replace(['\r', '\n'], "")).is_err(),
         "semver.compare" | "semver.is_valid" => text.contains(' ') || !text.contains('.'),
+        // Skipping values checks only their syntax, without limits and without recursion.
+        "json.unmarshal" => serde_json::from_str::<IgnoredAny>(text).is_err(),
         _ => false,
     }
+}
+
+/// OPA takes a `null` after the first value for the end of the text.
+fn is_followed_by_null(text: &str) -> bool {
+    let mut values = serde_json::Deserializer::from_str(text).into_iter::<Option<IgnoredAny>>();
+    matches!((values.next(), values.next()), (Some(Ok(_)), Some(Ok(None))))
 }
 
 fn is_prefixed_version(text: &str) -> bool {

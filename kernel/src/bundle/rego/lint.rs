@@ -68,11 +68,15 @@ fn lint_calls(policy: &RegoPolicy, survey: &Survey, at: Position, d: &mut Diagno
     // Only a pattern that failed to compile is compiled again, and only once.
     let mut failed = BTreeSet::new();
     for call in &survey.calls {
-        let pattern = call.first.as_deref().filter(|_| call.name == "regex.match" && failed.len() < ERRORS_MAX);
-        let invalid = pattern
-            .filter(|pattern| !policy.patterns.contains(pattern) && failed.insert(*pattern))
-            .and_then(|pattern| policy.patterns.syntax_error(pattern))
-            .map(|cause| format!("has an invalid pattern, so every call that reaches it is denied: {cause}"));
+        let invalid = call.first.as_deref().and_then(|pattern| match call.name.as_str() {
+            glob::NAME => (!glob::is_valid(pattern)).then(|| glob::SYNTAX.to_owned()),
+            "regex.match" if !policy.patterns.contains(pattern) && failed.len() < ERRORS_MAX => {
+                failed.insert(pattern).then(|| policy.patterns.error(pattern)).flatten()
+            }
+            _ => None,
+        });
+        let invalid =
+            invalid.map(|cause| format!("has an invalid pattern, so every call that reaches it is denied: {cause}"));
         if let Some(fault) = invalid.as_deref().or_else(|| call_fault(call, policy.shape.is_some())) {
             d.lint(at, LintKind::RegoDifference, format!("{}: `{}` {fault}", call.at, call.name));
         }
@@ -130,9 +134,6 @@ fn call_fault(call: &BuiltinUse, is_declared: bool) -> Option<&'static str> {
         } else {
             "supports only %s, %v, %d, %x and %%; with this format it is undefined and its rule never fires"
         }),
-        ("glob.match", Some(pattern)) if !glob::is_valid(pattern) => {
-            Some("has an invalid pattern, so it is undefined (a class is one range or a list of characters)")
-        }
         ("regex.match", Some(pattern)) if !is_declared && re2::has_perl_class(pattern) => Some(
             r"reads \w, \d and \s as Unicode classes, but OPA as ASCII (declare `rego.result`, or write the class out)",
         ),

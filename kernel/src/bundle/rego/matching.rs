@@ -12,7 +12,7 @@ use crate::bundle::limits::PATTERN_BYTES_MAX;
 use crate::bundle::pattern::{Pattern, PatternError, PatternSize, Patterns};
 
 /// The result of a call, or the syntax error of its pattern.
-type Match = Result<Rego, String>;
+pub(super) type Match = Result<Rego, String>;
 
 /// The patterns of a policy, by their text. Those that do not compile are not among them.
 #[derive(Debug, Default)]
@@ -42,15 +42,12 @@ impl Written {
         self.patterns.contains_key(source)
     }
 
-    /// The syntax error that [`Self::matches`] would find in a pattern.
-    pub(super) fn syntax_error(&self, source: &str) -> Option<String> {
+    /// Why [`Self::matches`] cannot use a pattern that was not compiled with the policy.
+    pub(super) fn error(&self, source: &str) -> Option<String> {
         if source.len() > PATTERN_BYTES_MAX {
-            return None;
+            return Some(format!("the pattern has more than {PATTERN_BYTES_MAX} bytes"));
         }
-        match Pattern::compile(&dialect(source, self.is_re2), PatternSize::ONCE, 0) {
-            Err(PatternError::Syntax(cause)) => Some(cause),
-            _ => None,
-        }
+        Pattern::compile(&dialect(source, self.is_re2), PatternSize::ONCE, 0).err().map(|error| error.to_string())
     }
 
     /// Whether there is a match in the text, or why the pattern is invalid. Undefined when one of the two is no text, as in OPA.

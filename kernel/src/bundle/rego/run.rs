@@ -48,22 +48,20 @@ pub(super) fn run(policy: &RegoPolicy, input: Rego, is_strict: bool, fuel: &mut 
                 }
                 fuel.stopped(&policy.stops, *pc);
                 let answer = if policy.stops.is_match(*pc) {
-                    match policy.patterns.matches(identifier, argument, fuel) {
-                        // OPA accepts some patterns that are invalid here, and their deny rules fire there.
-                        Ok(Err(cause)) if is_strict => {
-                            return End::Failed(format!("regex.match was given an invalid pattern: {cause}"));
-                        }
-                        found => found.map(|found| found.unwrap_or(Rego::Undefined)),
-                    }
+                    policy.patterns.matches(identifier, argument, fuel)
                 } else if policy.stops.is_glob(*pc) {
                     super::glob::matches(argument, fuel)
                 } else {
                     match prepare(&vm, (policy, is_strict), *pc, fuel, &mut produced) {
-                        Ok(()) => Ok(argument.clone()),
+                        Ok(()) => Ok(Ok(argument.clone())),
                         Err(end) => return end,
                     }
                 };
-                let Ok(answer) = answer else { return End::Exhausted };
+                let answer = match answer {
+                    Ok(Err(cause)) if is_strict => return End::Failed(format!("invalid pattern: {cause}")),
+                    Ok(answer) => answer.unwrap_or(Rego::Undefined),
+                    Err(Exhausted) => return End::Exhausted,
+                };
                 vm.set_max_instructions(fuel.instructions());
                 result = vm.resume(Some(answer));
             }
