@@ -89,7 +89,6 @@ fn as_admin<T>(message: T) -> Request<T> {
     with_token(&token_of("admin"), message)
 }
 
-/// A connection that neither retries nor changes nodes.
 /// A cluster in which a short stall of the machine starts no election, for tests whose calls are not retried.
 async fn with_stable_leader(name: &str) -> RealCluster {
     let mut real = RealCluster::create(name, |_| ()).await;
@@ -104,6 +103,7 @@ async fn with_stable_leader(name: &str) -> RealCluster {
     real
 }
 
+/// A connection that neither retries nor changes nodes.
 async fn connect(real: &RealCluster, node: usize) -> RawClient {
     RawClient::connect(&real.keys_dir(), real.cluster.nodes()[node].ports.client).await.unwrap()
 }
