@@ -31,7 +31,7 @@ mod record_cipher;
 mod records;
 mod rekey;
 pub mod replication;
-mod scan_starts;
+pub(crate) mod scan_starts;
 pub mod seals;
 pub mod snapshot;
 pub mod span;

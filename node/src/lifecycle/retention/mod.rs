@@ -91,13 +91,20 @@ async fn close_idle(task: &Arc<Retention>) {
 }
 
 async fn sweep(task: &Arc<Retention>) {
+    let mut cursors: BTreeMap<TenantId, sweep::Cursor> = BTreeMap::new();
     loop {
         let tenants = records(task, StateKey::Offboarded).await;
+        let mut previous = std::mem::take(&mut cursors);
         for (tenant, record) in &tenants {
-            if matches!(&**record, Record::Offboarded(known) if !known.swept)
-                && let Err(error) = sweep::advance(task, tenant).await
-            {
-                tracing::info!(%tenant, %error, "removing an off-boarded tenant's state is postponed");
+            if matches!(&**record, Record::Offboarded(known) if !known.swept) {
+                match sweep::advance(task, tenant, previous.remove(tenant).unwrap_or_default()).await {
+                    Ok(cursor) => {
+                        cursors.insert(tenant.clone(), cursor);
+                    }
+                    Err(error) => {
+                        tracing::info!(%tenant, %error, "removing an off-boarded tenant's state is postponed")
+                    }
+                }
             }
         }
         pause(tenants.len()).await;
