@@ -46,7 +46,7 @@ pub struct Evaluate {
     #[arg(long, value_name = "TYPE", default_value = "", hide_default_value = true)]
     content_type: String,
     /// File with one JSON request per line: tool, inputs, environment, run_id, trace_id, subject, agent, request_id, end_user. Options for the scope, agent and envelope apply to every line
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["tool", "receipt_out", "user", "approval", "idempotency_key"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["tool", "inputs", "receipt_out", "user", "approval", "idempotency_key"])]
     many: Option<PathBuf>,
     /// Redeem the decision in the same request if the call is allowed
     #[arg(long, conflicts_with = "many")]
@@ -326,6 +326,14 @@ mod tests {
                 v1::EvaluateResponse { verdict: v1::Verdict::Allow.into(), redemption, ..Default::default() };
             assert_eq!(may_run(&Decision { response, receipt: None }, redeems), may);
         }
+    }
+
+    #[test]
+    fn many_refuses_inputs() {
+        let error =
+            |line: &str| <crate::Cli as clap::Parser>::try_parse_from(line.split(' ')).err().map(|error| error.kind());
+        assert_eq!(error("assent evaluate --many f"), None);
+        assert_eq!(error("assent evaluate --many f --inputs {}"), Some(clap::error::ErrorKind::ArgumentConflict));
     }
 
     #[test]
