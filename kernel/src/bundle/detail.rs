@@ -76,16 +76,28 @@ impl DeniedCall<'_> {
         }
         let (args, work) = (bundle.compared(&written), Work::with_path_roots(self.context.path_roots()));
         let memo = Scratch::new(&work);
-        let by_rules = self.rules.iter().filter_map(|id| self.said_by(bundle, id, &args, &memo));
+        let by_rules = self
+            .rules
+            .iter()
+            .enumerate()
+            .filter_map(|(index, id)| self.said_by(bundle, (index, id.as_str()), &args, &memo));
         let by_codes = self.codes.iter().filter_map(|code| self.lacking((bundle, tool), *code, &args, &memo));
         let said: Vec<String> = by_rules.chain(by_codes).collect();
         (!said.is_empty()).then(|| short(&said.join("; ")))
     }
 
     /// What the rule or contract rule with this id has against the call.
-    fn said_by<'a>(&self, bundle: &CompiledBundle, id: &str, args: &'a Object, memo: &Scratch<'a>) -> Option<String> {
+    fn said_by<'a>(
+        &self,
+        bundle: &CompiledBundle,
+        (index, id): (usize, &str),
+        args: &'a Object,
+        memo: &Scratch<'a>,
+    ) -> Option<String> {
         let has = |code| self.codes.contains(&code);
-        if let Some(baseline) = self.baseline.filter(|_| has(ReasonCode::BaselineDenied))
+        // The baseline and the tenant can use the same id, which the decision then lists once for each.
+        let is_repeated = self.rules.iter().take(index).any(|earlier| earlier == id);
+        if let Some(baseline) = self.baseline.filter(|_| has(ReasonCode::BaselineDenied) && !is_repeated)
             && let Some(said) = baseline.said_as_baseline(id)
         {
             return Some(said);

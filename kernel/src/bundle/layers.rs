@@ -210,6 +210,18 @@ impl CompiledBundle {
         if d.errors.is_empty() { Ok(()) } else { Err(d.errors) }
     }
 
+    /// The ids of this baseline's rules and contract rules that select tools by a class or action that a tenant can choose or omit. Empty if
+    /// the baseline denies every tool that it does not declare. Conditions and Rego are not analysed.
+    pub fn rules_relying_on_tenants(&self) -> Vec<&str> {
+        let general = || self.rules.iter().filter(|rule| rule.tools.is_none() && !rule.shadow);
+        if general().take_while(|rule| rule.verdict == Verdict::Deny).any(Rule::is_catch_all) {
+            return Vec::new();
+        }
+        let rules = general().filter(|rule| rule.classes.is_some() || rule.actions.is_some());
+        let contracts = self.contracts.iter().filter(|contract| !contract.classes.is_empty() && !contract.shadow);
+        rules.map(|rule| &*rule.id).chain(contracts.map(|contract| &*contract.id)).collect()
+    }
+
     /// What this bundle says as the operator's baseline about a call of a tool that the tenant's bundle does not declare. A tool that the
     /// baseline declares neither is known by its name alone: rules that name a class or an action do not concern it.
     pub fn evaluate_undeclared(

@@ -173,8 +173,12 @@ fn unreachable(bundle: &CompiledBundle, d: &mut Diagnostics) {
             open &= !rule.is_unconditional();
         }
     }
+    // A bundle with only a baseline's sections grants no capability, so it is a baseline, which also sees tools that it does not declare.
+    let mut sees_other_tools = bundle.idle_in_baseline.is_empty();
     for ((rule, reach), list) in bundle.rules.iter().zip(reachable).zip(listed) {
-        if list && !reach {
+        let is_reached = reach || (sees_other_tools && rule.tools.is_none());
+        sees_other_tools &= !rule.is_catch_all();
+        if list && !is_reached {
             let message = format!("the rule `{}` is never evaluated, because an earlier rule always matches", rule.id);
             d.lint(rule.at, LintKind::Unreachable, message);
         }

@@ -150,6 +150,11 @@ impl Rule {
         matches_all && self.identity.is_none() && self.end_users.is_none() && self.condition.is_none() && !self.shadow
     }
 
+    /// Whether the rule matches every call of every tool.
+    pub(super) fn is_catch_all(&self) -> bool {
+        self.tools.is_none() && self.classes.is_none() && self.actions.is_none() && self.is_unconditional()
+    }
+
     /// Reads one item of `rules`.
     pub(super) fn read(node: &Node, patterns: &mut Patterns, d: &mut Diagnostics) -> Option<Rule> {
         const KNOWN: [&str; 14] = [

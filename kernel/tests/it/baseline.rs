@@ -1,7 +1,7 @@
 //! An operator's baseline: what it cannot have, and that it is asked about tools that only the tenant declares.
 
 use crate::support::{World, operator};
-use assent_kernel::bundle::{Call, Situation, Work, compile};
+use assent_kernel::bundle::{Call, CompiledBundle, LintKind, Situation, Work, compile};
 use assent_kernel::command::{CommandBody, OfferedSource};
 use assent_kernel::machine::CommandAnswer;
 use assent_kernel::reason::ReasonCode::*;
@@ -77,4 +77,42 @@ fn an_undeclared_tool_pays_for_the_baselines_patterns() {
     };
     assert_eq!(says(9), [AllowedRulesPassed]);
     assert_eq!(says(assent_kernel::bundle::limits::PATTERN_INPUT_BYTES_MAX), [PolicyBudget]);
+}
+
+/// A baseline that declares and allows one tool, with further rules and sections.
+fn allowing_one_tool(rules: &str, sections: &str) -> CompiledBundle {
+    let source = format!(
+        "name: b\nversion: '1'\ntools: [{{name: t, class: c, action: a}}]\n\
+         rules: [{{id: known, priority: 1, match: {{tool: t}}, decision: allow}}, {rules}]\n{sections}\n"
+    );
+    compile(source.as_bytes()).unwrap()
+}
+
+const DENY_REST: &str = "{id: rest, priority: 5, match: {}, decision: deny}";
+
+#[test]
+fn a_baselines_catch_all_rule_is_reachable() {
+    let unreachable = |rules: &str, sections: &str| {
+        allowing_one_tool(rules, sections).lint().iter().filter(|lint| lint.kind == LintKind::Unreachable).count()
+    };
+    assert_eq!(unreachable(DENY_REST, ""), 0);
+    assert_eq!(unreachable(DENY_REST, "principals: [{subject: s, capabilities: [{class: c, actions: [a]}]}]"), 1);
+    assert_eq!(unreachable("{id: again, priority: 2, match: {tool: t}, decision: deny}", ""), 1);
+    assert_eq!(unreachable(&format!("{DENY_REST}, {{id: late, priority: 6, match: {{}}, decision: deny}}"), ""), 1);
+}
+
+#[test]
+fn rules_that_a_tenant_can_avoid_are_reported() {
+    let rule =
+        |selects: &str, decision: &str| format!("{{id: r, priority: 2, match: {{{selects}}}, decision: {decision}}}");
+    let contract = "contract: [{id: k, class: c, hard: true, require: [{argument: n, op: '<=', value: 5}]}]";
+    for (rules, sections, wanted) in [
+        (rule("toolClass: c", "deny"), "", "r"),
+        (rule("action: a", "escalate"), contract, "r k"),
+        (rule("tool: t, toolClass: c", "deny"), "", ""),
+        (format!("{}, {DENY_REST}", rule("toolClass: c", "deny")), contract, ""),
+        (format!("{}, {DENY_REST}", rule("toolClass: c", "allow")), "", "r"),
+    ] {
+        assert_eq!(allowing_one_tool(&rules, sections).rules_relying_on_tenants().join(" "), wanted, "{rules}");
+    }
 }

@@ -154,3 +154,12 @@ fn a_restriction_is_announced_and_names_the_command_that_lifts_it() {
         assert_eq!(said("edit"), restricted);
     }
 }
+
+#[test]
+fn a_baseline_rule_is_named_once_if_the_tenant_uses_its_id() {
+    let mut world = world_at(12, "");
+    activate_source(&mut world, BUNDLE);
+    activate_baseline(&mut world, "{name: base, version: 1, rules: [{id: rest, match: {}, decision: deny}]}");
+    let said = answered(&mut world, "run-1", "refund", r#"{"cents":5,"to":"you"}"#);
+    assert_eq!(said.matches("rest of the operator's baseline").count(), 1, "{said}");
+}

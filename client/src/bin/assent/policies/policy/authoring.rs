@@ -119,6 +119,14 @@ pub async fn activate(context: &Context, args: ActivateArgs) -> Result<(), CliEr
     for lint in bundle::check(&bytes).1 {
         warn(&warning(&shown(path), &lint));
     }
+    let avoidable = bundle.rules_relying_on_tenants();
+    if args.tenant == "-" && !avoidable.is_empty() {
+        warn(&format!(
+            "warning: these rules select tools by class or action: {}. Unless the baseline declares a tool, a tenant can avoid them by \
+             declaring the tool differently or not at all. Declare each tool that they must cover in the baseline",
+            avoidable.join(", ")
+        ));
+    }
     let activated = offer_and_activate(context, args.tenant, args.environment, bytes).await;
     // Every starter policy has this key.
     if let (Err(error), Some(_)) = (&activated, bundle.limits().strike_burst) {
