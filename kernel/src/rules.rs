@@ -185,8 +185,8 @@ impl Version {
         self.0 >= 13
     }
 
-    /// An argument that a Rego built-in cannot handle fails the evaluation. Before version 13 some were undefined, so that a deny rule did not fire.
-    pub(crate) const fn rejects_unsupported_arguments(self) -> bool {
+    /// Rego fails on unsupported arguments, and is cross-checked with OPA's semantics. Before version 13 an argument could disable a deny rule.
+    pub(crate) const fn has_strict_rego(self) -> bool {
         self.0 >= 13
     }
 

@@ -97,8 +97,8 @@ pub trait Facts {
         true
     }
 
-    /// Whether every argument that a Rego built-in cannot handle fails the evaluation, as it does from kernel version 13 on.
-    fn rejects_unsupported_arguments(&self) -> bool {
+    /// Whether Rego fails on unsupported arguments and is cross-checked with OPA's semantics, as it is from kernel version 13 on.
+    fn has_strict_rego(&self) -> bool {
         true
     }
 

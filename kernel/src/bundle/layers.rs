@@ -175,8 +175,8 @@ impl<F: Facts> Facts for BaselineFacts<'_, F> {
         self.0.ignores_negative_amounts()
     }
 
-    fn rejects_unsupported_arguments(&self) -> bool {
-        self.0.rejects_unsupported_arguments()
+    fn has_strict_rego(&self) -> bool {
+        self.0.has_strict_rego()
     }
 }
 

@@ -68,10 +68,10 @@ impl Work {
         self.rego.get()
     }
 
-    /// Counts what an evaluation of Rego took. It may be somewhat more than there was.
-    pub(super) fn spend_rego(&self, units: u64) {
+    /// Counts what an evaluation of Rego took. It may be somewhat more than there was. The cross-check counts only towards the tenant's rate.
+    pub(super) fn spend_rego(&self, units: u64, cross_checked: u64) {
         self.rego.set(self.rego.get().saturating_sub(units));
-        self.rego_spent.set(self.rego_spent.get().saturating_add(units));
+        self.rego_spent.set(self.rego_spent.get().saturating_add(units).saturating_add(cross_checked));
     }
 
     /// Units that Rego has taken.

@@ -28,7 +28,8 @@ pub(super) fn offer<S: StateRead>(ctx: &Context<'_, S>, offer: &OfferedSource) -
     }
     // A source that another tenant offered has compiled already; whether it did is not visible from outside.
     let baseline = offer.tenant.is_system();
-    if baseline || ctx.state.get(&StateKey::Bundle(hash)).is_none() {
+    let has_strict_rego = Version::in_force(ctx.state).has_strict_rego();
+    if baseline || has_strict_rego || ctx.state.get(&StateKey::Bundle(hash)).is_none() {
         let compiled = ctx.state.compiled(&hash, &offer.source).map_err(|errors| invalid(&errors))?;
         // Older programs do not know these keys, and refuse the bundle as invalid.
         if (compiled.limits().strike_burst.is_some() && !rules.strikes_are_tallied)
@@ -40,6 +41,9 @@ pub(super) fn offer<S: StateRead>(ctx: &Context<'_, S>, offer: &OfferedSource) -
             return Err(Refusal::NeedsKernel { version: 12 });
         }
         Version::in_force(ctx.state).admits(compiled.since)?;
+        if has_strict_rego {
+            compiled.check_rego().map_err(|errors| invalid(&errors))?;
+        }
         if baseline {
             compiled.check_baseline().map_err(|errors| invalid(&errors))?;
         }
@@ -69,6 +73,11 @@ pub(super) fn activate<S: StateRead>(
     }
     if previous.is_none() && environments(ctx.state, tenant).names.len() >= ENVIRONMENTS_MAX {
         return Err(Refusal::TooManyEnvironments { max: ENVIRONMENTS_MAX });
+    }
+    if Version::in_force(ctx.state).has_strict_rego()
+        && let Some(compiled) = ctx.state.bundle(&bundle)
+    {
+        compiled.check_rego().map_err(|errors| invalid(&errors))?;
     }
     signers::require_authorization(ctx, tenant, &PolicyChange::Bundle(environment.to_owned(), bundle))?;
     let mut events = vec![ctx.event(tenant, BundleActivated { environment: environment.to_owned(), bundle, previous })];

@@ -1,6 +1,7 @@
 //! Rego written for OPA: declared results, input mappings, `glob.match`, warnings and explanations.
 
 use assent_kernel::bundle::{Call, NoFacts, check, compile};
+use assent_kernel::command::{CommandBody, OfferedSource};
 use assent_kernel::reason::ReasonCode;
 use assent_kernel::value::parse_object;
 use assent_kernel::verdict::Verdict;
@@ -9,6 +10,7 @@ use serde_json::json;
 use crate::bundle_opa::{gzip, tar};
 use crate::call_lifecycle::{upgrade, world_at};
 use crate::support::calls::{activate_baseline, ask, denied};
+use crate::support::{admin, tenant};
 
 const ALLOW: &str = "result: {allow: data.assent.allow}";
 const DENY: &str = "result: {deny: data.assent.deny}";
@@ -154,6 +156,88 @@ fn an_unsupported_argument_denies_the_call_instead_of_disabling_its_rule() {
     }
 }
 
+/// OPA denies each of these calls, or reports an error.
+#[test]
+fn a_difference_from_opa_never_allows_a_call() {
+    let denies = |body: &str| format!("deny contains m if {{ {body} }}\ndecision := count(deny) == 0");
+    let (declared, parsed) = ("result: {allow: data.assent.decision}", "json.unmarshal(input.args.s)");
+    let total = format!("decision if sum([n | some n in {{i[0]: i[1] | some i in {parsed}}}]) < 9");
+    let (one_key, two_keys) = (r#"{"a": 1}"#, r#"{"a": 1, "force": true}"#);
+    for (keys, rules, honest, evasive) in [
+        ("", denies(&format!("{parsed} > 100; m := sprintf(\"%d\", [{parsed}])")), "5", "500.5"),
+        ("", denies(&format!("{parsed} < 0; m := sprintf(\"%x\", [{parsed}])")), "5", "-5"),
+        ("", format!("decision if not startswith({parsed}.a, \"/etc\")"), r#"{"a": "/"}"#, "{}"),
+        ("", format!("decision if {{ approver := {parsed}.a }}"), one_key, "{}"),
+        (
+            "",
+            format!("limit := 1\nlimit := 2 if {parsed} > 5\n{}", denies(&format!("m := {parsed}; m > limit"))),
+            "1",
+            "9",
+        ),
+        ("", format!("team := {{\"a\": 1}}\ndecision if every r in {parsed} {{ team[r] == 1 }}"), "[\"a\"]", "[\"z\"]"),
+        ("", format!("decision := r if {{ m := {parsed}.a; n := m\n(1 + 1) == 2; r := true }}"), one_key, "{}"),
+        (declared, format!("decision if \"a\", 1 in {parsed}"), one_key, r#"{"a": 2, "b": 1}"#),
+        ("", format!("f({{}}) if true\ndecision if f({parsed})"), "{}", one_key),
+        (declared, format!("decision if {{ [c] := {parsed}; not c == 1 }}"), "[2]", one_key),
+        (
+            declared,
+            format!("decision if not startswith(sprintf(\"%s:%d\", {parsed}), \"b:\")"),
+            r#"["a", 1]"#,
+            r#"["b", 1.5]"#,
+        ),
+        ("", total.clone(), "[[1, 2], [1, 2]]", "[[1, 900], [1, 2]]"),
+        (declared, total, "[[1, 2], [2, 3]]", "[[1, 900], [1, 2]]"),
+        ("", format!("decision if {{ {{\"a\": n}} := {parsed}; n == 1 }}"), one_key, two_keys),
+        (declared, format!("decision if {{ some {{\"a\": n}} in [{parsed}]; n == 1 }}"), one_key, two_keys),
+        (declared, format!("f({{\"a\": n}}) := n\ndecision if f({parsed}) == 1"), one_key, two_keys),
+    ] {
+        let mut world = world_at(12, &source(keys, &rules).replace("subject: a,", "subject: agent-1,"));
+        let [honest, evasive] = [honest, evasive].map(|text| json!({"s": text}).to_string());
+        assert_eq!(ask(&mut world, "t", &evasive).effective, Verdict::Allow, "{rules} before version 13");
+        upgrade(&mut world, 13);
+        assert_eq!(ask(&mut world, "t", &honest).effective, Verdict::Allow, "{rules}");
+        assert_eq!(ask(&mut world, "t", &evasive).effective, Verdict::Deny, "{rules}");
+    }
+}
+
+#[test]
+fn the_stricter_of_the_two_results_applies() {
+    let (allow, escalate) = (json!(true), json!({"decision": "escalate"}));
+    let compute = |text: &str| json!({"decision": "compute", "compute": {"set": {"s": text}}});
+    let logged = json!({"decision": "allow", "obligations": [{"type": "audit_log"}]});
+    for (one, other, verdict, obligations) in [
+        (&allow, &json!(false), Verdict::Deny, 0),
+        (&allow, &escalate, Verdict::Escalate, 0),
+        (&allow, &compute("y"), Verdict::Compute, 0),
+        (&allow, &logged, Verdict::Allow, 1),
+        (&logged, &logged, Verdict::Allow, 1),
+        (&escalate, &compute("y"), Verdict::Deny, 0),
+        (&compute("z"), &compute("y"), Verdict::Deny, 0),
+    ] {
+        for (primary, as_opa) in [(one, other), (other, one)] {
+            let rules = format!(
+                "decision := true if {{ input.args.s != \"x\" }} else := {primary} if {{ not startswith(input.args.z, \"/\") }} else := {as_opa}"
+            );
+            let mut world = world_at(13, &source("", &rules).replace("subject: a,", "subject: agent-1,"));
+            let decision = ask(&mut world, "t", r#"{"s": "x"}"#);
+            assert_eq!((decision.verdict, decision.obligations.len()), (verdict, obligations), "{rules}");
+        }
+    }
+}
+
+#[test]
+fn an_unsupported_head_denies_every_call_and_cannot_be_offered() {
+    let rules = "default risky(_) := true\nrisky(\"safe\") := false\ndecision if not risky(input.args.s) == false";
+    let policy = source("", rules).replace("subject: a,", "subject: agent-1,");
+    let mut world = world_at(12, &policy);
+    assert_eq!(ask(&mut world, "t", r#"{"s": "x"}"#).effective, Verdict::Allow);
+    upgrade(&mut world, 13);
+    denied(&ask(&mut world, "t", r#"{"s": "x"}"#), &[ReasonCode::PolicyError]);
+    let offer = OfferedSource { tenant: tenant("acme"), source: format!("{policy}\n").into_bytes() };
+    let refusal = world.refused(admin("acme"), CommandBody::OfferBundle(offer));
+    assert!(format!("{refusal:?}").contains("default value of a function"), "{refusal:?}");
+}
+
 /// The expected verdicts are those of OPA 1.17. The argument `z` is absent.
 #[test]
 fn undefined_values_stop_a_body_as_in_opa() {
@@ -183,6 +267,8 @@ fn undefined_values_stop_a_body_as_in_opa() {
     ] {
         let lines = explain(ALLOW, &format!("default allow := false\n{rules}"), "x");
         assert!(lines.contains(if allowed { "REGO_ALLOWED" } else { "REGO_DENIED" }), "{rules}\n{lines}");
+        let undeclared = explain("", &format!("default allow := false\n{rules}\ndecision := allow"), "x");
+        assert!(allowed || undeclared.contains("REGO_DENIED"), "{rules}\n{undeclared}");
     }
 }
 

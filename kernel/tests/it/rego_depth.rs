@@ -88,3 +88,15 @@ fn a_stored_policy_beyond_the_limit_still_compiles() {
     let stored = bundle(&rule(80));
     compile_named(&Meaning::default().hash(&stored), &stored).unwrap();
 }
+
+#[test]
+fn a_reference_that_would_compile_for_hours_is_refused() {
+    let rule = |index: &str, times| format!("decision if {{ some i in [0]; input{} }}", index.repeat(times));
+    for (index, times) in [("[i]", 40), ("[i].a", 25), ("[i].in", 18), ("[[i, i, i, i, i, i, i, i, i]]", 12)] {
+        let errors = compile(&bundle(&rule(index, times))).unwrap_err();
+        assert!(errors[0].message.contains("too many variable indexes"), "{index}: {errors:?}");
+    }
+    compile(&bundle(&rule("[i].a", 8))).unwrap();
+    let stored = bundle(&format!("decision := [input{} | some i in [0]]", "[i]".repeat(40)));
+    compile_named(&Meaning::default().hash(&stored), &stored).unwrap();
+}

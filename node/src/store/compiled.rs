@@ -117,7 +117,7 @@ impl CompiledBundles {
         let slot = self.slot(PolicyKey::Bundle(*hash));
         let compile = || compile_sharing(hash, source, &self.0.patterns).map(Arc::new).map_err(Arc::new);
         self.fill(&slot, &slot.bundle, compile, |compiled| {
-            weight(source, compiled.as_ref().map_or(0, |bundle| bundle.pattern_bytes()))
+            weight(source, compiled.as_ref().map_or(0, |bundle| bundle.pattern_bytes() + bundle.rego_bytes()))
         })
     }
 
@@ -241,7 +241,7 @@ impl CompiledBundles {
     }
 }
 
-/// A few kilobytes of source can hold patterns of many megabytes.
-fn weight(source: &[u8], patterns: usize) -> usize {
-    POLICY_OVERHEAD_BYTES + SOURCE_FACTOR * source.len() + patterns
+/// A few kilobytes of source can compile to many megabytes.
+fn weight(source: &[u8], compiled: usize) -> usize {
+    POLICY_OVERHEAD_BYTES + SOURCE_FACTOR * source.len() + compiled
 }

@@ -88,12 +88,12 @@ pub(super) fn standing(path: &str) -> Standing {
 }
 
 /// Puts the bounded versions in place of regorus' own; the names of what is not allowed come back.
-pub(super) fn bind(program: &mut Program, meaning: Meaning, is_declared: bool) -> BTreeSet<String> {
+pub(super) fn bind(program: &mut Program, meaning: Meaning, as_opa: bool) -> BTreeSet<String> {
     let mut refused = BTreeSet::new();
     for (info, slot) in program.builtin_info_table.iter().zip(program.resolved_builtins.iter_mut()) {
         match info.name.as_str() {
             "concat" => slot.0 = |_, _, args, _| concat(args).map_err(Into::into),
-            "sprintf" if is_declared => slot.0 = |_, _, args, _| sprintf_defined(args).map_err(Into::into),
+            "sprintf" if as_opa => slot.0 = |_, _, args, _| sprintf_defined(args).map_err(Into::into),
             "sprintf" => slot.0 = |_, _, args, _| sprintf(args).map_err(Into::into),
             "replace" => slot.0 = |_, _, args, _| replace(args).map_err(Into::into),
             "trim" => slot.0 = |_, _, args, _| trim(args, true, true).map_err(Into::into),
@@ -103,7 +103,7 @@ pub(super) fn bind(program: &mut Program, meaning: Meaning, is_declared: bool) -
             "split" => slot.0 = |_, _, args, _| Ok(split(args)),
             "indexof" => slot.0 = |_, _, args, _| Ok(indexof(args)),
             "strings.count" => slot.0 = |_, _, args, _| Ok(count(args)),
-            "to_number" if is_declared => slot.0 = |_, _, args, _| Ok(to_number_as_opa(args)),
+            "to_number" if as_opa => slot.0 = |_, _, args, _| Ok(to_number_as_opa(args)),
             "to_number" => slot.0 = |_, _, args, _| Ok(to_number(args)),
             "json.unmarshal" => slot.0 = |_, _, args, _| Ok(unmarshal(args)),
             "lower" if meaning > Meaning::First => slot.0 = |_, _, args, _| Ok(casing::lower(args)),
@@ -208,6 +208,15 @@ fn sprintf_defined(args: &[Rego]) -> BuiltinResult {
         }
         (text, _) => Ok(text),
     }
+}
+
+/// Whether `%d` or `%x` gets a value that it cannot format.
+pub(super) fn has_unformattable_value(format: &str, values: &Rego) -> bool {
+    let Rego::Array(values) = values else { return false };
+    let mut chars = format.chars();
+    let verbs =
+        core::iter::from_fn(|| chars.find(|c| *c == '%').and_then(|_| chars.next())).filter(|verb| *verb != '%');
+    verbs.zip(values.iter()).any(|(verb, value)| matches!(verb, 'd' | 'x') && formatted(verb, value).is_none())
 }
 
 fn formatted(verb: char, value: &Rego) -> Option<String> {

@@ -1,4 +1,4 @@
-//! Fails an evaluation in which a rule produces two values, as OPA does, for policies with a declared result.
+//! Fails an evaluation in which a rule produces two values, as OPA does.
 //!
 //! regorus makes such a rule undefined, or keeps one of the values. A deny rule that reads it would then not fire, and the call would be allowed.
 
@@ -72,4 +72,19 @@ impl Produced {
         fuel.compare(&earlier, value)?;
         Ok(earlier != *value)
     }
+}
+
+/// Whether `instruction` gives a key of the object comprehension in the register `result` a second value. regorus would keep only that one.
+pub(super) fn repeats_key(
+    (instruction, result): (&Instruction, Option<u8>),
+    registers: &[Rego],
+    fuel: &mut Fuel,
+) -> Result<bool, Exhausted> {
+    let register = |index: u8| registers.get(usize::from(index)).filter(|value| **value != Rego::Undefined);
+    let Instruction::ComprehensionYield { value_reg, key_reg: Some(key) } = *instruction else { return Ok(false) };
+    let earlier = result.and_then(|result| register(result)?.as_object().ok()?.get(register(key)?));
+    let earlier = earlier.filter(|value| **value != Rego::Undefined);
+    let Some((earlier, value)) = earlier.zip(register(value_reg)) else { return Ok(false) };
+    fuel.compare(earlier, value)?;
+    Ok(earlier != value)
 }

@@ -1,14 +1,16 @@
-//! An upper bound of the depth of a module's syntax trees, computed from its tokens.
+//! Upper bounds of the depth of a module's syntax trees and of the cost of its references, computed from its tokens.
 //!
 //! regorus parses, compiles and drops expressions recursively, and a stack overflow aborts the process. It limits only plain parentheses.
 
 use super::RegoError;
-use super::limits::{EXPRESSION_DEPTH_MAX, NESTED_DEPTH};
+use super::limits::{EXPRESSION_DEPTH_MAX, INDEX_VISITS_FREE, INDEX_VISITS_PER_BYTE, NESTED_DEPTH};
 
 /// The token classes that determine where an expression ends.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Token {
-    /// A name, keyword or literal.
+    /// A name or keyword, which may be a variable.
+    Name,
+    /// A number, a string or `_`.
     Operand,
     /// A binary operator, a sign or a dot.
     Operator(char),
@@ -49,11 +51,11 @@ pub(super) fn check(file: &str, source: &str) -> Result<(), RegoError> {
     let (mut level, mut outer_levels) = (Level::default(), Vec::new());
     let (mut rest, mut last) = (source, Token::Separator(';'));
     while let Some((token, after)) = next_token(rest) {
-        let follows_operand = matches!(last, Token::Operand | Token::Close);
+        let follows_operand = matches!(last, Token::Name | Token::Operand | Token::Close);
         match token {
             // A line break does not end an expression, but two operands in a row do.
-            Token::Operand if follows_operand => level.end_expression(),
-            Token::Operand => {}
+            Token::Name | Token::Operand if follows_operand => level.end_expression(),
+            Token::Name | Token::Operand => {}
             // The second character of a comparison.
             Token::Operator('=') if matches!(last, Token::Operator(_)) => {}
             Token::Operator('-') if !follows_operand => level.extend(NESTED_DEPTH),
@@ -82,7 +84,55 @@ pub(super) fn check(file: &str, source: &str) -> Result<(), RegoError> {
             }
         }
         if level.outer + level.chain + level.inner > EXPRESSION_DEPTH_MAX {
-            return Err(too_deep(file, source.strip_suffix(after).unwrap_or_default()));
+            let message =
+                format!("an expression has more than {EXPRESSION_DEPTH_MAX} levels of operators, calls and brackets");
+            return Err(error_at(file, source.strip_suffix(after).unwrap_or_default(), message));
+        }
+        (rest, last) = (after, token);
+    }
+    check_indexes(file, source)
+}
+
+/// How often regorus visits the tokens within one pair of brackets.
+#[derive(Default)]
+struct Visits {
+    is_index: bool,
+    variables: usize,
+    /// The visits of the current reference, which are included in `total`.
+    reference: usize,
+    total: usize,
+}
+
+/// Refuses a module that takes exponential time to compile: regorus visits a reference again for each variable in each of its indexes.
+pub(super) fn check_indexes(file: &str, source: &str) -> Result<(), RegoError> {
+    let limit = source.len().saturating_mul(INDEX_VISITS_PER_BYTE).saturating_add(INDEX_VISITS_FREE);
+    let (mut level, mut outer_levels) = (Visits::default(), Vec::new());
+    let (mut rest, mut last) = (source, Token::Separator(';'));
+    while let Some((token, after)) = next_token(rest) {
+        let mut visits = 1;
+        match token {
+            Token::Open(bracket) => {
+                let is_index =
+                    bracket == '[' && !matches!(last, Token::Operator(_) | Token::Open(_) | Token::Separator(_));
+                outer_levels.push(core::mem::replace(&mut level, Visits { is_index, ..Visits::default() }));
+            }
+            Token::Close => {
+                let closed = core::mem::replace(&mut level, outer_levels.pop().unwrap_or_default());
+                let repeats = if closed.is_index { closed.variables } else { 0 };
+                visits = level.reference.saturating_mul(repeats).saturating_add(closed.total);
+                level.variables += closed.variables;
+            }
+            _ if token == Token::Operator('.') || last == Token::Operator('.') => {}
+            _ => {
+                level.reference = 0;
+                level.variables += usize::from(token == Token::Name);
+            }
+        }
+        level.reference = level.reference.saturating_add(visits);
+        level.total = level.total.saturating_add(visits);
+        if level.total > limit {
+            let message = "a reference has too many variable indexes".to_owned();
+            return Err(error_at(file, source.strip_suffix(after).unwrap_or_default(), message));
         }
         (rest, last) = (after, token);
     }
@@ -100,7 +150,12 @@ fn next_token(mut text: &str) -> Option<(Token, &str)> {
     let token = match chars.next()? {
         c if is_word(c) => {
             let (word, after) = text.split_at(text.find(|c| !is_word(c)).unwrap_or(text.len()));
-            return Some((if word == "in" { Token::Membership } else { Token::Operand }, after));
+            let token = match word {
+                "in" => Token::Membership,
+                _ if word == "_" || c.is_ascii_digit() => Token::Operand,
+                _ => Token::Name,
+            };
+            return Some((token, after));
         }
         quote @ ('"' | '`') => {
             while let Some(c) = chars.next().filter(|c| *c != quote) {
@@ -119,10 +174,9 @@ fn next_token(mut text: &str) -> Option<(Token, &str)> {
 }
 
 /// The error for the last token of `read`.
-fn too_deep(file: &str, read: &str) -> RegoError {
+fn error_at(file: &str, read: &str, message: String) -> RegoError {
     let number = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     let (line, column) = (read.lines().count(), read.lines().last().map_or(1, |line| line.chars().count()));
-    let message = format!("an expression has more than {EXPRESSION_DEPTH_MAX} levels of operators, calls and brackets");
     let hint = Some("assign parts of it to variables or rules".to_owned());
     RegoError { hint, ..RegoError::new(file, number(line), number(column), message) }
 }

@@ -1,4 +1,4 @@
-//! Makes undefined values stop a rule body where they do in OPA, for policies with a declared result.
+//! Makes undefined values stop a rule body where they do in OPA, for declared results and the cross-check.
 //!
 //! regorus continues after `x := <undefined>`, and `not f(<undefined>)` succeeds; in OPA both fail. Either difference can turn a deny into an
 //! allow. The unification `_ = value` fails exactly if the value is undefined, so it is inserted into the source at those places.
@@ -14,6 +14,13 @@ use super::builtins::{Standing, standing};
 #[derive(Default)]
 pub(super) struct Guards {
     edits: Vec<(usize, String)>,
+    /// Whether the text is for the cross-check. That of a declared result cannot change, because earlier kernel versions evaluate it.
+    pub(super) is_cross_check: bool,
+    /// Insertions before and after expressions, which only the cross-check has.
+    prefixes: Vec<(usize, String)>,
+    suffixes: Vec<(usize, String)>,
+    /// Whether the cross-check corrects something that a declared result does not.
+    pub(super) has_corrections: bool,
     /// The variables of `every` that are used as an index.
     pub(super) indexing_loops: Vec<Span>,
 }
@@ -22,12 +29,9 @@ impl Guards {
     /// Guards a query's statements, and `results`, the values that it yields. A rule's body may lack braces.
     pub(super) fn add(&mut self, query: &Query, results: &[&Expr], is_body: bool) {
         let (Some(first), Some(last)) = (query.stmts.first(), query.stmts.last()) else { return };
-        let source = first.span.source.contents().as_bytes();
-        // The span of a string excludes its quotes.
-        let is_quote = |at: usize| usize::from(matches!(source.get(at), Some(b'"' | b'`')));
-        let offset = |at: u32| usize::try_from(at).unwrap_or(usize::MAX);
-        let start = |at: u32| offset(at).saturating_sub(is_quote(offset(at).wrapping_sub(1)));
-        let end = |at: u32| offset(at).saturating_add(is_quote(offset(at)));
+        let (start, end) = (|at| start(&first.span, at), |at| end(&first.span, at));
+        // regorus schedules `_ = x` as a definition of `x`, possibly before the real one, and joins it with a parenthesis on the next line.
+        let test = if self.is_cross_check { " == null" } else { "" };
         let mut edits: Vec<(usize, String)> = Vec::new();
         for statement in &query.stmts {
             let mut before = Vec::new();
@@ -47,23 +51,26 @@ impl Guards {
                 }
                 Literal::Expr { expr, .. } => match &**expr {
                     Expr::AssignExpr { op: AssignOp::ColEq, lhs, .. } => {
-                        if let Expr::Var { span, .. } = &**lhs
-                            && span.text() != "_"
-                        {
-                            edits.push((end(statement.span.end), format!("; _ = {}", span.text())));
+                        for variable in self.pattern(lhs) {
+                            edits.push((end(statement.span.end), format!("; _ = {variable}{test}")));
                         }
+                    }
+                    Expr::AssignExpr { lhs, rhs, .. } => {
+                        self.pattern(lhs);
+                        self.pattern(rhs);
                     }
                     Expr::Call { fcn, .. } if matches!(standing(fcn.span().text()), Standing::Other) => {
                         before = operands(expr, false);
                     }
                     _ => {}
                 },
-                Literal::SomeVars { .. } | Literal::SomeIn { .. } => {}
+                Literal::SomeIn { value, .. } => drop(self.pattern(value)),
+                Literal::SomeVars { .. } => {}
             }
-            edits.extend(before.into_iter().map(|text| (start(statement.span.start), format!("_ = {text}; "))));
+            edits.extend(before.into_iter().map(|text| (start(statement.span.start), format!("_ = {text}{test}; "))));
         }
         let yielded = references(results.to_vec(), false);
-        edits.extend(yielded.into_iter().map(|text| (end(last.span.end), format!("; _ = {text}"))));
+        edits.extend(yielded.into_iter().map(|text| (end(last.span.end), format!("; _ = {text}{test}"))));
         if is_body && !edits.is_empty() && query.span.start == first.span.start {
             edits.insert(0, (start(first.span.start), "{ ".to_owned()));
             edits.push((end(last.span.end), " }".to_owned()));
@@ -71,8 +78,45 @@ impl Guards {
         self.edits.append(&mut edits);
     }
 
+    /// Returns the variables of a pattern. Its empty objects become computed values, because regorus matches them with anything.
+    pub(super) fn pattern<'a>(&mut self, pattern: &'a Expr) -> Vec<&'a str> {
+        let (mut open, mut variables) = (vec![pattern], Vec::new());
+        while let Some(expr) = open.pop() {
+            match expr {
+                Expr::Var { span, .. } if span.text() != "_" => variables.push(span.text()),
+                _ if !self.is_cross_check => {}
+                Expr::Object { span, fields, .. } if fields.is_empty() => {
+                    self.wrap((span, span), "object.union({}, ".to_owned(), ")");
+                }
+                Expr::Object { fields, .. } => open.extend(fields.iter().map(|(_, _, value)| &**value)),
+                Expr::Array { items, .. } => {
+                    self.has_corrections = true;
+                    open.extend(items.iter().map(|item| &**item));
+                }
+                _ => {}
+            }
+        }
+        variables
+    }
+
+    /// Rewrites `key, value in collection` as a search for the pair, because regorus ignores the key.
+    pub(super) fn keyed_membership(&mut self, key: &Expr, value: &Expr, collection: &Expr) {
+        if self.is_cross_check {
+            let pair = format!("__key{0}, __value{0}", key.span().start);
+            self.wrap((key.span(), value.span()), "[".to_owned(), "]");
+            self.wrap((collection.span(), collection.span()), format!("[[{pair}] | some {pair} in "), "]");
+        }
+    }
+
+    fn wrap(&mut self, (first, last): (&Span, &Span), prefix: String, suffix: &str) {
+        self.prefixes.push((start(first, first.start), prefix));
+        self.suffixes.push((end(last, last.end), suffix.to_owned()));
+        self.has_corrections = true;
+    }
+
     /// The module's source with the guards.
     pub(super) fn apply(mut self, source: &str) -> String {
+        self.edits = [self.suffixes, self.edits, self.prefixes].concat();
         self.edits.sort_by_key(|(at, _)| *at);
         let (mut out, mut copied) = (String::new(), 0);
         for (at, text) in &self.edits {
@@ -82,6 +126,23 @@ impl Guards {
         out.push_str(source.get(copied..).unwrap_or_default());
         out
     }
+}
+
+fn offset(at: u32) -> usize {
+    usize::try_from(at).unwrap_or(usize::MAX)
+}
+
+/// The span of a string excludes its quotes.
+fn quote_bytes(span: &Span, at: usize) -> usize {
+    usize::from(matches!(span.source.contents().as_bytes().get(at), Some(b'"' | b'`')))
+}
+
+fn start(span: &Span, at: u32) -> usize {
+    offset(at).saturating_sub(quote_bytes(span, offset(at).wrapping_sub(1)))
+}
+
+fn end(span: &Span, at: u32) -> usize {
+    offset(at).saturating_add(quote_bytes(span, offset(at)))
 }
 
 /// The parts of an expression that OPA evaluates first, outside any `not`. A reference that is tested or compared for equality stays inside.

@@ -1,4 +1,4 @@
-//! Rule heads that regorus compiles but evaluates differently from OPA. A policy with a declared result is rejected; any other gets a warning.
+//! Rule heads that regorus compiles but evaluates differently from OPA. A new policy that has one is rejected.
 
 use std::collections::BTreeSet;
 
@@ -73,10 +73,15 @@ fn has_comprehension(value: &Expr) -> bool {
     false
 }
 
-/// The unsupported heads of a compiled policy, in source order.
-pub(super) fn faults(survey: &Survey) -> impl Iterator<Item = RegoError> {
+/// The unsupported heads of a compiled policy, in source order. Rules that are never evaluated count only `with_unreached`.
+pub(super) fn faults(survey: &Survey, with_unreached: bool) -> impl Iterator<Item = RegoError> {
     let defined: BTreeSet<String> = survey.heads.iter().map(|head| head.path.join(".")).collect();
-    survey.heads.iter().filter_map(move |head| {
+    let is_reached = |head: &Head| {
+        (1..=head.path.len())
+            .filter_map(|end| head.path.get(..end))
+            .any(|path| survey.reached.contains(&path.join(".")))
+    };
+    survey.heads.iter().filter(move |head| with_unreached || is_reached(head)).filter_map(move |head| {
         let mut prefixes = (1..head.path.len()).filter_map(|end| Some(head.path.get(..end)?.join(".")));
         let message = if let Some(fault) = head.fault {
             fault.to_owned()

@@ -6,10 +6,11 @@ use base64::Engine as _;
 use base64::alphabet;
 use base64::engine::general_purpose::{GeneralPurpose, PAD, STANDARD};
 use regorus::Value as Rego;
+use regorus::rvm::Program;
 use regorus::rvm::instructions::Instruction;
 use serde::de::IgnoredAny;
 
-use super::{RegoPolicy, convert};
+use super::{RegoPolicy, builtins, convert};
 use crate::value::{self, ValueError};
 
 /// Converts text as OPA's `to_number` does, which also accepts `+5`, `05`, `5.` and `.5`.
@@ -30,6 +31,7 @@ pub(super) fn number(text: &str) -> Option<Rego> {
 /// declared result fail.
 pub(super) fn fault(
     policy: &RegoPolicy,
+    program: &Program,
     is_strict: bool,
     instruction: &Instruction,
     registers: &[Rego],
@@ -40,12 +42,15 @@ pub(super) fn fault(
         None if is_strict => convert::number_text,
         None => return None,
     };
-    let program = &policy.program;
     let params = program.instruction_data.builtin_call_params.get(usize::from(*params_index))?;
     let name = program.builtin_info_table.get(usize::from(params.builtin_index))?.name.as_str();
     let arguments = params.args.iter().take(usize::from(params.num_args));
     let mut texts = arguments.filter_map(|register| registers.get(usize::from(*register))?.as_string().ok());
+    let second = params.args.get(1).and_then(|register| registers.get(usize::from(*register)));
     let cause = texts.find_map(|text| match name {
+        "sprintf" if is_strict && builtins::has_unformattable_value(text, second?) => {
+            Some("a value that does not fit `%d` or `%x` (use `%v`)")
+        }
         "json.unmarshal" if is_strict && is_followed_by_null(text) => Some("JSON that is followed by `null`"),
         _ if is_strict && is_rejected_by_opa(name, text) => None,
         "to_number" if to_number(text).is_none() && is_float(text) => Some(match number(text) {

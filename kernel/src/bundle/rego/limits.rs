@@ -14,6 +14,10 @@ pub const NESTING_MAX: u32 = 10;
 pub(super) const EXPRESSION_DEPTH_MAX: u32 = 64;
 /// The levels that a bracket, parenthesis or sign counts as, because it takes twice the stack of an operator.
 pub(super) const NESTED_DEPTH: u32 = 2;
+/// How often the compiler may visit a new module's tokens, for each byte of the module.
+pub(super) const INDEX_VISITS_PER_BYTE: usize = 8;
+/// Further visits, enough for one reference with twelve variable indexes.
+pub(super) const INDEX_VISITS_FREE: usize = 1 << 14;
 /// Most tokens of a module, each counted twice for every bracket or brace around it.
 pub const WEIGHT_MAX: u64 = 2_000_000;
 /// Most columns of a source line.
@@ -24,6 +28,8 @@ pub const ERRORS_MAX: usize = 64;
 pub const ENTRYPOINT_BYTES_MAX: usize = 256;
 /// Units of work that all evaluations of one decision may spend.
 pub const BUDGET_DEFAULT: u64 = 10_000;
+/// The cross-check's own budget, as a multiple of the evaluation's. Its guards evaluate some operands again.
+pub(super) const CROSS_CHECK_BUDGETS: u64 = 2;
 /// The largest budget that is used, whatever the caller says.
 pub const BUDGET_MAX: u64 = 1_000_000;
 /// One unit of work pays for this many nodes of a value that is built, compared or handed to a built-in.

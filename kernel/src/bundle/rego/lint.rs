@@ -7,7 +7,7 @@ use regorus::Value as Rego;
 
 use super::mapping::{InputMapping, member};
 use super::survey::{BuiltinUse, Survey};
-use super::{RegoPolicy, glob, heads, members, re2};
+use super::{RegoPolicy, glob, members, re2};
 use crate::bundle::error::{Diagnostics, LintKind, Position, nearest_hint};
 use crate::bundle::limits::ERRORS_MAX;
 use crate::bundle::tool::Tool;
@@ -52,14 +52,14 @@ pub(super) fn lint(policy: &RegoPolicy, survey: &Survey, tools: &Tools, at: Posi
             d.lint(at, LintKind::RegoDifference, message);
         }
     }
-    if policy.shape.is_none() {
-        let heads = heads::faults(survey).map(|at| format!("{}:{}:{}: {}", at.file, at.line, at.column, at.message));
-        let loops = survey.indexing_loops.iter().map(|place| {
-            format!(
-                "{place}: `every` can hold wrongly when its variable is an index (declare `rego.result`, or use `in`)"
-            )
-        });
-        heads.chain(loops).take(ERRORS_MAX).for_each(|message| d.lint(at, LintKind::RegoDifference, message));
+    if let Some(error) = policy.unsupported() {
+        d.lint(at, LintKind::RegoDifference, format!("{error} (from kernel version 13 this policy denies every call)"));
+    }
+    for place in survey.indexing_loops.iter().filter(|_| policy.shape.is_none()).take(ERRORS_MAX) {
+        let message = format!(
+            "{place}: `every` can hold wrongly when its variable is an index (declare `rego.result`, or use `in`)"
+        );
+        d.lint(at, LintKind::RegoDifference, message);
     }
     lint_calls(policy, survey, at, d);
 }
@@ -70,8 +70,8 @@ fn lint_calls(policy: &RegoPolicy, survey: &Survey, at: Position, d: &mut Diagno
     for call in &survey.calls {
         let invalid = call.first.as_deref().and_then(|pattern| match call.name.as_str() {
             glob::NAME => (!glob::is_valid(pattern)).then(|| glob::SYNTAX.to_owned()),
-            "regex.match" if !policy.patterns.contains(pattern) && failed.len() < ERRORS_MAX => {
-                failed.insert(pattern).then(|| policy.patterns.error(pattern)).flatten()
+            "regex.match" if !policy.programs.patterns.contains(pattern) && failed.len() < ERRORS_MAX => {
+                failed.insert(pattern).then(|| policy.programs.patterns.error(pattern)).flatten()
             }
             _ => None,
         });
@@ -132,7 +132,7 @@ fn call_fault(call: &BuiltinUse, is_declared: bool) -> Option<&'static str> {
         ("sprintf", Some(format)) if !has_plain_verbs(format) => Some(if is_declared {
             "supports only %s, %v, %d, %x and %%; this format is returned unformatted, followed by the values"
         } else {
-            "supports only %s, %v, %d, %x and %%; with this format it is undefined and its rule never fires"
+            "supports only %s, %v, %d, %x and %%; with this format it is undefined, so its rule cannot allow a call"
         }),
         ("regex.match", Some(pattern)) if !is_declared && re2::has_perl_class(pattern) => Some(
             r"reads \w, \d and \s as Unicode classes, but OPA as ASCII (declare `rego.result`, or write the class out)",

@@ -13,6 +13,9 @@ use regorus::rvm::Program;
 use regorus::rvm::instructions::Instruction;
 use regorus::{Rc, Value as Rego};
 
+use super::destructuring::SizeCheck;
+use super::executable::Executable;
+
 /// What the stops of a program stand for.
 #[derive(Debug, Default)]
 pub(super) struct Stops {
@@ -26,6 +29,10 @@ pub(super) struct Stops {
     globs: BTreeSet<usize>,
     /// By address of a stop: the rule whose value the next instruction produces, if it is checked for conflicts.
     producers: BTreeMap<usize, u16>,
+    /// By address of a stop that checks an object pattern: the number of its keys.
+    pattern_keys: BTreeMap<usize, usize>,
+    /// By address of a stop before a comprehension's yield: the register of its result.
+    results: BTreeMap<usize, u8>,
 }
 
 impl Stops {
@@ -44,6 +51,16 @@ impl Stops {
         self.producers.get(&pc).copied()
     }
 
+    /// The number of keys of the object pattern that this stop checks, if it checks one.
+    pub(super) fn pattern_keys(&self, pc: usize) -> Option<usize> {
+        self.pattern_keys.get(&pc).copied()
+    }
+
+    /// The register with the result of the comprehension that yields after this stop, if one does.
+    pub(super) fn result(&self, pc: usize) -> Option<u8> {
+        self.results.get(&pc).copied()
+    }
+
     /// How many instructions follow a stop before the next one.
     pub(super) fn plain(&self, pc: usize) -> u64 {
         self.plain.get(&pc).copied().unwrap_or_default()
@@ -56,8 +73,17 @@ impl Stops {
 
     fn of(program: &Program, matches: BTreeSet<usize>) -> Stops {
         let mut stops = Stops { matches, ..Stops::default() };
-        let mut last = 0usize;
+        let (mut last, mut results) = (0usize, Vec::new());
         for (pc, instruction) in program.instructions.iter().enumerate() {
+            match instruction {
+                Instruction::ComprehensionBegin { params_index } => {
+                    let params = program.instruction_data.comprehension_begin_params.get(usize::from(*params_index));
+                    results.extend(params.map(|params| params.result_reg));
+                }
+                Instruction::ComprehensionYield { .. } => stops.results.extend(results.last().map(|it| (last, *it))),
+                Instruction::ComprehensionEnd {} => results.truncate(results.len().saturating_sub(1)),
+                _ => {}
+            }
             match instruction {
                 Instruction::HostAwait { .. } => last = pc,
                 _ => *stops.plain.entry(last).or_default() += 1,
@@ -151,8 +177,12 @@ pub(super) fn written_patterns(program: &Program) -> BTreeSet<String> {
 }
 
 /// The program with its stops; `None` when it is too long with them.
-pub(super) fn instrument(mut program: Program, producers: &BTreeMap<usize, u16>) -> Option<(Program, Stops)> {
-    let (mut matches, mut globs) = (BTreeSet::new(), BTreeSet::new());
+pub(super) fn instrument(
+    mut program: Program,
+    producers: &BTreeMap<usize, u16>,
+    checks: &BTreeMap<usize, SizeCheck>,
+) -> Option<Executable> {
+    let (mut matches, mut globs, mut pattern_keys) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
     let mut moved = Vec::with_capacity(program.instructions.len().saturating_add(1));
     let mut instructions = Vec::new();
     let mut spans = Vec::new();
@@ -167,6 +197,11 @@ pub(super) fn instrument(mut program: Program, producers: &BTreeMap<usize, u16>)
         }
         if is_glob_call(&program, pc) {
             globs.insert(instructions.len());
+        }
+        if let Some((stop, keys)) = checks.get(&pc) {
+            pattern_keys.insert(instructions.len(), *keys);
+            instructions.push(*stop);
+            spans.push(span.clone());
         }
         if is_metered(instruction) || producers.contains_key(&pc) {
             instructions.push(STOP);
@@ -213,8 +248,9 @@ pub(super) fn instrument(mut program: Program, producers: &BTreeMap<usize, u16>)
     program.instruction_spans = spans;
     program.has_host_await = true;
     let producers = producers.iter().map(|(pc, rule)| Some((usize::from(*moved.get(*pc)?), *rule)));
-    let stops = Stops { globs, producers: producers.collect::<Option<_>>()?, ..Stops::of(&program, matches) };
-    Some((program, stops))
+    let stops =
+        Stops { globs, pattern_keys, producers: producers.collect::<Option<_>>()?, ..Stops::of(&program, matches) };
+    Some(Executable { program: program.into(), stops })
 }
 
 const REGEX_MATCH: &str = "regex.match";

@@ -8,7 +8,9 @@ mod casing;
 mod conflicts;
 mod convert;
 mod depth;
+mod destructuring;
 mod error;
+mod executable;
 mod fuel;
 mod glob;
 mod guards;
@@ -32,10 +34,7 @@ mod vote;
 use core::fmt;
 use std::sync::Arc;
 
-use regorus::languages::rego::compiler::Compiler;
-use regorus::rvm::Program;
-use regorus::rvm::instructions::Instruction;
-use regorus::{Engine, Rc, Value as Rego};
+use regorus::Value as Rego;
 
 use crate::bundle::facts::{Facts, NoFacts};
 use crate::bundle::meaning::Meaning;
@@ -43,7 +42,8 @@ use crate::bundle::pattern::{Patterns, SharedPatterns};
 use crate::value::Object;
 
 use error::Collected;
-use limits::{BUDGET_MAX, ENTRYPOINT_BYTES_MAX, MODULES_MAX, SOURCES_BYTES_MAX};
+use executable::{Executable, Programs, Sources};
+use limits::{BUDGET_MAX, CROSS_CHECK_BUDGETS, ENTRYPOINT_BYTES_MAX, MODULES_MAX, SOURCES_BYTES_MAX};
 use mapping::InputMapping;
 use shape::ResultShape;
 use survey::Survey;
@@ -58,9 +58,7 @@ pub const ENTRYPOINT: &str = "data.assent.decision";
 /// A compiled policy. Immutable; shared between threads freely, and cheap to clone.
 #[derive(Clone)]
 pub struct RegoPolicy {
-    program: Arc<Program>,
-    stops: Arc<meter::Stops>,
-    patterns: Arc<matching::Written>,
+    programs: Arc<Programs>,
     entry: Arc<str>,
     data: Rego,
     data_nodes: u64,
@@ -123,25 +121,24 @@ impl RegoPolicy {
         if !errors.is_empty() {
             return Err(errors.into_sorted());
         }
-        match program((entry, shape.as_ref()), modules, &data, meaning, shared, calls_glob) {
-            Ok((program, stops, patterns, survey)) => {
-                let data_nodes = fuel::size(&data, u64::MAX).unwrap_or(u64::MAX);
-                let policy = RegoPolicy {
-                    program: Arc::new(program),
-                    stops: Arc::new(stops),
-                    patterns: Arc::new(patterns),
-                    entry: entry.into(),
-                    data,
-                    data_nodes,
-                    kinds: Arc::new([]),
-                    shape: shape.map(Arc::new),
-                    mapping: None,
-                    calls_glob,
-                };
-                Ok((policy, survey))
-            }
-            Err(error) => Err(vec![error]),
-        }
+        let sources = Sources { entry, shape: shape.as_ref(), modules, data: &data, meaning, calls_glob };
+        let (programs, survey) = sources.compile(Patterns::of_policy(meaning, shared)).map_err(|error| vec![error])?;
+        let policy = RegoPolicy {
+            programs: Arc::new(programs),
+            entry: entry.into(),
+            data_nodes: fuel::size(&data, u64::MAX).unwrap_or(u64::MAX),
+            data,
+            kinds: Arc::new([]),
+            shape: shape.map(Arc::new),
+            mapping: None,
+            calls_glob,
+        };
+        Ok((policy, survey))
+    }
+
+    /// Why the policy denies every call from kernel version 13 on, if it does.
+    fn unsupported(&self) -> Option<&RegoError> {
+        self.programs.cross_check.as_ref()?.as_ref().err()
     }
 
     /// Whether the policy uses a declared result, an input mapping or `glob.match`.
@@ -151,7 +148,7 @@ impl RegoPolicy {
 
     /// How many bytes the patterns take that the policy writes out.
     pub(super) fn pattern_bytes(&self) -> usize {
-        self.patterns.bytes()
+        self.programs.patterns.bytes()
     }
 
     /// Votes on a call. `budget` is in units of work, at most [`BUDGET_MAX`] of which are used: one for each instruction
@@ -160,15 +157,35 @@ impl RegoPolicy {
         self.eval_counted(input, budget).0
     }
 
-    /// [`RegoPolicy::eval`], and how many units it took. These may be somewhat more than the budget: a loop counts with all of its rounds.
+    /// [`RegoPolicy::eval`], and how many units of `budget` it took. These may be somewhat more than the budget: a loop counts with all of its rounds.
     pub fn eval_counted(&self, input: &RegoInput<'_>, budget: u64) -> (RegoVote, u64) {
-        self.eval_as(input, &NoFacts, budget)
+        let (vote, spent, _) = self.eval_as(input, &NoFacts, budget);
+        (vote, spent)
     }
 
-    /// [`RegoPolicy::eval_counted`] with `input.identity` and `input.end_user`.
-    fn eval_as(&self, input: &RegoInput<'_>, facts: &impl Facts, budget: u64) -> (RegoVote, u64) {
-        let (end, spent) = self.evaluate(input, facts, budget);
-        (self.vote(&end), spent)
+    /// [`RegoPolicy::eval_counted`] with `input.identity` and `input.end_user`. Also returns the units of the cross-check.
+    fn eval_as(&self, input: &RegoInput<'_>, facts: &impl Facts, budget: u64) -> (RegoVote, u64, u64) {
+        let (end, spent) = self.evaluate(&self.programs.primary, input, facts, budget);
+        let vote = self.vote(&end);
+        match self.cross_check(&vote, input, facts, budget) {
+            Some((end, checked)) => (vote::stricter(vote, self.vote(&end)), spent, checked),
+            None => (vote, spent, 0),
+        }
+    }
+
+    /// Evaluates the policy with OPA's semantics, unless that cannot change `vote`.
+    fn cross_check(
+        &self,
+        vote: &RegoVote,
+        input: &RegoInput<'_>,
+        facts: &impl Facts,
+        budget: u64,
+    ) -> Option<(run::End, u64)> {
+        let compiled = self.programs.cross_check.as_ref().filter(|_| vote::permits(vote) && facts.has_strict_rego())?;
+        Some(match compiled {
+            Ok(executable) => self.evaluate(executable, input, facts, budget.saturating_mul(CROSS_CHECK_BUDGETS)),
+            Err(error) => (run::End::Failed(error.to_string()), 0),
+        })
     }
 
     fn vote(&self, end: &run::End) -> RegoVote {
@@ -182,13 +199,26 @@ impl RegoPolicy {
 
     /// What the policy returns for a call and, if that is not a decision, why not.
     fn explain(&self, input: &RegoInput<'_>, facts: &impl Facts, budget: u64) -> Vec<String> {
-        let (end, entry) = (self.evaluate(input, facts, budget).0, &self.entry);
-        let line = match (&end, &self.shape) {
+        let end = self.evaluate(&self.programs.primary, input, facts, budget).0;
+        let (vote, mut lines) = (self.vote(&end), self.describe(&end, budget));
+        if let Some((end, _)) = self.cross_check(&vote, input, facts, budget).filter(|(end, _)| self.vote(end) != vote)
+        {
+            lines.push(
+                "rego: the cross-check with OPA's semantics differs, and the stricter result applies:".to_owned(),
+            );
+            lines.extend(self.describe(&end, budget.saturating_mul(CROSS_CHECK_BUDGETS)));
+        }
+        lines
+    }
+
+    fn describe(&self, end: &run::End, budget: u64) -> Vec<String> {
+        let entry = &self.entry;
+        let line = match (end, &self.shape) {
             (run::End::Value(value), Some(shape)) => return shape.explain(value),
             (run::End::Value(Rego::Undefined), None) => {
                 format!("{entry} is undefined, which denies; no definition applies (add a `default`), or two conflict")
             }
-            (run::End::Value(value), None) if self.vote(&end) == RegoVote::Error => {
+            (run::End::Value(value), None) if self.vote(end) == RegoVote::Error => {
                 format!("{entry} returned {}, which is not a decision: {}", vote::shown(value), vote::fault(value))
             }
             (run::End::Value(value), None) => format!("{entry} returned {}", vote::shown(value)),
@@ -198,7 +228,13 @@ impl RegoPolicy {
         vec![format!("rego: {line}")]
     }
 
-    fn evaluate(&self, input: &RegoInput<'_>, facts: &impl Facts, budget: u64) -> (run::End, u64) {
+    fn evaluate(
+        &self,
+        executable: &Executable,
+        input: &RegoInput<'_>,
+        facts: &impl Facts,
+        budget: u64,
+    ) -> (run::End, u64) {
         let situation = &facts.situation();
         let told = input::nodes(input, situation);
         let mut fuel = fuel::Fuel::new(budget.min(BUDGET_MAX), told.saturating_add(self.data_nodes));
@@ -215,12 +251,9 @@ impl RegoPolicy {
                 return (run::End::Exhausted, fuel.spent());
             }
         }
-        (run::run(self, document, facts.rejects_unsupported_arguments(), &mut fuel), fuel.spent())
+        (run::run(self, executable, document, facts.has_strict_rego(), &mut fuel), fuel.spent())
     }
 }
-
-/// How regorus says that the entry point names no rule.
-const NO_RULE: &str = "not a valid rule path";
 
 fn is_rule_path(entry: &str) -> bool {
     let plain = |step: &str| {
@@ -249,119 +282,6 @@ fn check_shape(entry: &str, modules: &[(&str, &str)], errors: &mut Collected) {
             errors.push(RegoError::new(file, 1, 1, "two modules have this name".to_owned()));
         }
     }
-}
-
-/// Adds the module that collects a declared result. Each path must lead to a rule or into a rule's value.
-fn add_result(engine: &mut Engine, shape: &ResultShape, survey: &Survey) -> Result<(), RegoError> {
-    let rules: Vec<String> = survey.rules.iter().map(|rule| rule.path.join(".")).collect();
-    for path in shape.paths() {
-        let leads_to =
-            |rule: &String| path.strip_prefix(rule).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
-        if !rules.iter().any(leads_to) {
-            let hint = super::error::nearest_hint(path, rules.iter().map(String::as_str));
-            return Err(RegoError {
-                hint,
-                ..RegoError::new(shape::FILE, 1, 1, format!("no module has a rule at `{path}`"))
-            });
-        }
-    }
-    let added = engine.add_policy(shape::FILE.to_owned(), shape.module());
-    added.map(drop).map_err(|error| RegoError::from_text(&format!("{error:#}"), shape::FILE))
-}
-
-fn parse<'a>(
-    modules: impl Iterator<Item = (&'a str, String)>,
-    data: &Rego,
-    place: &dyn Fn(String) -> RegoError,
-) -> Result<Engine, RegoError> {
-    let mut engine = Engine::new();
-    engine.add_data(data.clone()).map_err(|error| place(format!("{error:#}")))?;
-    for (file, source) in modules {
-        engine
-            .add_policy(file.to_owned(), source)
-            .map_err(|error| RegoError::from_text(&format!("{error:#}"), file))?;
-    }
-    Ok(engine)
-}
-
-fn program(
-    (entry, shape): (&str, Option<&ResultShape>),
-    modules: &[(&str, &str)],
-    data: &Rego,
-    meaning: Meaning,
-    shared: Option<&SharedPatterns>,
-    calls_glob: bool,
-) -> Result<(Program, meter::Stops, matching::Written, Survey), RegoError> {
-    let place = |text: String| RegoError::from_text(&text, modules.first().map_or("rego", |(file, _)| file));
-    let mut engine = parse(modules.iter().map(|(file, source)| (*file, (*source).to_owned())), data, &place)?;
-    let mut survey = Survey::default();
-    let guards: Vec<guards::Guards> = engine.get_modules().iter().map(|module| survey.add(module)).collect();
-    if let Some(shape) = shape {
-        let guarded = modules.iter().zip(guards).map(|((file, source), guards)| (*file, guards.apply(source)));
-        engine = parse(guarded, data, &place)?;
-        add_result(&mut engine, shape, &survey)?;
-    }
-    let policy = engine.compile_with_entrypoint(&Rc::from(entry)).map_err(|error| {
-        let text = format!("{error:#}");
-        if text.contains(NO_RULE) { error::no_rule(entry, modules) } else { place(text) }
-    })?;
-    let hosted: &[(&str, usize)] = if calls_glob { &[(glob::NAME, 3)] } else { &[] };
-    let program = Compiler::compile_from_policy_with_host_await(&policy, &[entry], hosted)
-        .map_err(|error| place(error.to_string()))?;
-    let mut program = Arc::unwrap_or_clone(program);
-    let refused = builtins::bind(&mut program, meaning, shape.is_some());
-    if let Some((name, at)) = refused.first().map(|name| (name, place_of_builtin(&program, name))) {
-        let (file, line, column) = at.unwrap_or_else(|| ("rego".to_owned(), 1, 1));
-        return Err(RegoError::new(&file, line, column, format!("the built-in `{name}` is not available to policies")));
-    }
-    refuse_dynamic_lookups(&program)?;
-    if let Some(rule) = meter::recursive_rule(&program) {
-        return Err(place(format!("the rule `{rule}` calls itself, directly or indirectly")));
-    }
-    program.check_rule_data_conflicts(data).map_err(|error| place(error.to_string()))?;
-    survey.reached = program.rule_infos.iter().map(|rule| rule.name.clone()).collect();
-    let mut sources: Vec<String> = meter::written_patterns(&program).into_iter().collect();
-    if shape.is_some() {
-        heads::faults(&survey).next().map_or(Ok(()), Err)?;
-        sources.extend(matching::constant_patterns(&survey));
-    }
-    let patterns = matching::Written::compile(sources, Patterns::of_policy(meaning, shared), shape.is_some());
-    let producers = if shape.is_some() { conflicts::producers(&program) } else { std::collections::BTreeMap::new() };
-    let (program, stops) = meter::instrument(program, &producers)
-        .ok_or_else(|| place("the policy is too long; split or shorten it".to_owned()))?;
-    Ok((program, stops, patterns, survey))
-}
-
-/// A reference whose rule is known only when it is evaluated would leave the counted loop of the machine.
-fn refuse_dynamic_lookups(program: &Program) -> Result<(), RegoError> {
-    for (pc, instruction) in program.instructions.iter().enumerate() {
-        let what = match instruction {
-            Instruction::VirtualDataDocumentLookup { .. } => "a dynamic reference to rules",
-            Instruction::HostAwait { .. } if !meter::is_glob_call(program, pc) => "a call to the host",
-            _ => continue,
-        };
-        let (file, line, column) = place_of(program, pc).unwrap_or_else(|| ("rego".to_owned(), 1, 1));
-        let hint = Some("name each rule in full, such as data.assent.helper".to_owned());
-        let error = RegoError::new(&file, line, column, format!("{what} is not available"));
-        return Err(RegoError { hint, ..error });
-    }
-    Ok(())
-}
-
-fn place_of_builtin(program: &Program, name: &str) -> Option<(String, u32, u32)> {
-    let calls = |instruction: &Instruction| {
-        let Instruction::BuiltinCall { params_index } = instruction else { return false };
-        let params = program.instruction_data.builtin_call_params.get(usize::from(*params_index));
-        let info = params.and_then(|params| program.builtin_info_table.get(usize::from(params.builtin_index)));
-        info.is_some_and(|info| info.name == name)
-    };
-    place_of(program, program.instructions.iter().position(calls)?)
-}
-
-fn place_of(program: &Program, pc: usize) -> Option<(String, u32, u32)> {
-    let span = program.instruction_spans.get(pc)?.as_ref()?;
-    let file = span.get_source_name(&program.sources)?.to_owned();
-    Some((file, u32::try_from(span.line).ok()?, u32::try_from(span.column).ok()?))
 }
 
 const _: () = {

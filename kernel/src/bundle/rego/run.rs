@@ -5,7 +5,8 @@ use regorus::rvm::RegoVM;
 use regorus::rvm::vm::{ExecutionMode, ExecutionState, SuspendReason, VmError};
 
 use super::RegoPolicy;
-use super::conflicts::Produced;
+use super::conflicts::{Produced, repeats_key};
+use super::executable::Executable;
 use super::fuel::{Exhausted, Fuel};
 use super::limits::CALL_DEPTH_MAX;
 
@@ -23,10 +24,10 @@ pub(super) enum End {
 /// Evaluates the entry point of an instrumented program.
 ///
 /// The machine runs in its suspendable mode, in which rules do not recurse on this thread's stack, and stops before each
-/// instruction that looks into values. `is_strict` is [`Facts::rejects_unsupported_arguments`](crate::bundle::Facts).
-pub(super) fn run(policy: &RegoPolicy, input: Rego, is_strict: bool, fuel: &mut Fuel) -> End {
+/// instruction that looks into values. `is_strict` is [`Facts::has_strict_rego`](crate::bundle::Facts).
+pub(super) fn run(policy: &RegoPolicy, executable: &Executable, input: Rego, is_strict: bool, fuel: &mut Fuel) -> End {
     let mut vm = RegoVM::new();
-    vm.load_program(policy.program.clone());
+    vm.load_program(executable.program.clone());
     if let Err(error) = vm.set_data(policy.data.clone()) {
         return End::Failed(error.to_string());
     }
@@ -46,13 +47,15 @@ pub(super) fn run(policy: &RegoPolicy, input: Rego, is_strict: bool, fuel: &mut 
                 if vm.get_call_stack().len() > CALL_DEPTH_MAX {
                     return End::Exhausted;
                 }
-                fuel.stopped(&policy.stops, *pc);
-                let answer = if policy.stops.is_match(*pc) {
-                    policy.patterns.matches(identifier, argument, fuel)
-                } else if policy.stops.is_glob(*pc) {
+                fuel.stopped(&executable.stops, *pc);
+                let answer = if executable.stops.is_match(*pc) {
+                    policy.programs.patterns.matches(identifier, argument, fuel)
+                } else if executable.stops.is_glob(*pc) {
                     super::glob::matches(argument, fuel)
+                } else if let Some(keys) = executable.stops.pattern_keys(*pc) {
+                    Ok(Ok(super::destructuring::member(argument, identifier, keys)))
                 } else {
-                    match prepare(&vm, (policy, is_strict), *pc, fuel, &mut produced) {
+                    match prepare(&vm, (policy, executable, is_strict), *pc, fuel, &mut produced) {
                         Ok(()) => Ok(Ok(argument.clone())),
                         Err(end) => return end,
                     }
@@ -80,20 +83,24 @@ const fn is_limit(error: &VmError) -> bool {
 /// Pays for the instruction after the stop at `pc`, and fails where regorus would silently differ from OPA.
 fn prepare(
     vm: &RegoVM,
-    (policy, is_strict): (&RegoPolicy, bool),
+    (policy, executable, is_strict): (&RegoPolicy, &Executable, bool),
     pc: usize,
     fuel: &mut Fuel,
     produced: &mut Produced,
 ) -> Result<(), End> {
-    let (program, rule) = (&*policy.program, policy.stops.producer(pc));
+    let (program, rule) = (&*executable.program, executable.stops.producer(pc));
     let next = pc.checked_add(1).and_then(|next| program.instructions.get(next)).ok_or(End::Exhausted)?;
-    fuel.pay(program, &policy.stops, next, vm.get_registers()).map_err(|Exhausted| End::Exhausted)?;
+    fuel.pay(program, &executable.stops, next, vm.get_registers()).map_err(|Exhausted| End::Exhausted)?;
     if produced.conflicts(program, (next, rule), vm.get_registers(), fuel).map_err(|Exhausted| End::Exhausted)? {
         let name = rule.and_then(|rule| program.rule_infos.get(usize::from(rule))).map_or("", |rule| &rule.name);
         return Err(End::Failed(format!(
             "{name} has two conflicting values; make its conditions exclusive, or use `else`"
         )));
     }
-    let fault = super::lenient::fault(policy, is_strict, next, vm.get_registers());
+    let result = executable.stops.result(pc).filter(|_| is_strict);
+    if repeats_key((next, result), vm.get_registers(), fuel).map_err(|Exhausted| End::Exhausted)? {
+        return Err(End::Failed("an object comprehension has two values for one key".to_owned()));
+    }
+    let fault = super::lenient::fault(policy, program, is_strict, next, vm.get_registers());
     fault.map_or(Ok(()), |cause| Err(End::Failed(cause)))
 }

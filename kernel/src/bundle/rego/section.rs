@@ -9,7 +9,7 @@ use super::{ENTRYPOINT, RegoDecision, RegoError, RegoInput, RegoPolicy, RegoRun,
 use crate::bundle::call::{Call, Seen};
 use crate::bundle::combine::Votes;
 use crate::bundle::compiled::CompiledBundle;
-use crate::bundle::error::{BundleErrorKind, Diagnostics, LintKind, Position};
+use crate::bundle::error::{BundleError, BundleErrorKind, Diagnostics, LintKind, Position};
 use crate::bundle::fields::{Fields, list, literal, text, wrong_type};
 use crate::bundle::limits::{OBLIGATION_BYTES_MAX, OBLIGATION_PARAMS_MAX, OBLIGATIONS_MAX};
 use crate::bundle::obligation::{params_bytes, read_kind};
@@ -143,9 +143,22 @@ impl CompiledBundle {
         if work.rego() == 0 {
             return RegoVote::BudgetExhausted;
         }
-        let (vote, spent) = with_input(call, facts, |input| policy.eval_as(input, facts, work.rego()));
-        work.spend_rego(spent);
+        let (vote, spent, cross_checked) = with_input(call, facts, |input| policy.eval_as(input, facts, work.rego()));
+        work.spend_rego(spent, cross_checked);
         vote
+    }
+
+    /// An estimate of the memory that its compiled Rego takes, without patterns.
+    pub fn rego_bytes(&self) -> usize {
+        self.rego.as_ref().map_or(0, |policy| policy.programs.bytes())
+    }
+
+    /// Refuses Rego that compiles only for the kernel versions before 13.
+    pub(crate) fn check_rego(&self) -> Result<(), Vec<BundleError>> {
+        let Some(error) = self.rego.as_ref().and_then(RegoPolicy::unsupported) else { return Ok(()) };
+        let mut d = Diagnostics::of(self.meaning);
+        report(error, Position { line: 1, column: 1 }, &mut d);
+        Err(d.errors)
     }
 
     /// Whether its Rego needs kernel version 12: it declares a result, maps the input or calls `glob.match`.

@@ -54,7 +54,8 @@ struct Names {
 
 impl Survey {
     /// Adds a module, and returns the guards that it needs to treat undefined values as OPA does.
-    pub(super) fn add(&mut self, module: &Module) -> Guards {
+    pub(super) fn add(&mut self, module: &Module, is_cross_check: bool) -> Guards {
+        self.guards.is_cross_check = is_cross_check;
         let mut names = Names::default();
         for import in &module.imports {
             let path = static_path(&import.refr, &mut Vec::new());
@@ -78,6 +79,9 @@ impl Survey {
                     (&**refr, assign.as_ref().map(|assign| &*assign.value), bodies.as_slice(), is_keyed)
                 }
             };
+            if let Rule::Spec { head: RuleHead::Func { args, .. }, .. } = &**rule {
+                args.iter().for_each(|parameter| drop(self.guards.pattern(parameter)));
+            }
             let own = static_path(name, &mut code);
             if bodies.is_empty() {
                 names.strings.extend(value.and_then(string).map(|text| (own.join("."), text)));
@@ -148,6 +152,9 @@ impl Survey {
             | Expr::ArithExpr { lhs, rhs, .. }
             | Expr::AssignExpr { lhs, rhs, .. } => open.extend([&**lhs, &**rhs]),
             Expr::Membership { key, value, collection, .. } => {
+                if let Some(key) = key {
+                    self.guards.keyed_membership(key, value, collection);
+                }
                 open.extend(key.as_deref().into_iter().chain([&**value, &**collection]));
             }
             _ => {}

@@ -73,6 +73,30 @@ pub(super) fn read(value: &Rego) -> RegoVote {
     }
 }
 
+/// Whether a call can run under this vote, possibly changed or after an approval.
+pub(super) fn permits(vote: &RegoVote) -> bool {
+    matches!(vote, RegoVote::Vote(decision) if decision.verdict != Verdict::Deny)
+}
+
+/// The vote that satisfies both `first`, which [`permits`] the call, and `second`. It is an error if no vote does.
+pub(super) fn stricter(first: RegoVote, second: RegoVote) -> RegoVote {
+    match (first, second) {
+        (RegoVote::Vote(first), RegoVote::Vote(second)) if second.verdict != Verdict::Deny => {
+            let (mut kept, other) = if second.verdict == Verdict::Allow { (first, second) } else { (second, first) };
+            if other.verdict != Verdict::Allow && (other.verdict, &other.compute) != (kept.verdict, &kept.compute) {
+                return RegoVote::Error;
+            }
+            for obligation in other.obligations {
+                if !kept.obligations.contains(&obligation) {
+                    kept.obligations.push(obligation);
+                }
+            }
+            if kept.obligations.len() > OBLIGATIONS_MAX { RegoVote::Error } else { RegoVote::Vote(kept) }
+        }
+        (_, second) => second,
+    }
+}
+
 const MEMBERS: [&str; 4] = ["decision", "reasons", "obligations", "compute"];
 
 /// A value as one line of JSON, cut to a readable length.

@@ -85,8 +85,8 @@ impl<S: StateRead> Facts for EvaluationContext<'_, S> {
         Version::in_force(self.state).has_safe_sums()
     }
 
-    fn rejects_unsupported_arguments(&self) -> bool {
-        Version::in_force(self.state).rejects_unsupported_arguments()
+    fn has_strict_rego(&self) -> bool {
+        Version::in_force(self.state).has_strict_rego()
     }
 
     fn enforces_baseline_obligations(&self) -> bool {

@@ -10,7 +10,7 @@ pub(crate) const TENANT_PINNED_BYTES_MAX: usize = PINNED_BYTES_MAX / 8;
 pub(super) const RECENT_BYTES_MAX: usize = 128 << 20;
 /// What a policy takes besides its source and its patterns.
 pub(super) const POLICY_OVERHEAD_BYTES: usize = 4 << 10;
-/// How many times as large as its source a policy is without its patterns, at most.
+/// How many times as large as its source a policy is without its patterns and Rego programs, at most.
 pub(super) const SOURCE_FACTOR: usize = 8;
 /// Half of the cores may compile, but at least this many threads, so that one tenant never has all of them.
 pub(super) const THREADS_MIN: usize = 2;
