@@ -1,10 +1,12 @@
 //! `assentd`: runs a node.
 
 use std::io::IsTerminal;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use assent_ledger::ids::{Seq, Time};
 use assent_node::backup;
 use assent_node::config::Config;
 use assent_node::config::identity::NodeIdentity;
@@ -72,6 +74,8 @@ enum Command {
     },
     /// Recover a ledger after the loss of a majority of its nodes, from a backup or a surviving node's data directory.
     Restore(RestoreArgs),
+    /// Test a restore in a scratch directory, and report its duration and the entries that it would lose.
+    Rehearse(RehearseArgs),
     /// Work with configuration files.
     Config {
         #[command(subcommand)]
@@ -93,12 +97,37 @@ struct RestoreArgs {
     /// Also print the text to sign, each line prefixed with `lineage:`, for containers that files cannot be copied from.
     #[arg(long, conflicts_with = "lineage")]
     print_lineage: bool,
-    /// Restore up to the first gap when entries of the backup's log are missing or damaged.
+    /// Accept the loss of the entries after a gap in the backup's log, or from --before-entry or --before-time on.
     #[arg(long, conflicts_with = "lineage")]
     accept_loss: bool,
+    /// Leave out the entry with this seq, the rest of its batch, and all later entries.
+    #[arg(long, value_name = "SEQ", requires = "accept_loss", conflicts_with = "lineage")]
+    before_entry: Option<u64>,
+    /// Leave out the entries from this time on, such as 2026-01-02T03:04:05Z.
+    #[arg(long, value_name = "TIME", value_parser = time, requires = "accept_loss", conflicts_with = "lineage")]
+    before_time: Option<Time>,
     /// Finish the restore with the lineage that the root key has signed, so that the node can start.
     #[arg(long, value_name = "FILE")]
     lineage: Option<PathBuf>,
+}
+
+#[derive(Args)]
+struct RehearseArgs {
+    /// A node's configuration file; its data_dir is not touched.
+    #[arg(long)]
+    config: PathBuf,
+    /// The backup's URL or directory; by default the configured backup.
+    #[arg(long, value_name = "URL|DIR")]
+    from: Option<PathBuf>,
+    /// An existing directory with space for a node's data; by default the system's temporary directory.
+    #[arg(long, value_name = "DIR")]
+    scratch: Option<PathBuf>,
+    /// Leave out the entry with this seq, the rest of its batch, and all later entries.
+    #[arg(long, value_name = "SEQ")]
+    before_entry: Option<u64>,
+    /// Leave out the entries from this time on, such as 2026-01-02T03:04:05Z.
+    #[arg(long, value_name = "TIME", value_parser = time)]
+    before_time: Option<Time>,
 }
 
 #[derive(Clone, Copy, Default, ValueEnum)]
@@ -122,6 +151,10 @@ enum ConfigCommand {
 
 fn seconds(text: &str) -> Result<u64, assent_time::ParseError> {
     assent_time::parse_in(text, assent_time::Unit::Seconds, 0..=u64::MAX)
+}
+
+fn time(text: &str) -> Result<Time, assent_time::ParseError> {
+    assent_time::parse_time(text, assent_time::now())
 }
 
 fn main() -> ExitCode {
@@ -164,6 +197,7 @@ fn run(cli: Cli) -> Result<(), String> {
         }
         Some(Command::Init { config, out }) => init(&config, out.as_deref()),
         Some(Command::Restore(args)) => block_on(restore(&args)),
+        Some(Command::Rehearse(args)) => rehearse(&args),
         Some(Command::Config { command: ConfigCommand::Check { config } }) => check(&config),
         None if cli.dev.dev => {
             let DevArgs { data, port, idle_exit, detach, .. } = cli.dev;
@@ -212,7 +246,9 @@ async fn restore(args: &RestoreArgs) -> Result<(), String> {
         return Ok(());
     }
     let from = args.from.as_deref().unwrap_or(Path::new("."));
-    let restored = backup::restore(&config, from, &args.out, args.accept_loss).await.map_err(|e| e.to_string())?;
+    let stop = backup::Stop::before(args.before_entry.map(Seq), args.before_time);
+    let restored =
+        backup::restore_before(&config, from, &args.out, args.accept_loss, stop).await.map_err(|e| e.to_string())?;
     let backup::Restored { origin, size, root, from_log, warnings, anchors, lineage, identity } = restored;
     println!("{origin}: {size} entries, root {root}, including {from_log} Raft entries from the log after the copy");
     warnings.iter().for_each(|warning| println!("warning: {warning}"));
@@ -226,6 +262,43 @@ async fn restore(args: &RestoreArgs) -> Result<(), String> {
         let text = std::fs::read_to_string(&lineage).map_err(|e| format!("{}: {e}", lineage.display()))?;
         text.lines().for_each(|line| println!("lineage:{line}"));
     }
+    Ok(())
+}
+
+fn rehearse(args: &RehearseArgs) -> Result<(), String> {
+    let config = Config::load(&args.config).map_err(|e| e.to_string())?;
+    let scratch = tempfile::Builder::new()
+        .prefix("assent-rehearsal-")
+        .permissions(std::fs::Permissions::from_mode(0o700))
+        .tempdir_in(args.scratch.clone().unwrap_or_else(std::env::temp_dir))
+        .map_err(|e| format!("cannot create the scratch directory: {e}; choose another with --scratch"))?;
+    let done = block_on(async {
+        tokio::select! {
+            biased;
+            Ok(()) = serve::wait_for_signal() => Err("the rehearsal was interrupted".to_owned()),
+            done = report_rehearsal(args, &config, scratch.path()) => done,
+        }
+    });
+    // Only now has the runtime stopped writing there.
+    let deleted = scratch.close().map_err(|e| format!("cannot delete the scratch data: {e}"));
+    match (done, deleted) {
+        (Err(first), Err(second)) => Err(format!("{first}; {second}")),
+        (done, deleted) => done.and(deleted),
+    }
+}
+
+async fn report_rehearsal(args: &RehearseArgs, config: &Config, scratch: &Path) -> Result<(), String> {
+    let (started, stop) = (Instant::now(), backup::Stop::before(args.before_entry.map(Seq), args.before_time));
+    let backup::Rehearsal { size, root, last, warnings, losses, .. } =
+        backup::rehearse(config, args.from.as_deref(), scratch, stop).await.map_err(|e| e.to_string())?;
+    println!("{}: {size} entries, root {root}, the last from {last}", config.origin);
+    println!("restored and compared with the archive in {:.1} s", started.elapsed().as_secs_f64());
+    warnings.iter().for_each(|warning| println!("warning: {warning}"));
+    losses.iter().for_each(|loss| println!("loss: {loss}"));
+    if !losses.is_empty() {
+        return Err("this restore would lose entries".to_owned());
+    }
+    println!("no entry of the backup or the archive would be lost");
     Ok(())
 }
 

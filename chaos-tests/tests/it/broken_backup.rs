@@ -4,6 +4,7 @@
 #[cfg(target_os = "linux")]
 mod hanging_archive;
 mod histories;
+mod rehearsal;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -26,7 +26,7 @@ fn section(program: &Path, subcommand: &str) -> String {
 fn the_reference_page_is_current() {
     let Binaries { assentd, assent_verify, .. } = Binaries::find().unwrap();
     let programs: [(&Path, &[&str]); 4] = [
-        (&assentd, &["", "run", "init", "restore", "config check"]),
+        (&assentd, &["", "run", "init", "restore", "rehearse", "config check"]),
         (&assent_verify, &["", "show", "evidence", "report", "replay"]),
         (Path::new(env!("CARGO_BIN_EXE_assent-gateway")), &["run", "check"]),
         (&assentd.with_file_name("assent-console"), &[""]),

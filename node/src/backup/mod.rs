@@ -9,7 +9,7 @@
 //! Everything is encrypted under the storage key. The leader writes, and deletes what newer copies replace. The backup never lies in
 //! write-once storage, because `erasure` has to delete from it.
 //!
-//! `ship` writes the log. `upkeep` runs `check` on the storage and carries out what `plan` decides. `restore` reads a backup through `recover`.
+//! `ship` writes the log. `upkeep` runs `check` on the storage and carries out what `plan` decides. `restore` and `rehearsal` read a backup through `recover`.
 //! `vault` encrypts, and `medium` hides whether the storage is a directory or a bucket. `ownership` keeps the leader out of another history's backup.
 
 mod check;
@@ -23,19 +23,23 @@ mod ownership;
 mod pending;
 mod plan;
 mod recover;
+mod rehearsal;
 mod restore;
 mod rotation;
 mod scrub;
 pub(crate) mod ship;
 mod source;
 mod status;
+mod stop;
 mod target;
 pub(crate) mod upkeep;
 mod vault;
 mod void;
 
-pub use restore::{RestoreError, Restored, begin_lineage, is_unfinished, restore};
+pub use rehearsal::{Rehearsal, rehearse};
+pub use restore::{RestoreError, Restored, begin_lineage, is_unfinished, restore, restore_before};
 pub use status::BackupStatus;
+pub use stop::Stop;
 
 #[doc(hidden)]
 pub use crate::compat::in_backup::*;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use assent_ledger::archive::ledger_prefix;
-use assent_ledger::ids::{Origin, Time};
+use assent_ledger::ids::{Origin, Time, TreeSize};
 use assent_storage::Location;
 use futures::{Stream, StreamExt, stream};
 
@@ -11,7 +11,8 @@ use super::limits::READ_AHEAD;
 use super::log::{self, Contents, Head, Piece};
 use super::medium::Medium;
 use super::pending::Pending;
-use super::source::{Recovered, apply, install};
+use super::source::{Recovered, apply, install, last_time};
+use super::stop::{Halt, Stop};
 use super::vault::Vault;
 use super::{BackupError, copies, unless_outage};
 use crate::config::storage_key::StorageKey;
@@ -24,6 +25,7 @@ pub async fn from_backup(
     origin: &Origin,
     key: &StorageKey,
     store: &Arc<Store>,
+    stop: Stop,
 ) -> Result<Recovered, BackupError> {
     let medium = Medium::open(from, &Pending::default()).await?;
     let lineages = medium.numbered(&ledger_prefix(origin)).await?;
@@ -36,17 +38,55 @@ pub async fn from_backup(
             warnings.push(format!("lineage {lineage} has no copy, so none of its entries are restored"));
             continue;
         };
-        let copied = install_copy(&vault, &indexes, store, &mut warnings).await?;
+        let copied = install_copy(&vault, &copies_before(&vault, indexes, stop).await?, store, &mut warnings).await?;
+        let size = Head::of(store).size;
+        // A copy records when it was begun, and may contain later entries.
+        if stop.is_passed(size, last_time(store)) {
+            let halt = Some(Halt::Passed(stop.at_size(size.0.saturating_sub(1))));
+            return Ok(Recovered { halt, ..Recovered::default() });
+        }
         let pieces = log::pieces(&vault).await?;
-        let next = replay(&vault, &pieces, copied + 1, store, &mut warnings).await?;
+        let (next, halt) = replay(&vault, &pieces, copied + 1, stop, store, &mut warnings).await?;
         let end = pieces.iter().map(|piece| piece.last).fold(newest, u64::max);
-        let loss = if next <= end { Some(describe_loss(&vault, &pieces, next, end, store).await?) } else { None };
-        return Ok(Recovered { from_log: next - 1 - copied, warnings, loss });
+        let has_gap = halt.is_none() && next <= end;
+        let loss = if has_gap { Some(describe_loss(&vault, &pieces, next, end, store).await?) } else { None };
+        let open_end = (!has_gap && stop == Stop::default()).then_some(vault);
+        return Ok(Recovered { from_log: next - 1 - copied, warnings, loss, halt, open_end });
     }
     Err(BackupError::Lacks(format!(
         "a copy of ledger {origin} in {}; specify the location that was configured as backup.directory or backup.url",
         medium.display("")
     )))
+}
+
+/// Applies the entries that were shipped since the backup was read.
+pub async fn catch_up(vault: &Vault, store: &Arc<Store>, warnings: &mut Vec<String>) -> Result<(), BackupError> {
+    let pieces = log::pieces(vault).await?;
+    replay(vault, &pieces, Head::of(store).index + 1, Stop::default(), store, warnings).await?;
+    Ok(())
+}
+
+/// Drops the copies from the first one that is past the stop.
+async fn copies_before(vault: &Vault, indexes: Vec<u64>, stop: Stop) -> Result<Vec<u64>, BackupError> {
+    if stop == Stop::default() {
+        return Ok(indexes);
+    }
+    let mut usable = Vec::new();
+    for index in indexes {
+        if let Ok(copy) = unless_outage(copies::read(vault, index).await)?
+            && stop.is_passed(TreeSize(copy.header.size), copy.time)
+        {
+            if usable.is_empty() {
+                return Err(BackupError::Lacks(format!(
+                    "a copy from before the stop: its oldest copy has {} entries and is from {}; choose a later stop",
+                    copy.header.size, copy.time
+                )));
+            }
+            break;
+        }
+        usable.push(index);
+    }
+    Ok(usable)
 }
 
 /// Installs the newest intact copy; returns its index.
@@ -96,14 +136,15 @@ fn fetch(
     stream::iter(wanted).map(move |piece| async move { (piece, log::get(vault, piece).await) }).buffered(READ_AHEAD)
 }
 
-/// Applies the log from `next` up to the first gap; returns the index after the last applied entry.
+/// Applies the log from `next` up to the first gap or the stop; returns the index after the last applied entry.
 async fn replay(
     vault: &Vault,
     pieces: &[Piece],
     mut next: u64,
+    stop: Stop,
     store: &Arc<Store>,
     warnings: &mut Vec<String>,
-) -> Result<u64, BackupError> {
+) -> Result<(u64, Option<Halt>), BackupError> {
     let mut fetched = fetch(vault, pieces, next);
     while let Some((piece, contents)) = fetched.next().await {
         if piece.first > next {
@@ -112,7 +153,11 @@ async fn replay(
         if piece.last >= next {
             match unless_outage(contents)? {
                 Ok(Contents { entries, head }) => {
-                    next = apply(store, entries, next).await?;
+                    let (after, halt) = apply(store, entries, next, stop).await?;
+                    if halt.is_some() {
+                        return Ok((after, halt));
+                    }
+                    next = after;
                     check_root(store, piece, head)?;
                 }
                 // An overlapping piece may have the same entries.
@@ -120,7 +165,7 @@ async fn replay(
             }
         }
     }
-    Ok(next)
+    Ok((next, None))
 }
 
 /// Fails unless the piece that was just applied has led to the root that its writer had.

@@ -11,12 +11,14 @@ use std::sync::Arc;
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Origin, TreeSize};
 use assent_ledger::lineage::{Founder, Lineage, LineageNote, Lost};
+use assent_storage::Location;
 use openraft::EntryPayload;
 use openraft::impls::leader_id_adv::LeaderId;
 use openraft::storage::RaftLogStorage;
 
 use super::limits::ARCHIVE_PROBE_WAIT;
-use super::source;
+use super::source::{self, Recovered};
+use super::stop::{Halt, Stop};
 use crate::config::Config;
 use crate::config::identity::{IdentityError, NodeIdentity};
 use crate::config::key_files;
@@ -43,7 +45,7 @@ const IDENTITY: [&str; 3] = ["id", "cosigner.key", "receipt.key"];
 #[error("{0}")]
 pub struct RestoreError(String);
 
-fn failed(error: impl fmt::Display) -> RestoreError {
+pub(super) fn failed(error: impl fmt::Display) -> RestoreError {
     RestoreError(error.to_string())
 }
 
@@ -73,12 +75,12 @@ pub fn is_unfinished(data_dir: &Path) -> bool {
     data_dir.join(UNFINISHED).exists()
 }
 
-fn not_compared(cause: impl fmt::Display) -> RestoreError {
+pub(super) fn not_compared(cause: impl fmt::Display) -> RestoreError {
     failed(format!("the ledger cannot be compared with its archive ({cause}); fix it and repeat the command"))
 }
 
 /// The archive's storage, if it responds. A bucket's own timeouts take minutes, and a hanging mount has none.
-async fn reachable_anchor(config: &Config) -> Result<AnchorTarget, RestoreError> {
+pub(super) async fn reachable_anchor(config: &Config) -> Result<AnchorTarget, RestoreError> {
     let anchor = AnchorTarget::new(&config.anchor, &config.origin);
     let listed = tokio::time::timeout(ARCHIVE_PROBE_WAIT, anchor.lineages()).await;
     listed.map_err(|_| not_compared(anchor.silent()))?.map_err(not_compared)?;
@@ -126,6 +128,17 @@ async fn check_archive(
 /// A crash in between leaves a directory that no node starts from. The next attempt starts over with the same identity and the files that were
 /// fetched already, so the same source gives the same text to sign.
 pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool) -> Result<Restored, RestoreError> {
+    restore_before(config, from, out, accept_loss, Stop::default()).await
+}
+
+/// Like [`restore`], without the entries from `stop` on. Leaving entries out needs `accept_loss`.
+pub async fn restore_before(
+    config: &Config,
+    from: &Path,
+    out: &Path,
+    accept_loss: bool,
+    stop: Stop,
+) -> Result<Restored, RestoreError> {
     let from = source::locate(from).map_err(failed)?;
     let data_dir = &config.data_dir;
     fs::create_dir_all(data_dir).map_err(failed)?;
@@ -133,15 +146,8 @@ pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool
     let key = key_files::storage_key(&config.keys.storage).map_err(failed)?;
     // Reading the source may take hours, so the archive is probed both before and after.
     reachable_anchor(config).await?;
-    clear(data_dir)?;
-    let identity = kept_or_new_identity(data_dir).map_err(failed)?;
-    let fence = Arc::new(Fence::load(data_dir).map_err(failed)?);
-    let store = Store::open(data_dir, config.origin.clone(), key.clone(), fence.clone()).map_err(failed)?;
-    let source::Recovered { from_log, mut warnings, loss } =
-        source::read(&from, &config.origin, &key, &store).await.map_err(failed)?;
-    if let Some(reason) = fence.reason() {
-        return Err(failed(format!("the restore did not reach the right root: {reason}; restore from another source")));
-    }
+    let (store, Recovered { from_log, mut warnings, loss, .. }) = load(config, data_dir, &from, &key, stop).await?;
+    let identity = NodeIdentity::load(data_dir).map_err(failed)?;
     let is_refused = loss.is_some() && !accept_loss;
     warnings.extend(loss);
     if is_refused {
@@ -194,6 +200,46 @@ pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool
         lineage: write("lineage", LineageNote::unsigned(lineage).to_string())?,
         identity: write("identity.json", identity.public_json(&own.name, &own.client_address, &own.peer_address))?,
     })
+}
+
+/// Reads a source up to `stop` into a new store in `data_dir`, which also gets an identity.
+pub(super) async fn load(
+    config: &Config,
+    data_dir: &Path,
+    from: &Location,
+    key: &StorageKey,
+    mut stop: Stop,
+) -> Result<(Arc<Store>, Recovered), RestoreError> {
+    loop {
+        clear(data_dir)?;
+        kept_or_new_identity(data_dir).map_err(failed)?;
+        let fence = Arc::new(Fence::load(data_dir).map_err(failed)?);
+        let store = Store::open(data_dir, config.origin.clone(), key.clone(), fence).map_err(failed)?;
+        let mut recovered = source::read(from, &config.origin, key, &store, stop).await.map_err(failed)?;
+        match recovered.halt {
+            Some(Halt::Passed(earlier)) => {
+                tracing::info!("the stop is inside a batch or a copy; starting over to leave out all of it");
+                stop = earlier;
+                continue;
+            }
+            Some(Halt::Reached) => {
+                let (size, last) = (store.progress().borrow().size, source::last_time(&store));
+                recovered.loss = Some(format!(
+                    "every entry from seq {size} on is left out as requested; the last restored entry is from {last}"
+                ));
+            }
+            None if stop != Stop::default() => recovered.warnings.push("the source ends before the stop".to_owned()),
+            None => {}
+        }
+        check_fence(&store)?;
+        return Ok((store, recovered));
+    }
+}
+
+/// Fails if the restored entries contradict a checkpoint that a quorum cosigned.
+pub(super) fn check_fence(store: &Store) -> Result<(), RestoreError> {
+    let Some(reason) = store.fence.reason() else { return Ok(()) };
+    Err(failed(format!("the restore did not reach the right root: {reason}; restore from another source")))
 }
 
 fn kept_or_new_identity(data_dir: &Path) -> Result<NodeIdentity, IdentityError> {

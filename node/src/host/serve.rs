@@ -55,7 +55,8 @@ pub(super) async fn serve_announced(
     Ok(())
 }
 
-async fn wait_for_signal() -> Result<(), StartError> {
+/// Waits for SIGTERM or SIGINT.
+pub async fn wait_for_signal() -> Result<(), StartError> {
     let failed = |e: std::io::Error| StartError(format!("cannot listen for signals: {e}"));
     let mut terminate = signal(SignalKind::terminate()).map_err(failed)?;
     let mut interrupt = signal(SignalKind::interrupt()).map_err(failed)?;

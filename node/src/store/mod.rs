@@ -136,7 +136,7 @@ pub struct Store {
     applier: Mutex<LoadedState>,
     progress: watch::Sender<Progress>,
     pub(crate) followers: followers::Followers,
-    fence: Arc<Fence>,
+    pub(crate) fence: Arc<Fence>,
     outdated: Outdated,
     pub(crate) bases: bases::BaseCaptures,
     pub(crate) open_span: span::open::OpenSpan,
