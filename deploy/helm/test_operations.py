@@ -11,6 +11,7 @@ from helm_python.errors import HelmError
 from chart import ALL, BUCKET, NAME, NEEDED, Values, merged, notes, one, render
 
 RESTORE: Values = {"replicas": 0, "restore": {"enabled": True}}
+REHEARSAL: Values = {"rehearsal": {"schedule": "*/30 3 * * *"}}
 SIGNED = "a lineage\n\n— root c2lnbmVk\n"
 EXTRAS: Values = {
     "extraEnv": [{"name": "HTTPS_PROXY", "value": "http://proxy:3128"}],
@@ -79,6 +80,12 @@ class Restore(unittest.TestCase):
             job = pod(merged(merged(ALL, RESTORE), {"restore": {"acceptLoss": accept}}), "Job", "fleet-restore")
             self.assertEqual("--accept-loss" in job["containers"][0]["args"], accept)
 
+    def test_a_restore_can_stop_early(self) -> None:
+        stop = {"acceptLoss": True, "beforeEntry": 123456789012, "beforeTime": "2026-01-02T03:04:05Z"}
+        args = pod(merged(merged(ALL, RESTORE), {"restore": stop}), "Job", "fleet-restore")["containers"][0]["args"]
+        self.assertIn("--before-entry=123456789012", args)
+        self.assertIn("--before-time=2026-01-02T03:04:05Z", args)
+
     def test_the_job_reaches_the_bucket(self) -> None:
         policy = one(render(merged(BUCKET, RESTORE)), "NetworkPolicy", "fleet-restore")
         self.assertEqual(policy["spec"]["egress"][1:], egress(BUCKET))
@@ -87,6 +94,8 @@ class Restore(unittest.TestCase):
         restore = merged(ALL, RESTORE)
         for values, words in (
             (merged(restore, {"replicas": 3}), "needs replicas: 0"),
+            (merged(restore, {"restore": {"beforeEntry": 7}}), "restore.acceptLoss"),
+            (merged(NEEDED, REHEARSAL), "backups are disabled"),
             (merged(NEEDED, RESTORE), "nothing to restore from"),
             (merged(restore, {"restore": {"node": 3}}), "below founders"),
             (merged(restore, {"restore": {"fromClaim": "data-fleet-0"}}), "restore.node"),
@@ -99,6 +108,33 @@ class Restore(unittest.TestCase):
         ):
             with self.subTest(words=words), self.assertRaisesRegex(HelmError, words):
                 render(values)
+
+
+class Rehearsal(unittest.TestCase):
+    def test_it_runs_on_request_and_not_during_a_restore(self) -> None:
+        self.assertNotIn("CronJob", [manifest["kind"] for manifest in render(ALL)])
+        for more, is_suspended in ((EXTRAS, False), (RESTORE, True)):
+            job = one(render({**BUCKET, **REHEARSAL, **more}), "CronJob", "fleet-rehearsal")
+            kubernetes_validate.validate(job, "1.30", strict=True)
+            self.assertEqual((job["spec"]["schedule"], job["spec"]["suspend"]), ("*/30 3 * * *", is_suspended))
+
+    def test_only_its_temporary_volume_is_writable(self) -> None:
+        job = one(render({**ALL, **REHEARSAL}), "CronJob", "fleet-rehearsal")
+        spec = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+        [container] = spec["containers"]
+        self.assertEqual(container["args"], ["rehearse", "--config=/etc/assent/assentd.toml", "--scratch=/data"])
+        self.assertEqual([mount["name"] for mount in container["volumeMounts"] if not mount.get("readOnly")], ["data"])
+        self.assertEqual([volume["name"] for volume in spec["volumes"] if "ephemeral" in volume], ["data"])
+
+    def test_it_reaches_the_buckets_and_is_no_peer_of_the_nodes(self) -> None:
+        manifests = render({**BUCKET, **REHEARSAL})
+        template = one(manifests, "CronJob", "fleet-rehearsal")["spec"]["jobTemplate"]["spec"]["template"]
+        labels = template["metadata"]["labels"].items()
+        policy = one(manifests, "NetworkPolicy", "fleet-rehearsal")["spec"]
+        self.assertLessEqual(policy["podSelector"]["matchLabels"].items(), labels)
+        self.assertEqual(policy["egress"][1:], egress(BUCKET))
+        [peers] = one(manifests, "NetworkPolicy")["spec"]["ingress"][0]["from"]
+        self.assertFalse(peers["podSelector"]["matchLabels"].items() <= labels)
 
 
 class Nodes(unittest.TestCase):

@@ -101,6 +101,16 @@ restore:
   node: 0
   # Restores a damaged backup up to its first gap, losing the later entries: `assentd restore --accept-loss`.
   acceptLoss: false
+  # Leave out the entries from this seq or time on; 0 and "" leave out nothing. Both require acceptLoss.
+  beforeEntry: 0
+  beforeTime: ""
+
+# Tests the backup periodically with `assentd rehearse`, on a temporary volume of data.size.
+rehearsal:
+  # A cron schedule, such as "17 3 * * *". Default: no rehearsals.
+  schedule: ""
+  # A rehearsal that takes longer fails.
+  deadlineSeconds: 21600
 
 # Additional node configuration, by TOML table, such as {limits: {connections_max: 8192}, raft: {election_ms_min: 1000}}.
 # {erasure: {within_minutes: 60}} is the deadline for purging erased data from all files and the backup.

@@ -28,7 +28,13 @@
 {{- if and $v.backup.url (eq (include "assent.bucket" $v.backup.url) (include "assent.bucket" $v.anchor.url)) }}
 {{- fail "backup.url is in the archive's bucket, from which erased data cannot be deleted: use a separate bucket without Object Lock" }}
 {{- end }}
+{{- if and ($v.rehearsal).schedule (not (or $v.backup.url $v.backup.claim)) }}
+{{- fail "rehearsal.schedule is set, but backups are disabled: set backup.url or backup.claim" }}
+{{- end }}
 {{- if ($v.restore).enabled }}
+{{- if and (or $v.restore.beforeEntry $v.restore.beforeTime) (not $v.restore.acceptLoss) }}
+{{- fail "restore.beforeEntry and restore.beforeTime lose the later entries: confirm with restore.acceptLoss" }}
+{{- end }}
 {{- if $v.replicas }}
 {{- fail "restore.enabled needs replicas: 0, because no node may run during a restore; see docs/operating/kubernetes.md" }}
 {{- end }}

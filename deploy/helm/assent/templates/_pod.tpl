@@ -1,4 +1,4 @@
-{{/* Settings shared by the node and restore pods. */}}
+{{/* Settings shared by the node, restore and rehearsal pods. */}}
 
 {{- define "assent.pod" -}}
 {{- with .Values.serviceAccount }}
@@ -140,4 +140,50 @@ storageClassName: {{ . }}
 resources:
   requests:
     storage: {{ .Values.data.size }}
+{{- end }}
+
+{{/* Takes the context and the name of the node whose configuration the job uses. */}}
+{{- define "assent.jobContainer" -}}
+{{- $pod := last . -}}
+{{- with first . -}}
+image: {{ include "assent.image" . }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+env:
+  - name: POD_NAME
+    value: {{ $pod }}
+  {{- with include "assent.env" . | trim }}
+  {{- . | nindent 2 }}
+  {{- end }}
+{{- with include "assent.envFrom" . | trim }}
+envFrom:
+  {{- . | nindent 2 }}
+{{- end }}
+resources:
+  {{- toYaml .Values.resources | nindent 2 }}
+securityContext:
+  {{- include "assent.containerSecurity" . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* Takes the context and the labels of the job's pod. */}}
+{{- define "assent.jobPolicy" -}}
+{{- $labels := last . -}}
+{{- with first . -}}
+{{- if .Values.networkPolicy.enabled }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "assent.name" . }}-{{ get $labels "app.kubernetes.io/component" }}
+  labels:
+    {{- include "assent.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- toYaml $labels | nindent 6 }}
+  policyTypes: [Ingress, Egress]
+  egress:
+    {{- include "assent.egress" . | nindent 4 }}
+{{- end }}
+{{- end }}
 {{- end }}

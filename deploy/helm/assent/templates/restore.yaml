@@ -53,8 +53,6 @@ spec:
         {{- include "assent.podSecurity" . | nindent 8 }}
       containers:
         - name: assentd
-          image: {{ include "assent.image" . }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - restore
             - --config=/etc/assent/assentd.toml
@@ -64,24 +62,17 @@ spec:
             - {{ empty $restore.fromClaim | ternary (.Values.backup.url | default "/backups") "/restore/ledger" | printf "--from=%s" | quote }}
             - --out=/data/restored
             - --print-lineage
+            {{- with $restore.beforeEntry }}
+            - --before-entry={{ int64 . }}
+            {{- end }}
+            {{- with $restore.beforeTime }}
+            - {{ printf "--before-time=%s" . | quote }}
+            {{- end }}
             {{- if $restore.acceptLoss }}
             - --accept-loss
             {{- end }}
             {{- end }}
-          env:
-            - name: POD_NAME
-              value: {{ $pod }}
-            {{- with include "assent.env" . | trim }}
-            {{- . | nindent 12 }}
-            {{- end }}
-          {{- with include "assent.envFrom" . | trim }}
-          envFrom:
-            {{- . | nindent 12 }}
-          {{- end }}
-          resources:
-            {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            {{- include "assent.containerSecurity" . | nindent 12 }}
+          {{- include "assent.jobContainer" (list . $pod) | nindent 10 }}
           volumeMounts:
             {{- include "assent.mounts" . | trim | nindent 12 }}
             {{- if or $restore.lineage $restore.fromClaim }}
@@ -102,20 +93,5 @@ spec:
           persistentVolumeClaim:
             claimName: {{ $restore.fromClaim }}
         {{- end }}
-{{- if .Values.networkPolicy.enabled }}
----
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: {{ $name }}-restore
-  labels:
-    {{- include "assent.labels" . | nindent 4 }}
-spec:
-  podSelector:
-    matchLabels:
-      {{- toYaml $labels | nindent 6 }}
-  policyTypes: [Ingress, Egress]
-  egress:
-    {{- include "assent.egress" . | nindent 4 }}
-{{- end }}
+{{- include "assent.jobPolicy" (list . $labels) }}
 {{- end }}
