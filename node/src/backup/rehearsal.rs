@@ -8,7 +8,7 @@ use assent_ledger::ids::{Time, TreeSize};
 use assent_storage::Location;
 
 use super::log::Head;
-use super::restore::{RestoreError, check_fence, failed, load, not_compared, reachable_anchor};
+use super::restore::{RestoreError, check_fence, failed, load, not_compared, reachable_anchor, undeclared_loss};
 use super::source::{self, Recovered};
 use super::{Stop, recover};
 use crate::config::{Config, key_files};
@@ -51,6 +51,9 @@ pub async fn rehearse(
     let (store, mut recovered) = load(config, scratch, &from, &key, stop).await?;
     let anchored_loss = anchored_loss(config, &store, &mut recovered).await?;
     check_fence(&store)?;
+    if recovered.loss.is_some() && stop != Stop::default() && anchored_loss.is_none() {
+        return Err(undeclared_loss(&store));
+    }
     let (head, floor) = (Head::of(&store), store.floor().0);
     if floor > 0 {
         recovered

@@ -39,6 +39,9 @@ const UNFINISHED: &str = "restoring";
 const INCOMPLETE: &[u8] = b"incomplete\n";
 /// The files of the node's identity, in `node/`.
 const IDENTITY: [&str; 3] = ["id", "cosigner.key", "receipt.key"];
+/// The warning of a restore that stops early.
+const UNDONE: &str = "stopping early undoes all later erasures, revocations, kill switches, legal holds and off-boardings: erased \
+     payloads are readable and revoked credentials work again; repeat those commands before clients reconnect";
 
 /// Why a ledger cannot be restored.
 #[derive(Debug, thiserror::Error)]
@@ -131,7 +134,7 @@ pub async fn restore(config: &Config, from: &Path, out: &Path, accept_loss: bool
     restore_before(config, from, out, accept_loss, Stop::default()).await
 }
 
-/// Like [`restore`], without the entries from `stop` on. Leaving entries out needs `accept_loss`.
+/// Like [`restore`], without the entries from `stop` on. Leaving entries out needs `accept_loss`, and the first of them must be anchored.
 pub async fn restore_before(
     config: &Config,
     from: &Path,
@@ -149,6 +152,7 @@ pub async fn restore_before(
     let (store, Recovered { from_log, mut warnings, loss, .. }) = load(config, data_dir, &from, &key, stop).await?;
     let identity = NodeIdentity::load(data_dir).map_err(failed)?;
     let is_refused = loss.is_some() && !accept_loss;
+    let is_deliberate = loss.is_some() && stop != Stop::default();
     warnings.extend(loss);
     if is_refused {
         return Err(failed(format!(
@@ -173,6 +177,9 @@ pub async fn restore_before(
     let is_this = |it: &Lineage| it.was_begun_by(identity.id) && (it.size, it.root) == (progress.size, progress.root);
     let published = notes.first().is_some_and(|note| is_this(&note.lineage)).then(|| notes.remove(0).lineage);
     let (lost, anchors) = check_archive(config, &archive_of(&anchor, &notes), &store).await?;
+    if is_deliberate && lost.is_none() {
+        return Err(undeclared_loss(&store));
+    }
     // A lineage that declares no loss cannot continue an archive that has grown since.
     let published = published.filter(|lineage| lineage.lost.is_some() || lost.is_none());
     let lineage = published.unwrap_or(Lineage {
@@ -200,6 +207,18 @@ pub async fn restore_before(
         lineage: write("lineage", LineageNote::unsigned(lineage).to_string())?,
         identity: write("identity.json", identity.public_json(&own.name, &own.client_address, &own.peer_address))?,
     })
+}
+
+/// Refuses a stop that would leave no record, because a lineage declares its loss with a later checkpoint from the archive.
+pub(super) fn undeclared_loss(store: &Store) -> RestoreError {
+    let size = store.progress().borrow().size;
+    let last = store.view().progress().unwrap_or_default().anchored.0.checked_sub(1);
+    let earlier =
+        last.map(|seq| format!(", or stop at an anchored entry with --before-entry {seq}")).unwrap_or_default();
+    failed(format!(
+        "the entries from seq {size} on are not in the archive, so the lineage cannot declare their loss; \
+         anchor them with assent seal{earlier}"
+    ))
 }
 
 /// Reads a source up to `stop` into a new store in `data_dir`, which also gets an identity.
@@ -230,6 +249,9 @@ pub(super) async fn load(
             }
             None if stop != Stop::default() => recovered.warnings.push("the source ends before the stop".to_owned()),
             None => {}
+        }
+        if recovered.loss.is_some() && stop != Stop::default() {
+            recovered.warnings.push(UNDONE.to_owned());
         }
         check_fence(&store)?;
         return Ok((store, recovered));

@@ -55,12 +55,60 @@ async fn a_rehearsal_changes_nothing_and_an_early_stop_is_a_declared_loss() {
     let (commands, dir) = (real.cluster.commands(), real.dir());
     refused(&restore(commands, dir, &["--from", "backup", "--before-time", &time]).await, "--accept-loss");
     for (flag, value) in [("--before-time", &time), ("--before-entry", &unwanted)] {
-        let restored =
-            restored_size(&restore(commands, dir, &["--from", "backup", "--accept-loss", flag, value]).await);
+        let output = restore(commands, dir, &["--from", "backup", "--accept-loss", flag, value]).await;
+        let restored = restored_size(&output);
+        assert!(output.out.contains("revoked credentials work again"), "{}", output.out);
         assert!((kept..=first).contains(&restored), "{flag}: {restored} is not in {kept}..={first}");
         let lineage = LineageNote::parse(&fs::read(dir.join("restored/lineage")).unwrap()).unwrap().lineage;
         assert!(lineage.size.0 == restored && lineage.lost.unwrap().size.0 >= size);
     }
     done(assent(&real, "keys lineage --root keys/root.key --out signed restored/lineage").await);
     done(restore(commands, dir, &["--lineage", "signed"]).await);
+    serves_and_backs_up(&mut real).await;
+}
+
+/// Starts the restored node beside the old lineage's backup, which has later log pieces.
+async fn serves_and_backs_up(real: &mut RealCluster) {
+    let (dir, old_log) = (real.dir().to_owned(), files(real.dir(), "log"));
+    fs::remove_dir_all(dir.join("n1/data")).unwrap();
+    fs::rename(dir.join("n1/drill"), dir.join("n1/data")).unwrap();
+    real.cluster.start(0).unwrap();
+    real.cluster.wait_node_answering(0).await.unwrap();
+    done(assent(real, ENDORSE).await);
+    real.cluster.take_identities().await.unwrap();
+    assert!(!done(assent(real, "tenant list").await).contains("unwanted"));
+    let size = decide(real).await;
+    real.cluster.wait_anchored(size).await.unwrap();
+    let copies = old_log[0].ancestors().nth(3).unwrap().join("1/copies");
+    let is_complete = |copy: fs::DirEntry| !copy.file_name().to_string_lossy().contains('#');
+    eventually("the new lineage's copy", || fs::read_dir(&copies).into_iter().flatten().flatten().any(is_complete))
+        .await;
+    healthy(port(real, 0)).await;
+    assert!(restored_size(&rehearse(real, &[]).await) >= size);
+    assert_eq!(files(&dir, "log"), old_log);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_stop_that_the_lineage_cannot_declare_is_refused() {
+    let mut real = create("undeclared", 1, &[]).await;
+    shipped(&real, 0).await;
+    // A file in place of the archive keeps later entries from being anchored.
+    let (archive, away) = (real.dir().join("worm"), real.dir().join("away"));
+    let size = decide(&real).await;
+    real.cluster.wait_anchored(size).await.unwrap();
+    fs::rename(&archive, &away).unwrap();
+    fs::write(&archive, "").unwrap();
+    let seq = (shipped(&real, 0).await.0 - 1).to_string();
+    real.cluster.kill(0).unwrap();
+    fs::remove_file(&archive).unwrap();
+    fs::rename(&away, &archive).unwrap();
+
+    refused(&rehearse(&real, &["--before-entry", &seq]).await, "cannot declare");
+    let (commands, dir) = (real.cluster.commands(), real.dir());
+    let output = restore(commands, dir, &["--from", "backup", "--accept-loss", "--before-entry", &seq]).await;
+    refused(&output, "cannot declare");
+    assert!(!dir.join("restored/lineage").exists());
+    let suggested = output.err.rsplit("--before-entry ").next().unwrap().split_whitespace().next().unwrap();
+    let output = restore(commands, dir, &["--from", "backup", "--accept-loss", "--before-entry", suggested]).await;
+    assert!(done(output).contains("are lost"));
 }
