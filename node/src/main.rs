@@ -4,7 +4,7 @@ use std::io::IsTerminal;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use assent_ledger::ids::{Seq, Time};
 use assent_node::backup;
@@ -288,11 +288,11 @@ fn rehearse(args: &RehearseArgs) -> Result<(), String> {
 }
 
 async fn report_rehearsal(args: &RehearseArgs, config: &Config, scratch: &Path) -> Result<(), String> {
-    let (started, stop) = (Instant::now(), backup::Stop::before(args.before_entry.map(Seq), args.before_time));
-    let backup::Rehearsal { size, root, last, warnings, losses, .. } =
+    let stop = backup::Stop::before(args.before_entry.map(Seq), args.before_time);
+    let backup::Rehearsal { size, root, last, duration, warnings, losses, .. } =
         backup::rehearse(config, args.from.as_deref(), scratch, stop).await.map_err(|e| e.to_string())?;
     println!("{}: {size} entries, root {root}, the last from {last}", config.origin);
-    println!("restored and compared with the archive in {:.1} s", started.elapsed().as_secs_f64());
+    println!("restored and compared with the archive in {:.1} s", duration.as_secs_f64());
     warnings.iter().for_each(|warning| println!("warning: {warning}"));
     losses.iter().for_each(|loss| println!("loss: {loss}"));
     if !losses.is_empty() {

@@ -18,6 +18,8 @@ pub const COPY_BACKOFF_MAX: Duration = Duration::from_secs(300);
 pub const HANGS_AFTER: Duration = Duration::from_secs(10);
 /// Longest time that a restore waits for the archive to list its lineages.
 pub const ARCHIVE_PROBE_WAIT: Duration = Duration::from_secs(10);
+/// Attempts after which a rehearsal reports a failure.
+pub const REHEARSAL_ATTEMPTS: usize = 3;
 /// Lag that is reported even when no cause is known.
 pub const LATE_AFTER: Duration = Duration::from_secs(30);
 /// Longest time that a seal waits for the backup.

@@ -2,15 +2,18 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Time, TreeSize};
 use assent_storage::Location;
 
+use super::limits::REHEARSAL_ATTEMPTS;
 use super::log::Head;
 use super::restore::{RestoreError, check_fence, failed, load, not_compared, reachable_anchor, undeclared_loss};
 use super::source::{self, Recovered};
 use super::{Stop, recover};
+use crate::config::storage_key::StorageKey;
 use crate::config::{Config, key_files};
 use crate::seal::compare::{Finding, compare};
 use crate::store::Store;
@@ -26,6 +29,8 @@ pub struct Rehearsal {
     pub root: Hash,
     /// The time of its last entry.
     pub last: Time,
+    /// The time that the last attempt took.
+    pub duration: Duration,
     /// The damage that was found, and the entries that were not checked.
     pub warnings: Vec<String>,
     /// The entries of the backup or the archive that would be lost; empty if there are none.
@@ -48,7 +53,27 @@ pub async fn rehearse(
     }
     let key = key_files::storage_key(&config.keys.storage).map_err(failed)?;
     reachable_anchor(config).await?;
-    let (store, mut recovered) = load(config, scratch, &from, &key, stop).await?;
+    // A running leader deletes the copies and log pieces that it has replaced, which looks like damage. Real damage shows every time.
+    for _ in 1..REHEARSAL_ATTEMPTS {
+        let cause = match attempt(config, scratch, &from, &key, stop).await {
+            Ok(done) if done.losses.is_empty() || stop != Stop::default() => return Ok(done),
+            Ok(done) => format!("it would lose entries: {}", done.losses.join("; ")),
+            Err(error) => error.to_string(),
+        };
+        tracing::warn!(%cause, "repeating the rehearsal, in case the backup changed while it was read");
+    }
+    attempt(config, scratch, &from, &key, stop).await
+}
+
+async fn attempt(
+    config: &Config,
+    scratch: &Path,
+    from: &Location,
+    key: &StorageKey,
+    stop: Stop,
+) -> Result<Rehearsal, RestoreError> {
+    let started = Instant::now();
+    let (store, mut recovered) = load(config, scratch, from, key, stop).await?;
     let anchored_loss = anchored_loss(config, &store, &mut recovered).await?;
     check_fence(&store)?;
     if recovered.loss.is_some() && stop != Stop::default() && anchored_loss.is_none() {
@@ -65,6 +90,7 @@ pub async fn rehearse(
         size: head.size,
         root: head.root,
         last: source::last_time(&store),
+        duration: started.elapsed(),
         warnings: recovered.warnings,
         losses,
     })
