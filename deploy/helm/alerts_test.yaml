@@ -150,6 +150,17 @@ tests:
           - {labels: '{alertname="AssentPruningBlocked", instance="a"}', value: 1}
           - {labels: '{alertname="AssentColdReadsFailing", instance="b"}', value: 1}
 
+  - name: AssentArchiveDamaged fires only for damage that lasts
+    interval: 1m
+    input_series:
+      - {series: 'assent_archive_damaged{job="fleet", instance="a"}', values: 1x30}
+      - {series: 'assent_archive_damaged{job="fleet", instance="b"}', values: 0x10 1x20}
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"}) by (alertname, instance)
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="AssentArchiveDamaged", instance="a"}', value: 1}
+
   - name: AssentBackupBroken fires for the affected node only
     interval: 1m
     input_series:

@@ -1,5 +1,7 @@
-//! Invariant: sealing and fencing need no pruned entry, and pruning frees the disk. `tests/s3/test_pruning.py` compares the reads.
+//! Invariant: sealing and fencing need no pruned entry, pruning frees the disk, and damage to pruned spans is found.
+//! `tests/s3/test_pruning.py` compares the reads.
 
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use assent_chaos_tests::support::health::metric;
@@ -12,6 +14,7 @@ use assent_proto::v1;
 use assent_sdk::Deadline;
 use assent_testkit::cluster::Cluster;
 
+use crate::sick_nodes::{doctor_names, health_is, until};
 use crate::streams_never_end_silently::{code, ledger};
 
 /// Settings that prune a directory archive after some seconds.
@@ -104,4 +107,38 @@ async fn a_tenant_that_was_quiet_is_sealed_without_the_archive_and_the_disk_shri
     seal_until(&real.cluster, "the entry is cosigned", || store.progress().borrow().cosigned.0 > next.0).await;
     assert!(!hosted.node.fence().is_up());
     hosted.stop().await;
+}
+
+/// The pack of the oldest span below a directory.
+fn first_pack(directory: &Path) -> Option<PathBuf> {
+    let paths = std::fs::read_dir(directory).ok()?.flatten().map(|entry| entry.path());
+    paths.filter_map(|path| if path.ends_with("pack-0") { Some(path) } else { first_pack(&path) }).min()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn damage_to_a_pruned_span_is_reported_without_a_reader_until_it_is_repaired() {
+    let mut real = RealCluster::create("scrubbing", |spec| spec.nodes = 1).await;
+    real.cluster.stop(0).await.unwrap();
+    real.cluster.edit_config(0, |text| text + &history(1)).unwrap();
+    real.cluster.start(0).unwrap();
+    real.cluster.wait_ready().await.unwrap();
+    prune(&real.cluster, 1).await;
+    let http = real.cluster.nodes()[0].ports.http;
+    until("a span is scrubbed", async || metric(http, "assent_scrubbed_spans_total") > 0).await;
+    assert_eq!(metric(http, "assent_archive_damaged"), 0);
+
+    let pack = first_pack(&real.cluster.worm_dir()).unwrap();
+    let flip_a_bit = || {
+        let mut bytes = std::fs::read(&pack).unwrap();
+        *bytes.last_mut().unwrap() ^= 1;
+        let changed = real.dir().join("changed");
+        std::fs::write(&changed, bytes).unwrap();
+        std::fs::rename(&changed, &pack).unwrap();
+    };
+    flip_a_bit();
+    health_is(&real, 0, true, "the archive is damaged: pack-0").await;
+    assert_eq!(["assent_archive_damaged", "assent_cold_read_failures_total"].map(|name| metric(http, name)), [1, 0]);
+    doctor_names(&real, "damaged").await;
+    flip_a_bit();
+    until("the repair is noticed", async || metric(http, "assent_archive_damaged") == 0).await;
 }

@@ -6,4 +6,5 @@ pub(crate) mod last_use;
 pub mod payload_reads;
 pub mod pruning;
 pub(crate) mod retention;
+pub(crate) mod scrubbing;
 pub(crate) mod ticker;

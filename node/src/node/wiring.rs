@@ -14,6 +14,7 @@ use crate::lifecycle::last_use::{self, LastUsePoller};
 use crate::lifecycle::payload_reads::{self, ReadRecorder};
 use crate::lifecycle::pruning::{self, Pruner};
 use crate::lifecycle::retention::{self, Retention};
+use crate::lifecycle::scrubbing::{self, Scrubber};
 use crate::lifecycle::ticker::{self, Ticker};
 use crate::membership::{self, Discovery};
 use crate::seal::attester::{self, Attester};
@@ -46,6 +47,7 @@ impl Node {
         tasks.spawn("retention", retention::run(self.retention()));
         tasks.spawn("erasure", erasure::run(self.eraser()));
         tasks.spawn("pruning", pruning::run(self.pruner()));
+        tasks.spawn("scrubbing", scrubbing::run(self.scrubber()));
         if !self.storage_key.previous_keys().is_empty() {
             tasks.spawn("key_rotation", key_rotation::run(self.key_rotation()));
         }
@@ -152,6 +154,10 @@ impl Node {
         Arc::new(handles! { self => Pruner:
             config, store, raft, leadership, proposer, room, gate, fence, anchor, history, shutdown
         })
+    }
+
+    fn scrubber(&self) -> Arc<Scrubber> {
+        Arc::new(handles! { self => Scrubber: config, store, gate, fence, shutdown })
     }
 
     pub(crate) fn last_use_poller(&self) -> LastUsePoller {

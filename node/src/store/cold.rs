@@ -5,9 +5,10 @@ mod fetch;
 mod span;
 
 use std::cell::Cell;
-use std::sync::{Arc, OnceLock};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use assent_ledger::archive::SpanName;
+use assent_ledger::archive::{SpanName, SpanObject};
 use assent_ledger::hash::Hash;
 use assent_ledger::ids::{Seq, TenantId, TreeSize};
 
@@ -67,12 +68,23 @@ pub struct ColdReader {
     cache: Cache,
     /// The first damage that a read found.
     damage: OnceLock<String>,
+    /// Separate, so that a timeout while scrubbing does not make clients' reads fail fast.
+    scrub_fetcher: Fetcher,
+    scrub_warning: Mutex<Option<String>>,
+    scrubbed_spans: AtomicU64,
 }
 
 impl ColdReader {
     /// `archive` must not share connections with the uploader, because they belong to the runtime that opened them.
     pub fn new(archive: AnchorTarget, cache_bytes: usize) -> Self {
-        ColdReader { fetcher: Fetcher::new(archive), cache: Cache::new(cache_bytes), damage: OnceLock::new() }
+        ColdReader {
+            fetcher: Fetcher::new(archive.clone()),
+            cache: Cache::new(cache_bytes),
+            damage: OnceLock::new(),
+            scrub_fetcher: Fetcher::new(archive),
+            scrub_warning: Mutex::default(),
+            scrubbed_spans: AtomicU64::new(0),
+        }
     }
 
     /// Tells the operator of damage, which otherwise only the reader would see.
@@ -155,9 +167,38 @@ impl Store {
         self.cold.get().ok_or_else(|| ColdError::Unavailable("this store was opened without it".to_owned()))
     }
 
-    /// The first damage to pruned history that this process has found.
+    /// The first damage to pruned history that a read of this process has found, or else the damage that scrubbing reports.
     pub fn archive_damage(&self) -> Option<String> {
-        self.cold.get()?.damage.get().cloned()
+        let cold = self.cold.get()?;
+        cold.damage.get().cloned().or_else(|| cold.scrub_warning.lock().unwrap_or_else(PoisonError::into_inner).clone())
+    }
+
+    /// Verifies all that a reader could request of a span, bypassing the cache. `allow_lost` accepts a span that is absent from the archive.
+    pub(crate) fn scrub(&self, seal: &SealRow, allow_lost: bool) -> Result<(), StoreError> {
+        let (cold, view) = (self.cold()?, self.view());
+        let archived = match ArchivedSpan::read(&cold.scrub_fetcher, &view, seal) {
+            Err(StoreError::Cold(ColdError::Damaged { object, fault: span::MISSING, .. }))
+                if allow_lost && object == SpanObject::Manifest.to_string() =>
+            {
+                return Ok(());
+            }
+            read => read?,
+        };
+        archived.leaves(&cold.scrub_fetcher, &view, None)?;
+        archived.ciphertexts(&cold.scrub_fetcher, &view, None)?;
+        cold.scrubbed_spans.fetch_add(1, Ordering::Relaxed);
+        Ok(())
+    }
+
+    pub(crate) fn set_scrub_warning(&self, warning: Option<String>) {
+        if let Some(cold) = self.cold.get() {
+            *cold.scrub_warning.lock().unwrap_or_else(PoisonError::into_inner) = warning;
+        }
+    }
+
+    /// How many spans this process has scrubbed without finding damage.
+    pub(crate) fn scrubbed_spans(&self) -> u64 {
+        self.cold.get().map_or(0, |cold| cold.scrubbed_spans.load(Ordering::Relaxed))
     }
 
     /// The counters of cold reads.

@@ -303,7 +303,7 @@ impl Store {
 
 impl Generation {
     /// The seal of the span that contains a sealed entry.
-    pub(super) fn seal_of(&self, seq: Seq) -> Result<SealRow> {
+    pub(crate) fn seal_of(&self, seq: Seq) -> Result<SealRow> {
         let row = self.db.scan(Column::Seals, &seal_key(seq.size_after()), &[])?.next().transpose()?;
         row.and_then(|(_, bytes)| SealRow::decode(&bytes).ok()).ok_or(StoreError::Malformed("seal"))
     }

@@ -117,6 +117,17 @@ groups:
             The archive is unreachable, or an object is missing or altered. Decisions are not affected. Check the storage, and verify the
             archive with `assent-verify`.
 
+      - alert: AssentArchiveDamaged
+        expr: assent_archive_damaged == 1
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} found pruned entries that are damaged or unreadable in the archive."
+          description: >-
+            The archive has their only copy. Decisions are not affected. `assent doctor` names the span; check the storage, verify the
+            archive with `assent-verify`, and restore damaged objects from a replica of the storage.
+
       - alert: AssentDiskFull
         expr: assent_disk_full == 1
         for: 1m

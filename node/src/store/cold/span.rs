@@ -20,6 +20,7 @@ use crate::store::generation::Generation;
 use crate::store::seals::SealRow;
 
 const DIFFERS: &str = "differs from what the ledger committed";
+pub(super) const MISSING: &str = "is missing although its retention has not ended";
 /// Memory for one row of an index, roughly.
 const ROW_BYTES: usize = 128;
 
@@ -219,7 +220,7 @@ impl ArchivedSpan {
         if days > 0 && age >= u64::from(days) * DAY_MICROS {
             return Ok(());
         }
-        Err(self.damaged(object, "is missing although its retention has not ended"))
+        Err(self.damaged(object, MISSING))
     }
 
     fn damaged(&self, object: SpanObject, fault: &'static str) -> ColdError {
